@@ -169,6 +169,8 @@ export const exportLagBytes = 256 * 1024;
 export const exportPauseMsMax = 10_000;
 /** The target takes the slots only so long after its last reply. The source must learn of it within its pause. */
 export const importTakeOverMsMax = exportPauseMsMax / 2;
+/** After this many node timeouts, a silent target counts as failed, other nodes reach it, or the source is in a minority. */
+export const exportSilenceNodeTimeouts = 3;
 /**
  * Migration of slots key by key: keys of one MIGRATE (redis-server stops meanwhile, so it gets few), milliseconds that a
  * node may take for a reply, and for how long and how often a slot is tried again after an error.

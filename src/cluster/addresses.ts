@@ -27,15 +27,11 @@ export function senderAddress(link: Link, message: BusMessage): Address | null {
 
 /** Updates a node's address and closes the link to the old one. Returns false when the address has not changed. */
 export function setAddress(context: ClusterContext, node: ClusterNode, address: Address): boolean {
-  const same =
-    node.ip === address.ip &&
-    node.port === address.port &&
-    node.plainPort === address.plainPort &&
-    node.busPort === address.busPort;
-  if (same) return false;
+  const hasMoved = node.ip !== address.ip || node.busPort !== address.busPort;
+  if (!hasMoved && node.port === address.port && node.plainPort === address.plainPort) return false;
   Object.assign(node, address);
   node.flags &= ~NodeFlag.noAddress;
-  if (node.link !== null) closeLink(context, node.link);
+  if (hasMoved && node.link !== null) closeLink(context, node.link);
   context.log("warning", `Address updated for node ${node.id}, now ${node.ip}:${node.port}`);
   context.due.save = true;
   context.due.updateHealth = true;

@@ -16,7 +16,7 @@ import { NodeFlag } from "./bus/message.ts";
 import { type ClusterContext, noElection } from "./context.ts";
 import type { AdminReply, RequestId } from "./effects.ts";
 import { replacePrimary } from "./election.ts";
-import { bumpEpochWithoutConsensus } from "./epochs.ts";
+import { bumpEpochWithoutConsensus, outbidUnheardClaim } from "./epochs.ts";
 import type { AdminCommand } from "./events.ts";
 import { broadcastPong } from "./gossip.ts";
 import { startHandshake } from "./handshake.ts";
@@ -57,6 +57,9 @@ function run(context: ClusterContext, command: AdminCommand): AdminReply {
       return flushSlots(context, command.dbEmpty);
     case "setSlot":
       return setSlot(context, command);
+    case "keepSlots":
+      outbidUnheardClaim(context);
+      return okReply;
     case "dropSlots":
       return dropSlots(context, command.slots);
     case "takeSlots":

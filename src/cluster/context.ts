@@ -107,6 +107,9 @@ export class ClusterContext {
   facts: ReplicationFacts = { offset: 0, lastContactMs: 0, linkUp: false, loading: false };
   stats = noStats();
   nextRandomPingMs = 0;
+  lastTickMs = 0;
+  /** Until when this node counts as overloaded, because a tick came very late. */
+  overloadedUntilMs = 0;
   /** The number of messages with gossip made so far. */
   gossipCount = 0;
   /** Received messages of this type are ignored; -1: none. For tests. */
@@ -114,8 +117,11 @@ export class ClusterContext {
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   election = noElection();
-  /** When this node became a replica while it served clients: its data was current until then. 0: it did not. */
-  demotedMs = 0;
+  /**
+   * When this replica's data was last known to be current without a link to the primary: it served clients until it became
+   * a replica, or its primary asked to be replaced. 0: never.
+   */
+  dataCurrentMs = 0;
   /** The primary whose slots we took over, until it reports itself as a replica. */
   replacedPrimary: ClusterNode | null = null;
   /** The replica that has taken over from the primary of our shard, until we follow it or another one. */

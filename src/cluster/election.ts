@@ -83,7 +83,7 @@ function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boole
 function dataTooOld(context: ClusterContext): boolean {
   const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = context.options;
   if (replicaValidityFactor === 0) return false;
-  let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.demotedMs);
+  let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.dataCurrentMs);
   if (ageMs > nodeTimeoutMs) ageMs -= nodeTimeoutMs;
   return ageMs > replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
 }

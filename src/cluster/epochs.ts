@@ -33,6 +33,16 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
 }
 
 /**
+ * The target of a migration may have taken our slots under the next epoch, and failed before it told anybody. We take the
+ * epoch after that, so that it cannot get the slots with its old data when it returns.
+ */
+export function outbidUnheardClaim(context: ClusterContext): void {
+  const epoch = nextEpoch(nextEpoch(context.state.maxEpoch));
+  context.log("warning", `The target of a migration has failed. configEpoch set to ${epoch}`);
+  adoptEpoch(context, epoch);
+}
+
+/**
  * Raises our epoch when the primary that we replaced returns and claims our slots under an epoch that is not smaller
  * than ours. It had raised its own before it was cut off, and no other node received that. We have the writes made
  * since, so we keep the slots. (In Redis the old primary takes the slots back and those writes are lost.) We do not do

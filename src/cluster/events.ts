@@ -59,6 +59,8 @@ export type AdminCommand =
     }
   /** Another node has sent all data of these slots, and accepts no more writes to them. */
   | { readonly kind: "takeSlots"; readonly slots: readonly number[] }
+  /** A node that was offered slots has failed, and we keep them. */
+  | { readonly kind: "keepSlots" }
   /** The owner of these slots has all their keys, and ours are copies. */
   | { readonly kind: "dropSlots"; readonly slots: readonly number[] }
   | { readonly kind: "setConfigEpoch"; readonly epoch: string }

@@ -81,6 +81,8 @@ export function onFail(
   }
   const node = context.state.find(failedId);
   if (node === context.myself) onOwnFailure(context, senderId);
+  // Our primary has lost writes (`hand-over.ts`). If we have restarted too, the age of our data is unknown, but no obstacle.
+  if (node === sender && node === context.myself.primary) context.dataCurrentMs = context.nowMs;
   if (node === null || node.is(NodeFlag.fail | NodeFlag.myself)) return;
   context.log("notice", `FAIL message received from ${senderId} about ${failedId}`);
   setFailed(context, node);

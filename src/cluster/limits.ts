@@ -6,6 +6,14 @@ export const tickMs = 100;
 /** In a healthy cluster, a tick may come late by the node timeout divided by this. */
 export const tickSlackFraction = 16;
 
+/**
+ * A tick that is late by the node timeout divided by `lateTickFraction` shows overload. For `overloadNodeTimeouts` after
+ * it, silent links are kept `overloadPatience` times as long.
+ */
+export const lateTickFraction = 8;
+export const overloadNodeTimeouts = 2;
+export const overloadPatience = 8;
+
 /** How often a random peer is pinged, and the number of candidates: the one with the oldest pong is chosen. */
 export const randomPingPeriodMs = 1000;
 export const randomPingCandidates = 5;

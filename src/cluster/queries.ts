@@ -155,6 +155,8 @@ export class ClusterQueries {
     readonly port: number;
     readonly isPrimary: boolean;
     readonly isFailed: boolean;
+    /** When its last message arrived. */
+    readonly dataReceivedMs: number;
   } | null {
     const node = this.context.state.find(nodeId);
     return (
@@ -163,6 +165,7 @@ export class ClusterQueries {
         port: node.port,
         isPrimary: !node.isReplica,
         isFailed: node.isFailed,
+        dataReceivedMs: node.dataReceivedMs,
       }
     );
   }

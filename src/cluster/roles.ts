@@ -48,7 +48,7 @@ export function setPrimary(context: ClusterContext, primary: ClusterNode): void 
   noteNextPrimary(context, primary);
   state.unassignAll(myself);
   if (myself.isPrimary) {
-    context.demotedMs = state.state === "ok" ? context.nowMs : 0;
+    context.dataCurrentMs = state.state === "ok" ? context.nowMs : 0;
     myself.flags &= ~(NodeFlag.primary | NodeFlag.migrateTo);
     myself.flags |= NodeFlag.replica;
     state.closeAllSlots();

@@ -9,7 +9,15 @@ import { suspectIfOverdue } from "./failure.ts";
 import { sendPing } from "./gossip.ts";
 import { advanceHandOver } from "./hand-over.ts";
 import { handshakeExpired, repeatMeet } from "./handshake.ts";
-import { randomPingCandidates, randomPingPeriodMs, tickSlackFraction } from "./limits.ts";
+import {
+  lateTickFraction,
+  overloadNodeTimeouts,
+  overloadPatience,
+  randomPingCandidates,
+  randomPingPeriodMs,
+  tickMs,
+  tickSlackFraction,
+} from "./limits.ts";
 import { closeLink, closeOldUnknownLinks, lookupExpired, openLink } from "./links.ts";
 import { advanceManualFailover, expireManualFailover } from "./manual-failover.ts";
 import { deleteNode } from "./members.ts";
@@ -20,6 +28,7 @@ import type { ClusterNode } from "./state.ts";
 
 export function onTick(context: ClusterContext): void {
   const { state, myself } = context;
+  noteOverload(context);
   connectNodes(context);
   if (context.nowMs >= context.nextRandomPingMs) {
     // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.
@@ -63,6 +72,14 @@ export function tickSlackMs({ state, manual, options, nowMs }: ClusterContext): 
   return options.nodeTimeoutMs / tickSlackFraction;
 }
 
+function noteOverload(context: ClusterContext): void {
+  const { nowMs, lastTickMs, options } = context;
+  context.lastTickMs = nowMs;
+  const lateMs = nowMs - lastTickMs - tickMs;
+  if (lastTickMs === 0 || lateMs < options.nodeTimeoutMs / lateTickFraction) return;
+  context.overloadedUntilMs = nowMs + options.nodeTimeoutMs * overloadNodeTimeouts;
+}
+
 function connectNodes(context: ClusterContext): void {
   const { state } = context;
   state.suspectedCount = 0;
@@ -90,19 +107,24 @@ function pingOldest(context: ClusterContext): void {
   sendPing(context, oldest.link, "ping");
 }
 
+/**
+ * Closes a link on which nothing has arrived for half the timeout: perhaps only the connection is broken. An overloaded
+ * node waits longer, because it may just not have read the reply. New links would add to its load, with TLS by so much
+ * that more links fall silent and the cluster never recovers.
+ */
+function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
+  const { nowMs, options, overloadedUntilMs } = context;
+  const { link, pingSentMs, dataReceivedMs } = node;
+  if (link === null || pingSentMs === 0) return;
+  const timeoutMs = options.nodeTimeoutMs * (nowMs < overloadedUntilMs ? overloadPatience : 1);
+  const silentMs = nowMs - Math.max(pingSentMs, dataReceivedMs);
+  if (nowMs - link.createdMs > timeoutMs && silentMs > timeoutMs / 2) closeLink(context, link);
+}
+
 function checkNode(context: ClusterContext, node: ClusterNode): void {
   const { nowMs, options, manual, myself } = context;
   const halfTimeoutMs = options.nodeTimeoutMs / 2;
-  // Nothing has arrived for half the timeout. Perhaps only the connection is broken, so a new one is opened.
-  if (
-    node.link !== null &&
-    nowMs - node.link.createdMs > options.nodeTimeoutMs &&
-    node.pingSentMs !== 0 &&
-    nowMs - node.pingSentMs > halfTimeoutMs &&
-    nowMs - node.dataReceivedMs > halfTimeoutMs
-  ) {
-    closeLink(context, node.link);
-  }
+  replaceSilentLink(context, node);
   if (node.link !== null) {
     const overdue = node.pingSentMs === 0 && nowMs - node.pongReceivedMs > halfTimeoutMs;
     // The replica that takes over from us is waiting for our offset.

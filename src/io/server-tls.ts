@@ -38,7 +38,9 @@ export class ServerTls {
     directive: "tls-cluster" | "tls-replication",
     side: TlsRole["side"],
   ): OpenSession | undefined {
-    return this.configuration.get(directive) ? this.opener({ side, peerCheck: "yes" }) : undefined;
+    return this.configuration.get(directive)
+      ? this.opener({ side, peerCheck: "yes", neverResumes: true })
+      : undefined;
   }
 
   private opener(role: TlsRole): OpenSession {

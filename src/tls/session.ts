@@ -37,6 +37,8 @@ export const defaultVersions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 export interface TlsRole {
   readonly side: "server" | "client";
   readonly peerCheck: PeerCheck;
+  /** The peer has no use for session tickets, which are expensive to make. */
+  readonly neverResumes?: boolean;
   /** The name that a client asks for (SNI). As in Redis, names in certificates are not compared with anything. */
   readonly serverName?: string | undefined;
 }

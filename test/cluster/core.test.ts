@@ -485,6 +485,18 @@ describe("links", () => {
     expect(effects).toContainEqual({ kind: "closeLink", linkId });
   });
 
+  test("an overloaded node keeps a silent link for longer, but not for ever", () => {
+    const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 4000 }).connect();
+    const closed = { kind: "closeLink", linkId: teller.links.get(a) ?? 0 } as const;
+    const lateTicks = (count: number): ClusterEffect[] =>
+      Array.from({ length: count }, () => {
+        teller.nowMs += 1000;
+        return teller.tick();
+      }).flat();
+    expect(lateTicks(20)).not.toContainEqual(closed);
+    expect(lateTicks(20)).toContainEqual(closed);
+  });
+
   test("events of a closed link are ignored", () => {
     const teller = new Teller(threePrimaries()).connect();
     expect(teller.handle({ kind: "linkClosed", linkId: 999, reason: "x" })).toEqual([]);

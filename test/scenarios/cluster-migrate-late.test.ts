@@ -1,5 +1,6 @@
 /** The last message of an atomic migration arrives late. No write of that time may be lost. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { importTakeOverMsMax } from "../../src/base/limits.ts";
 import { type ClusterMember, TestCluster } from "../support/cluster.ts";
@@ -31,12 +32,13 @@ beforeAll(async () => {
   await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
   const { port } = proxy.address() as AddressInfo;
   cluster = await TestCluster.start({
-    kinds: ["atoll", "atoll"],
-    nodeTimeoutMs: 15_000,
+    kinds: ["atoll", "atoll", "atoll"],
+    nodeTimeoutMs: 3000,
+    args: ["--cluster-require-full-coverage", "no"],
     ownArgs: { 1: ["--cluster-announce-port", String(port)] },
   });
   [source, target] = [cluster.member(0), cluster.member(1)];
-  await cluster.form(2);
+  await cluster.form(3);
   await until(async () => (await source.viewOf(target))?.port === port, 30_000);
 }, 60_000);
 
@@ -45,15 +47,19 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-/** Moves the slot of a key. After `disturb`, a client writes to the source. Returns its reply. */
-async function writeDuringHandOver(key: string, disturb: (held: Held) => unknown): Promise<string> {
+async function offerSlotOf(key: string): Promise<Held> {
   const slot = hashSlot(key);
   const holding = new Promise<Held>((resolve) => {
     onHeld = resolve;
   });
-  const writer = await source.running.connect();
   await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
-  const held = await holding;
+  return holding;
+}
+
+/** Moves the slot of a key. After `disturb`, a client writes to the source. Returns its reply. */
+async function writeDuringHandOver(key: string, disturb: (held: Held) => unknown): Promise<string> {
+  const writer = await source.running.connect();
+  const held = await offerSlotOf(key);
   await disturb(held);
   await writer.must("PING");
   const reply = writer.call("SET", key, "late");
@@ -68,10 +74,28 @@ test("writes stay paused when it is too late to cancel", async () => {
 });
 
 test("writes stay paused when the source loses the connection", async () => {
-  expect(await writeDuringHandOver("c", (held) => held.cutSource())).toContain("MOVED");
+  expect(await writeDuringHandOver("j", (held) => held.cutSource())).toContain("MOVED");
 });
 
 test("the target refuses the slots when the pause of the source may be over", async () => {
   expect(await writeDuringHandOver("f", () => Bun.sleep(importTakeOverMsMax + 100))).toBe("OK");
   expect(String(await target.call("GET", "f"))).toContain("MOVED");
+});
+
+test("a target that took the slot and crashed before telling anybody does not get it later", async () => {
+  await offerSlotOf("n");
+  const path = `${target.running.directory}/nodes.conf`;
+  const epoch = Number((await target.fields("cluster")).get("cluster_current_epoch")) + 1;
+  await target.kill();
+  // The file as the target would have saved it. Of two lines with a slot, the first one counts.
+  const lines = target.nodesConf.replace(/currentEpoch \d+/, `currentEpoch ${epoch}`).split("\n");
+  const own = lines.find((line) => line.includes("myself")) ?? "";
+  const claim = `${own.replace(/\d+ connected/, `${epoch} connected`)} ${hashSlot("n")}`;
+  writeFileSync(path, [claim, ...lines.filter((line) => line !== own)].join("\n"));
+
+  const writer = await source.running.connect();
+  expect(await writer.call("SET", "n", "later").finally(() => writer.close())).toBe("OK");
+  await target.start();
+  await cluster.untilAgreed();
+  expect(await source.call("GET", "n")).toBe("later");
 });

@@ -157,3 +157,20 @@ scenario(
     simulation.healAndAgree();
   },
 );
+
+scenario(
+  "a primary and its replica restart together, and the replica has more: it takes over",
+  { runs: 4 },
+  (simulation) => {
+    formCluster(simulation, oneEach);
+    const [primary, replica] = [simulation.node("A"), simulation.node("D")];
+    simulation.run(5000);
+    primary.crash();
+    replica.crash();
+    primary.loseData();
+    primary.start();
+    replica.start();
+    simulation.until("D serves", 5000, () => replica.serves(100));
+    simulation.healAndAgree();
+  },
+);

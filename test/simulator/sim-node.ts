@@ -159,6 +159,7 @@ export class SimNode implements Host, Owner {
     this.waiting = null;
     this.replacing = null;
     this.returnedMs = world.nowMs;
+    this.asleepSinceMs = 0;
     this.asleepUntilMs = 0;
     const nowMs = this.clockMs;
     this.written = this.disk;

@@ -6,6 +6,8 @@ import {
   exportLagBytes,
   exportPauseMsMax,
   exportRetryMs,
+  exportSilenceNodeTimeouts,
+  importTakeOverMsMax,
   migrationReplyBytesMax,
 } from "../../base/limits.ts";
 import { bulks, encodeReply, type Text } from "../../base/reply.ts";
@@ -16,6 +18,8 @@ import type { Snapshots } from "../persistence/snapshots.ts";
 import type { PrimarySocket } from "../replication/primary-stream.ts";
 import { hasEnded, type JobState, type SlotJob, slotBitmap } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
+
+const notInTime = "The target has not taken over the slots in time";
 
 /**
  * The source's side of a slot migration. It sends a snapshot of the slots as commands, and then all writes to them. When
@@ -29,7 +33,7 @@ import type { Connect } from "./target.ts";
  *   CLUSTER SYNCSLOTS PAUSED                 ->    takes over the slots, and the cluster bus tells all nodes
  *
  * After PAUSED the target decides. Writes that the source accepted now could be lost, so they stay paused until the
- * slots have moved, the target has refused (-ABORTED), or it is too late for the target (`importTakeOverMsMax`).
+ * slots have moved, the target has refused (-ABORTED), or it can no longer get them (`giveUpOffer`).
  */
 export class SlotExport {
   private readonly socket: PrimarySocket;
@@ -213,31 +217,57 @@ export class SlotExport {
 
   private offer(): void {
     this.isOffered = true;
-    this.pauseWrites();
     this.send("CLUSTER", "SYNCSLOTS", "PAUSED");
     this.awaitOwner();
+    const { clock, system } = this.node.modules;
+    const offeredMs = clock.nowMs();
+    system.after(exportPauseMsMax, () => this.giveUpOffer(offeredMs));
   }
 
-  /** Only the end of the job ends the pause. The job fails if its current step takes too long. */
+  /** Only the end of the job ends the pause. The job fails if the target does not confirm the last writes. */
   private pauseWrites(): void {
-    const { node, isOffered } = this;
+    const { node } = this;
     node.pauses.begin("migration", "write", Number.MAX_SAFE_INTEGER);
     node.applyPauses(node.modules.clock.nowMs());
-    node.modules.system.after(exportPauseMsMax, () => {
-      if (isOffered !== this.isOffered) return;
-      this.end("failed", "The target has not taken over the slots in time");
-    });
+    node.modules.system.after(exportPauseMsMax, () => this.fail(notInTime));
+  }
+
+  /**
+   * It is too late for the target to take the slots, but it may have done so without our knowledge. Any later message from
+   * it would have shown that. If it is silent, the job waits until the majority finds that it has failed.
+   */
+  private giveUpOffer(offeredMs: number): void {
+    const { cluster } = this.modules;
+    const { configuration, modules } = this.node;
+    const { queries } = cluster.core;
+    if (this.endIfMoved()) return;
+    const target = queries.node(this.job.targetId);
+    const isSilent = target !== null && target.dataReceivedMs < offeredMs + importTakeOverMsMax;
+    const waitedMs = modules.clock.nowMs() - offeredMs;
+    if (isSilent && target.isFailed) cluster.admin({ kind: "keepSlots" });
+    else if (
+      isSilent &&
+      waitedMs < configuration.get("cluster-node-timeout") * exportSilenceNodeTimeouts
+    ) {
+      modules.system.after(exportRetryMs, () => this.giveUpOffer(offeredMs));
+      return;
+    }
+    this.end("failed", notInTime);
   }
 
   /** Writes continue when this node knows the new owner of the slots, and redirects them. */
   private awaitOwner(): void {
+    if (!this.endIfMoved()) this.node.modules.system.after(1, () => this.awaitOwner());
+  }
+
+  /** Returns true if the job has ended, now or before. */
+  private endIfMoved(): boolean {
     const { queries } = this.modules.cluster.core;
-    if (hasEnded(this.job)) return;
     const { ranges, targetId } = this.job;
     const owners = ranges.map(([first]) => queries.ownerOf(first));
     if (owners.every((id) => id === targetId)) this.complete();
     else if (!owners.includes(queries.myId)) this.end("failed", "Another node has taken the slots");
-    else this.node.modules.system.after(1, () => this.awaitOwner());
+    return hasEnded(this.job);
   }
 
   /** Called when this node has become a replica, and for CLUSTER CANCELSLOTMIGRATIONS. */

@@ -31,8 +31,12 @@ enum Control {
   Mode = 33,
   SessionCacheSize = 42,
   SessionCacheMode = 44,
+  BuildChain = 105,
+  GetChain = 115,
   DhAuto = 118,
 }
+const SSL_BUILD_CHAIN_FLAG_NO_ROOT = 2;
+const SSL_MODE_NO_AUTO_CHAIN = 0x8;
 const SSL_MODE_RELEASE_BUFFERS = 0x10;
 const SSL_SESS_CACHE_OFF = 0;
 const SSL_FILETYPE_PEM = 1;
@@ -51,6 +55,7 @@ export class OpenSslContext implements TlsContext {
     this.check(Number(this.handle), "Failed to create a TLS context");
     this.loadIdentity(settings);
     this.loadAuthorities(settings);
+    this.completeChain();
     this.setAlgorithms(settings);
     this.loadDhParams(settings);
     this.setSessionCache(settings);
@@ -101,6 +106,19 @@ export class OpenSslContext implements TlsContext {
       functions.SSL_CTX_load_verify_locations(this.handle, cText(caFile), cText(caDirectory)),
       fault,
     );
+  }
+
+  /**
+   * OpenSSL completes a single certificate with its authorities in every handshake. This does it once, and leaves out the
+   * root, which the peer has anyway. A chain from the certificate's file stays as it is.
+   */
+  private completeChain(): void {
+    const { SSL_CTX_ctrl } = this.openSsl.functions;
+    const chain = new NativeBuffer(8);
+    SSL_CTX_ctrl(this.handle, Control.GetChain, 0, chain.address);
+    if (chain.bytes.some((byte) => byte !== 0)) return;
+    if (SSL_CTX_ctrl(this.handle, Control.BuildChain, SSL_BUILD_CHAIN_FLAG_NO_ROOT, null) > 0)
+      this.control(Control.Mode, SSL_MODE_NO_AUTO_CHAIN);
   }
 
   private setAlgorithms(settings: TlsSettings): void {

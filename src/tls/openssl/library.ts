@@ -42,6 +42,7 @@ const signatures = {
   SSL_set_bio: { args: [pointer, pointer, pointer], returns: none },
   SSL_set_verify: { args: [pointer, i32, pointer], returns: none },
   SSL_set_session_id_context: { args: [pointer, pointer, i32], returns: i32 },
+  SSL_set_num_tickets: { args: [pointer, unsigned], returns: i32 },
   SSL_set_accept_state: { args: [pointer], returns: none },
   SSL_set_connect_state: { args: [pointer], returns: none },
   SSL_do_handshake: { args: [pointer], returns: i32 },

@@ -44,6 +44,7 @@ export class OpenSslSession implements TlsSession {
       // No certificate is checked when a session is resumed. So one from a port that needs none must not be valid on
       // the cluster bus.
       functions.SSL_set_session_id_context(handle, cText(peerCheck), peerCheck.length);
+      if (this.role.neverResumes) functions.SSL_set_num_tickets(handle, 0);
       functions.SSL_set_accept_state(handle);
       return;
     }
