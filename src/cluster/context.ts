@@ -107,6 +107,8 @@ export class ClusterContext {
   facts: ReplicationFacts = { offset: 0, lastContactMs: 0, linkUp: false, loading: false };
   stats = noStats();
   nextRandomPingMs = 0;
+  /** When the configuration last changed. */
+  changedMs = 0;
   lastTickMs = 0;
   /** Until when this node counts as overloaded, because a tick came very late. */
   overloadedUntilMs = 0;
@@ -200,7 +202,10 @@ export class ClusterContext {
   /** Ends the event. Returns the effects in their order. */
   takeEffects(): ClusterEffect[] {
     const effects = this.localEffects;
-    if (this.due.save) effects.unshift(this.saveEffect());
+    if (this.due.save) {
+      this.changedMs = this.nowMs;
+      effects.unshift(this.saveEffect());
+    }
     this.due.save = false;
     this.due.durable = false;
     for (const effect of this.outgoingEffects) effects.push(effect);

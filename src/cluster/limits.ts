@@ -17,6 +17,8 @@ export const overloadPatience = 8;
 /** How often a random peer is pinged, and the number of candidates: the one with the oldest pong is chosen. */
 export const randomPingPeriodMs = 1000;
 export const randomPingCandidates = 5;
+/** In a settled cluster that ping is left out if the peer was heard within the node timeout divided by this. */
+export const recentMessageFraction = 4;
 
 /** A handshake times out after the node timeout, but not before this time. */
 export const handshakeTimeoutMinMs = 1000;

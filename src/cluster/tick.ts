@@ -15,6 +15,7 @@ import {
   overloadPatience,
   randomPingCandidates,
   randomPingPeriodMs,
+  recentMessageFraction,
   tickMs,
   tickSlackFraction,
 } from "./limits.ts";
@@ -102,9 +103,19 @@ function pingOldest(context: ClusterContext): void {
     if (node.is(NodeFlag.myself | NodeFlag.handshake)) continue;
     if (oldest === null || node.pongReceivedMs < oldest.pongReceivedMs) oldest = node;
   }
-  if (oldest?.link == null) return;
+  if (oldest?.link == null || isPingNeedless(context, oldest)) return;
   context.log("debug", `Pinging node ${oldest.id}`);
   sendPing(context, oldest.link, "ping");
+}
+
+/** When nothing has changed for long, a ping only shows that the peer is alive. A recent message from it does that, too. */
+function isPingNeedless(
+  { nowMs, changedMs, options, state }: ClusterContext,
+  peer: ClusterNode,
+): boolean {
+  const isSettled =
+    state.state === "ok" && state.suspectedCount === 0 && nowMs - changedMs > options.nodeTimeoutMs;
+  return isSettled && nowMs - peer.dataReceivedMs < options.nodeTimeoutMs / recentMessageFraction;
 }
 
 /**

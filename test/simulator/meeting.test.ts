@@ -1,6 +1,6 @@
 /** CLUSTER MEET while messages are late: in the end both know each other, and a forgotten node stays away. */
 import { expect } from "bun:test";
-import { must } from "./layout.ts";
+import { formCluster, must } from "./layout.ts";
 import { scenario } from "./scenario.ts";
 import type { SimNode } from "./sim-node.ts";
 import type { Simulation } from "./simulation.ts";
@@ -56,3 +56,22 @@ scenario("a node that was met and forgotten stays away", { runs: 3 }, (simulatio
   simulation.run(100_000);
   expect([knows(a, b), knows(b, a)]).toEqual([false, true]);
 });
+
+scenario(
+  "a settled cluster sends fewer pings, and more again after a change",
+  { runs: 1, directives: { nodeTimeoutMs: 15_000 } },
+  (simulation) => {
+    formCluster(simulation, []);
+    const node = simulation.node("A");
+    const sent = (): number => Number(/ping_sent:(\d+)/.exec(node.core.queries.info())?.[1]);
+    const pingsInTenSeconds = (): number => {
+      const before = sent();
+      simulation.run(10_000);
+      return sent() - before;
+    };
+    simulation.run(20_000);
+    expect(pingsInTenSeconds()).toBeLessThan(7);
+    node.configure({ announceHostname: "other" });
+    expect(pingsInTenSeconds()).toBeGreaterThan(8);
+  },
+);
