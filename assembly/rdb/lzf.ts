@@ -156,7 +156,9 @@ export function lzfDecompress(input: usize, inLength: i32, output: usize, outLen
     if (control < 32) {
       const count = control + 1;
       if (inEnd - from < count || outEnd - to < count) return 0;
-      copyBytes(to, from, <u32>count);
+      // One copy of a fixed size is fastest. The next items overwrite what is too much.
+      if (count <= 16 && min(inEnd - from, outEnd - to) >= 16) v128.store(to, v128.load(from));
+      else copyBytes(to, from, <u32>count);
       from += count;
       to += count;
       continue;
@@ -170,7 +172,8 @@ export function lzfDecompress(input: usize, inLength: i32, output: usize, outLen
     const back = (((control & 31) << 8) | <usize>load<u8>(from++)) + 1;
     if (to - output < back || outEnd - to < length) return 0;
     if (back >= length) {
-      copyBytes(to, to - back, <u32>length);
+      if (length <= 16 && outEnd - to >= 16) v128.store(to, v128.load(to - back));
+      else copyBytes(to, to - back, <u32>length);
       to += length;
     } else {
       // The source overlaps the target: the copy repeats a pattern.

@@ -40,6 +40,7 @@ import { RdbType } from "./format";
 import { HashTemplates } from "./hash-template";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
+import { copyIfExpected, expectFieldsOf } from "./similar-hashes";
 import { listpackOfZiplist } from "./ziplist";
 import { listpackOfZipmap } from "./zipmap";
 
@@ -200,7 +201,7 @@ function readBlob(): bool {
   const length = RdbString.length;
   const owned = RdbString.owned;
   const whole = canAllocate(<usize>length * 4 + 1024)
-    ? takeBlob(RdbString.ptr, length) && fitBlob()
+    ? takeExpected(RdbString.ptr, length) || (takeBlob(RdbString.ptr, length) && fitBlob())
     : outOfMemory();
   free(owned);
   if (whole) return true;
@@ -209,6 +210,13 @@ function readBlob(): bool {
   else if (Loading.ptr != 0) hashFreeSome(Loading.encoding, Loading.ptr, u32.MAX_VALUE);
   Loading.ptr = 0;
   return false;
+}
+
+function takeExpected(ptr: usize, length: u32): bool {
+  if (Loading.rdbType != <u32>RdbType.HashListpack) return false;
+  Loading.encoding = Encoding.Listpack;
+  Loading.ptr = copyIfExpected(ptr, length, Settings.value(Setting.HashMaxListpackEntries));
+  return Loading.ptr != 0;
 }
 
 /** Converts the string to a listpack. Does not check its elements. */
@@ -272,6 +280,7 @@ function fitBlob(): bool {
   }
   if (lpRepeats(lp, width - 1)) return RdbReader.corrupt();
   Loading.ptr = withNames(lp, width);
+  if (width == 2) expectFieldsOf(Loading.ptr);
   return true;
 }
 

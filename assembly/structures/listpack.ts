@@ -276,17 +276,24 @@ export function lpValid(ptr: usize, length: usize, deep: bool): bool {
   let p = ptr + LP_HEADER;
   let count: u32 = 0;
   while (p != end) {
-    const size = validEntrySize(p, end);
-    if (size == 0) return false;
-    const whole = size + backlenSize(<u32>size);
-    if (size > <u64>length || whole > <u64>(end - p)) return false;
-    const next = p + <usize>whole;
-    if (!isValidBacklen(p, next, <u32>size)) return false;
-    p = next;
+    p = lpAfterValidEntry(p, end);
+    if (p == 0) return false;
     count++;
   }
   const known = <u32>load<u16>(ptr, 4);
   return known == COUNT_UNKNOWN || known == count;
+}
+
+/** Returns the address after the entry at `p`, which is before `end`; 0 if it is invalid or reaches beyond `end`. */
+export function lpAfterValidEntry(p: usize, end: usize): usize {
+  const size = validEntrySize(p, end);
+  if (size == 0 || size >= <u64>(end - p)) return 0;
+  // Nearly always the backlen is one byte.
+  if (size < 128 && <u64>load<u8>(p + <usize>size) == size) return p + <usize>size + 1;
+  const whole = size + backlenSize(<u32>size);
+  if (whole > <u64>(end - p)) return 0;
+  const next = p + <usize>whole;
+  return isValidBacklen(p, next, <u32>size) ? next : 0;
 }
 
 /** Checks the invariants, for tests: the listpack is valid and fits into its allocation. */

@@ -1,8 +1,11 @@
 /** Field names that small hashes share: they must only change the use of memory, never a reply. */
+
 import { describe, expect, test } from "bun:test";
 import { Setting } from "../../assembly/settings.ts";
 import { entry, seeded } from "../assembly/load.ts";
 import { encode, type Instance, Session, sound, startEngines } from "../engine/harness.ts";
+import { signed } from "../engine/payload.ts";
+import { bytes, listpack, text } from "../engine/rdb-file.ts";
 import { describeWithRedis } from "../support/oracle.ts";
 import { startServer } from "../support/server.ts";
 
@@ -49,6 +52,35 @@ function command(random: Random, expiring: boolean): string[] {
 
 for (const instance of await startEngines()) {
   describe(`shared field names (${instance.name})`, () => {
+    test("a hash that resembles the one before is loaded and checked like any other", () => {
+      const session = started(instance);
+      const usual = listpack("name", "Ada", "nama", 7, "city", "London");
+      const restore = (key: string, body: Uint8Array): unknown[] => {
+        session.call("DEL", key);
+        const reply = session.call("RESTORE", key, "0", signed(bytes(16, text(body))));
+        return [String(reply), session.call("HGETALL", key)];
+      };
+      const changed = [...usual].flatMap((byte, at) =>
+        [1, 4, 0x40, 0x80].map((bit) => usual.with(at, byte ^ bit)),
+      );
+      const alone = changed.map((body) => {
+        restore("other", listpack("a", "b"));
+        return restore("changed", body);
+      });
+      const afterSimilar = changed.map((body) => {
+        restore("other", usual);
+        return restore("changed", body);
+      });
+      expect(afterSimilar).toEqual(alone);
+      const whole = restore("changed", usual);
+      expect(uses(instance)).toBe(6);
+      session.call("FLUSHALL");
+      expect(restore("changed", usual)).toEqual(whole);
+      session.call("FLUSHALL");
+      expect(uses(instance)).toBe(0);
+      session.free();
+    });
+
     test("hashes with the same fields share their names", () => {
       const session = started(instance);
       const fields = Array.from({ length: 10 }, (_, index) => `e00000000${index}`);

@@ -46,6 +46,9 @@ export class Name {
   @inline static record(number: u32): usize {
     return load<usize>(directory + ((<usize>number) << 2));
   }
+  @inline static exists(number: u32): bool {
+    return number <= numbersUsed && (Name.record(number) & 1) == 0;
+  }
   @inline static text(number: u32): usize {
     return Name.record(number) + RECORD_TEXT;
   }
