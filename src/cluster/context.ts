@@ -159,6 +159,7 @@ export class ClusterContext {
     failover: false,
   };
   private savedEpochs = "";
+  private savedSlotCount = 0;
   private nextLinkId: LinkId = 1;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
@@ -216,16 +217,20 @@ export class ClusterContext {
 
   /**
    * Epochs, votes and the history of our replicas must never be forgotten once other nodes rely on them, so the save is
-   * durable when any of them has changed. Everything else can be learned again from the other nodes.
+   * durable when any of them has changed. So it is when we have got slots: nobody would tell us again, and clients would be
+   * sent to and fro. Everything else can be learned again from the other nodes.
    */
   private saveEffect(): ClusterEffect {
     const config = toConfig(this.state);
     const { currentEpoch, lastVoteEpoch, heldData = "current", sharedHistory } = config;
     const epochs = config.nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`);
     const promises = [currentEpoch, lastVoteEpoch, heldData, sharedHistory, ...epochs].join();
-    const durable = this.due.durable || promises !== this.savedEpochs;
+    const { slotCount } = this.myself;
+    const vital = this.due.durable || promises !== this.savedEpochs;
+    const durable = vital || slotCount > this.savedSlotCount;
+    this.savedSlotCount = slotCount;
     this.savedEpochs = promises;
-    return { kind: "saveConfig", config, durable };
+    return { kind: "saveConfig", config, durable, vital };
   }
 
   newLinkId(): LinkId {

@@ -54,8 +54,13 @@ export interface SlotStateRange extends SlotState {
 export type LogLevel = "debug" | "verbose" | "notice" | "warning";
 
 export type ClusterEffect =
-  /** Write the whole of nodes.conf: temporary file, fsync if `durable`, rename, fsync of the directory. */
-  | { readonly kind: "saveConfig"; readonly config: ClusterConfig; readonly durable: boolean }
+  /** Write the whole of nodes.conf; if `durable`, wait until it is on disk. If `vital`, the node must end when that fails. */
+  | {
+      readonly kind: "saveConfig";
+      readonly config: ClusterConfig;
+      readonly durable: boolean;
+      readonly vital: boolean;
+    }
   /** Connect to a peer's bus port. The shell reports `linkOpened` or `linkClosed` with this linkId. */
   | {
       readonly kind: "openLink";

@@ -43,8 +43,8 @@ export type OpenedClusterFile =
  * `nodes.conf` on disk. It is locked (flock) while the node runs, so that two nodes never share one. At any time there
  * is a complete, locked file under its name.
  *
- * A durable save writes a temporary file and renames it over the old one; file and directory are fsynced. Other saves
- * overwrite the old text where that is equally safe, or replace the file without waiting for the disk. They are durable
+ * A save writes a temporary file and renames it over the old one, or overwrites the old text where that is equally safe.
+ * A durable save then waits until file and directory are on disk. Other saves are durable
  * within the next ticks; until then, `nodes.conf.synced` is the last version that is on disk. If the disk has no space
  * for a second file, the old one is always overwritten.
  */
@@ -58,6 +58,8 @@ export class ClusterFile {
   private syncingDescriptor = -1;
   /** True while there is a `nodes.conf.synced`. */
   private hasSyncedVersion = false;
+  /** True if the directory on disk is known to name the current file. */
+  private isNameSynced = false;
 
   /** `onWritten` is called with the number of bytes of each save. */
   constructor(
@@ -162,7 +164,7 @@ export class ClusterFile {
     const content = serializeClusterConfig(config);
     const same = Buffer.compare(content, this.lastContent) === 0;
     if (same && (this.synced || !durable)) return undefined;
-    if (durable || !this.overwriteBlock(content)) {
+    if ((durable && !this.isNameSynced) || !this.overwriteBlock(content, durable)) {
       const failure = this.replace(content, durable);
       if (failure !== undefined) {
         try {
@@ -183,7 +185,7 @@ export class ClusterFile {
    * and it takes a tenth of the time. Spaces replace the rest of a longer old text, because the file must not get
    * shorter on disk before its content changes there. Returns false if the file must be replaced instead.
    */
-  private overwriteBlock(content: Uint8Array): boolean {
+  private overwriteBlock(content: Uint8Array, durable: boolean): boolean {
     let file = -1;
     try {
       file = openSync(pathBytes(this.path), "r+");
@@ -192,7 +194,9 @@ export class ClusterFile {
       if (size === 0 || filled.length > blockBytes) return false;
       filled.set(content.subarray(0, -1));
       filled[filled.length - 1] = lineFeed;
-      return writeSync(file, filled, 0, filled.length, 0) === filled.length;
+      if (writeSync(file, filled, 0, filled.length, 0) < filled.length) return false;
+      if (durable) fsyncSync(file);
+      return true;
     } catch {
       return false;
     } finally {
@@ -211,8 +215,10 @@ export class ClusterFile {
       // If the machine stops, the name may already belong to the new file while its data is not on disk.
       if (durable || !this.keepSyncedVersion()) fsyncSync(descriptor);
       renameSync(pathBytes(temporary), pathBytes(this.path));
+      this.isNameSynced = false;
       if (durable) {
         syncDirectory(dirname(this.path));
+        this.isNameSynced = true;
         this.deleteSyncedVersion();
       }
     } catch (reason) {

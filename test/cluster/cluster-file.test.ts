@@ -51,7 +51,7 @@ function loaded(): string {
   return slotRangesText(opened.config?.nodes[0]?.slots ?? emptySlots());
 }
 
-test("small changes overwrite the file in place, durable ones replace it", () => {
+test("small changes overwrite the file in place, large ones replace it", () => {
   file.open();
   expect(file.save(withSlots(1, 3, 5, 7), true)).toBeUndefined();
   const first = inode();
@@ -66,8 +66,7 @@ test("small changes overwrite the file in place, durable ones replace it", () =>
   expect(loaded()).toBe("5");
   expect(inode()).toBe(first);
   expect(file.save(withSlots(6), true)).toBeUndefined();
-  expect(inode()).not.toBe(first);
-  expect(readFileSync(path, "latin1")).toEndWith("lastVoteEpoch 0\n");
+  expect([loaded(), inode()]).toEqual(["6", first]);
   // If more than one block changed, a crash could leave a mixture of old and new ones.
   const second = inode();
   const many = Array.from({ length: 1500 }, (_, i) => i * 2);

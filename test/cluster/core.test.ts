@@ -440,6 +440,8 @@ describe("what is saved", () => {
     expect(durable(setSlot("NODE", a))).toEqual([false]);
     expect(durable(teller.hear(b, { type: "fail", nodeId: a }))).toEqual([false]);
     expect(durable(teller.admin({ kind: "bumpEpoch" }))).toEqual([true]);
+    // The slot comes back without a new epoch.
+    expect(durable(setSlot("NODE", me))).toEqual([true]);
     const vote = teller.hear(replica, { type: "failoverAuthRequest" }, { currentEpoch: 9 });
     expect(durable(vote)).toEqual([true]);
     expect(durable(teller.hear(b, ping("ping"), { configEpoch: 8 }))).toEqual([true]);

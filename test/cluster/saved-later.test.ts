@@ -1,5 +1,5 @@
 /** Tests that changes reported by peers are written to nodes.conf with the next tick. */
-import { test } from "bun:test";
+import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -30,6 +30,17 @@ test("changes that peers report are saved with the next tick", async () => {
       () => `${slots} is saved`,
     );
   }
+  // Each of these is announced at once.
+  const written = async (): Promise<number> =>
+    Number(/nodes_conf\w*:\D*(\d+)/.exec(String(await client.must("INFO", "persistence")))?.[1]);
+  const [before, ownId] = [await written(), String(await client.must("CLUSTER", "MYID"))];
+  for (let slot = 0; slot < 200; slot++) {
+    await other.must("CLUSTER", "SETSLOT", slot, "IMPORTING", ownId);
+    await other.must("CLUSTER", "SETSLOT", slot, "NODE", id);
+    await client.must("PING");
+  }
+  await until(() => saved().includes(" 0-199 "), 10_000);
+  expect(((await written()) - before) / saved().length).toBeLessThan(100);
   await node.signal("SIGKILL");
   client.close();
   other.close();

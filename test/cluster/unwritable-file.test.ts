@@ -35,7 +35,7 @@ test("without disk space for a second file, the first is overwritten in place", 
   expect(saved()).toMatch(/connected 1 3 5 7 9 11\nvars currentEpoch 0 lastVoteEpoch 0\n$/);
   expect(await call("CLUSTER", "DELSLOTS", 3, 5, 7, 9, 11)).toBe("OK");
   expect(await call("CLUSTER", "BUMPEPOCH")).toBe("BUMPED 1");
-  expect(saved()).toMatch(/ 1 connected 1\nvars currentEpoch 1 lastVoteEpoch 0\n$/);
+  expect(saved()).toMatch(/ 1 connected 1\nvars currentEpoch 1 lastVoteEpoch 0 *\n$/);
 });
 
 test("without any disk space, the node continues and saves later, but does not vote", async () => {

@@ -31,6 +31,7 @@ test.each([
   ["a new primary loses power just after a replica has followed it", 49_660],
   ["a new primary restarts, and gets an old claim of the one that it replaced", 53_376],
   ["a new primary fails before the old one has synchronized with it", 59_035],
+  ["a primary loses power just after it has got a slot without a new epoch", 68_142],
 ])("a seed that has found a bug: %s", (_, seed) => {
   expect(runSeed(seed).error).toBeUndefined();
 });

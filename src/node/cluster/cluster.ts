@@ -3,7 +3,7 @@ import { Gate, Setting } from "../../../assembly/settings.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import { isNodeId } from "../../base/identifiers.ts";
 import { Prng } from "../../base/prng.ts";
-import type { BusMessage } from "../../cluster/bus/message.ts";
+import { type BusMessage, SLOT_COUNT } from "../../cluster/bus/message.ts";
 import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId, LogLevel } from "../../cluster/effects.ts";
 import {
@@ -129,8 +129,13 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   /** Called after the data set was loaded from disk: reports which slots contain keys. */
   onDataLoaded(): void {
     const slotsWithKeys: number[] = [];
-    for (let slot = 0; slot < 16384; slot++) {
-      if (this.node.engine.countKeysInSlot(slot) > 0) slotsWithKeys.push(slot);
+    const { engine } = this.node;
+    // The loop would take a tenth of an empty node's start.
+    const hasKeys = Array.from({ length: engine.databaseCount }, (_, at) =>
+      engine.keyCount(at),
+    ).some(Boolean);
+    for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
+      if (engine.countKeysInSlot(slot) > 0) slotsWithKeys.push(slot);
     }
     this.dispatch({ kind: "dataLoaded", slotsWithKeys });
     if (this.core.queries.hasOpenSlots) this.migrations.cleanUpSoon();
@@ -264,7 +269,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
         // Peers repeat what they send, so their changes are saved only once per tick. During a reshard, thousands of
         // messages would otherwise cause as many writes of the file.
         if (this.handledKind === "messages" && !effect.durable) this.unsavedConfig = effect.config;
-        else this.save(effect.config, effect.durable);
+        else this.save(effect.config, effect.durable, effect.vital);
         return;
       case "openLink":
         modules.bus.open(effect.linkId, effect.host, effect.busPort);
@@ -336,10 +341,10 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   }
 
   /**
-   * Saves nodes.conf. Epochs and votes (`durable`) must be saved before they are sent, so a node that cannot save them
+   * Saves nodes.conf. Epochs and votes (`vital`) must be saved before they are sent, so a node that cannot save them
    * exits. Other changes may wait until the disk has space again, because peers repeat them.
    */
-  private save(config: ClusterConfig, durable: boolean): void {
+  private save(config: ClusterConfig, durable = false, vital = false): void {
     const { log } = this.node;
     const failure = this.modules.store.save(config, durable);
     if (failure === undefined) {
@@ -348,7 +353,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       this.unsavedConfig = undefined;
       return;
     }
-    if (durable) {
+    if (vital) {
       log.warning(`Could not write the cluster configuration: ${failure}`);
       log.warning("Fatal: can't update cluster config file.");
       this.modules.exit(1);
@@ -440,7 +445,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     node.stallDeadlineMs = monotonicMs + node.configuration.get("cluster-node-timeout");
     this.dispatch({ kind: "tick" });
     this.migrations.cron();
-    if (this.unsavedConfig !== undefined) this.save(this.unsavedConfig, false);
+    if (this.unsavedConfig !== undefined) this.save(this.unsavedConfig);
     this.modules.store.syncLater();
     redirectBlocked(node, (slot, client) => this.redirect(slot, RedirectKind.Moved, client));
   }
