@@ -205,6 +205,7 @@ export const unauthenticatedOutputBytesMax = 1024;
 export const httpBodyBytesMax = 4096;
 /** Connections without traffic are closed after this time. */
 export const httpIdleSecondsMax = 10;
+export const httpConnectionsMax = 500;
 
 // TLS.
 

@@ -50,33 +50,27 @@ const allRows: readonly CommandRow[] = [
   ...aclCommands,
 ];
 
-const rowsByFullName: ReadonlyMap<string, CommandRow> = new Map(
-  allRows.flatMap((row) => [row, ...row.subcommands]).map((row) => [row.fullName, row]),
-);
+const subcommandRows = allRows.flatMap((row) => row.subcommands);
+const rowsByName: ReadonlyMap<string, CommandRow> = new Map(allRows.map((row) => [row.name, row]));
 
 /** Finds a row by its full name in lower case, whatever `rename-command` has done. ACL rules use these names. */
 export function originalRow(fullName: string): CommandRow | undefined {
-  return rowsByFullName.get(fullName);
+  return rowsByName.get(fullName) ?? subcommandRows.find((row) => row.fullName === fullName);
 }
 
 /** Returns the rows of all commands and subcommands. */
 export function originalRows(): CommandRow[] {
-  return [...rowsByFullName.values()];
+  return allRows.flatMap((row) => [row, ...row.subcommands]);
 }
 
 export const rowsInCategory = memoize((category: Category): readonly CommandRow[] =>
   originalRows().filter((row) => row.categories.includes(category)),
 );
 
-/** What the engine needs to know about one top-level command. */
-export interface EngineRow extends EngineSubcommand {
-  readonly id: Command;
-  readonly group: CommandGroup;
-  readonly subcommands: readonly EngineSubcommand[];
-}
-
 /** What the engine needs to know about a command or a subcommand. */
-export interface EngineSubcommand {
+export interface EngineRow {
+  readonly group: CommandGroup;
+  readonly subcommands: readonly EngineRow[];
   /** The name that clients send, after `rename-command`. */
   readonly name: string;
   readonly arity: number;
@@ -102,7 +96,7 @@ export type Resolved =
 
 export class CommandTable {
   /** By the name that clients send, as Latin-1 text: `rename-command` allows any bytes. */
-  private readonly byName = new Map<string, CommandRow>(allRows.map((row) => [row.name, row]));
+  private readonly byName = new Map(rowsByName);
 
   /** Top-level rows, in the order of the table. */
   get rows(): readonly CommandRow[] {
@@ -157,12 +151,7 @@ export class CommandTable {
 
   /** Returns one row per top-level command, for the engine's own table. */
   engineRows(): EngineRow[] {
-    return [...this.byName].map(([name, row]) => ({
-      ...engineRow(name, row),
-      id: commandId(row.name),
-      group: engineGroups[row.group] ?? CommandGroup.Other,
-      subcommands: row.subcommands.map((child) => engineRow(child.name, child)),
-    }));
+    return Array.from(this.byName, ([name, row]) => engineRow(name, row));
   }
 }
 
@@ -185,12 +174,25 @@ const quickNames: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-function engineRow(name: string, row: CommandRow): EngineSubcommand {
+function engineRow(name: string, row: CommandRow): EngineRow {
   const { arity, host } = row;
   const isHeavy = (row.flags & CommandFlag.Fast) === 0 && !quickNames.has(row.name);
   const flags = isHeavy ? row.flags | CommandFlag.Heavy : row.flags;
   const { first: firstKey, last: lastKey, step } = row.range;
-  return { name, arity, flags, firstKey, lastKey, step, host, stat: statIndex(row) };
+  const group = engineGroups[row.group] ?? CommandGroup.Other;
+  const subcommands = row.subcommands.map((child) => engineRow(child.name, child));
+  return {
+    name,
+    arity,
+    flags,
+    firstKey,
+    lastKey,
+    step,
+    host,
+    stat: statIndex(row),
+    group,
+    subcommands,
+  };
 }
 
 /** Returns the `Command` member of a top-level command, by its original name. */
@@ -206,13 +208,12 @@ for (let id = 0; id < Command.Count; id++) idsByName.set(Command[id]?.toLowerCas
 /** Returns the index of the row's counters in the engine. */
 export function statIndex(row: CommandRow): number {
   const index = statIndexes.get(row.fullName);
-  assert(index !== undefined, `"${row.fullName}" is counted`);
+  assert(index !== undefined, "every row is counted");
   return index;
 }
 
 const statIndexes = new Map<string, number>();
 for (const row of allRows) statIndexes.set(row.fullName, commandId(row.name));
-const subcommandRows = allRows.flatMap((row) => row.subcommands);
 subcommandRows.forEach((row, index) => {
   statIndexes.set(row.fullName, Command.Count + index);
 });

@@ -7,7 +7,7 @@ import {
   type Yield,
 } from "../../assembly/abi.ts";
 import type { Setting } from "../../assembly/settings.ts";
-import { latin1, latin1Part, utf8Text } from "../base/bytes.ts";
+import { latin1, utf8Text, writeLatin1 } from "../base/bytes.ts";
 import { EngineCounters } from "./counters.ts";
 import type { EngineExports } from "./exports.ts";
 import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";
@@ -23,7 +23,6 @@ import { TrackingTable } from "./tracking-table.ts";
 
 /** A row of the command table, as the engine needs it. */
 export interface EngineCommandRow {
-  readonly id: number;
   /** `CommandGroup` */
   readonly group: number;
   /** In lower case. rename-command changes it. */
@@ -37,7 +36,7 @@ export interface EngineCommandRow {
   readonly step: number;
   /** Index of the command's counters for `commandStat`; for a top-level command, its id. */
   readonly stat: number;
-  readonly subcommands: readonly Omit<EngineCommandRow, "id" | "group" | "subcommands">[];
+  readonly subcommands: readonly EngineCommandRow[];
 }
 
 /**
@@ -86,7 +85,7 @@ export class Engine {
     }
     this.databaseCount = options.databases;
     this.memory = new EngineMemory(this.wasm.memory);
-    this.frame = (this.wasm.framePtr() >>> 0) / 4;
+    this.frame = this.wasm.framePtr() >>> 2;
     this.slotStates = this.wasm.slotStatesPtr() >>> 0;
     this.scratch = this.wasm.scratchPtr() >>> 0;
     this.inputRegion = new InputRegion(this.memory, this.wasm.inputPtr() >>> 0);
@@ -120,20 +119,30 @@ export class Engine {
   /** Replaces the whole command table: at the start and after rename-command. */
   setCommands(rows: readonly EngineCommandRow[]): void {
     this.wasm.clearCommands();
-    for (const row of rows) {
-      const top = this.wasm.addCommand(row.id, row.group, ...this.rowValues(row));
-      for (const child of row.subcommands) {
-        this.wasm.addSubcommand(top, child.stat, ...this.rowValues(child));
-      }
-    }
+    for (const row of rows) this.addCommand(row, 0);
   }
 
-  /** Writes the row's name to the scratch region and returns the arguments for the engine. */
-  private rowValues(row: Omit<EngineCommandRow, "id" | "group" | "stat" | "subcommands">) {
-    const name = latin1(row.name);
-    this.memory.write(this.scratch, name);
-    const { arity, flags, firstKey, lastKey, step } = row;
-    return [this.scratch, name.length, arity, flags, firstKey, lastKey, step] as const;
+  /** `parent` is the engine's record of the top-level command; 0 if this is one. */
+  private addCommand(row: EngineCommandRow, parent: number): void {
+    const { wasm, scratch } = this;
+    const { name, stat, group, arity, flags, firstKey, lastKey, step } = row;
+    writeLatin1(this.memory.bytes, name, scratch);
+    if (parent !== 0) {
+      wasm.addSubcommand(parent, stat, scratch, name.length, arity, flags, firstKey, lastKey, step);
+      return;
+    }
+    const top = wasm.addCommand(
+      stat,
+      group,
+      scratch,
+      name.length,
+      arity,
+      flags,
+      firstKey,
+      lastKey,
+      step,
+    );
+    for (const child of row.subcommands) this.addCommand(child, top);
   }
 
   setSetting(setting: Setting, value: number): void {
@@ -160,11 +169,11 @@ export class Engine {
   }
 
   clientWord(client: ClientHandle, field: Client): number {
-    return this.memory.words[client / 4 + field] as number;
+    return this.memory.words[(client >>> 2) + field] as number;
   }
 
   setClientWord(client: ClientHandle, field: Client, value: number): void {
-    this.memory.words[client / 4 + field] = value;
+    this.memory.words[(client >>> 2) + field] = value;
   }
 
   clientFlags(client: ClientHandle): number {
@@ -193,7 +202,7 @@ export class Engine {
 
   private holdsInput(client: ClientHandle): boolean {
     const { words } = this.memory;
-    const at = client / 4;
+    const at = client >>> 2;
     return words[at + Client.QueryPtr] !== 0 || words[at + Client.PendingBulkLength] !== 0;
   }
 
@@ -286,26 +295,39 @@ export class Engine {
     return this.frameWord(Frame.ArgumentCount);
   }
 
+  /** Returns the index in `memory.words` of an argument's address. Its length follows. */
+  private argumentPair(index: number): number {
+    return (this.frameWord(Frame.ArgumentsPtr) >>> 2) + index * 2;
+  }
+
   /** Returns a copy of argument `index` of the current host command. */
   argument(index: number): Uint8Array {
     const words = this.memory.words;
-    const pair = this.frameWord(Frame.ArgumentsPtr) / 4 + index * 2;
+    const pair = this.argumentPair(index);
     return this.memory.copy(words[pair] as number, words[pair + 1] as number);
   }
 
   /** Returns the address of argument `index` in the engine's memory, valid until the next call into the engine. */
   argumentAddress(index: number): number {
-    return this.memory.words[this.frameWord(Frame.ArgumentsPtr) / 4 + index * 2] as number;
+    return this.memory.words[this.argumentPair(index)] as number;
   }
 
   argumentLength(index: number): number {
-    return this.memory.words[this.frameWord(Frame.ArgumentsPtr) / 4 + index * 2 + 1] as number;
+    return this.memory.words[this.argumentPair(index) + 1] as number;
+  }
+
+  /** Returns the sum of the lengths of all arguments. */
+  get argumentBytes(): number {
+    const { words } = this.memory;
+    const end = this.argumentPair(this.argumentCount);
+    let bytes = 0;
+    for (let at = this.argumentPair(0) + 1; at < end; at += 2) bytes += words[at] as number;
+    return bytes;
   }
 
   /** Returns argument `index` with one character for each byte. */
   argumentLatin1(index: number): string {
-    const from = this.argumentAddress(index);
-    return latin1Part(this.memory.bytes, from, from + this.argumentLength(index));
+    return this.memory.text(this.argumentAddress(index), this.argumentLength(index));
   }
 
   /** Returns argument `index`, decoded as UTF-8. */
@@ -516,7 +538,7 @@ export class Engine {
    */
   digestValue(database: number, index: number): string {
     const words = this.memory.words;
-    const pair = this.frameWord(Frame.ArgumentsPtr) / 4 + index * 2;
+    const pair = this.argumentPair(index);
     this.wasm.digestValue(database, words[pair] as number, words[pair + 1] as number);
     return Buffer.from(this.output.view()).toString("hex");
   }

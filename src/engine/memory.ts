@@ -1,4 +1,5 @@
 import { Region } from "../../assembly/abi.ts";
+import { RecentTexts } from "../base/recent-texts.ts";
 
 /** Up to this length a loop, which is compiled inline, is faster than a call of `set`. */
 const loopBytesMax = 64;
@@ -11,17 +12,21 @@ export class EngineMemory {
   private bytesView: Uint8Array;
   private wordsView: Uint32Array;
   private floatsView: Float64Array;
+  private dataView: DataView;
+  private readonly recentTexts = new RecentTexts();
 
   constructor(private readonly memory: WebAssembly.Memory) {
     this.bytesView = new Uint8Array(memory.buffer);
     this.wordsView = new Uint32Array(memory.buffer);
     this.floatsView = new Float64Array(memory.buffer);
+    this.dataView = new DataView(memory.buffer);
   }
 
   private renewViews(): void {
     this.bytesView = new Uint8Array(this.memory.buffer);
     this.wordsView = new Uint32Array(this.memory.buffer);
     this.floatsView = new Float64Array(this.memory.buffer);
+    this.dataView = new DataView(this.memory.buffer);
   }
 
   /** All memory as bytes. A detached view has length 0. */
@@ -39,6 +44,11 @@ export class EngineMemory {
   get floats(): Float64Array {
     if (this.floatsView.length === 0) this.renewViews();
     return this.floatsView;
+  }
+
+  /** Returns `length` bytes at `address` with one character for each. */
+  text(address: number, length: number): string {
+    return this.recentTexts.decode(this.bytes, this.dataView, address, length);
   }
 
   /** Returns a copy of `length` bytes at `address`. */

@@ -39,8 +39,17 @@ export class CompilerPolicy {
     const isLoaded =
       count - this.commandsBefore >= commandsPerCheckMin || this.busyChecks >= busyChecksMin;
     this.commandsBefore = count;
-    this.calmChecks = isLoaded ? 0 : this.calmChecks + 1;
-    const compiles = isLoaded || (this.compiles && this.calmChecks < calmChecksMax);
+    if (isLoaded) this.expectLoad();
+    else if (++this.calmChecks === calmChecksMax) this.setCompiling(false);
+  }
+
+  /** Starts to compile without waiting for the next check. */
+  expectLoad(): void {
+    this.calmChecks = 0;
+    this.setCompiling(true);
+  }
+
+  private setCompiling(compiles: boolean): void {
     if (compiles === this.compiles) return;
     this.compiles = compiles;
     Bun.unsafe.setJITPolicy(compiles ? normal : reluctant);

@@ -1,7 +1,8 @@
-import { httpBodyBytesMax, httpIdleSecondsMax } from "../base/limits.ts";
+import { httpBodyBytesMax, httpConnectionsMax, httpIdleSecondsMax } from "../base/limits.ts";
 import type { HttpModules } from "../http/context.ts";
 import { errorCodeText } from "./disk.ts";
 import { type Listening, listenOnAll } from "./listen.ts";
+import { usesMoreDescriptors } from "./open-files.ts";
 
 /** A page of metrics leaves much more garbage than a connection. */
 const garbagePerRequest = 50;
@@ -55,6 +56,18 @@ export class HttpPort {
     if (this.servers.length > 0)
       log.notice(`Serving /metrics, /healthz and /readyz on HTTP port ${port}`);
     return opened !== undefined;
+  }
+
+  /**
+   * Closes all HTTP connections if they are too many: clients and files need the descriptors. The runtime neither counts
+   * nor limits them, so descriptors that nothing else explains are taken for theirs. Must be called regularly.
+   */
+  limitConnections(): void {
+    if (this.servers.length === 0) return;
+    const { clients, cluster, log } = this.modules.node;
+    if (!usesMoreDescriptors(clients.size + (cluster?.linkCount ?? 0) + httpConnectionsMax)) return;
+    log.warning(`More than ${httpConnectionsMax} HTTP connections: closing all of them`);
+    this.open();
   }
 }
 

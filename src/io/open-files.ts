@@ -1,6 +1,7 @@
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { codeOf } from "./listen.ts";
 
 /** Descriptors reserved for files, listeners and the runtime (CONFIG_MIN_RESERVED_FDS). */
 const reserved = 32;
@@ -34,6 +35,18 @@ export function limitMaxClients(configuration: Configuration, log: Logger): bool
         `try with ${available}`,
   );
   return true;
+}
+
+/** Returns true if more than `count` descriptors are open beside the reserved ones, or if none is left. */
+export function usesMoreDescriptors(count: number): boolean {
+  try {
+    // A new descriptor has the lowest free number.
+    const lowest = openSync("/", "r");
+    closeSync(lowest);
+    return lowest > count + reserved;
+  } catch (reason) {
+    return codeOf(reason) === "EMFILE";
+  }
 }
 
 /** Returns Infinity if the limit cannot be read. */

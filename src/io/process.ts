@@ -20,6 +20,7 @@ export function nodeSystem(options: {
   readonly startDirectory: string;
   readonly loop: EventLoop;
   readonly supervisor: string;
+  readonly expectLoad: () => void;
 }): NodeSystem {
   const { loop } = options;
   return {
@@ -41,6 +42,7 @@ export function nodeSystem(options: {
     soon: (action) => loop.soon(action),
     after: (milliseconds, action) => loop.after(milliseconds, action),
     cancelSlack: () => loop.cancelSlack(),
+    expectLoad: options.expectLoad,
     luaModule,
     serveClients: () => loop.serveNow(),
     releaseMemory: lazyRelease(),

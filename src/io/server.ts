@@ -84,6 +84,9 @@ class Server {
   private readonly tls: ServerTls;
   private readonly listener: Listener;
   private readonly data: DataServices;
+  private readonly compiler = new CompilerPolicy(() =>
+    this.node.engine.counters.stat(Stat.Commands),
+  );
   private cluster: ClusterRuntime | undefined;
   private bus: TcpClusterBus | undefined;
   private http: HttpPort | undefined;
@@ -121,6 +124,7 @@ class Server {
       loop: this.loop,
       startDirectory: loaded.directory,
       supervisor: this.supervision.supervisor,
+      expectLoad: () => this.compiler.expectLoad(),
     });
     const clock = new SystemClock();
     this.node = new Node({ engine, configuration, commands, log: this.log, clock, system });
@@ -360,15 +364,15 @@ class Server {
   }
 
   private runCron(): void {
-    const { cron, engine } = this.node;
+    const { cron } = this.node;
     const garbage = new GarbageWatch(
       () => this.listener.acceptedCount + (this.http?.garbage ?? 0) + (this.bus?.openedCount ?? 0),
     );
-    const compiler = new CompilerPolicy(() => engine.counters.stat(Stat.Commands));
     const tick = (): void => {
       cron.tick();
-      compiler.check();
+      this.compiler.check();
       garbage.check();
+      this.http?.limitConnections();
       this.loop.after(cron.intervalMs, tick, cron.slackMs);
     };
     this.loop.after(cron.intervalMs, tick);

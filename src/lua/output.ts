@@ -13,6 +13,11 @@ export class LuaOutput {
   length = 0;
   private address = 0;
   private capacity = 0;
+  /** One array of each short length, for `take`. */
+  private readonly shortCopies = Array.from(
+    { length: shortMax },
+    (_, length) => new Uint8Array(length),
+  );
 
   constructor(private readonly vm: { readonly api: LuaApi; readonly bytes: Uint8Array }) {}
 
@@ -63,10 +68,11 @@ export class LuaOutput {
     this.length = start;
   }
 
-  /** Removes the bytes from `start` on, and returns a copy. */
+  /** Removes the bytes from `start` on, and returns a copy that is valid until the next call. */
   take(start: number): Uint8Array {
-    const taken = new Uint8Array(this.length - start);
-    copyBytes(taken, 0, this.vm.bytes, this.address + start, taken.length);
+    const length = this.length - start;
+    const taken = length < shortMax ? this.shortCopies[length]! : new Uint8Array(length);
+    copyBytes(taken, 0, this.vm.bytes, this.address + start, length);
     this.length = start;
     return taken;
   }

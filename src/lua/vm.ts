@@ -22,6 +22,11 @@ class LuaJump {}
 const jump = new LuaJump();
 
 const scratchBytes = 256;
+/**
+ * Lua collects garbage whenever its memory has doubled, and marks all libraries each time. With this many unused bytes,
+ * short scripts cause far fewer collections.
+ */
+const ballastBytes = 128 * 1024;
 const pageBytes = 65_536;
 
 export class LuaVm {
@@ -56,6 +61,8 @@ export class LuaVm {
     this.scratch = this.api.malloc(scratchBytes);
     this.running = this.main;
     this.watchdog.watch(this.main);
+    this.api.lua_newuserdata(this.main, ballastBytes);
+    this.api.luaL_ref(this.main, registryIndex);
   }
 
   /**
@@ -308,7 +315,7 @@ export class LuaVm {
 
   /** Returns the bytes that Lua uses for values. */
   get usedBytes(): number {
-    return this.api.lua_gc(this.main, gcCount, 0) * 1024;
+    return this.api.lua_gc(this.main, gcCount, 0) * 1024 - ballastBytes;
   }
 
   /** Returns the size of the whole memory, which never shrinks. */

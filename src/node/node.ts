@@ -41,6 +41,8 @@ import { Tracking } from "./tracking/tracking.ts";
 
 /** The operating system as the node uses it; `src/io/process.ts` provides it. */
 export interface NodeSystem {
+  /** Announces much work, so that the runtime compiles the code for it. */
+  expectLoad?(): void;
   readonly pid: number;
   readonly executable: string;
   /** Absolute path of the configuration file; empty if there is none. */
@@ -199,7 +201,8 @@ export class Node implements ExecutionHost {
       subscriptionsOf: (client) => this.publisher.countsOf(client),
     });
     for (const row of commands.rows) {
-      for (const each of [row, ...row.subcommands]) this.rows[statIndex(each)] = each;
+      this.rows[statIndex(row)] = row;
+      for (const child of row.subcommands) this.rows[statIndex(child)] = child;
     }
     engine.setCommands(commands.engineRows());
   }

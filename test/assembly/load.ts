@@ -5,6 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buildStale, outputDirectory } from "../../build/wasm.ts";
+import { memoize } from "../../src/base/memoize.ts";
 
 /** Results of 64 bits are bigint, all others are numbers; booleans are 0 and 1. */
 type Exported = (...args: (number | bigint)[]) => number;
@@ -50,13 +51,17 @@ export function takeText(build: Build, at: number, length: number): string {
 /** Bytes at the end of the linear memory that a test may overwrite. */
 export const SCRATCH_BYTES = 16 * 1024 * 1024;
 
+/** Instances share their module, so that the runtime optimizes its code only once. */
+const moduleOf = memoize(async (name: Build["name"]) => {
+  await buildStale(["engine-release", "engine-verify"]);
+  return WebAssembly.compile(await readFile(join(outputDirectory, `${name}.wasm`)));
+});
+
 /** Returns new instances of `engine-release` and `engine-verify`. */
 export async function loadBuilds(): Promise<Build[]> {
-  await buildStale(["engine-release", "engine-verify"]);
   const builds: Build[] = [];
   for (const name of ["engine-release", "engine-verify"] as const) {
-    const code = await readFile(join(outputDirectory, `${name}.wasm`));
-    const { instance } = await WebAssembly.instantiate(code, {});
+    const instance = new WebAssembly.Instance(await moduleOf(name));
     const memory = instance.exports["memory"] as WebAssembly.Memory;
     builds.push({
       name,

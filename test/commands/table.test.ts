@@ -27,8 +27,8 @@ test("COMMAND INFO and DOCS describe a command once, however often its name is g
 
 test("every top-level command has a unique ID", () => {
   const rows = table.engineRows();
-  expect(new Set(rows.map((row) => row.id)).size).toBe(rows.length);
-  for (const { id } of rows) expect(id > Command.None && id < Command.Count).toBe(true);
+  expect(new Set(rows.map((row) => row.stat)).size).toBe(rows.length);
+  for (const { stat: id } of rows) expect(id > Command.None && id < Command.Count).toBe(true);
 });
 
 test("the last fixed key is within the minimum number of arguments", () => {
@@ -123,7 +123,7 @@ test("rename-command renames, removes and refuses; COMMAND still shows the origi
   expect(renamed.lookup("flushall")).toBeUndefined();
   expect(renamed.lookup("CONF|GET")?.fullName).toBe("config|get");
   const row = renamed.engineRows().find((candidate) => candidate.name === "conf");
-  expect(row?.id).toBe(Command.Config);
+  expect(row?.stat).toBe(Command.Config);
 });
 
 test("categories follow from flags", () => {

@@ -75,9 +75,9 @@ function plainCalls(): { id: Command; flags: number; argv: string[] }[] {
   const skipped = new Set([Command.Multi, Command.Exec, Command.Discard, Command.Select]);
   return new CommandTable()
     .engineRows()
-    .filter((row) => !skipped.has(row.id) && row.subcommands.length === 0)
+    .filter((row) => !skipped.has(row.stat) && row.subcommands.length === 0)
     .map((row) => ({
-      id: row.id,
+      id: row.stat,
       flags: row.flags,
       argv: [row.name, ...Array.from({ length: Math.abs(row.arity) - 1 }, () => "1")],
     }));

@@ -53,6 +53,21 @@ test("unusual requests are answered or refused", async () => {
   }
 });
 
+test("a flood of connections is closed, and the port stays open", async () => {
+  const node = await HttpNode.start();
+  const flood: RespClient[] = [];
+  for (let count = 0; count < 600; count++) {
+    await RespClient.connect({ port: node.httpPort }).then(
+      (client) => flood.push(client),
+      () => 0,
+    );
+  }
+  await node.server.untilLogged(/HTTP connections: closing.*Serving/s);
+  await expect(flood[0]?.next()).rejects.toThrow();
+  for (const client of flood) client.close();
+  expect((await fetch(`http://127.0.0.1:${node.httpPort}/healthz`)).status).toBe(200);
+});
+
 test("a replica is ready only when it has loaded its data and follows its primary", async () => {
   const primary = await HttpNode.start("--repl-diskless-sync-delay", "0");
   const replica = await HttpNode.start(

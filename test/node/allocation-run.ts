@@ -41,6 +41,7 @@ const node = new Node({
     startDirectory: ".",
     loop: runtimeLoop,
     supervisor: "no",
+    expectLoad: () => undefined,
   }),
 });
 openDataServices(node);

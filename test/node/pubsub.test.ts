@@ -41,6 +41,7 @@ test("counting the listeners of many names makes no view of each name", () => {
   const count = 100_000;
   const engine = {
     argumentCount: count + 2,
+    argumentBytes: count * name.length,
     memory: { bytes: name },
     argumentAddress: () => 0,
     argumentLength: () => name.length,

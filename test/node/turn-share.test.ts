@@ -85,3 +85,10 @@ test("small input is not delayed when no client waits", () => {
   bench.receive("b", 4);
   expect(bench.turn()).toBe(false);
 });
+
+test("in a turn that is used up, a client still runs a few host commands", () => {
+  const { share } = new Bench();
+  share.begin(0);
+  expect(share.isOverForHostCommands(100.1, 100)).toBe(false);
+  expect(share.isOverForHostCommands(101, 100)).toBe(true);
+});

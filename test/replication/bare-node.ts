@@ -25,6 +25,7 @@ export function bareNode(engine: Engine): Node {
       startDirectory: ".",
       loop: runtimeLoop,
       supervisor: "no",
+      expectLoad: () => undefined,
     }),
   });
 }

@@ -4,6 +4,10 @@
  */
 export const scripts: readonly string[] = `
 return 1
+KEYS.x=1 ARGV[1]=nil
+return {type(KEYS.x), ARGV}
+table.insert(KEYS,'k3') setmetatable(ARGV,{__index=function() return 1 end})
+return {KEYS, type(ARGV[3])}
 x=1
 return x
 redis.call=nil

@@ -35,6 +35,14 @@ test("large requests are logged with their size, whatever runs them", async () =
   expect(await shared.call("COMMANDLOG", "LEN", "large-reply")).toBe(0);
 });
 
+test("so is a large PUBSUB NUMSUB, which does not take the general path", async () => {
+  const line = ["PUBSUB", "NUMSUB", large];
+  await shared.call(...line);
+  expect(await logged("large-request")).toEqual([
+    [encodeCommand(line).length, ["PUBSUB", "NUMSUB", cut]],
+  ]);
+});
+
 test("large replies are logged for the command that has caused them", async () => {
   const script = ["EVAL", "return redis.call('get', 'k')", "0"];
   const lines = [["GET", "k"], script, script];

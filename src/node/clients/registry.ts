@@ -163,11 +163,18 @@ export class ClientRegistry {
 
 /** Returns the length of a command as a RESP array; 0 without arguments. */
 export function encodedBytes(command: readonly Uint8Array[]): number {
-  if (command.length === 0) return 0;
+  return command.length === 0 ? 0 : commandBytes(command.length, (index) => command[index]!.length);
+}
+
+/** Does the same for a command that is given by the lengths of its `count` arguments. */
+export function commandBytes(count: number, lengthOf: (index: number) => number): number {
   const headerBytes = (value: number): number => 3 + String(value).length;
-  const bulkBytes = (argument: Uint8Array): number =>
-    headerBytes(argument.length) + argument.length + 2;
-  return command.reduce((sum, it) => sum + bulkBytes(it), headerBytes(command.length));
+  let bytes = headerBytes(count);
+  for (let index = 0; index < count; index++) {
+    const length = lengthOf(index);
+    bytes += headerBytes(length) + length + 2;
+  }
+  return bytes;
 }
 
 /** Redis counts a paused client as blocked, too. */

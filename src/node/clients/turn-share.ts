@@ -1,4 +1,4 @@
-import { inputSliceMs } from "../../base/limits.ts";
+import { hostCommandsMsMin, inputSliceMs } from "../../base/limits.ts";
 import type { Clock } from "../clock.ts";
 
 /**
@@ -29,6 +29,11 @@ export class TurnShare<Client> {
 
   isOver(nowMs: number): boolean {
     return nowMs >= this.endMs;
+  }
+
+  /** The engine yields for each host command. A client that began at `startedMs` gets more than one of them per turn. */
+  isOverForHostCommands(nowMs: number, startedMs: number): boolean {
+    return this.isOver(nowMs) && nowMs >= startedMs + hostCommandsMsMin;
   }
 
   /** Continues the client in a later turn. */

@@ -30,6 +30,7 @@ export interface ExecutionHost {
     readonly clock: Clock;
     readonly commands: CommandTable;
     readonly system: {
+      expectLoad?(): void;
       after(milliseconds: number, action: () => void): void;
       soon(action: () => void): void;
       serveClients(): void;

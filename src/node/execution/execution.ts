@@ -1,5 +1,4 @@
 import { Frame, Region, Yield } from "../../../assembly/abi.ts";
-import { hostCommandsMsMin } from "../../base/limits.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { InputRegion } from "../../engine/memory.ts";
@@ -49,7 +48,7 @@ export class Execution {
     this.turnShare = parking.turnShare;
     this.blocking = new Blocking(node, parts);
     this.hostCommands = new HostCommands(node, parts);
-    this.quick = new QuickCalls(node, timing, replies);
+    this.quick = new QuickCalls(node, call, timing, replies);
   }
 
   get current(): Client | undefined {
@@ -197,11 +196,16 @@ export class Execution {
           parking.closeForInputLimit(client);
           return;
       }
-      call.segmentStartMs = this.node.modules.clock.monotonicMs();
+      const { endedMs } = this.quick;
+      const hasTime = yielded === Yield.Host && endedMs > call.segmentStartMs;
+      call.segmentStartMs = hasTime ? endedMs : this.node.modules.clock.monotonicMs();
+      const isOver =
+        yielded === Yield.Host
+          ? this.turnShare.isOverForHostCommands(call.segmentStartMs, startedMs)
+          : this.turnShare.isOver(call.segmentStartMs);
       // During a script there is no later turn.
-      const isOver = call.suspended === undefined && this.turnShare.isOver(call.segmentStartMs);
-      const isEarly = yielded === Yield.Host && call.segmentStartMs < startedMs + hostCommandsMsMin;
-      if (isOver && !isEarly && parking.yieldTurn(client, measuredCommands)) return;
+      if (isOver && call.suspended === undefined && parking.yieldTurn(client, measuredCommands))
+        return;
       // A transaction has one time from beginning to end: no key expires in the middle of it.
       if (this.engine.frameWord(Frame.InsideExec) === 0) {
         call.nowMs = this.node.modules.clock.wallMs(call.segmentStartMs);

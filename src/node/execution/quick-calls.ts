@@ -2,12 +2,15 @@ import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import { Command, CommandFlag } from "../../../assembly/command-ids.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
+import { memoize } from "../../base/memoize.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Client } from "../clients/client.ts";
+import { commandBytes } from "../clients/registry.ts";
 import type { ScriptCall } from "../scripts/script-run.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 import type { HostCommandStat } from "../stats/command-stats.ts";
+import type { CurrentCall } from "./current-call.ts";
 import type { ExecutionHost } from "./execution-host.ts";
 import type { Replies } from "./replies.ts";
 import { listenerCountsReply } from "./subscription-counts.ts";
@@ -18,8 +21,12 @@ import { sampleEvery, type Timing, timedCallsMin } from "./timing.ts";
  * that other host commands need.
  */
 export class QuickCalls {
+  /** Monotonic time at the end of the last call that was measured. */
+  endedMs = 0;
+
   constructor(
     private readonly node: ExecutionHost,
+    private readonly call: CurrentCall,
     private readonly timing: Timing,
     private readonly replies: Replies,
   ) {}
@@ -27,8 +34,9 @@ export class QuickCalls {
   /** Returns false when the current command is none of these, or needs the general path. */
   run(client: Client): boolean {
     const { engine } = this.node;
-    if (this.node.monitors.isActive || this.mayBeLarge()) return false;
     const id = engine.frameWord(Frame.CommandId);
+    if (engine.argumentCount > manyArguments) this.node.modules.system.expectLoad?.();
+    if (this.node.monitors.isActive || (id !== Command.PubSub && this.mayBeLarge())) return false;
     const repliedBefore = engine.replyLength;
     if (!this.runById(client, id)) return false;
     const replyBytes = engine.replyLength - repliedBefore;
@@ -39,10 +47,15 @@ export class QuickCalls {
   /** Returns true if the request may belong in COMMANDLOG. The general path measures it exactly. */
   private mayBeLarge(): boolean {
     const { engine, largeRequests } = this.node;
-    const count = engine.argumentCount;
-    let bytes = (count + 1) * framingBytesMax;
-    for (let index = 0; index < count; index++) bytes += engine.argumentLength(index);
-    return bytes >= largeRequests.threshold;
+    const framingBytes = (engine.argumentCount + 1) * framingBytesMax;
+    return framingBytes + engine.argumentBytes >= largeRequests.threshold;
+  }
+
+  private logIfLarge(client: Client): void {
+    const { engine, largeRequests, modules } = this.node;
+    const bytes = commandBytes(engine.argumentCount, (index) => engine.argumentLength(index));
+    if (bytes < largeRequests.threshold) return;
+    largeRequests.add(client, modules.clock.nowMs(), bytes, this.loggedCommand(false));
   }
 
   private logLargeReply(client: Client, id: Command, bytes: number): void {
@@ -85,6 +98,7 @@ export class QuickCalls {
     client.hostCommand = `pubsub|${word}`;
     if (!engine.reply(listenerCountsReply(engine, topics))) this.node.drop(client);
     this.measure(client, this.node.commandStats.of(client.hostCommand), 1, startedMs);
+    if (this.mayBeLarge()) this.logIfLarge(client);
     return true;
   }
 
@@ -135,7 +149,9 @@ export class QuickCalls {
     const { engine } = node;
     const keyCount = this.keyCount();
     if (keyCount === undefined || !this.isPlain(client, ClientFlag.Executing)) return false;
-    const startedMs = node.modules.clock.monotonicMs();
+    // Reading the clock takes a thirtieth of a short script. After another host command the last reading is still good.
+    const startedMs =
+      client.hostCommand === "" ? node.modules.clock.monotonicMs() : this.call.segmentStartMs;
     if (engine.eventsLength > 0) this.replies.takeEvents();
     const row = node.rowOf(id) as CommandRow;
     client.hostCommand = row.fullName;
@@ -193,7 +209,8 @@ export class QuickCalls {
     if (weight === 0) return;
     const { node, timing } = this;
     const { engine } = node;
-    const elapsed = (node.modules.clock.monotonicMs() - startedMs) * 1000;
+    this.endedMs = node.modules.clock.monotonicMs();
+    const elapsed = (this.endedMs - startedMs) * 1000;
     stat.microseconds += elapsed * weight;
     if (node.tuning.trackLatency) stat.latency.add(elapsed, weight);
     timing.noteLatency(node.rowOf(engine.frameWord(Frame.CommandId)), elapsed);
@@ -203,11 +220,13 @@ export class QuickCalls {
   }
 }
 
+/** With more arguments than this, a single host command is worth compiling its code. */
+const manyArguments = 5000;
 /** RESP adds at most this many bytes to an argument. */
 const framingBytesMax = 16;
 
-const smallIntegers = Array.from({ length: 128 }, (_, value) => latin1(`:${value}\r\n`));
+const smallIntegerReply = memoize((value: number) => latin1(`:${value}\r\n`));
 
 function integerReply(value: number): Uint8Array {
-  return smallIntegers[value] ?? latin1(`:${value}\r\n`);
+  return value < 128 ? smallIntegerReply(value) : latin1(`:${value}\r\n`);
 }

@@ -57,10 +57,7 @@ export class Replies {
   /** Disconnects a replica that caused a reply: it may receive only the replication stream (networking.c). */
   private disconnectReplica(client: Client): void {
     const { clients, log, engine } = this.node;
-    const reply = engine.memory.bytes.subarray(
-      engine.replyAddress,
-      engine.replyAddress + engine.replyLength,
-    );
+    const reply = engine.replyView();
     if (reply[0] === 0x2d) {
       // A command that was refused has not replaced the name of the host's last one.
       client.hostCommand = "";

@@ -18,11 +18,7 @@ const shortNameMax = 64;
 export function listenerCountsReply(engine: Engine, topics: Listeners): Uint8Array {
   const { argumentCount } = engine;
   const memory = engine.memory.bytes;
-  let length = itemBytesMax;
-  for (let index = 2; index < argumentCount; index++) {
-    length += itemBytesMax + engine.argumentLength(index);
-  }
-  const reply = new Uint8Array(length);
+  const reply = new Uint8Array(argumentCount * itemBytesMax + engine.argumentBytes);
   let at = putNumber(reply, 0, 0x2a, 2 * (argumentCount - 2));
   for (let index = 2; index < argumentCount; index++) {
     const start = engine.argumentAddress(index);

@@ -215,7 +215,7 @@ export class Snapshots {
     const tookMs = clock.monotonicMs() - began;
     if (tookMs < snapshotStepMs)
       this.stepBytes = Math.min(2 * this.stepBytes, snapshotStepBytesMax);
-    else if (tookMs > snapshotSliceMs) {
+    else if (tookMs > 2 * snapshotStepMs) {
       this.stepBytes = Math.max(this.stepBytes / 2, snapshotStepBytesMin);
     }
     return result;

@@ -71,7 +71,7 @@ export class FunctionLibraries implements LibraryStore {
   }
 
   find(name: string): LibraryFunction | undefined {
-    return this.functions.get(name.toLowerCase());
+    return this.functions.get(name) ?? this.functions.get(name.toLowerCase());
   }
 
   get functionCount(): number {

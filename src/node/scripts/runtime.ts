@@ -2,6 +2,7 @@
  * Runs Lua functions and the commands that they call. There are two: one for EVAL, one for function libraries, as in
  * Redis. The commands run in the engine: see `src/engine/script-calls.ts`.
  */
+
 import { Client as Field, Yield } from "../../../assembly/abi.ts";
 import { latin1, untilZero } from "../../base/bytes.ts";
 import { encodeReply, error, type ReplyValue } from "../../base/reply.ts";
@@ -11,6 +12,7 @@ import { LuaGlobals } from "../../lua/globals.ts";
 import { numberText } from "../../lua/number-text.ts";
 import { copyBytes } from "../../lua/output.ts";
 import { LuaVm } from "../../lua/vm.ts";
+import { ArgumentTable } from "./argument-table.ts";
 import { countedField, LuaReplies } from "./lua-replies.ts";
 import { LuaResult } from "./lua-result.ts";
 import { osLibrary, redisLibrary } from "./redis-library.ts";
@@ -20,9 +22,9 @@ import type { ScriptHost, ScriptRun } from "./script-run.ts";
 const memoryMax = 512 * 1024 * 1024;
 /** An instance whose memory has grown by more than this is replaced: memory never shrinks. */
 const growthKept = 64 * 1024 * 1024;
-/** Places on the stack of the main state: see `prepare`. */
+/** What always lies on the stack of the main state. KEYS and ARGV lie between these. */
 const globalsAt = 1;
-const handlerAt = 2;
+const handlerAt = 4;
 
 /** Ends a script at once. An error of Lua would not: scripts can catch it, and loop in an error handler. */
 class Interruption extends Error {}
@@ -32,6 +34,8 @@ export class ScriptRuntime {
   readonly globals: LuaGlobals;
   private readonly replies: LuaReplies;
   private readonly result: LuaResult;
+  private readonly keys: ArgumentTable;
+  private readonly argv: ArgumentTable;
   /** The engine's record for the commands of scripts. */
   private handle: ClientHandle = 0;
   run: ScriptRun | undefined;
@@ -55,6 +59,8 @@ export class ScriptRuntime {
     this.result = new LuaResult(this.vm);
     const redis = redisLibrary(this, this.vm, host);
     this.globals = new LuaGlobals(this.vm, { redis, server: redis, os: osLibrary(this.vm, host) });
+    this.keys = new ArgumentTable(this.vm, "KEYS", globalsAt);
+    this.argv = new ArgumentTable(this.vm, "ARGV", globalsAt);
     const [handler = 0] = this.vm.addFunctions([(state) => this.addPlace(state)]);
     this.vm.pushFunction(this.vm.main, handler);
   }
@@ -178,27 +184,28 @@ export class ScriptRuntime {
 
   /** Pushes the function. Keys and arguments become its parameters, or the variables KEYS and ARGV. */
   private pushArguments({ call, isFunction }: ScriptRun, reference: number): void {
-    const { vm } = this;
-    const { api, main } = vm;
+    const { api, main } = this.vm;
     api.lua_rawgeti(main, registryIndex, reference);
-    if (!isFunction) vm.pushText(main, "KEYS");
-    this.pushTable(3, 3 + call.keyCount);
-    if (!isFunction) vm.pushText(main, "ARGV");
-    this.pushTable(3 + call.keyCount, this.host.engine.argumentCount);
-    if (isFunction) return;
-    api.lua_rawset(main, globalsAt);
-    api.lua_rawset(main, globalsAt);
+    const keysEnd = 3 + call.keyCount;
+    this.fillTable(isFunction ? undefined : this.keys, 3, keysEnd);
+    this.fillTable(isFunction ? undefined : this.argv, keysEnd, this.host.engine.argumentCount);
   }
 
-  private pushTable(from: number, end: number): void {
+  /** Puts arguments of the command into a variable, or into a new table on top of the stack. */
+  private fillTable(variable: ArgumentTable | undefined, from: number, end: number): void {
     const { vm } = this;
     const { engine } = this.host;
-    const { main } = vm;
-    const { bytes } = engine.memory;
-    vm.api.lua_createtable(main, end - from, 0);
+    const { api, main } = vm;
+    if (variable === undefined) api.lua_createtable(main, end - from, 0);
+    else variable.prepare(end - from);
     for (let index = from; index < end; index++) {
-      vm.pushBytes(main, bytes, engine.argumentAddress(index), engine.argumentLength(index));
-      vm.api.lua_rawseti(main, -2, index - from + 1);
+      vm.pushBytes(
+        main,
+        engine.memory.bytes,
+        engine.argumentAddress(index),
+        engine.argumentLength(index),
+      );
+      api.lua_rawseti(main, variable?.at ?? -2, index - from + 1);
     }
   }
 
@@ -345,8 +352,8 @@ export class ScriptRuntime {
     let at = base + count * 8;
     for (let index = 0; index < count; index++) {
       const length = lengths[index] as number;
-      words[base / 4 + index * 2] = at;
-      words[base / 4 + index * 2 + 1] = length;
+      words[(base >>> 2) + index * 2] = at;
+      words[(base >>> 2) + index * 2 + 1] = length;
       copyBytes(bytes, at, vm.bytes, addresses[index] as number, length);
       at += length;
     }
