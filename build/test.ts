@@ -91,6 +91,8 @@ async function runTests(
       `--timeout=${TEST_TIMEOUT_MS}`,
       // One process per core.
       "--parallel",
+      // Files share the modules of their process. Compiling them again for each file would double the time.
+      "--no-isolate",
       "--reporter=junit",
       `--reporter-outfile=${report}`,
       ...(patterns.length > 0 ? patterns : ["./test"]),

@@ -85,6 +85,8 @@ export interface ClusterHooks {
   readonly historyBeforeStart: string;
   /** nodes.conf was old when this process started, and the data may be, too. */
   readonly hadOldFile: boolean;
+  /** Called when a synchronization is complete. At the next tick the link may be down again, as if there had been none. */
+  onReplicationChanged(): void;
   /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string): void;
   /**

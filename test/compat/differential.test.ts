@@ -2,7 +2,9 @@
  * Sends random commands from fixed seeds to redis-server 7.0.15 and to Atoll. The replies must be equal. ATOLL_SEED
  * selects the seed; `bun test/compat/differential.ts --commands 1000000` runs longer.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { effort } from "../support/effort.ts";
 import { describeWithRedis } from "../support/oracle.ts";
 import { runDifferential } from "./differential.ts";
 import { generateSteps } from "./differential-generate.ts";
@@ -11,7 +13,7 @@ import { tinyEncodings } from "./differential-settings.ts";
 import { command, observer } from "./differential-step.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 70_000);
-const commands = 40_000;
+const commands = effort(10_000, 40_000);
 
 describeWithRedis("replicas of the other kind have the same data after random commands", () => {
   let pair: Pair;

@@ -2,8 +2,10 @@
  * Engines for tests: both WASM builds, used through the host's `Engine` class, and clients that call them as
  * `src/node/execution/` does. Host commands are answered by a substitute.
  */
+
 import { Client, type ClientFlag, Frame, RedirectKind, Yield } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
+import { latin1Text } from "../../src/base/bytes.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { Engine } from "../../src/engine/engine.ts";
 import type { EngineExports } from "../../src/engine/exports.ts";
@@ -47,13 +49,11 @@ export type Reply = string | number | null | Reply[] | { error: string };
 
 /** Encodes a request as RESP. Texts have one character per byte. */
 export function encode(argv: readonly (string | Uint8Array)[]): Buffer {
-  const parts: Buffer[] = [Buffer.from(`*${argv.length}\r\n`)];
+  let request = `*${argv.length}\r\n`;
   for (const argument of argv) {
-    const bytes =
-      typeof argument === "string" ? Buffer.from(argument, "latin1") : Buffer.from(argument);
-    parts.push(Buffer.from(`$${bytes.length}\r\n`), bytes, Buffer.from("\r\n"));
+    request += `$${argument.length}\r\n${typeof argument === "string" ? argument : latin1Text(argument)}\r\n`;
   }
-  return Buffer.concat(parts);
+  return Buffer.from(request, "latin1");
 }
 
 /** Returns the substitute host's reply as RESP text; "park" leaves the client parked. */

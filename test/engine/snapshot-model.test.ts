@@ -2,10 +2,12 @@
  * Takes snapshots of random data of all types during random writes, in both forms. The loaded data must have the digest
  * of the data set at the start of the snapshot. Slices of a few elements end in all possible places.
  */
+
 import { describe, expect, test } from "bun:test";
 import { ClientFlag, LoadStatus, SnapshotForm, Yield } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
 import { seeded } from "../assembly/load.ts";
+import { effort } from "../support/effort.ts";
 import { encode, type Instance, type Reply, Session, sound, startEngines } from "./harness.ts";
 import { header, loadAll, NOW, snapshotOf, takeSnapshotBytes } from "./rdb-support.ts";
 
@@ -136,7 +138,9 @@ for (const [build, instance] of (await startEngines()).entries()) {
   target.engine.setSetting(Setting.Replica, 1);
 
   describe(`snapshots under writes (${name})`, () => {
-    for (let seed = 1; seed <= 12; seed++) {
+    // Without full effort, the builds share the seeds.
+    const first = name === "engine-verify" ? 1 : effort(2, 1);
+    for (let seed = first; seed <= 12; seed += effort(2, 1)) {
       const form = seed <= 8 ? SnapshotForm.Rdb : SnapshotForm.Commands;
       test(`seed ${seed}, ${SnapshotForm[form]}`, () => {
         const random = seeded(seed * 31);

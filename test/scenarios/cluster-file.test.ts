@@ -2,6 +2,7 @@
  * Tests nodes.conf on disk. It must survive kill -9 at any moment, belong to only one node, and stay unchanged when it
  * is damaged.
  */
+
 import { afterEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -12,11 +13,12 @@ import type { ClusterConfig } from "../../src/cluster/nodes-conf.ts";
 import { parseClusterConfig } from "../../src/cluster/nodes-conf-read.ts";
 import { hasSlot } from "../../src/cluster/slot-bitmap.ts";
 import { TestCluster, useExecutable } from "../support/cluster.ts";
+import { effort } from "../support/effort.ts";
 import { freePort } from "../support/ports.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { spawnServer, type TestServer } from "../support/server.ts";
 
-const KILLS = 120;
+const KILLS = effort(25, 120);
 /** One in this many processes is killed during its start, the others after their first changes. */
 const EARLY_KILLS = 4;
 const START_MS = 100;

@@ -52,9 +52,8 @@ test("a node of an idle cluster wakes up for little except its peers' messages",
   });
   try {
     await cluster.form(3);
-    for (const member of cluster.members) {
-      expect(await sleepsAtRest(member.running.pid)).toBeLessThan(6);
-    }
+    const rates = await Promise.all(cluster.members.map(({ pid }) => sleepsAtRest(pid)));
+    expect(Math.max(...rates)).toBeLessThan(6);
   } finally {
     await cluster.stop();
   }

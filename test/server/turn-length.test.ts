@@ -2,14 +2,16 @@
  * No turn of the event loop may be long when data is deleted, however large it is: values with many elements are freed
  * in slices. Measured inside the process, in processor time, so that other work on the machine does not count.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { loadThreadUsage } from "../../src/io/thread-usage.ts";
+import { effort } from "../support/effort.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../support/server.ts";
 import { expectShortTurns, stopMeter } from "../support/turns.ts";
 import { infoFields } from "./support.ts";
 
-const elementCount = 1_000_000;
+const elementCount = effort(400_000, 1_000_000);
 const perCommand = 5000;
 /** For each type, the command that adds elements and the arguments for one element. */
 const fillers: Readonly<
@@ -67,7 +69,7 @@ describe("DEBUG TURN-LENGTH", () => {
   });
 });
 
-describe("short turns while a million elements are deleted", () => {
+describe("short turns while large values are deleted", () => {
   let server: TestServer;
   let client: RespClient;
 
@@ -141,7 +143,7 @@ describe("short turns while a million elements are deleted", () => {
 });
 
 describe("short turns while one slot has many keys", () => {
-  const keyCount = 400_000;
+  const keyCount = effort(200_000, 400_000);
   const perWrite = 2000;
   let server: TestServer;
   let client: RespClient;

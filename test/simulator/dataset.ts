@@ -42,6 +42,7 @@ export interface DataWorld {
 
 /** The machine that has this data. */
 export interface Owner {
+  onReplicationChanged(): void;
   readonly name: string;
   readonly id: string;
   readonly port: number;
@@ -332,11 +333,13 @@ export class Dataset implements Host {
   private handle(event: ReplicationEvent): void {
     const { core } = this;
     if (core === null) return;
+    const wasLinkUp = core.linkUp;
     for (const effect of core.handle(event, this.owner.clockMs)) {
       if (this.core !== core) return;
       this.perform(effect);
     }
     this.pump();
+    if (!wasLinkUp && core.linkUp) this.owner.onReplicationChanged();
   }
 
   /** Sends the stream to the replicas. */

@@ -102,16 +102,21 @@ function runOne(seed: number, nodes: number | undefined): boolean {
 /** Measures a large cluster. The first node timeout is left out: until then pings are not as rare as later. */
 function measureScale(size: number, timeoutSeconds: number): void {
   const timeoutMs = timeoutSeconds * 1000;
-  const cluster = new LargeCluster(size - (size % 2), timeoutMs);
+  const newCluster = (): LargeCluster => new LargeCluster(size - (size % 2), timeoutMs);
+  let cluster = newCluster();
   const result = cluster.measure(timeoutMs, timeoutMs / 2);
   say(`${size} nodes, node timeout ${timeoutSeconds} s; for each node:`);
   say(`  sent                   ${(result.bytesPerSecond / 1e6).toFixed(3)} MB/s`);
   say(`  messages sent          ${result.messagesPerSecond.toFixed(0)} /s`);
   say(`  processor              ${(result.busyMsPerSecond / 10).toFixed(2)} % of a core`);
-  for (const [what, times] of [
-    ["the end of a primary", result.crash],
-    ["the loss of its machine", result.silence],
-  ] as const) {
+  for (const silently of [false, true]) {
+    if (silently) {
+      // The reports of the first failure would make the second one much slower to simulate.
+      cluster = newCluster();
+      cluster.run(timeoutMs);
+    }
+    const times = cluster.measureFailure(silently);
+    const what = silently ? "the loss of its machine" : "the end of a primary";
     say(`from ${what} until all nodes know:`);
     say(`  its failure            ${(times.failedMs / 1000).toFixed(1)} s`);
     say(`  the new primary        ${(times.replacedMs / 1000).toFixed(1)} s`);

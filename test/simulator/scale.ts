@@ -25,8 +25,6 @@ export interface ScaleResult {
   readonly messagesPerSecond: number;
   /** Processor time of one node, in milliseconds for each second. */
   readonly busyMsPerSecond: number;
-  readonly crash: FailureTimes;
-  readonly silence: FailureTimes;
 }
 
 /** From the end of a primary until all nodes know that it has failed, and until all know the new one. */
@@ -226,9 +224,7 @@ export class LargeCluster {
     const bytesPerSecond = this.bytes / nodeSeconds;
     const coreMs = (user + system) / 1000 / nodeSeconds;
     const busyMsPerSecond = coreMs + messagesPerSecond * this.codecMs();
-    const crash = this.measureFailure(false);
-    const silence = this.measureFailure(true);
-    return { bytesPerSecond, messagesPerSecond, busyMsPerSecond, crash, silence };
+    return { bytesPerSecond, messagesPerSecond, busyMsPerSecond };
   }
 
   /** Returns the processor time to encode and to decode one message. */

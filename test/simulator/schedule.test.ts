@@ -1,5 +1,7 @@
 /** A few of the random schedules of `npm run simulate`. Faults planted into the cores must make them fail. */
+
 import { expect, test } from "bun:test";
+import { effort } from "../support/effort.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { formCluster, must } from "./layout.ts";
 import { runSeed } from "./random.ts";
@@ -8,7 +10,7 @@ import { runSchedule, scheduleOptions } from "./schedule.ts";
 import type { Sabotage } from "./sim-node.ts";
 import { Simulation } from "./simulation.ts";
 
-const seedCount = 2000;
+const seedCount = effort(200, 2000);
 const large = { nodes: 7, rounds: 2, events: 10 };
 
 scenario(
@@ -32,6 +34,7 @@ test.each([
   ["a new primary restarts, and gets an old claim of the one that it replaced", 53_376],
   ["a new primary fails before the old one has synchronized with it", 59_035],
   ["a primary loses power just after it has got a slot without a new epoch", 68_142],
+  ["a primary fails just after a replica's first synchronization", 80_434],
 ])("a seed that has found a bug: %s", (_, seed) => {
   expect(runSeed(seed).error).toBeUndefined();
 });

@@ -267,16 +267,16 @@ export class SimNode implements Host, Owner {
   handle(event: ClusterEvent): void {
     const { core } = this;
     if (!this.up) return;
-    const { facts = unchanged, state } = this.world.sabotage;
-    this.report(facts(this.data.facts));
+    this.onReplicationChanged();
     if (!this.up || core !== this.core) return;
     const effects = core.handle(event, this.clockMs);
-    state?.(core["context"].state);
+    this.world.sabotage.state?.(core["context"].state);
     this.perform(effects);
   }
 
   /** Tells the core about replication when something has changed, as the server does. */
-  private report(facts: ReplicationFacts): void {
+  onReplicationChanged(): void {
+    const facts = (this.world.sabotage.facts ?? unchanged)(this.data.facts);
     if (this.lastFacts !== null && areSameFacts(facts, this.lastFacts)) return;
     this.lastFacts = facts;
     this.perform(this.core.handle({ kind: "replication", facts }, this.clockMs));

@@ -40,12 +40,15 @@ export type Address =
 
 /** Encodes one command as an array of bulk strings. */
 export function encodeCommand(args: readonly Argument[]): Buffer {
-  const parts: Buffer[] = [Buffer.from(`*${args.length}\r\n`)];
+  const parts: Uint8Array[] = [];
+  let text = `*${args.length}\r\n`;
   for (const arg of args) {
-    const body = typeof arg === "object" ? Buffer.from(arg) : Buffer.from(String(arg));
-    parts.push(Buffer.from(`$${body.length}\r\n`), body, Buffer.from("\r\n"));
+    if (typeof arg === "object") {
+      parts.push(Buffer.from(`${text}$${arg.length}\r\n`), arg);
+      text = "\r\n";
+    } else text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
   }
-  return Buffer.concat(parts);
+  return parts.length === 0 ? Buffer.from(text) : Buffer.concat([...parts, Buffer.from(text)]);
 }
 
 export class RespClient {

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { seeded } from "../assembly/load.ts";
 import { type Reply, Session, sound, startEngines } from "../engine/harness.ts";
 import { signed } from "../engine/payload.ts";
+import { effort } from "../support/effort.ts";
 import { testWithRedis } from "../support/oracle.ts";
 import { startServer } from "../support/server.ts";
 import { asSent, limit, limits, randomCommand, randomWord } from "./list-support.ts";
@@ -9,7 +10,7 @@ import { asSent, limit, limits, randomCommand, randomWord } from "./list-support
 /** Payloads of lists: what DUMP writes, and what RESTORE accepts and refuses. */
 
 /** Number of damaged payloads per build. */
-const rounds = Number(process.env["ATOLL_COUNT"] ?? 20_000);
+const rounds = Number(process.env["ATOLL_COUNT"] ?? effort(4000, 20_000));
 
 for (const instance of await startEngines()) {
   const session = new Session(instance);

@@ -177,8 +177,12 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     this.reportsSoon = true;
     this.node.modules.system.after(catchUpPollMs, () => {
       this.reportsSoon = false;
-      this.dispatch({ kind: "replication", facts: this.readFacts() });
+      this.onReplicationChanged();
     });
+  }
+
+  onReplicationChanged(): void {
+    this.dispatch({ kind: "replication", facts: this.readFacts() });
   }
 
   private readFacts(): ReplicationFacts {

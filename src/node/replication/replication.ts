@@ -366,10 +366,12 @@ export class NodeReplication implements ReplicationHooks {
 
   private handle(event: ReplicationEvent): void {
     this.node.takeJournal();
+    const wasLinkUp = this.core.linkUp;
     const effects = this.core.handle(event, this.node.modules.clock.nowMs());
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
       this.applyState();
+      if (!wasLinkUp && this.core.linkUp) this.node.cluster?.onReplicationChanged();
     });
     if (this.outputs.hasStreaming) this.flushSoon();
   }
