@@ -45,16 +45,17 @@ export async function moveAtOnce(
   move: AtomicMove,
 ): Promise<"moved" | "failed" | "denied"> {
   const { source, target, slots } = move;
-  const job = await (move.family === "redis" ? startImport : startExport)(manager, move);
-  if (job === undefined) return "failed";
-  const keysBefore = await countKeys(manager, target);
-  const keysToMove = manager.progress === undefined ? 0 : await countKeysOf(manager, move);
   let isCancelled = false;
   const cancel = (): void => {
     isCancelled = true;
   };
+  // This comes first: otherwise an early Ctrl-C would end the tool and leave the migration running.
   process.on("SIGINT", cancel);
   try {
+    const job = await (move.family === "redis" ? startImport : startExport)(manager, move);
+    if (job === undefined) return "failed";
+    const keysBefore = await countKeys(manager, target);
+    const keysToMove = manager.progress === undefined ? 0 : await countKeysOf(manager, move);
     for (;;) {
       const { state, reason } = await job.status();
       if (state === "done") break;
