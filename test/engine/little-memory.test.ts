@@ -2,7 +2,6 @@
  * Runs every command and every host call with little memory left, or with a refusal at any check for memory. Nothing
  * may trap, each command must get a reply, and the data set must match the journal.
  */
-
 import { beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +11,6 @@ import { type Build, entry, loadBuilds } from "../assembly/load.ts";
 import { Coverage } from "../compat/differential-coverage.ts";
 import { generateSteps } from "../compat/differential-generate.ts";
 import type { Step } from "../compat/differential-step.ts";
-import { effort } from "../support/effort.ts";
 import { type Instance, Session, startEngine } from "./harness.ts";
 import { isRefusal, type PressedEngine } from "./little-memory.ts";
 import { runWithLittleMemory } from "./little-memory-run.ts";
@@ -20,7 +18,7 @@ import { header, loadAll, NOW, takeSnapshotBytes } from "./rdb-support.ts";
 
 /** ATOLL_SEED repeats one seed; ATOLL_SEEDS sets how many seeds to run. */
 const firstSeed = Number(process.env["ATOLL_SEED"] ?? 1);
-const seedCount = Number(process.env["ATOLL_SEEDS"] ?? effort(1, 2));
+const seedCount = Number(process.env["ATOLL_SEEDS"] ?? 2);
 const stepCount = 1200;
 
 beforeAll(async () => {
