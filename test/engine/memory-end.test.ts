@@ -103,6 +103,8 @@ test("replies that do not fit into memory become one error each, also in EXEC", 
     expect(isOom(session.call("MGET", ...many(60)))).toBe(true);
     expect(isOom(session.call("MGET", ...many(60), "small", "none"))).toBe(true);
     expect(session.call("GET", "small")).toBe("v");
+    // The queue needs some room, however little the last key has left.
+    session.call("DEL", "x0", "x1", "x2");
     session.call("MULTI");
     for (let index = 0; index < 300; index++)
       session.call("GET", index % 3 === 0 ? "small" : "big");
