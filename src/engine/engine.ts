@@ -142,7 +142,7 @@ export class Engine {
       lastKey,
       step,
     );
-    for (const child of row.subcommands) this.addCommand(child, top);
+    if (top !== 0) for (const child of row.subcommands) this.addCommand(child, top);
   }
 
   setSetting(setting: Setting, value: number): void {

@@ -4,7 +4,7 @@ import type { LuaVm } from "../../lua/vm.ts";
 const tableWords = { metatable: 2, hashPart: 4, arrayLength: 7 } as const;
 
 /**
- * The global variable KEYS or ARGV. To create and collect these tables takes a fifth of the time of a short script. Scripts
+ * The global variable KEYS or ARGV. To create and collect these tables is much of the work of a short script. Scripts
  * cannot keep anything for later calls, so a table is used again if nothing but its elements has changed.
  */
 export class ArgumentTable {
