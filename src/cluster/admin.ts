@@ -58,7 +58,7 @@ function run(context: ClusterContext, command: AdminCommand): AdminReply {
     case "setSlot":
       return setSlot(context, command);
     case "keepSlots":
-      outbidUnheardClaim(context);
+      outbidUnheardClaim(context, "The target of a migration");
       return okReply;
     case "dropSlots":
       return dropSlots(context, command.slots);

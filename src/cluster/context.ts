@@ -14,7 +14,7 @@ import {
   type MessageTypeName,
 } from "./bus/message.ts";
 import { toConfig } from "./config.ts";
-import type { ClusterEffect, LinkId, LogLevel } from "./effects.ts";
+import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
 import type { ReplicationFacts } from "./events.ts";
 import { announcedPorts } from "./identity.ts";
 import type { ClusterOptions } from "./options.ts";
@@ -119,6 +119,8 @@ export class ClusterContext {
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
   election = noElection();
+  /** The replica of ours that last asked for votes, until the result is known. */
+  candidate: { readonly node: ClusterNode; readonly requestedMs: number } | null = null;
   /**
    * When this replica's data was last known to be current without a link to the primary: it served clients until it became
    * a replica, or its primary asked to be replaced. 0: never.
@@ -217,7 +219,7 @@ export class ClusterContext {
 
   /**
    * Epochs, votes and the history of our replicas must never be forgotten once other nodes rely on them, so the save is
-   * durable when any of them has changed. So it is when we have got slots: nobody would tell us again, and clients would be
+   * vital when any of them has changed. It is durable when we have got slots: nobody would tell us again, and clients would be
    * sent to and fro. Everything else can be learned again from the other nodes.
    */
   private saveEffect(): ClusterEffect {
@@ -226,11 +228,11 @@ export class ClusterContext {
     const epochs = config.nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`);
     const promises = [currentEpoch, lastVoteEpoch, heldData, sharedHistory, ...epochs].join();
     const { slotCount } = this.myself;
-    const vital = this.due.durable || promises !== this.savedEpochs;
-    const durable = vital || slotCount > this.savedSlotCount;
+    let need: SaveNeed = slotCount > this.savedSlotCount ? "durable" : "written";
+    if (this.due.durable || promises !== this.savedEpochs) need = "vital";
     this.savedSlotCount = slotCount;
     this.savedEpochs = promises;
-    return { kind: "saveConfig", config, durable, vital };
+    return { kind: "saveConfig", config, need };
   }
 
   newLinkId(): LinkId {

@@ -2,10 +2,7 @@
  * The effects that the cluster core returns. Its shell, the code around the core, performs them.
  *
  * Effects are performed strictly in the order of the list, each one completed before the next begins. State is saved
- * before it is sent: the messages, replies and promotions that depend on a `saveConfig` come after it. If it is
- * `durable`, it is complete only when the file and its directory entry are fsynced. Otherwise it is complete when the
- * operating system has the data, which then survives the end of the process and reaches the disk soon after. If the
- * save fails, the shell must end the process ("Fatal: can't update cluster config file."): no later effect may happen.
+ * before it is sent: the messages, replies and promotions that depend on a `saveConfig` come after it.
  *
  * Byte arrays in effects are never written to again, so the shell may keep them.
  */
@@ -53,14 +50,16 @@ export interface SlotStateRange extends SlotState {
 
 export type LogLevel = "debug" | "verbose" | "notice" | "warning";
 
+/**
+ * When a save of nodes.conf is complete. `written`: the operating system has the data, which then survives the end of the
+ * process. `durable`: it is fsynced. `vital`: likewise, and if that fails the shell must end the process, because no later
+ * effect may happen.
+ */
+export type SaveNeed = "written" | "durable" | "vital";
+
 export type ClusterEffect =
-  /** Write the whole of nodes.conf; if `durable`, wait until it is on disk. If `vital`, the node must end when that fails. */
-  | {
-      readonly kind: "saveConfig";
-      readonly config: ClusterConfig;
-      readonly durable: boolean;
-      readonly vital: boolean;
-    }
+  /** Write the whole of nodes.conf. */
+  | { readonly kind: "saveConfig"; readonly config: ClusterConfig; readonly need: SaveNeed }
   /** Connect to a peer's bus port. The shell reports `linkOpened` or `linkClosed` with this linkId. */
   | {
       readonly kind: "openLink";

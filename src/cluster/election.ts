@@ -5,11 +5,13 @@
  * epoch, even after a crash.
  * Source: Redis Cluster Specification, "Replica election and promotion".
  */
+
 import { type BusMessage, MessageFlag, NodeFlag, SLOT_COUNT } from "./bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "./context.ts";
-import { nextEpoch } from "./epochs.ts";
+import { nextEpoch, outbidUnheardClaim } from "./epochs.ts";
 import { broadcastPong } from "./gossip.ts";
 import { isHandingOver } from "./hand-over.ts";
+import { mayBeOutdated } from "./health.ts";
 import { lacksData } from "./held-data.ts";
 import {
   cannotFailoverQuietMs,
@@ -35,7 +37,7 @@ import { hasVote } from "./voters.ts";
  */
 export function advanceElection(context: ClusterContext): void {
   context.due.failover = false;
-  const { election, manual, nowMs, options } = context;
+  const { election, manual, nowMs } = context;
   const manualReady = manual.canStart && nowMs < manual.endMs - manualFailoverMarginMs;
   if (!mayReplacePrimary(context, manualReady)) {
     // The reason for the election no longer exists. The next failure needs new votes.
@@ -50,10 +52,7 @@ export function advanceElection(context: ClusterContext): void {
     logCannotFailover(context, "dataAge");
     return;
   }
-  const timeoutMs = Math.max(
-    options.nodeTimeoutMs * electionTimeoutNodeTimeouts,
-    electionTimeoutMinMs,
-  );
+  const timeoutMs = electionTimeoutMs(context);
   const ageMs = nowMs - election.startMs;
   if (ageMs > timeoutMs * 2) {
     scheduleElection(context);
@@ -65,6 +64,10 @@ export function advanceElection(context: ClusterContext): void {
   else if (!election.requested) requestVotes(context);
   else if (election.votes.size >= context.state.quorum) winElection(context);
   else logCannotFailover(context, "waitingVotes");
+}
+
+function electionTimeoutMs({ options }: ClusterContext): number {
+  return Math.max(options.nodeTimeoutMs * electionTimeoutNodeTimeouts, electionTimeoutMinMs);
 }
 
 function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boolean {
@@ -218,6 +221,7 @@ export function onVoteRequest(
   request: BusMessage,
 ): void {
   const { state, myself, nowMs } = context;
+  if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
   if (!hasVote(state, myself)) return;
   const refusal = voteRefusal(context, sender, request);
   if (refusal !== null) {
@@ -232,6 +236,23 @@ export function onVoteRequest(
     context.send(sender.link, context.message({ type: "failoverAuthAck" }));
   }
   context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
+}
+
+/**
+ * Keeps our slots when a replica of ours fails during its election, which it may have won. (In Redis it takes them when it
+ * returns, and all writes made since are lost.)
+ */
+export function watchCandidate(context: ClusterContext): void {
+  const { candidate, myself, state } = context;
+  if (candidate === null) return;
+  const { node, requestedMs } = candidate;
+  const hasLost = node.dataReceivedMs - requestedMs > electionTimeoutMs(context);
+  if (hasLost || node.primary !== myself || !myself.isPrimary) {
+    context.candidate = null;
+  } else if (node.isFailed && state.state === "ok" && !mayBeOutdated(context)) {
+    context.candidate = null;
+    outbidUnheardClaim(context, "A replica that had asked for votes");
+  }
 }
 
 function voteRefusal(

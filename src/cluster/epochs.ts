@@ -33,12 +33,12 @@ export function bumpEpochWithoutConsensus(context: ClusterContext): boolean {
 }
 
 /**
- * The target of a migration may have taken our slots under the next epoch, and failed before it told anybody. We take the
- * epoch after that, so that it cannot get the slots with its old data when it returns.
+ * Another node (`who`, for the log) may have taken our slots under the next epoch, and failed before it told anybody. We
+ * take the epoch after that, so that it cannot get the slots with its old data when it returns.
  */
-export function outbidUnheardClaim(context: ClusterContext): void {
+export function outbidUnheardClaim(context: ClusterContext, who: string): void {
   const epoch = nextEpoch(nextEpoch(context.state.maxEpoch));
-  context.log("warning", `The target of a migration has failed. configEpoch set to ${epoch}`);
+  context.log("warning", `${who} has failed. configEpoch set to ${epoch}`);
   adoptEpoch(context, epoch);
 }
 

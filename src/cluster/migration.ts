@@ -55,6 +55,8 @@ export function migrateIfSpare(context: ClusterContext, census: ShardCounts): vo
   // After a failover, the primary's former replicas need time to reconnect to it.
   if (target === null || candidate !== myself) return;
   if (nowMs - target.orphanedMs <= migrationDelayMs) return;
+  // Our primary may just have failed, and we may be the only replica that can replace it.
+  if (!context.facts.linkUp) return;
   context.log("warning", `Migrating to orphaned master ${target.id}`);
   setPrimary(context, target);
 }

@@ -4,7 +4,7 @@
  */
 import { NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
-import { advanceElection } from "./election.ts";
+import { advanceElection, watchCandidate } from "./election.ts";
 import { suspectIfOverdue } from "./failure.ts";
 import { sendPing } from "./gossip.ts";
 import { advanceHandOver } from "./hand-over.ts";
@@ -47,6 +47,7 @@ export function onTick(context: ClusterContext): void {
   }
   followGrandPrimary(context);
   advanceHandOver(context);
+  watchCandidate(context);
   if (myself.isReplica && myself.primary !== null) replicate(context, myself.primary);
   expireManualFailover(context);
   if (myself.isReplica) {

@@ -429,7 +429,7 @@ describe("addresses of nodes", () => {
 
 describe("what is saved", () => {
   const durable = (effects: readonly ClusterEffect[]): boolean[] =>
-    effects.flatMap((effect) => (effect.kind === "saveConfig" ? [effect.durable] : []));
+    effects.flatMap((effect) => (effect.kind === "saveConfig" ? [effect.need !== "written"] : []));
 
   test("is durable for epochs and votes, and not for slots, addresses and failures", () => {
     const teller = new Teller(threePrimaries()).connect();

@@ -127,7 +127,9 @@ function main(): void {
   const options = readOptions(process.argv.slice(2));
   const { seed, scale } = options;
   if (scale !== undefined) measureScale(scale, options.timeout ?? 15);
-  else if (!(seed === undefined ? runSeeds(options) : runOne(seed, options.nodes))) process.exit(1);
+  else if (!(seed === undefined ? runSeeds(options) : runOne(seed, options.nodes))) {
+    process.exitCode = 1;
+  }
 }
 
 main();

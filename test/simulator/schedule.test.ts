@@ -35,6 +35,8 @@ test.each([
   ["a new primary fails before the old one has synchronized with it", 59_035],
   ["a primary loses power just after it has got a slot without a new epoch", 68_142],
   ["a primary fails just after a replica's first synchronization", 80_434],
+  ["a spare replica is about to migrate when its primary fails", 5889],
+  ["a replica wins its election, and crashes before anybody hears of it", 41_760],
 ])("a seed that has found a bug: %s", (_, seed) => {
   expect(runSeed(seed).error).toBeUndefined();
 });

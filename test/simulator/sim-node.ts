@@ -339,7 +339,7 @@ export class SimNode implements Host, Owner {
       }
       if (!this.up || this.life !== life) return;
       this.performOne(effect);
-      if (effect.kind !== "saveConfig" || !effect.durable || this.diskMs === 0) continue;
+      if (effect.kind !== "saveConfig" || effect.need === "written" || this.diskMs === 0) continue;
       // The process waits for the disk, and the other effects for the process.
       const waiting = effects.slice(i + 1);
       this.waiting = waiting;
@@ -413,7 +413,7 @@ export class SimNode implements Host, Owner {
       case "saveConfig":
         // The data of its former shard will be replaced.
         if (effect.config.heldData === "foreign") this.returnedMs = world.nowMs;
-        this.save(() => serializeClusterConfig(effect.config), effect.durable);
+        this.save(() => serializeClusterConfig(effect.config), effect.need !== "written");
         return;
       case "openLink": {
         const named = world.nodes.find(({ options }) => options.announceHostname === effect.host);

@@ -87,6 +87,8 @@ export class Simulation implements World {
   }
 
   note(line: string): void {
+    // Every node logs this ten times a second while another is down, which would push out all else.
+    if (line.endsWith("Connection refused")) return;
     this.lines.push(`${String(this.nowMs % 10_000_000).padStart(7)} ${line}`);
     if (this.lines.length > keptLines) this.lines.shift();
   }

@@ -5,7 +5,13 @@ import { isNodeId } from "../../base/identifiers.ts";
 import { Prng } from "../../base/prng.ts";
 import { type BusMessage, SLOT_COUNT } from "../../cluster/bus/message.ts";
 import { ClusterCore } from "../../cluster/core.ts";
-import type { AdminReply, ClusterEffect, LinkId, LogLevel } from "../../cluster/effects.ts";
+import type {
+  AdminReply,
+  ClusterEffect,
+  LinkId,
+  LogLevel,
+  SaveNeed,
+} from "../../cluster/effects.ts";
 import {
   type AdminCommand,
   areSameFacts,
@@ -272,8 +278,9 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       case "saveConfig":
         // Peers repeat what they send, so their changes are saved only once per tick. During a reshard, thousands of
         // messages would otherwise cause as many writes of the file.
-        if (this.handledKind === "messages" && !effect.durable) this.unsavedConfig = effect.config;
-        else this.save(effect.config, effect.durable, effect.vital);
+        if (this.handledKind === "messages" && effect.need === "written") {
+          this.unsavedConfig = effect.config;
+        } else this.save(effect.config, effect.need);
         return;
       case "openLink":
         modules.bus.open(effect.linkId, effect.host, effect.busPort);
@@ -348,16 +355,16 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
    * Saves nodes.conf. Epochs and votes (`vital`) must be saved before they are sent, so a node that cannot save them
    * exits. Other changes may wait until the disk has space again, because peers repeat them.
    */
-  private save(config: ClusterConfig, durable = false, vital = false): void {
+  private save(config: ClusterConfig, need: SaveNeed = "written"): void {
     const { log } = this.node;
-    const failure = this.modules.store.save(config, durable);
+    const failure = this.modules.store.save(config, need !== "written");
     if (failure === undefined) {
       if (this.lastSaveFailed) log.notice("The cluster configuration can be saved again.");
       this.lastSaveFailed = false;
       this.unsavedConfig = undefined;
       return;
     }
-    if (vital) {
+    if (need === "vital") {
       log.warning(`Could not write the cluster configuration: ${failure}`);
       log.warning("Fatal: can't update cluster config file.");
       this.modules.exit(1);
