@@ -137,9 +137,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     const slotsWithKeys: number[] = [];
     const { engine } = this.node;
     // The loop would take a tenth of an empty node's start.
-    const hasKeys = Array.from({ length: engine.databaseCount }, (_, at) =>
-      engine.keyCount(at),
-    ).some(Boolean);
+    const hasKeys = !engine.isEmpty;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.countKeysInSlot(slot) > 0) slotsWithKeys.push(slot);
     }

@@ -40,7 +40,7 @@ export const functionHandlers: ReadonlyMap<Command, Handler> = new Map<Command, 
 ]);
 
 function run(call: HostCall, readsOnly: boolean): ReplyValue {
-  const { libraries, modules } = call.node;
+  const { libraries, scripts, modules } = call.node;
   const called = libraries.find(call.text(1));
   if (called === undefined) return error("ERR Function not found");
   const keyCount = call.integer(2);
@@ -51,7 +51,10 @@ function run(call: HostCall, readsOnly: boolean): ReplyValue {
   if (keyCount < 0) return error("ERR Number of keys can't be negative");
   const { client, nowMs } = call;
   const startedMs = modules.clock.monotonicMs();
-  return libraries.run(called, { client, keyCount, readsOnly, nowMs, startedMs });
+  return libraries.run(
+    called,
+    scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs }),
+  );
 }
 
 /** Adds the command to the replication stream and the append-only file: the libraries are part of the data. */
@@ -143,10 +146,7 @@ function stats(call: HostCall): ReplyValue {
       : bulkMap([
           ["name", bulk(current.name)],
           ["command", bulks(current.argv ?? [])],
-          [
-            "duration_ms",
-            integer(Math.floor(modules.clock.monotonicMs() - current.call.startedMs)),
-          ],
+          ["duration_ms", integer(Math.floor(modules.clock.monotonicMs() - current.startedMs))],
         ]);
   const counts = bulkMap([
     ["libraries_count", integer(libraries.libraries.size)],

@@ -32,7 +32,7 @@ function run(call: HostCall, readsOnly: boolean): ReplyValue {
   if (!("name" in script)) return script;
   const { client, nowMs } = call;
   const startedMs = modules.clock.monotonicMs();
-  return scripts.run(script, { client, keyCount, readsOnly, nowMs, startedMs });
+  return scripts.run(script, scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs }));
 }
 
 function scriptHandler(): Handler {

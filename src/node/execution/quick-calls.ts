@@ -7,7 +7,7 @@ import type { ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Client } from "../clients/client.ts";
 import { commandBytes } from "../clients/registry.ts";
-import type { ScriptCall } from "../scripts/script-run.ts";
+import type { ScriptRun } from "../scripts/script-run.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 import type { HostCommandStat } from "../stats/command-stats.ts";
 import type { CurrentCall } from "./current-call.ts";
@@ -157,23 +157,24 @@ export class QuickCalls {
     client.hostCommand = row.fullName;
     const nowMs = node.modules.clock.wallMs(startedMs);
     const readsOnly = (row.flags & CommandFlag.ReadOnly) !== 0;
-    const reply = this.runKnown(id, { client, keyCount, readsOnly, nowMs, startedMs });
+    const run = node.scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs });
+    const reply = this.runKnown(id, run);
     if (reply === undefined) return false;
     if (!client.closed) this.replies.addReply(client, reply, row);
     this.measure(client, node.commandStats.of(row.fullName), 1, startedMs, true);
     return true;
   }
 
-  private runKnown(id: Command, call: ScriptCall): ReplyValue | undefined {
+  private runKnown(id: Command, run: ScriptRun): ReplyValue | undefined {
     const { engine, scripts, libraries } = this.node;
     const text = engine.argumentLatin1(1);
     if (id === Command.FCall || id === Command.FCall_Ro) {
       const called = libraries.find(text);
-      return called && libraries.run(called, call);
+      return called && libraries.run(called, run);
     }
     const isText = id === Command.Eval || id === Command.Eval_Ro;
     const script = isText ? scripts.findText(text) : scripts.find(text);
-    return script && scripts.run(script, call);
+    return script && scripts.run(script, run);
   }
 
   /** Reads the number of a script's keys; undefined if it is wrong. */

@@ -10,7 +10,7 @@ import type { LibraryStore } from "../persistence/loader.ts";
 import { commonConstants, logFunction } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
 import { scriptFlagNamed } from "./script-flags.ts";
-import { type ScriptCall, type ScriptFunction, ScriptRun } from "./script-run.ts";
+import type { ScriptFunction, ScriptRun } from "./script-run.ts";
 import type { Scripts } from "./scripts.ts";
 
 export interface LibraryFunction extends ScriptFunction {
@@ -87,9 +87,10 @@ export class FunctionLibraries implements LibraryStore {
     return this.runtimeNow?.usedBytes ?? 0;
   }
 
-  run({ name, flags, reference }: ScriptFunction, call: ScriptCall): ReplyValue {
+  run({ name, flags, reference }: ScriptFunction, run: ScriptRun): ReplyValue {
     const { runtime } = this;
-    const reply = this.host.call(runtime, new ScriptRun(name, flags, call, true), reference);
+    run.setCalled(name, flags, true);
+    const reply = this.host.call(runtime, run, reference);
     if (runtime.isWorn) this.renew();
     return reply;
   }

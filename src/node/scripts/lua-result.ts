@@ -29,12 +29,19 @@ export class LuaResult {
   private scriptProtocol: Protocol = 2;
   private clientProtocol: Protocol = 2;
   private isTooDeep = false;
+  private readonly encoded: { kind: "encoded"; bytes: Uint8Array } = {
+    kind: "encoded",
+    bytes: new Uint8Array(),
+  };
 
   constructor(private readonly vm: LuaVm) {
     this.state = vm.main;
   }
 
-  /** Returns the value on top of the stack as a reply. `scriptProtocol` is what `redis.setresp` has chosen. */
+  /**
+   * Returns the value on top of the stack as a reply, which is valid until the next call. `scriptProtocol` is what
+   * `redis.setresp` has chosen.
+   */
   read(scriptProtocol: Protocol, clientProtocol: Protocol): ReplyValue {
     const { vm, state } = this;
     if (vm.api.lua_type(state, -1) === LuaType.Table) {
@@ -49,8 +56,8 @@ export class LuaResult {
     this.clientProtocol = clientProtocol;
     this.isTooDeep = false;
     this.value(0);
-    const bytes = vm.output.take(0);
-    return this.isTooDeep ? error("ERR reached lua stack limit") : { kind: "encoded", bytes };
+    this.encoded.bytes = vm.output.take(0);
+    return this.isTooDeep ? error("ERR reached lua stack limit") : this.encoded;
   }
 
   /** Writes the value on top of the stack, and removes it. */

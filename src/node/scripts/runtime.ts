@@ -151,11 +151,10 @@ export class ScriptRuntime {
    */
   call(run: ScriptRun, reference: number): ReplyValue {
     const { engine } = this.host;
-    const { call } = run;
     this.handle ||= engine.newClient(0);
     if (this.handle === 0) return error(outOfMemory);
-    if (!engine.scripts.begin(call.client.handle, this.handle, run.flags, call.nowMs)) {
-      this.host.countFailure(call.client);
+    if (!engine.scripts.begin(run.client.handle, this.handle, run.flags, run.nowMs)) {
+      this.host.countFailure(run.client);
       return { kind: "encoded", bytes: new Uint8Array() };
     }
     this.run = run;
@@ -183,10 +182,10 @@ export class ScriptRuntime {
   }
 
   /** Pushes the function. Keys and arguments become its parameters, or the variables KEYS and ARGV. */
-  private pushArguments({ call, isFunction }: ScriptRun, reference: number): void {
+  private pushArguments({ keyCount, isFunction }: ScriptRun, reference: number): void {
     const { api, main } = this.vm;
     api.lua_rawgeti(main, registryIndex, reference);
-    const keysEnd = 3 + call.keyCount;
+    const keysEnd = 3 + keyCount;
     this.fillTable(isFunction ? undefined : this.keys, 3, keysEnd);
     this.fillTable(isFunction ? undefined : this.argv, keysEnd, this.host.engine.argumentCount);
   }
@@ -213,7 +212,7 @@ export class ScriptRuntime {
     const { vm } = this;
     const { api, main } = vm;
     const status = api.lua_pcall(main, run.isFunction ? 2 : 0, 1, handlerAt);
-    const protocol = this.host.engine.clientWord(run.call.client.handle, Field.Protocol);
+    const protocol = this.host.engine.clientWord(run.client.handle, Field.Protocol);
     const reply =
       status === LuaStatus.Ok
         ? this.result.read(run.protocol, protocol === 3 ? 3 : 2)

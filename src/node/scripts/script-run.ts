@@ -17,7 +17,7 @@ export interface Script {
 }
 
 /** What a call of a script needs besides the script. */
-export interface ScriptCall {
+interface ScriptCall {
   readonly client: Client;
   /** How many arguments of the current command are keys, from argument 3 on. */
   readonly keyCount: number;
@@ -28,10 +28,13 @@ export interface ScriptCall {
   readonly startedMs: number;
 }
 
-/** One call of a script or function. */
+/** The current or last call of a script or function. One object serves all calls: garbage would slow short scripts down. */
 export class ScriptRun {
+  /** The SHA-1 of the script, or the name of the function. */
+  name = "";
+  isFunction = false;
   /** Sum of `ScriptFlag` bits. */
-  readonly flags: number;
+  flags = 0;
   /** RESP version of the replies that the script gets. */
   protocol: 2 | 3 = 2;
   /** It has run for longer than `busy-reply-threshold`, so other clients are served meanwhile. */
@@ -42,15 +45,31 @@ export class ScriptRun {
   /** For the slow log, once it is busy. */
   argv: readonly Uint8Array[] | undefined;
   argumentCount = 0;
+  // From `ScriptCall`.
+  client!: Client;
+  keyCount = 0;
+  nowMs = 0;
+  startedMs = 0;
 
-  /** `name`: the SHA-1 of the script, or the name of the function. */
-  constructor(
-    readonly name: string,
-    flags: number,
-    readonly call: ScriptCall,
-    readonly isFunction: boolean,
-  ) {
-    this.flags = call.readsOnly ? flags | ScriptFlag.ReadOnlyCommand : flags;
+  /** Forgets the last call. */
+  reset(call: ScriptCall): this {
+    this.client = call.client;
+    this.keyCount = call.keyCount;
+    this.nowMs = call.nowMs;
+    this.startedMs = call.startedMs;
+    this.flags = call.readsOnly ? ScriptFlag.ReadOnlyCommand : 0;
+    this.protocol = 2;
+    this.isBusy = false;
+    this.isKilled = false;
+    this.argv = undefined;
+    return this;
+  }
+
+  /** Sets what is called. */
+  setCalled(name: string, flags: number, isFunction: boolean): void {
+    this.name = name;
+    this.flags |= flags;
+    this.isFunction = isFunction;
   }
 }
 
@@ -76,12 +95,12 @@ export interface ScriptHost {
 
 /** Finds scripts and runs them. */
 export interface ScriptRunner {
-  readonly last: ScriptRun | undefined;
+  readonly last: ScriptRun;
   /** Finds a script by its SHA-1, in upper or lower case. */
   find(name: string): Script | undefined;
   findText(text: string): Script | undefined;
   /** Runs a script with the arguments of the current host command. */
-  run(script: Script, call: ScriptCall): ReplyValue;
+  run(script: Script, run: ScriptRun): ReplyValue;
 }
 
 /** A function of a library, as far as its callers know it. */
@@ -97,5 +116,5 @@ export interface ScriptFunction {
 export interface FunctionRunner {
   find(name: string): ScriptFunction | undefined;
   /** Runs a function with the arguments of the current host command. */
-  run(called: ScriptFunction, call: ScriptCall): ReplyValue;
+  run(called: ScriptFunction, run: ScriptRun): ReplyValue;
 }

@@ -19,7 +19,7 @@ import type { ServerStats } from "../stats/stats.ts";
 import { sha1 } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
 import { readShebang } from "./script-flags.ts";
-import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./script-run.ts";
+import { type Script, type ScriptHost, ScriptRun } from "./script-run.ts";
 
 /**
  * Scripts that were only sent with EVAL are forgotten when there are more than this: applications that build them from
@@ -71,7 +71,7 @@ export class Scripts implements ScriptHost {
   private module: WebAssembly.Module | undefined;
   current: ScriptRun | undefined;
   /** The last call. It has its own copy of the arguments if other clients were served meanwhile. */
-  last: ScriptRun | undefined;
+  readonly last = new ScriptRun();
 
   constructor(private readonly node: ScriptNode) {}
 
@@ -195,7 +195,7 @@ export class Scripts implements ScriptHost {
   // Running.
 
   /** Runs a script with the arguments of the current host command. */
-  run(script: Script, call: ScriptCall): ReplyValue {
+  run(script: Script, run: ScriptRun): ReplyValue {
     if (script.reference === undefined) {
       const problem = this.compile(script);
       if (problem !== undefined) return problem;
@@ -206,7 +206,7 @@ export class Scripts implements ScriptHost {
       this.byName.set(script.name, script);
     }
     const runtime = this.runtime as ScriptRuntime;
-    const run = new ScriptRun(script.name, script.flags, call, false);
+    run.setCalled(script.name, script.flags, false);
     const reply = this.call(runtime, run, script.reference as number);
     if (runtime.isWorn) this.renewRuntime();
     return reply;
@@ -222,7 +222,6 @@ export class Scripts implements ScriptHost {
   /** Calls a compiled script or function. */
   call(runtime: ScriptRuntime, run: ScriptRun, reference: number): ReplyValue {
     this.current = run;
-    this.last = run;
     try {
       return runtime.call(run, reference);
     } finally {
@@ -238,7 +237,7 @@ export class Scripts implements ScriptHost {
     const resolved = node.modules.commands.resolve(argv);
     if ("error" in resolved) return error(resolved.error);
     const { row } = resolved;
-    const { client, nowMs } = run.call;
+    const { client, nowMs } = run;
     const id = engine.frameWord(Frame.CommandId) as Command;
     const reply = node.runHostCommand({ client, id, row, argv, insideExec: true, nowMs });
     const stat = node.commandStats.of(row.fullName);
@@ -267,7 +266,7 @@ export class Scripts implements ScriptHost {
 
   isAllowed(run: ScriptRun, argv: readonly Uint8Array[]): boolean | undefined {
     const row = this.node.modules.commands.lookupLine(argv);
-    return row && this.node.access.dryRun(run.call.client.user, row, argv) === undefined;
+    return row && this.node.access.dryRun(run.client.user, row, argv) === undefined;
   }
 
   // Scripts that run long.
@@ -275,7 +274,7 @@ export class Scripts implements ScriptHost {
   interrupt(run: ScriptRun): string | undefined {
     const { node } = this;
     const nowMs = node.modules.clock.monotonicMs();
-    const elapsedMs = nowMs - run.call.startedMs;
+    const elapsedMs = nowMs - run.startedMs;
     if (Math.min(elapsedMs, nowMs - run.servedMs) < servePeriodMs) return undefined;
     run.servedMs = nowMs;
     const limitMs = node.configuration.get("busy-reply-threshold");
@@ -291,10 +290,10 @@ export class Scripts implements ScriptHost {
       // Input of other clients will take the place of the arguments.
       run.argumentCount = node.engine.argumentCount;
       run.argv = node.engine.arguments(slowlogArgumentsMax);
-      this.passEarlierWrites(run.call.client);
+      this.passEarlierWrites(run.client);
       this.setBusy(run, true);
     }
-    node.execution.serveOthers(run.call.client);
+    node.execution.serveOthers(run.client);
     if (!run.isKilled) return undefined;
     node.log.warning("Lua script killed by user with SCRIPT KILL.");
     return "Script killed by user with SCRIPT KILL...";
@@ -312,15 +311,15 @@ export class Scripts implements ScriptHost {
 
   private setBusy(run: ScriptRun, isBusy: boolean): void {
     this.node.setGate(run.isFunction ? Gate.BusyFunction : Gate.BusyScript, isBusy);
-    if (isBusy) this.node.execution.suspend(run.call.client);
-    else this.node.execution.endSuspension(run.call.client);
+    if (isBusy) this.node.execution.suspend(run.client);
+    else this.node.execution.endSuspension(run.client);
   }
 
   /** SCRIPT KILL and FUNCTION KILL. Returns an error, or undefined if the script will end. */
   kill(isFunction: boolean): ReplyValue | undefined {
     const { current, node } = this;
     if (current === undefined) return error("NOTBUSY No scripts in execution right now.");
-    const flags = node.engine.clientFlags(current.call.client.handle);
+    const flags = node.engine.clientFlags(current.client.handle);
     if ((flags & ClientFlag.Primary) !== 0) {
       return error(
         "UNKILLABLE The busy script was sent by a master instance in the context of replication and cannot be killed.",

@@ -15,7 +15,7 @@ export interface MessagingNode {
   readonly publisher: { flushTo(client: Client): void };
   readonly execution: { readonly current: Client | undefined };
   readonly scripts: {
-    readonly current: { readonly call: { readonly client: Client } } | undefined;
+    readonly current: { readonly client: Client } | undefined;
   };
   checkOutputLimit(client: Client): void;
 }
@@ -93,7 +93,7 @@ export class InvalidationMessages {
   private maySend(target: Client, replied?: Client): boolean {
     const { execution, scripts, engine } = this.node;
     if (target === execution.current && target !== replied) return false;
-    if (target === scripts.current?.call.client) return false;
+    if (target === scripts.current?.client) return false;
     return (engine.clientFlags(target.handle) & ClientFlag.Executing) === 0;
   }
 
