@@ -1,4 +1,4 @@
-/** The hash slot of a key, for programs without the engine, which has a faster version. */
+/** The hash slot of a key, for where the engine, which has a faster version, cannot be used. */
 
 const SLOT_COUNT = 16_384;
 /** The polynomial of CRC16/XMODEM, which the specification of Redis Cluster names. */

@@ -7,11 +7,13 @@ import {
   type Yield,
 } from "../../assembly/abi.ts";
 import type { Setting } from "../../assembly/settings.ts";
-import { latin1, utf8Text, writeLatin1 } from "../base/bytes.ts";
+import { latin1, latin1Text, utf8Text, writeLatin1 } from "../base/bytes.ts";
+import { keyHashSlot } from "../base/hash-slot.ts";
 import { EngineCounters } from "./counters.ts";
 import type { EngineExports } from "./exports.ts";
 import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";
 import { KeyTransfer } from "./key-transfer.ts";
+import { lend } from "./lend.ts";
 import { EngineMemory, InputRegion } from "./memory.ts";
 import { type CallObserver, observedExports } from "./observed.ts";
 import { OutputRegion } from "./output.ts";
@@ -242,12 +244,8 @@ export class Engine {
 
   /** Returns the type of a ready key's value; undefined if the key does not exist. */
   readyType(database: number, key: Uint8Array): ValueType | undefined {
-    const target = this.wasm.replyReserve(key.length) >>> 0;
-    if (target === 0) return undefined;
-    this.memory.bytes.set(key, target);
-    const type = this.wasm.readyType(database, target, key.length);
-    this.wasm.replyTrim(key.length);
-    return type < 0 ? undefined : type;
+    const type = lend(this.shared, key, (at) => this.wasm.readyType(database, at, key.length));
+    return type === undefined || type < 0 ? undefined : type;
   }
 
   park(client: ClientHandle): void {
@@ -302,9 +300,7 @@ export class Engine {
 
   /** Returns a copy of argument `index` of the current host command. */
   argument(index: number): Uint8Array {
-    const words = this.memory.words;
-    const pair = this.argumentPair(index);
-    return this.memory.copy(words[pair] as number, words[pair + 1] as number);
+    return this.memory.copy(this.argumentAddress(index), this.argumentLength(index));
   }
 
   /** Returns the address of argument `index` in the engine's memory, valid until the next call into the engine. */
@@ -396,12 +392,8 @@ export class Engine {
    * SELECT). Returns false when memory is short.
    */
   journalAppend(database: number, bytes: Uint8Array): boolean {
-    const target = this.wasm.replyReserve(bytes.length) >>> 0;
-    if (target === 0) return false;
-    this.memory.bytes.set(bytes, target);
-    const appended = this.wasm.journalAppend(database, target, bytes.length);
-    this.wasm.replyTrim(bytes.length);
-    return appended === 1;
+    const append = (at: number): number => this.wasm.journalAppend(database, at, bytes.length);
+    return lend(this.shared, bytes, append) === 1;
   }
 
   get eventsLength(): number {
@@ -427,22 +419,14 @@ export class Engine {
   }
 
   slotOfKey(key: Uint8Array): number {
-    const target = this.wasm.replyReserve(key.length) >>> 0;
-    if (target === 0) return 0;
-    this.memory.bytes.set(key, target);
-    const slot = this.wasm.keySlot(target, key.length);
-    this.wasm.replyTrim(key.length);
-    return slot;
+    const slot = lend(this.shared, key, (at) => this.wasm.keySlot(at, key.length));
+    return slot ?? keyHashSlot(latin1Text(key));
   }
 
   /** Returns the checksum of a DUMP payload; 0 when memory is short. */
   checksum(bytes: Uint8Array): bigint {
-    const target = this.wasm.replyReserve(bytes.length) >>> 0;
-    if (target === 0) return 0n;
-    this.memory.write(target, bytes);
-    const checksum = BigInt.asUintN(64, this.wasm.crc64(0n, target, bytes.length));
-    this.wasm.replyTrim(bytes.length);
-    return checksum;
+    const checksum = lend(this.shared, bytes, (at) => this.wasm.crc64(0n, at, bytes.length));
+    return BigInt.asUintN(64, checksum ?? 0n);
   }
 
   /** True if no database has keys. */
@@ -537,9 +521,7 @@ export class Engine {
    * is no such key.
    */
   digestValue(database: number, index: number): string {
-    const words = this.memory.words;
-    const pair = this.argumentPair(index);
-    this.wasm.digestValue(database, words[pair] as number, words[pair + 1] as number);
+    this.wasm.digestValue(database, this.argumentAddress(index), this.argumentLength(index));
     return Buffer.from(this.output.view()).toString("hex");
   }
 

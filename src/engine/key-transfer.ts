@@ -1,5 +1,6 @@
 import type { MoveStatus } from "../../assembly/abi.ts";
 import type { EngineExports } from "./exports.ts";
+import { lend } from "./lend.ts";
 import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
@@ -21,12 +22,10 @@ export class KeyTransfer {
 
   /** Returns undefined if the key does not exist, and "memory" if memory is short. */
   begin(database: number, key: Uint8Array, nowMs: number): MovingKey | "memory" | undefined {
-    const { wasm, memory } = this.modules;
-    const target = wasm.replyReserve(key.length) >>> 0;
-    if (target === 0) return "memory";
-    memory.bytes.set(key, target);
-    const moving = wasm.moveBegin(database, target, key.length, nowMs) >>> 0;
-    wasm.replyTrim(key.length);
+    const { wasm } = this.modules;
+    const begin = (at: number): number => wasm.moveBegin(database, at, key.length, nowMs) >>> 0;
+    const moving = lend(this.modules, key, begin);
+    if (moving === undefined) return "memory";
     if (moving === 0) return undefined;
     return moving === 1 ? "memory" : (moving as MovingKey);
   }

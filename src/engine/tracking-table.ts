@@ -1,4 +1,5 @@
 import type { EngineExports } from "./exports.ts";
+import { lend } from "./lend.ts";
 import type { EngineMemory } from "./memory.ts";
 
 /**
@@ -30,13 +31,10 @@ export class TrackingTable {
    * for the next call; 0 at the end, undefined when memory is short.
    */
   sweep(cursor: number, budget: number, ids: Uint32Array, isCluster: boolean): number | undefined {
-    const { wasm, memory } = this.modules;
-    const target = wasm.replyReserve(ids.byteLength) >>> 0;
-    if (target === 0) return undefined;
-    memory.write(target, new Uint8Array(ids.buffer));
+    const { wasm } = this.modules;
     const states = isCluster ? wasm.slotStatesPtr() : 0;
-    const next = wasm.trackingSweep(cursor, budget, target, ids.length, states) >>> 0;
-    wasm.replyTrim(ids.byteLength);
-    return next;
+    const sweep = (at: number): number =>
+      wasm.trackingSweep(cursor, budget, at, ids.length, states) >>> 0;
+    return lend(this.modules, new Uint8Array(ids.buffer), sweep);
   }
 }

@@ -90,3 +90,27 @@ test("listing a slot's keys without enough memory is an error", async () => {
     expect(sound(instance)).toBe(true);
   }
 });
+
+test.each([
+  ["HRANDFIELD", (member: string) => ["HSET", "k", member, "1"]],
+  ["SRANDMEMBER", (member: string) => ["SADD", "k", member]],
+  ["ZRANDMEMBER", (member: string) => ["ZADD", "k", "1", member]],
+])("%s stops drawing when its reply does not fit into memory", async (name, add) => {
+  // The next random members show how many were drawn.
+  const drawnAfter = async (count: string): Promise<unknown[]> =>
+    (await startEngines()).map((instance) => {
+      limit(instance, 1024);
+      const session = new Session(instance);
+      for (const letter of "abcd") session.call(...add(letter.repeat(10_000)));
+      expect(session.call(name, "k", count)).toEqual(oom);
+      return (session.call(name, "k", "-20") as string[]).map((member) => member[0]);
+    });
+  expect(await drawnAfter("-200000")).toEqual(await drawnAfter("-100000"));
+});
+
+test("a key that does not fit into memory still has its slot", async () => {
+  for (const instance of await startEngines()) {
+    limit(instance, 256);
+    expect(instance.engine.slotOfKey(Buffer.from("{foo}".padEnd(20_000_000)))).toBe(12_182);
+  }
+});

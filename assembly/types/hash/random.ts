@@ -1,6 +1,6 @@
 /** HRANDFIELD. Behaviour: Redis 7.0 t_hash.c. */
 import { equalsWord } from "../../base/bytes";
-import { Arg, argc, resp3, Streams } from "../../base/frame";
+import { Arg, argc, replyLost, resp3, Streams } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { randomBelow } from "../../base/random";
 import { allVisible, isVisible } from "../../keyspace/field-expiry";
@@ -128,7 +128,7 @@ function replyRepeated(count: u64, size: u32): void {
   const drawn = allVisible() && !CurrentHash.isPacked();
   if (!drawn && !collect(size)) return;
   replyHead(count);
-  for (let i: u64 = 0; i < count; i++) {
+  for (let i: u64 = 0; i < count && !replyLost; i++) {
     replyPick(drawn ? CurrentHash.random() : load<usize>(placeAt(randomBelow(size))));
   }
   Streams.output.clear();
