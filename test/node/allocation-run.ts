@@ -26,6 +26,7 @@ const wasm = new WebAssembly.Module(
   readFileSync(join(import.meta.dir, "../../build/out/engine.wasm")),
 );
 const environment = configEnvironment(() => true);
+const dueActions: (() => void)[] = [];
 const node = new Node({
   engine: new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) }),
   configuration: new Configuration({ directory: process.cwd() }, { environment }),
@@ -39,7 +40,7 @@ const node = new Node({
     executable: process.execPath,
     configFile: "",
     startDirectory: ".",
-    loop: runtimeLoop,
+    loop: { ...runtimeLoop, soon: (action) => void dueActions.push(action) },
     supervisor: "no",
     expectLoad: () => undefined,
   }),
@@ -64,27 +65,37 @@ const link: ClientLink = {
   destroy: () => undefined,
 } as ClientLink;
 
+const encode = (words: readonly string[]): Buffer =>
+  Buffer.from(`*${words.length}\r\n${words.map((w) => `$${w.length}\r\n${w}\r\n`).join("")}`);
+const script = "return redis.call('GET', KEYS[1])";
+node.scripts.define(script);
 const chunks = [
   ["SET", "key:1", "value"],
   ["GET", "key:1"],
   ["INCR", "counter"],
   ["EXPIRE", "key:1", "100"],
+  ["EVAL", script, "1", "key:1"],
   ["DEL", "key:1"],
-].map((words) =>
-  Buffer.from(`*${words.length}\r\n${words.map((w) => `$${w.length}\r\n${w}\r\n`).join("")}`),
-);
+].map(encode);
 const client = node.openClient(link);
 if (client === undefined) throw new Error("no memory for a client");
 
+const runTurn = (chunk: Buffer): void => {
+  node.execution.receive(client, chunk);
+  while (dueActions.length > 0) dueActions.pop()?.();
+};
 const run = (count: number): void => {
-  for (let i = 0; i < count; i++)
-    node.execution.receive(client, chunks[i % chunks.length] as Buffer);
+  for (let i = 0; i < count; i++) runTurn(chunks[i % chunks.length] as Buffer);
 };
 run(200_000); // Gives the compiler time to finish first.
 Bun.gc(true);
 process.stderr.write("BEGIN\n");
 run(commandCount);
 process.stderr.write("END\n");
+// This node has no handler for PUBSUB, so only the quick path can reply, however large the request is.
+const sentBefore = sentBytes;
+runTurn(encode(["PUBSUB", "NUMSUB", "n".repeat(2_000_000)]));
+if (sentBytes - sentBefore < 2_000_000) throw new Error("NUMSUB has left its quick path");
 for (let i = 0; i < 20_000; i++) node.cron.tick();
 Bun.gc(true);
 process.stderr.write("IDLE\n");

@@ -1,4 +1,4 @@
-/** Commands that the engine runs must not create JavaScript objects in the host. */
+/** Commands that the engine runs, and short scripts, must not create JavaScript objects in the host. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 

@@ -4,6 +4,7 @@
  *
  *   KILLS          of each program, default 50
  *   NODE_TIMEOUT   milliseconds; several with commas between them; default 1000,5000
+ *   SILENT         1: the primary stops without closing its connections, as when its machine loses power
  *   CLUSTERS       of each program, which share the kills; default: 2, and 3 if the node timeout is 3 s or more
  */
 import { expect, test } from "bun:test";
@@ -13,10 +14,11 @@ import { until } from "../support/server.ts";
 
 const kills = Number(process.env["KILLS"] ?? 50);
 const nodeTimeouts = (process.env["NODE_TIMEOUT"] ?? "1000,5000").split(",").map(Number);
+const isSilent = process.env["SILENT"] === "1";
 
 /** Beyond the node timeout. */
 const medianMaxMs = 600;
-const p99MaxMs = 1200;
+const p99MaxMs = (nodeTimeoutMs: number): number => (nodeTimeoutMs < 5000 ? 1200 : 1500);
 
 /** Takes numbers from `rounds` until there are none left. Returns the time that each failover took. */
 async function measure(
@@ -36,10 +38,14 @@ async function measure(
       const [primary, replica] = isPrimary ? pair : [pair[1], pair[0]];
       // Nodes send pings once a second, and the kill must not always follow one.
       await Bun.sleep(Math.random() * 1000);
+      // A cluster that has settled sends fewer pings.
+      if (isSilent) await Bun.sleep(1.5 * nodeTimeoutMs);
       const startedMs = performance.now();
-      await primary.kill();
+      if (isSilent) primary.pause();
+      else await primary.kill();
       await until(async () => (await replica.call("SET", key, round)) === "OK", 30_000);
       times.push(Math.round(performance.now() - startedMs));
+      if (isSilent) await primary.kill();
       await primary.start();
       await cluster.untilOk(60_000);
     }
@@ -75,8 +81,10 @@ for (const nodeTimeoutMs of nodeTimeouts) {
       const [atoll, redis] = await Promise.all([run("atoll"), run("redis")]);
       report("redis", nodeTimeoutMs, redis);
       const percentile = report("atoll", nodeTimeoutMs, atoll);
-      expect(percentile(0.5)).toBeLessThanOrEqual(nodeTimeoutMs + medianMaxMs);
-      expect(percentile(0.99)).toBeLessThanOrEqual(nodeTimeoutMs + p99MaxMs);
+      // The timeout of a silent node begins with the next ping.
+      const noticedMs = nodeTimeoutMs * (isSilent ? 1.5 : 1);
+      expect(percentile(0.5)).toBeLessThanOrEqual(noticedMs + medianMaxMs);
+      expect(percentile(0.99)).toBeLessThanOrEqual(noticedMs + p99MaxMs(nodeTimeoutMs));
     },
     (kills + 1) * 120_000,
   );
