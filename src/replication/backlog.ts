@@ -130,11 +130,16 @@ export class Backlog {
   /** Changes the size. A larger backlog fills up as bytes arrive; a smaller one drops the oldest segments at once. */
   resize(sizeBytes: number): void {
     this.sizeBytes = Math.max(sizeBytes, BACKLOG_BYTES_MIN);
-    if (this.spare !== null && this.spare.length !== this.segmentBytes()) this.dropSpare();
-    this.trim();
+    this.shrink();
   }
 
-  /** Drops the segments that neither the size nor a reader requires. Also called when a slow reader has gone. */
+  /** Frees all memory that is not needed now. Called when a reader has gone. */
+  shrink(): void {
+    this.trim();
+    this.dropSpare();
+  }
+
+  /** Drops the segments that neither the size nor a reader requires. */
   trim(): void {
     const keptFrom = Math.min(this.endPosition - this.sizeBytes, this.oldestReader());
     const inMemoryFrom = this.endPosition - Math.max(this.sizeBytes, this.memoryBytes);

@@ -394,7 +394,7 @@ export class PrimarySide implements SnapshotReplicas {
     this.context.log("warning", `Connection with replica ${linkName(link)} lost.`);
     if (this.links.size === 0) this.noReplicasSinceMs = this.context.nowMs;
     this.snapshots.onReplicaClosed(link);
-    this.context.history.backlog?.trim();
+    this.context.history.backlog?.shrink();
     this.refreshGoodReplicas();
   }
 

@@ -20,6 +20,15 @@ const noReader = (): number => Number.POSITIVE_INFINITY;
 const kib = 1024;
 
 describe("backlog", () => {
+  test("returns to its size when a slow reader has gone", () => {
+    let reader = 0;
+    const backlog = new Backlog(16 * kib, 0, () => reader);
+    backlog.feed(new Uint8Array(1024 * kib));
+    reader = noReader();
+    backlog.shrink();
+    expect(backlog.allocatedBytes).toBe(16 * kib);
+  });
+
   test("counts positions from its start and returns the stored bytes", () => {
     const backlog = new Backlog(16 * kib, 100, noReader);
     expect(backlog.firstByteOffset).toBe(101);
