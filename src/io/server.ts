@@ -36,6 +36,7 @@ import { GarbageWatch } from "./garbage-collection.ts";
 import { HttpPort } from "./http-port.ts";
 import { Listener } from "./listener.ts";
 import { loadLogSystem } from "./log-system.ts";
+import { OomScore } from "./oom-score.ts";
 import { limitMaxClients } from "./open-files.ts";
 import { absolutePath, toLatin1 } from "./path.ts";
 import { handleSignals, nodeSystem, removeFile, setProcessTitle, writePidFile } from "./process.ts";
@@ -368,10 +369,12 @@ class Server {
     const garbage = new GarbageWatch(
       () => this.listener.acceptedCount + (this.http?.garbage ?? 0) + (this.bus?.openedCount ?? 0),
     );
+    const oomScore = new OomScore(this.node);
     const tick = (): void => {
       cron.tick();
       this.compiler.check();
       garbage.check();
+      oomScore.followRole();
       this.http?.limitConnections();
       this.loop.after(cron.intervalMs, tick, cron.slackMs);
     };

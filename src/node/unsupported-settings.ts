@@ -26,8 +26,6 @@ export const withoutEffect: ReadonlySet<DirectiveName> = new Set([
   "jemalloc-bg-thread",
   "list-compress-depth",
   "lua-enable-deprecated-api",
-  "oom-score-adj",
-  "oom-score-adj-values",
   "propagation-error-behavior",
   "rdb-save-incremental-fsync",
   "repl-disable-tcp-nodelay",
