@@ -1,7 +1,7 @@
 /**
  * Runs the hot path in one process, for `allocation.test.ts`: a node with a client whose transport accepts everything.
- * Between the lines BEGIN and END only commands run, and between IDLE and CANARY BEGINS only the cron. Between CANARY
- * BEGINS and CANARY the script allocates on purpose.
+ * Between the lines COMMANDS BEGIN and COMMANDS END only commands run, and between IDLE and CANARY BEGINS only the cron.
+ * Between CANARY BEGINS and CANARY the script allocates on purpose.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -45,7 +45,7 @@ const node = new Node({
     expectLoad: () => undefined,
   }),
 });
-openDataServices(node);
+openDataServices(node).replication.begin(null);
 applySettings(node);
 
 let sentBytes = 0;
@@ -89,9 +89,9 @@ const run = (count: number): void => {
 };
 run(200_000); // Gives the compiler time to finish first.
 Bun.gc(true);
-process.stderr.write("BEGIN\n");
+process.stderr.write("COMMANDS BEGIN\n");
 run(commandCount);
-process.stderr.write("END\n");
+process.stderr.write("COMMANDS END\n");
 // This node has no handler for PUBSUB, so only the quick path can reply, however large the request is.
 const sentBefore = sentBytes;
 runTurn(encode(["PUBSUB", "NUMSUB", "n".repeat(2_000_000)]));

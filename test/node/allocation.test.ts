@@ -11,8 +11,10 @@ const cronCalls = 100_000;
  * allocations (`gcMaxHeapSize`).
  */
 function collections(log: string, from: string, to: string): number {
-  const part = log.slice(log.indexOf(from), log.indexOf(to));
-  return part.split("Requesting GC").length - 1;
+  const [start, end] = [log.indexOf(from), log.indexOf(to)];
+  // The collector's own lines contain words such as END.
+  expect(start >= 0 && start < end).toBe(true);
+  return log.slice(start, end).split("Requesting GC").length - 1;
 }
 
 test("commands allocate no JavaScript objects, and an idle server's cron almost none", async () => {
@@ -31,7 +33,8 @@ test("commands allocate no JavaScript objects, and an idle server's cron almost 
   const log = await new Response(child.stderr).text();
   expect(await child.exited).toBe(0);
   // One 16-byte object per command would be 8 MB, which means eight collections.
-  expect(collections(log, "BEGIN", "END")).toBe(0);
-  expect(collections(log, "IDLE", "CANARY BEGINS")).toBeLessThan(3);
+  expect(collections(log, "COMMANDS BEGIN", "COMMANDS END")).toBe(0);
+  // The tick of the replication core takes about 200 bytes.
+  expect(collections(log, "IDLE", "CANARY BEGINS")).toBeLessThan(30);
   expect(collections(log, "CANARY BEGINS", "CANARY\n")).toBeGreaterThan(3);
 }, 30_000);
