@@ -195,6 +195,8 @@ export const replicaViewPollMs = 2;
 export const requestRepeatMs = 2000;
 /** A snapshot for other purposes may be running; this is the time until the next attempt. */
 export const exportRetryMs = 100;
+/** When a node with keys of other nodes' slots asks their owner again, after it got no answer. */
+export const leftoversRetryMs = 3000;
 
 /** Unsent replies to a client that has not logged in. Anybody could fill the memory otherwise (CVE-2025-21605 of Redis). */
 export const unauthenticatedOutputBytesMax = 1024;

@@ -72,7 +72,7 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
     files,
     snapshots,
     loader,
-    blockSnapshots: (blocked) => replication.blockSnapshots(blocked),
+    blockSnapshots: (blocked) => replication.blockSnapshots("rewrite", blocked),
   });
   node.replication = replication;
   node.persistence = persistence;

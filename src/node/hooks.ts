@@ -10,6 +10,9 @@ import type { Client } from "./clients/client.ts";
 import type { SnapshotFile } from "./persistence/files.ts";
 import type { LoadProgress } from "./persistence/loader.ts";
 
+/** What a snapshot that is not for replicas is taken for. */
+export type SnapshotPurpose = "save" | "rewrite" | "migration";
+
 export interface ReplicationHooks {
   readonly isReplica: boolean;
   /** True while this replica's link to its primary is up; has no meaning on a primary. */
@@ -17,7 +20,7 @@ export interface ReplicationHooks {
   /** The replication offset after everything written so far, including what is still in the engine's journal. */
   readonly writtenOffset: number;
   /** While another snapshot is being taken, replicas that need one wait. */
-  blockSnapshots(blocked: boolean): void;
+  blockSnapshots(purpose: SnapshotPurpose, blocked: boolean): void;
   /** Adds everything written so far to the replication stream, and returns the offset after it. */
   updateOffset(): number;
   /** Called when the engine holds journal bytes: they must be taken at the end of this turn. */
@@ -187,6 +190,8 @@ export interface AppendOnlyHooks {
    * disabled. Call `ReplicationHooks.onFsynced` when it has changed.
    */
   fsyncedOffset(): number | undefined;
+  /** With `appendfsync everysec`, the next cron syncs the file, however recent the last sync is. */
+  requestSync(): void;
   cron(nowMs: number): void;
   /** Receives journal bytes: whole commands and whole transactions. The view is valid only during the call. */
   onJournal(bytes: Uint8Array): void;

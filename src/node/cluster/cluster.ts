@@ -142,7 +142,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       if (engine.countKeysInSlot(slot) > 0) slotsWithKeys.push(slot);
     }
     this.dispatch({ kind: "dataLoaded", slotsWithKeys });
-    if (this.core.queries.hasOpenSlots) this.migrations.cleanUpSoon();
+    if (this.core.queries.hasOpenSlots) this.migrations.leftovers.deleteSoon();
   }
 
   // Events.
@@ -291,6 +291,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
         return;
       case "slotsChanged":
         publishSlots(node, effect.ranges, this.slotDeletions);
+        this.migrations.leftovers.onSlotsChanged(effect.ranges);
         return;
       case "stateChanged":
         node.setGate(Gate.ClusterDown, effect.state === "fail");
@@ -307,7 +308,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
         return;
       case "becomePrimary":
         modules.replication.becomePrimary();
-        this.migrations.cleanUpSoon();
+        this.migrations.leftovers.deleteSoon();
         return;
       case "pauseWrites":
         modules.replication.pausePings(true);

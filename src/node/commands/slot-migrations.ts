@@ -6,7 +6,6 @@ import { array, error, integer, ok, type ReplyValue } from "../../base/reply.ts"
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostCall, syntaxError } from "../host-call.ts";
 import { type HostReply, noReply } from "../host-reply.ts";
-import { settledSlots } from "../migration/leftovers.ts";
 import { jobReply, parseRanges } from "../migration/slot-job.ts";
 import type { SlotMove } from "../migration/slot-migrations.ts";
 
@@ -33,7 +32,7 @@ export const slotMigrationHandlers: Readonly<
       case "request":
         return request(cluster, call);
       case "settled":
-        return array(settledSlots(cluster, migrations.jobs).map((slot) => integer(slot)));
+        return array(migrations.leftovers.settledSlots.map((slot) => integer(slot)));
       case "mark":
         current?.acknowledge();
         return noReply;

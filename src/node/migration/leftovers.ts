@@ -3,54 +3,96 @@
  * or it was a replica of such a node. It cannot tell them from keys of an interrupted MIGRATE, which exist nowhere else.
  * So it asks the owner of their slots, which remembers the migration (CLUSTER SYNCSLOTS SETTLED).
  */
+import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
 import { SLOT_COUNT } from "../../cluster/bus/message.ts";
-import { callPeer } from "../cluster/peer.ts";
+import type { SlotStateRange } from "../../cluster/effects.ts";
+import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slot-bitmap.ts";
+import { callPeer, lacksSubcommand } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import { hasEnded, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 
-/** Returns the slots that were part of an atomic migration, and of which this node has all keys. */
-export function settledSlots({ core }: SlotOwner, jobs: readonly SlotJob[]): number[] {
-  return [...slotsOfJobs(jobs.filter(({ isAtomic }) => isAtomic))].filter((slot) => {
-    const { owner, migratingTo } = core.queries.slot(slot);
-    return owner === "mine" && migratingTo === null;
-  });
-}
+export class Leftovers {
+  /** Not saved: after a restart this node may lack keys, and those elsewhere may be the only ones. */
+  private settled: Uint8Array | undefined;
+  private isScheduled = false;
 
-export function deleteLeftovers(
-  cluster: SlotOwner,
-  jobs: readonly SlotJob[],
-  connect: Connect,
-): void {
-  const {
-    node,
-    slotDeletions,
-    core: { queries },
-  } = cluster;
-  const foreignKeys = (slot: number): number =>
-    queries.isPrimary && queries.ownerOf(slot) !== queries.myId ? slotDeletions.countKeys(slot) : 0;
-  const counts = new Map<number, number>();
-  for (let slot = 0; slot < SLOT_COUNT; slot++) {
-    const count = foreignKeys(slot);
-    if (count > 0) counts.set(slot, count);
+  constructor(
+    private readonly cluster: SlotOwner,
+    private readonly jobs: readonly SlotJob[],
+    private readonly connect: Connect,
+  ) {}
+
+  // On the owner.
+
+  /** Our slots whose last move was atomic, whether or not it succeeded. So this node has all their keys. */
+  get settledSlots(): number[] {
+    return this.settled === undefined ? [] : slotNumbers(this.settled);
   }
-  for (const ownerId of new Set([...counts.keys()].map((slot) => queries.ownerOf(slot)))) {
-    const owner = queries.node(ownerId ?? "");
-    if (owner === null) continue;
-    callPeer(node, connect, owner, ["CLUSTER", "SYNCSLOTS", "SETTLED"], (reply) => {
-      const busy = slotsOfJobs(jobs.filter((job) => !hasEnded(job)));
-      const slots = (Array.isArray(reply) ? reply.map(Number) : []).filter(
-        (slot) => counts.has(slot) && counts.get(slot) === foreignKeys(slot) && !busy.has(slot),
-      );
-      if (slots.length === 0) return;
-      node.log.notice(
-        `Deleting the keys that a migration has left in ${slots.length} slots of ${ownerId}`,
-      );
-      cluster.admin({ kind: "dropSlots", slots });
+
+  /** Called when an atomic export begins, and when an atomic import has succeeded. */
+  settle({ ranges }: SlotJob): void {
+    this.settled ??= emptySlots();
+    for (const slot of slotsOf(ranges)) {
+      const { owner, migratingTo } = this.cluster.core.queries.slot(slot);
+      if (owner === "mine" && migratingTo === null) addSlot(this.settled, slot);
+    }
+  }
+
+  onSlotsChanged(ranges: readonly SlotStateRange[]): void {
+    if (this.settled === undefined) return;
+    for (const { first, last, owner, migratingTo } of ranges) {
+      if (owner === "mine" && migratingTo === null) continue;
+      for (let slot = first; slot <= last; slot++) removeSlot(this.settled, slot);
+    }
+  }
+
+  // On the node that has the keys.
+
+  /** Called after the start and after a failover. Clients that have waited for these come first. */
+  deleteSoon(delayMs = exportRetryMs): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.cluster.node.modules.system.after(delayMs, () => {
+      this.isScheduled = false;
+      this.askOwners();
     });
   }
-}
 
-function slotsOfJobs(jobs: readonly SlotJob[]): Set<number> {
-  return new Set(jobs.flatMap(({ ranges }) => slotsOf(ranges)));
+  private foreignKeys(slot: number): number {
+    const { queries } = this.cluster.core;
+    const isForeign = queries.isPrimary && queries.ownerOf(slot) !== queries.myId;
+    return isForeign ? this.cluster.slotDeletions.countKeys(slot) : 0;
+  }
+
+  private askOwners(): void {
+    const { node, core } = this.cluster;
+    const counts = new Map<number, number>();
+    for (let slot = 0; slot < SLOT_COUNT; slot++) {
+      const count = this.foreignKeys(slot);
+      if (count > 0) counts.set(slot, count);
+    }
+    for (const ownerId of new Set([...counts.keys()].map((slot) => core.queries.ownerOf(slot)))) {
+      const owner = core.queries.node(ownerId ?? "");
+      if (owner === null) continue;
+      callPeer(node, this.connect, owner, ["CLUSTER", "SYNCSLOTS", "SETTLED"], (reply) => {
+        if (Array.isArray(reply)) this.delete(reply.map(Number), counts);
+        else if (!lacksSubcommand(reply)) this.deleteSoon(leftoversRetryMs);
+      });
+    }
+  }
+
+  /** `counts`: the keys of each slot when the owner was asked. Another move may have begun since. */
+  private delete(settled: readonly number[], counts: ReadonlyMap<number, number>): void {
+    const running = this.jobs.filter((job) => !hasEnded(job));
+    const busy = new Set(running.flatMap(({ ranges }) => slotsOf(ranges)));
+    const slots = settled.filter(
+      (slot) => counts.get(slot) === this.foreignKeys(slot) && !busy.has(slot),
+    );
+    if (slots.length === 0) return;
+    this.cluster.node.log.notice(
+      `Deleting the keys that a migration has left in ${slots.length} slots`,
+    );
+    this.cluster.admin({ kind: "dropSlots", slots });
+  }
 }

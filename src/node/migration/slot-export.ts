@@ -14,7 +14,7 @@ import { bulks, encodeReply, type Text } from "../../base/reply.ts";
 import { ReplyError } from "../../base/resp-decode.ts";
 import { lacksSubcommand, peerCredentials } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
-import type { Snapshots } from "../persistence/snapshots.ts";
+import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
 import type { PrimarySocket } from "../replication/primary-stream.ts";
 import { hasEnded, type JobState, type SlotJob, slotBitmap } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
@@ -28,7 +28,7 @@ const notInTime = "The target has not taken over the slots in time";
  *   source                                         target
  *   CLUSTER SYNCSLOTS BEGIN ...              ->    +OK
  *   snapshot, writes since then
- *   CLUSTER SYNCSLOTS MARK                   ->    +ACK, when all this is executed
+ *   CLUSTER SYNCSLOTS MARK                   ->    +ACK, when this is executed, replicated and in its AOF
  *   writes are paused; the last writes, MARK ->    +ACK
  *   CLUSTER SYNCSLOTS PAUSED                 ->    takes over the slots, and the cluster bus tells all nodes
  *
@@ -57,6 +57,7 @@ export class SlotExport {
       readonly snapshots: Snapshots;
       readonly connect: Connect;
       readonly address: { readonly host: string; readonly port: number };
+      readonly onAccepted: () => void;
       readonly onEnd: () => void;
       /** Called instead of `onEnd` if the target does not know this protocol. */
       readonly onUnsupported: () => void;
@@ -122,7 +123,7 @@ export class SlotExport {
 
   /** A target that has just joined the cluster also needs the functions that clients call on these keys. */
   private onAccepted(): void {
-    this.job.isAtomic = true;
+    this.modules.onAccepted();
     for (const { code } of this.node.libraries.libraries.values())
       this.send("FUNCTION", "LOAD", "REPLACE", code);
     this.beginSnapshot();
@@ -136,27 +137,26 @@ export class SlotExport {
     // Earlier writes are in the snapshot.
     node.takeJournal();
     const { socket } = this;
-    const begun = this.modules.snapshots.start(
-      new Uint8Array(0),
-      {
-        get ready() {
-          return socket.unsentBytes < exportAheadBytes;
-        },
-        write: (bytes) => {
-          this.socket.write(bytes.slice());
-          return undefined;
-        },
-        end: () => this.onSnapshotEnd(),
-        failed: (reason) => this.end("failed", reason),
+    const sink: SnapshotSink = {
+      get ready() {
+        return socket.unsentBytes < exportAheadBytes;
       },
-      { form: SnapshotForm.Commands, slots: this.slots },
-    );
-    if (!begun) {
+      write: (bytes) => {
+        this.socket.write(bytes.slice());
+        return undefined;
+      },
+      end: () => this.onSnapshotEnd(),
+      failed: (reason) => this.end("failed", reason),
+    };
+    const content = { form: SnapshotForm.Commands, slots: this.slots };
+    // A rewrite saves its manifest before it takes its snapshot.
+    const isReserved = node.appendOnly.facts.rewriting;
+    if (isReserved || !this.modules.snapshots.start(new Uint8Array(0), sink, content)) {
       node.modules.system.after(exportRetryMs, () => this.beginSnapshot());
       return;
     }
     this.setState("snapshotting");
-    node.replication.blockSnapshots(true);
+    node.replication.blockSnapshots("migration", true);
     // The target must know the database of the first write.
     node.engine.journalForgetDatabase();
     node.setSlotStream((bytes) => this.onWrites(bytes), this.slots);
@@ -185,7 +185,7 @@ export class SlotExport {
     this.heldBytes = 0;
     for (const bytes of held) this.socket.write(bytes);
     this.setState("streaming");
-    this.node.replication.blockSnapshots(false);
+    this.node.replication.blockSnapshots("migration", false);
     this.mark();
   }
 
@@ -296,7 +296,7 @@ export class SlotExport {
     node.setSlotStream(undefined);
     if (wasSnapshotting) {
       modules.snapshots.abort();
-      node.replication.blockSnapshots(false);
+      node.replication.blockSnapshots("migration", false);
     }
     if (this.pausedSinceMs > 0) {
       node.pauses.end("migration");

@@ -5,8 +5,8 @@ import type { Client } from "../clients/client.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import { hasEnded, type SlotJob, slotBitmap, slotsOf } from "./slot-job.ts";
 
-/** How often the replicas are asked whether they have the data. */
-const replicaCheckMs = 10;
+/** How often the disk and the replicas are asked whether they have the data. */
+const checkPeriodMs = 10;
 
 /**
  * The target's side of a slot migration (`slot-export.ts`). The source's commands run as those of a primary: without
@@ -21,6 +21,7 @@ export class SlotImport {
     readonly job: SlotJob,
     private readonly client: Client,
     private readonly cluster: SlotOwner,
+    private readonly onTakenOver: () => void,
   ) {
     const { engine, log } = cluster.node;
     engine.setClientFlag(client.handle, ClientFlag.Primary, true);
@@ -28,7 +29,6 @@ export class SlotImport {
     client.onClosed = () => this.end("failed", "The connection to the source is lost");
     engine.hideSlots(slotBitmap(job.ranges), true);
     job.state = "snapshotting";
-    job.isAtomic = true;
     log.notice(`Slot migration ${job.name} from ${job.sourceId} begins`);
     this.requestData();
   }
@@ -41,7 +41,7 @@ export class SlotImport {
     const { node, core } = this.cluster;
     if (hasEnded(this.job)) return;
     if (core.queries.state === "ok") this.reply("+OK");
-    else node.modules.system.after(replicaCheckMs, () => this.requestData());
+    else node.modules.system.after(checkPeriodMs, () => this.requestData());
   }
 
   private reply(text: string): void {
@@ -55,7 +55,7 @@ export class SlotImport {
 
   /** MARK: everything before it has been executed. */
   acknowledge(): void {
-    const { configuration, engine } = this.cluster.node;
+    const { configuration, engine, replication, appendOnly } = this.cluster.node;
     const bytesMax = configuration.get("maxmemory");
     if (
       bytesMax > 0 &&
@@ -65,8 +65,27 @@ export class SlotImport {
       this.fail("The keys do not fit into 'maxmemory'");
     }
     if (hasEnded(this.job)) return;
+    const offset = replication.updateOffset();
+    if (this.job.state === "streaming") {
+      this.awaitReplicas(offset);
+      return;
+    }
     this.job.state = "streaming";
-    this.awaitReplicas(this.cluster.node.replication.updateOffset());
+    appendOnly.requestSync();
+    this.awaitDisk(offset);
+  }
+
+  /**
+   * Waits until the snapshot is on disk, if there is an append-only file. Its keys may be years old, and a power failure
+   * must cost only the last writes.
+   */
+  private awaitDisk(offset: number): void {
+    const { appendOnly, configuration, modules } = this.cluster.node;
+    if (hasEnded(this.job)) return;
+    const isSynced = (appendOnly.fsyncedOffset() ?? offset) >= offset;
+    if (!appendOnly.facts.lastWriteOk) this.fail("The append-only file cannot be written");
+    else if (isSynced || configuration.get("appendfsync") === "no") this.awaitReplicas(offset);
+    else modules.system.after(checkPeriodMs, () => this.awaitDisk(offset));
   }
 
   /**
@@ -83,7 +102,7 @@ export class SlotImport {
       return;
     }
     node.replication.requestAcknowledgements();
-    node.modules.system.after(replicaCheckMs, () => this.awaitReplicas(offset));
+    node.modules.system.after(checkPeriodMs, () => this.awaitReplicas(offset));
   }
 
   /** PAUSED: there will be no more writes. */
@@ -96,7 +115,10 @@ export class SlotImport {
     }
     const reply = cluster.admin({ kind: "takeSlots", slots: slotsOf(job.ranges) });
     if (reply.kind === "error") this.refuse(reply.text);
-    else this.end("success", "");
+    else {
+      this.onTakenOver();
+      this.end("success", "");
+    }
   }
 
   /** The reply lets the source resume writes at once. */

@@ -24,8 +24,6 @@ export interface SlotJob {
   readonly createdMs: number;
   updatedMs: number;
   state: JobState;
-  /** Both nodes have agreed to move the slots in one step. */
-  isAtomic: boolean;
   /** Why the job has failed. */
   message: string;
   /** How long writes were paused at the end, in milliseconds. */

@@ -5,7 +5,7 @@ import { callPeer, lacksSubcommand, replyText } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { KeyByKeyMigration } from "./key-by-key.ts";
-import { deleteLeftovers } from "./leftovers.ts";
+import { Leftovers } from "./leftovers.ts";
 import { SlotExport } from "./slot-export.ts";
 import { SlotImport } from "./slot-import.ts";
 import { hasEnded, type JobState, type SlotJob, type SlotRange, slotsOf } from "./slot-job.ts";
@@ -23,6 +23,7 @@ export interface SlotMove {
 /** All slot migrations of this node, in both directions. Exports run one after the other. */
 export class SlotMigrations {
   readonly jobs: SlotJob[] = [];
+  readonly leftovers: Leftovers;
   private current: SlotExport | KeyByKeyMigration | undefined;
   private readonly queue: SlotJob[] = [];
   /** The first job in the queue waits until this node serves clients. */
@@ -34,7 +35,9 @@ export class SlotMigrations {
   constructor(
     private readonly cluster: SlotOwner,
     private readonly modules: { readonly snapshots: Snapshots; readonly connect: Connect },
-  ) {}
+  ) {
+    this.leftovers = new Leftovers(cluster, this.jobs, modules.connect);
+  }
 
   /** Starts to move slots of this node. Returns the error of Valkey 9 if one cannot be moved. */
   export(moves: readonly SlotMove[]): string | undefined {
@@ -163,7 +166,7 @@ export class SlotMigrations {
   ): SlotJob {
     const nowMs = this.cluster.node.modules.clock.nowMs();
     const times = { createdMs: nowMs, updatedMs: nowMs, pausedMs: 0 };
-    const job: SlotJob = { ...facts, ...times, state: "connecting", message: "", isAtomic: false };
+    const job: SlotJob = { ...facts, ...times, state: "connecting", message: "" };
     this.jobs.unshift(job);
     this.jobs.length = Math.min(this.jobs.length, jobsMax);
     return job;
@@ -209,6 +212,7 @@ export class SlotMigrations {
       ...modules,
       cluster,
       address: target,
+      onAccepted: () => this.leftovers.settle(job),
       onEnd,
       onUnsupported,
     });
@@ -248,16 +252,8 @@ export class SlotMigrations {
     const facts = { name, operation: "IMPORT", ranges, sourceId, targetId: queries.myId } as const;
     const job = requested ?? this.addJob(facts);
     this.imports = this.imports.filter((each) => !hasEnded(each.job));
-    this.imports.push(new SlotImport(job, client, this.cluster));
+    this.imports.push(new SlotImport(job, client, this.cluster, () => this.leftovers.settle(job)));
     return undefined;
-  }
-
-  /** Called after the start and after a failover. Clients that have waited for these come first. */
-  cleanUpSoon(): void {
-    const { cluster, jobs, modules } = this;
-    cluster.node.modules.system.after(exportRetryMs, () =>
-      deleteLeftovers(cluster, jobs, modules.connect),
-    );
   }
 
   /** Ends the atomic migrations whose other node has failed. Its connection may stay open for hours. */

@@ -159,9 +159,10 @@ export class AofWriter {
     if (this.unsynced && isDue && this.host.policy !== "no") this.startSync(nowMs);
   }
 
-  /** Makes `onSynced` report the current offset soon, even if nothing is written meanwhile. */
+  /** Makes `onSynced` report the current offset after the next tick, even if nothing is written meanwhile. */
   requestSync(): void {
     this.unsynced = true;
+    this.lastSyncMs = Number.NEGATIVE_INFINITY;
   }
 
   private startSync(nowMs: number): void {

@@ -133,6 +133,10 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     return this.isOn ? this.syncedOffset : undefined;
   }
 
+  requestSync(): void {
+    this.writer?.requestSync();
+  }
+
   private noteSynced(offset: number): void {
     this.syncedOffset = offset;
     this.node.replication.onFsynced();
@@ -230,7 +234,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   onRewritten(bytes: number): void {
     this.isOutdated = false;
     this.olderBytes = bytes;
-    this.writer?.requestSync();
+    this.requestSync();
   }
 
   onFailed(): void {

@@ -14,7 +14,7 @@ import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 export interface SavedReplication {
   historyToSave(): SavedHistory | null;
   /** Tells replication whether snapshots for replicas are blocked now. */
-  blockSnapshots(blocked: boolean): void;
+  blockSnapshots(purpose: "save", blocked: boolean): void;
 }
 
 /** Why BGSAVE or SAVE failed or cannot start. */
@@ -141,7 +141,7 @@ export class Persistence implements PersistenceHooks {
     }
     this.saving = true;
     this.file = file;
-    modules.replication.blockSnapshots(true);
+    modules.replication.blockSnapshots("save", true);
     node.log.notice(`Background saving started by pid ${node.modules.system.pid}`);
     return undefined;
   }
@@ -259,7 +259,7 @@ export class Persistence implements PersistenceHooks {
       this.onSaveFailed(`Write error saving DB on disk: ${failure}`);
       node.log.warning("Background saving error");
     }
-    modules.replication.blockSnapshots(false);
+    modules.replication.blockSnapshots("save", false);
   }
 
   /**

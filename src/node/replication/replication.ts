@@ -11,7 +11,7 @@ import type {
 } from "../../replication/events.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import type { Client } from "../clients/client.ts";
-import type { ReplicationCounters, ReplicationHooks } from "../hooks.ts";
+import type { ReplicationCounters, ReplicationHooks, SnapshotPurpose } from "../hooks.ts";
 import type { HostCall } from "../host-call.ts";
 import { type HostReply, noReply } from "../host-reply.ts";
 import type { Node } from "../node.ts";
@@ -71,6 +71,8 @@ export class NodeReplication implements ReplicationHooks {
   private call: HostCall | undefined;
   /** Id of the running snapshot for replicas; 0 if there is none. */
   private snapshotId = 0;
+  /** There may be two: one can begin while the file of the last one is still being synced. */
+  private readonly otherSnapshots = new Set<SnapshotPurpose>();
   private flushPending = false;
   private ackRequestDue = false;
   private journalEnabled = false;
@@ -168,8 +170,10 @@ export class NodeReplication implements ReplicationHooks {
   }
 
   /** Tells the core whether the engine is busy with a snapshot for another purpose. */
-  blockSnapshots(blocked: boolean): void {
-    this.handle({ kind: "snapshotsBlocked", blocked });
+  blockSnapshots(purpose: SnapshotPurpose, blocked: boolean): void {
+    if (blocked) this.otherSnapshots.add(purpose);
+    else this.otherSnapshots.delete(purpose);
+    this.handle({ kind: "snapshotsBlocked", blocked: this.otherSnapshots.size > 0 });
   }
 
   /**

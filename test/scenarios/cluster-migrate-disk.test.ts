@@ -1,0 +1,92 @@
+/** Atomic migrations between nodes with append-only files, and what a restart makes of keys in other nodes' slots. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { type ClusterMember, TestCluster } from "../support/cluster.ts";
+import { hashSlot } from "../support/hash-slot.ts";
+import { until } from "../support/server.ts";
+
+let cluster: TestCluster;
+let source: ClusterMember;
+let target: ClusterMember;
+
+beforeAll(async () => {
+  const args = ["--appendonly", "yes", "--no-appendfsync-on-rewrite", "yes"];
+  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000, args });
+  [source, target] = [cluster.member(0), cluster.member(1)];
+  await cluster.form(2);
+  await target.must("MSET", "{a}1", "its own", "{a}2", "its own");
+}, 60_000);
+
+afterAll(() => cluster.stop());
+
+const moveOf = (key: string) =>
+  [
+    "CLUSTER",
+    "MIGRATESLOTS",
+    "SLOTSRANGE",
+    hashSlot(key),
+    hashSlot(key),
+    "NODE",
+    target.id,
+  ] as const;
+const keysOnTarget = (key: string) => target.must("CLUSTER", "COUNTKEYSINSLOT", hashSlot(key));
+const untilMoved = (key: string) =>
+  until(async () => (await target.call("GET", key)) === "old", 20_000);
+
+/** Moves a new key while a slow BGSAVE keeps the target from syncing. Returns when the key has arrived. */
+async function moveWithoutSync(key: string): Promise<void> {
+  await source.must("SET", key, "old");
+  await target.must("CONFIG", "SET", "rdb-key-save-delay", 60_000_000);
+  await target.must("BGSAVE");
+  await source.must(...moveOf(key));
+  await until(async () => (await keysOnTarget(key)) === 1, 20_000);
+}
+
+test("the source keeps its keys until they are on the target's disk", async () => {
+  await moveWithoutSync("b");
+  await Bun.sleep(500);
+  expect(await source.call("GET", "b")).toBe("old");
+  await target.must("BGSAVE", "CANCEL");
+  await untilMoved("b");
+});
+
+test("a restarted target deletes its copies even if the source answers only later", async () => {
+  await moveWithoutSync("f");
+  await target.kill();
+  await source.must("ACL", "SETUSER", "default", "-cluster");
+  await target.start();
+  await until(async () => String(await source.must("ACL", "LOG")).includes("syncslots"), 20_000);
+  expect(await keysOnTarget("f")).toBe(1);
+  await source.must("ACL", "SETUSER", "default", "+@all");
+  await until(async () => (await keysOnTarget("f")) === 0, 20_000);
+  await cluster.untilOk();
+});
+
+test("keys that MIGRATE has moved after a failed atomic migration do not count as copies", async () => {
+  const slot = hashSlot("j");
+  await moveWithoutSync("j");
+  await source.must("CLUSTER", "CANCELSLOTMIGRATIONS");
+  await target.must("BGSAVE", "CANCEL");
+  expect(await source.must("CLUSTER", "SYNCSLOTS", "SETTLED")).toContain(slot);
+  await source.must("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id);
+  await source.must("CLUSTER", "SETSLOT", slot, "STABLE");
+  expect(await source.must("CLUSTER", "SYNCSLOTS", "SETTLED")).not.toContain(slot);
+});
+
+test("a migration does not take the snapshot from a rewrite that has just begun", async () => {
+  await source.must("SET", "n", "old");
+  await source.must("CONFIG", "SET", "rdb-key-save-delay", 100_000);
+  // With these pauses, the target's acceptance arrives right after BGREWRITEAOF.
+  target.pause();
+  await source.must(...moveOf("n"));
+  await Bun.sleep(100);
+  source.pause();
+  const started = source.must("BGREWRITEAOF");
+  await Bun.sleep(50);
+  target.resume();
+  await Bun.sleep(200);
+  source.resume();
+  await started;
+  await untilMoved("n");
+  await until(() => /AOF rewrite (failed|terminated)/.test(source.log), 20_000);
+  expect(source.log).not.toContain("rewrite failed");
+});
