@@ -111,6 +111,9 @@ function checkConditions(row: CommandRow): Verdict {
   if (!obey) {
     const refused = checkNode(row, flags, inMulti);
     if (refused != Verdict.Run) return refused;
+  } else if (isScriptBusy()) {
+    // A stream of writes can neither be refused nor run in the middle of a script.
+    return Verdict.Paused;
   }
   if ((clientFlags & ClientFlag.Replica) != 0) {
     const touches = CommandFlag.Write | CommandFlag.ReadOnly | CommandFlag.MayReplicate;
@@ -127,6 +130,10 @@ function checkConditions(row: CommandRow): Verdict {
   return Verdict.Run;
 }
 
+function isScriptBusy(): bool {
+  return (gates & (Gate.BusyScript | Gate.BusyFunction)) != 0;
+}
+
 function isPausable(): bool {
   if ((clientFlags & ClientFlag.Internal) != 0) return false;
   return (clientFlags & ClientFlag.Primary) == 0 || Settings.isOn(Setting.PausesPrimary);
@@ -135,7 +142,7 @@ function isPausable(): bool {
 /** Checks the conditions of the whole node. They do not apply to the link to our primary. */
 function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   const isWrite = (flags & CommandFlag.Write) != 0;
-  const isBusy = (gates & (Gate.BusyScript | Gate.BusyFunction)) != 0;
+  const isBusy = isScriptBusy();
   // No key is evicted in the middle of a script.
   if ((gates & Gate.MaxMemory) != 0 && !isBusy && evict() == EvictionResult.Nothing) {
     // Queueing needs memory too, so only commands that end the transaction may pass.

@@ -1,6 +1,8 @@
 /** Scripts in a cluster of three primaries, of which the first has a replica. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../support/cluster.ts";
+import { hashSlot } from "../support/hash-slot.ts";
 import { until } from "../support/server.ts";
 
 let cluster: TestCluster;
@@ -56,4 +58,33 @@ test("during an endless script a node answers on old and new links, and changes 
     async () => (await primary.fields("replication")).get("master_link_status") === "up",
     20_000,
   );
+});
+
+test("an import of slots neither adds nor deletes keys in the middle of a script", async () => {
+  const args = ["--busy-reply-threshold", "10"];
+  const pair = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 15_000, args });
+  try {
+    await pair.form(2);
+    const target = pair.member(1);
+    const [stream, caller] = [await target.running.connect(), await target.running.connect()];
+    const job = ["SOURCE", pair.member(0).id, "NAME", "a".repeat(40), "SLOTSRANGE", 0, 5000];
+    await stream.must("CLUSTER", "SYNCSLOTS", "BEGIN", ...job);
+    const watch = `local first = redis.call('INFO', 'keyspace')
+      while redis.call('INFO', 'keyspace') == first do end`;
+    const duringScript = async (disturb: () => unknown, keysAfter: number): Promise<void> => {
+      const reply = caller.call("EVAL", watch, 0);
+      await until(async () => String(await target.call("PING")).includes("BUSY"), 10_000);
+      disturb();
+      await Bun.sleep(100);
+      expect(await target.call("SCRIPT", "KILL")).toBe("OK");
+      await reply;
+      const keyCount = () => target.call("CLUSTER", "COUNTKEYSINSLOT", hashSlot("b"));
+      await until(async () => (await keyCount()) === keysAfter, 10_000);
+    };
+    await duringScript(() => stream.call("SET", "b", 1).catch(() => undefined), 1);
+    await duringScript(() => stream.close(), 0);
+    caller.close();
+  } finally {
+    await pair.stop();
+  }
 });

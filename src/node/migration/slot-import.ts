@@ -23,10 +23,12 @@ export class SlotImport {
     private readonly cluster: SlotOwner,
     private readonly onTakenOver: () => void,
   ) {
-    const { engine, log } = cluster.node;
+    const { engine, execution, log } = cluster.node;
     engine.setClientFlag(client.handle, ClientFlag.Primary, true);
     engine.setClientFlag(client.handle, ClientFlag.Internal, true);
-    client.onClosed = () => this.end("failed", "The connection to the source is lost");
+    // No key may be deleted in the middle of a script.
+    client.onClosed = () =>
+      execution.onTurnEnd(() => this.end("failed", "The connection to the source is lost"));
     engine.hideSlots(slotBitmap(job.ranges), true);
     job.state = "snapshotting";
     log.notice(`Slot migration ${job.name} from ${job.sourceId} begins`);

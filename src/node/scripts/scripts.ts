@@ -56,6 +56,7 @@ interface ScriptNode {
   readonly runHostCommand: HostCommandRunner;
   readonly replication: ReplicationHooks;
   readonly clientMemory: { add(bytes: number): void };
+  resumePaused(): void;
   takeJournal(): void;
   scheduleJournal(client: Client): void;
   setGate(gate: Gate, on: boolean): void;
@@ -312,7 +313,10 @@ export class Scripts implements ScriptHost {
   private setBusy(run: ScriptRun, isBusy: boolean): void {
     this.node.setGate(run.isFunction ? Gate.BusyFunction : Gate.BusyScript, isBusy);
     if (isBusy) this.node.execution.suspend(run.client);
-    else this.node.execution.endSuspension(run.client);
+    else {
+      this.node.execution.endSuspension(run.client);
+      this.node.resumePaused();
+    }
   }
 
   /** SCRIPT KILL and FUNCTION KILL. Returns an error, or undefined if the script will end. */
