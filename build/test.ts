@@ -6,13 +6,21 @@
  *   --checks    the checks without the tests
  *   <pattern>   only test files whose path contains it, without the checks
  */
+
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
+import { effort } from "../test/support/effort.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
 import { buildStale, outputDirectory, root } from "./wasm.ts";
 
 /** For tests without their own timeout. */
 const TEST_TIMEOUT_MS = 60_000;
+/**
+ * Many tests wait for timeouts, so there are more processes than cores, unless the full sizes keep these busy.
+ * `test/support/ports.ts` has ports for eight.
+ */
+const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(1.5, 1)), 8);
 /** A longer run is stuck. */
 const RUN_MINUTES_MAX = 60;
 /** Lines shown per failure in the list at the end. */
@@ -89,8 +97,7 @@ async function runTests(
       process.execPath,
       "test",
       `--timeout=${TEST_TIMEOUT_MS}`,
-      // One process per core.
-      "--parallel",
+      `--parallel=${PROCESSES}`,
       // Files share the modules of their process. Compiling them again for each file would double the time.
       "--no-isolate",
       "--reporter=junit",

@@ -1,8 +1,10 @@
 /** Creates clusters with redis-cli's cluster manager, and by hand with the same commands. */
+
 import { afterEach, describe, expect, test } from "bun:test";
 import { rangesText } from "../../src/cli/cluster-nodes.ts";
 import { type NodeKind, TestCluster } from "../support/cluster.ts";
 import { requireTool, testWithTools } from "../support/oracle.ts";
+import { until } from "../support/server.ts";
 
 const SIX: readonly NodeKind[] = Array(6).fill("atoll");
 const TIMEOUT_MS = 60_000;
@@ -92,12 +94,11 @@ describe("forming a cluster", () => {
         expect(fields.get("cluster_known_nodes")).toBe("6");
         expect(fields.get("cluster_size")).toBe("3");
       }
-      // All nodes started with epoch 0, so the collisions were resolved.
-      const epochs = new Set<string | undefined>();
-      for (const member of primaries) {
-        epochs.add((await member.fields("cluster")).get("cluster_my_epoch"));
-      }
-      expect(epochs.size).toBe(3);
+      // All nodes started with epoch 0. They resolve collisions from the moment on at which they may become ok.
+      await until(async () => {
+        const all = await Promise.all(primaries.map((member) => member.fields("cluster")));
+        return new Set(all.map((fields) => fields.get("cluster_my_epoch"))).size === 3;
+      }, 20_000);
     },
     TIMEOUT_MS,
   );
