@@ -9,7 +9,7 @@ import type { SlotStateRange } from "../../cluster/effects.ts";
 import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slot-bitmap.ts";
 import { callPeer, lacksSubcommand } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
-import { hasEnded, type SlotJob, slotsOf } from "./slot-job.ts";
+import { busySlots, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 
 export class Leftovers {
@@ -84,8 +84,7 @@ export class Leftovers {
 
   /** `counts`: the keys of each slot when the owner was asked. Another move may have begun since. */
   private delete(settled: readonly number[], counts: ReadonlyMap<number, number>): void {
-    const running = this.jobs.filter((job) => !hasEnded(job));
-    const busy = new Set(running.flatMap(({ ranges }) => slotsOf(ranges)));
+    const busy = busySlots(this.jobs);
     const slots = settled.filter(
       (slot) => counts.get(slot) === this.foreignKeys(slot) && !busy.has(slot),
     );

@@ -98,3 +98,8 @@ export function jobReply(job: SlotJob): ReplyValue {
     [bulk("cow_size"), integer(0)],
   ]);
 }
+
+/** Returns the slots of the jobs that have not ended. */
+export function busySlots(jobs: readonly SlotJob[]): Set<number> {
+  return new Set(jobs.filter((job) => !hasEnded(job)).flatMap(({ ranges }) => slotsOf(ranges)));
+}

@@ -8,7 +8,14 @@ import { KeyByKeyMigration } from "./key-by-key.ts";
 import { Leftovers } from "./leftovers.ts";
 import { SlotExport } from "./slot-export.ts";
 import { SlotImport } from "./slot-import.ts";
-import { hasEnded, type JobState, type SlotJob, type SlotRange, slotsOf } from "./slot-job.ts";
+import {
+  busySlots,
+  hasEnded,
+  type JobState,
+  type SlotJob,
+  type SlotRange,
+  slotsOf,
+} from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 
 /** How many jobs CLUSTER GETSLOTMIGRATIONS remembers. */
@@ -43,9 +50,7 @@ export class SlotMigrations {
   export(moves: readonly SlotMove[]): string | undefined {
     const { core, node } = this.cluster;
     const { queries } = core;
-    const busy = new Set(
-      this.jobs.filter((job) => !hasEnded(job)).flatMap((job) => slotsOf(job.ranges)),
-    );
+    const busy = busySlots(this.jobs);
     if (!queries.isPrimary) return "ERR Slot migration can only be used on primary nodes.";
     const seen = new Set<number>();
     for (const { ranges, targetId } of moves) {
