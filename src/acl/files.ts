@@ -1,6 +1,6 @@
 /** Users in files: the ACL file (`aclfile`), and the `user` lines of redis.conf. Error texts are those of Redis 7.0. */
 import type { Outcome } from "../config/directive.ts";
-import { quote, trimLine } from "../config/quoting.ts";
+import { asArgument, trimLine } from "../config/quoting.ts";
 import { type ChannelDefault, hasBlanks, ruleFaults } from "./selector.ts";
 import { describeUser, newUser, type RuleFault, type User, withRules } from "./user.ts";
 
@@ -63,5 +63,5 @@ export function parseUserLine(
 /** Returns the text after `user` in redis.conf. Unlike in an ACL file, quotes have a meaning there. */
 export function userLine(name: string, user: User): string {
   const words = [name, ...describeUser(user).split(" ")];
-  return words.map((word) => (/^$|["']/.test(word) ? quote(word) : word)).join(" ");
+  return words.map(asArgument).join(" ");
 }

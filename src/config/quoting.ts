@@ -119,6 +119,11 @@ export function quote(text: string): string {
   return `"${text.replace(/[^ !#-[\]-~]+/g, escapeRun)}"`;
 }
 
+/** Returns the text as one argument of a line: unchanged if `splitArguments` reads it that way, else in quotes. */
+export function asArgument(text: string): string {
+  return /^$|["'\0 \t-\r]/.test(text) ? quote(text) : text;
+}
+
 function escapeRun(run: string): string {
   let escaped = "";
   for (let at = 0; at < run.length; at++) escaped += quotedBytes[run.charCodeAt(at) & 0xff];

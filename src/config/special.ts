@@ -13,7 +13,7 @@ import {
 } from "./directive.ts";
 import { formatEventClasses, parseEventClasses } from "./keyspace-events.ts";
 import { formatMemory, parseLooseInteger, parseMemory } from "./numbers.ts";
-import { quote } from "./quoting.ts";
+import { asArgument, quote } from "./quoting.ts";
 
 export interface SavePoint {
   readonly seconds: number;
@@ -194,7 +194,7 @@ export function addresses(initial: readonly string[]): Directive<readonly string
     read: (list) => list,
     rewrite(list) {
       if (list.length === initial.length && list.every((item, i) => item === initial[i])) return [];
-      return [{ text: list.length === 0 ? '""' : list.join(" "), forced: true }];
+      return [{ text: list.length === 0 ? '""' : list.map(asArgument).join(" "), forced: true }];
     },
     normalize: (list) => list,
   };
@@ -208,8 +208,6 @@ export interface PrimaryAddress {
 
 /** `replicaof <host> <port>` or `replicaof no one`. */
 export function primaryAddress(flags: DirectiveFlags): Directive<PrimaryAddress | undefined> {
-  const show = (primary: PrimaryAddress | undefined) =>
-    primary === undefined ? "" : `${primary.host} ${primary.port}`;
   return {
     kind: "primary-address",
     flags,
@@ -230,9 +228,12 @@ export function primaryAddress(flags: DirectiveFlags): Directive<PrimaryAddress 
       if (port === undefined || port < 0n || port > 65535n) return failure({ code: "master-port" });
       return success({ host, port: Number(port) });
     },
-    format: show,
+    format: (primary) => (primary === undefined ? "" : `${primary.host} ${primary.port}`),
     read: (primary) => primary,
-    rewrite: (primary) => (primary === undefined ? [] : [{ text: show(primary), forced: true }]),
+    rewrite: (primary) =>
+      primary === undefined
+        ? []
+        : [{ text: `${asArgument(primary.host)} ${primary.port}`, forced: true }],
     normalize: (primary) => primary,
   };
 }

@@ -111,3 +111,16 @@ test("a replica of a cluster has no replicaof line", () => {
   configuration.overwrite("cluster-enabled", false);
   expect(rewriteConfiguration(text, configuration)).toContain("replicaof h 1\n");
 });
+
+test.each(["'", '"', "", "a b", "a\0b", "a 1\nrequirepass"])(
+  "the address %j is read again as it was, and adds no directive",
+  (host) => {
+    const before = newConfiguration({});
+    before.overwrite("replicaof", { host, port: 1 });
+    before.overwrite("bind", ["127.0.0.1", host]);
+    const after = newConfiguration({ "/etc/c": rewriteConfiguration("", before) });
+    expect(loadConfiguration(after, { path: "/etc/c" })).toBeUndefined();
+    expect(after.get("replicaof")).toEqual({ host, port: 1 });
+    expect(after.get("bind")).toEqual(["127.0.0.1", host]);
+  },
+);
