@@ -1,8 +1,8 @@
 /** Runs a few rounds of each random attack. Replay a failure with ATOLL_SEED; `npm run soak` runs many rounds. */
 import { test } from "bun:test";
+import { testSeed as seed } from "../support/seed.ts";
 import { commands, members, primary, replicas } from "./attacks.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 const timeoutMs = 60_000;
 
 test(

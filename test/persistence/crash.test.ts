@@ -1,8 +1,7 @@
 /** A few crashes under writes. `npm run soak` does hundreds of them. */
 import { expect, test } from "bun:test";
+import { testSeed as seed } from "../support/seed.ts";
 import { runCrashes } from "./crash-rounds.ts";
-
-const seed = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 
 for (const policy of ["always", "everysec"] as const) {
   test(`kill -9 under writes, appendfsync ${policy}`, async () => {

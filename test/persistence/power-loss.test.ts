@@ -1,7 +1,8 @@
 /** Servers on disks that lose power. `npm run soak` does this with thousands of seeds. */
 import { test } from "bun:test";
+import { testSeed } from "../support/seed.ts";
 import { losePower } from "./simulation-process.ts";
 
 test("after a power loss, files are whole and have what was promised", async () => {
-  await losePower(Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff), 6);
+  await losePower(testSeed, 6);
 }, 30_000);

@@ -4,6 +4,7 @@ import { Prng } from "../../src/base/prng.ts";
 import { DiskSnapshotFiles } from "../../src/io/snapshot-files.ts";
 import { StreamFiles } from "../../src/node/replication/stream-files.ts";
 import { Backlog } from "../../src/replication/backlog.ts";
+import { testSeed as seed } from "../support/seed.ts";
 
 function readAll(backlog: Backlog, from: number): Uint8Array {
   const parts: Uint8Array[] = [];
@@ -77,7 +78,6 @@ describe("backlog", () => {
   });
 
   test("matches a model in 10 000 random operations", () => {
-    const seed = Math.floor(Math.random() * 2 ** 31);
     const random = new Prng(seed);
     let reader = Number.POSITIVE_INFINITY;
     const logs: string[] = [];

@@ -1,9 +1,8 @@
 /** The short version of `test/soak/link-cuts.soak.ts`. */
 import { test } from "bun:test";
 import { testWithRedis } from "../support/oracle.ts";
+import { testSeed as seed } from "../support/seed.ts";
 import { runCuts } from "./link-cuts.ts";
-
-const seed = Number(process.env["ATOLL_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
 
 test("30 cuts of the link to a replica need no full synchronization: Atoll -> Atoll", async () => {
   await runCuts({ primary: "atoll", replica: "atoll", cuts: 30, seed });

@@ -13,6 +13,7 @@ import {
   type ReplicationEvent,
 } from "../../src/replication/events.ts";
 import { LineReader } from "../../src/replication/line-reader.ts";
+import { testSeed as first } from "../support/seed.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -368,7 +369,6 @@ function run(seed: number): { fullSyncs: number; resumes: number } {
 
 describe("a chain of replicas whose links break", () => {
   test("a replica's data is always a prefix of its primary's history, and catches up", () => {
-    const first = Math.floor(Math.random() * 1_000_000);
     let resumes = 0;
     for (let seed = first; seed < first + 12; seed++) resumes += run(seed).resumes;
     expect(resumes, `seeds from ${first}`).toBeGreaterThan(50);

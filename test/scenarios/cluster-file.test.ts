@@ -16,6 +16,7 @@ import { TestCluster, useExecutable } from "../support/cluster.ts";
 import { effort } from "../support/effort.ts";
 import { freePort } from "../support/ports.ts";
 import type { RespClient } from "../support/resp-client.ts";
+import { testSeed as seed } from "../support/seed.ts";
 import { spawnServer, type TestServer } from "../support/server.ts";
 
 const KILLS = effort(25, 120);
@@ -67,7 +68,6 @@ describe("nodes.conf", () => {
   test(
     `kill -9 at ${KILLS} random moments leaves a valid file with all confirmed changes`,
     async () => {
-      const seed = Date.now() % 0x7fffffff;
       const prng = new Prng(seed);
       console.log(`seed ${seed}`);
       cluster = await TestCluster.start({ kinds: ["atoll", "atoll"] });

@@ -11,6 +11,7 @@ import { HEADER_BYTES, Header } from "../../src/cluster/bus/layout.ts";
 import { plainMessage } from "../cluster/messages.ts";
 import { type ClusterMember, TestCluster, within } from "../support/cluster.ts";
 import { testWithTools } from "../support/oracle.ts";
+import { testSeed as seed } from "../support/seed.ts";
 import { until } from "../support/server.ts";
 
 const TIMEOUT_MS = 60_000;
@@ -154,7 +155,6 @@ describe("invalid input", () => {
     ["redis-server"],
     "client port: random bytes get the same reply as from redis-server",
     async () => {
-      const seed = Date.now() % 0x7fffffff;
       const prng = new Prng(seed);
       const real = await TestCluster.start({ kinds: ["redis"] });
       const alone = await TestCluster.start({ kinds: ["atoll"] });

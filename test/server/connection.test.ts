@@ -3,6 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
 import { ReplyError, RespClient } from "../support/resp-client.ts";
+import { testSeed as seed } from "../support/seed.ts";
 import { startServer, until } from "../support/server.ts";
 import { Shared } from "./support.ts";
 
@@ -145,7 +146,6 @@ describe("bad input", () => {
   }
 
   test("random bytes on the port do not harm the server", async () => {
-    const seed = Math.floor(Math.random() * 0x7fffffff);
     for (let round = 0; round < 20; round++) {
       const client = await shared.server.connect();
       const bytes = Buffer.alloc(2000);

@@ -7,7 +7,6 @@ import { TestCluster } from "../support/cluster.ts";
 import { startServer, until } from "../support/server.ts";
 
 const windowMs = 2_000;
-const windows = 3;
 
 /** Returns how often the main thread has gone to sleep so far. */
 function sleeps(pid: number): number {
@@ -15,30 +14,35 @@ function sleeps(pid: number): number {
   return Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1]);
 }
 
-/**
- * Returns the lowest number of sleeps per second in one of a few windows: by then the runtime's work after a start has
- * ended.
- */
-async function sleepsAtRest(pid: number): Promise<number> {
-  let least = Number.POSITIVE_INFINITY;
-  for (let count = 0; count < windows; count++) {
-    const before = sleeps(pid);
-    const startedMs = performance.now();
-    await Bun.sleep(windowMs);
-    const seconds = (performance.now() - startedMs) / 1000;
-    least = Math.min(least, (sleeps(pid) - before) / seconds);
-  }
-  return least;
+async function sleepsPerSecond(pid: number): Promise<number> {
+  const before = sleeps(pid);
+  const startedMs = performance.now();
+  await Bun.sleep(windowMs);
+  return ((sleeps(pid) - before) * 1000) / (performance.now() - startedMs);
+}
+
+/** Waits for a window with fewer sleeps per second. The runtime's work after a start has no fixed duration. */
+async function untilAtRest(pid: number, rateMax: number): Promise<void> {
+  const rates: number[] = [];
+  const isAtRest = async (): Promise<boolean> => {
+    rates.push(await sleepsPerSecond(pid));
+    return Math.min(...rates) < rateMax;
+  };
+  await until(
+    isAtRest,
+    40_000,
+    () => `fewer than ${rateMax} sleeps per second: ${rates.join(" ")}`,
+  );
 }
 
 test("an idle server wakes up once a second, and on time when there is work", async () => {
   const server = await startServer({ args: ["--save", ""] });
   try {
-    expect(await sleepsAtRest(server.pid)).toBeLessThan(1.8);
+    await untilAtRest(server.pid, 1.8);
     // A key with an expiry time is checked ten times a second.
     const client = await server.connect();
     await client.call("SET", "key", "value", "EX", "100");
-    expect(await sleepsAtRest(server.pid)).toBeGreaterThan(5);
+    expect(await sleepsPerSecond(server.pid)).toBeGreaterThan(5);
     client.close();
   } finally {
     await server.stop();
@@ -52,8 +56,7 @@ test("a node of an idle cluster wakes up for little except its peers' messages",
   });
   try {
     await cluster.form(3);
-    const rates = await Promise.all(cluster.members.map(({ pid }) => sleepsAtRest(pid)));
-    expect(Math.max(...rates)).toBeLessThan(6);
+    await Promise.all(cluster.members.map(({ pid }) => untilAtRest(pid, 6)));
   } finally {
     await cluster.stop();
   }

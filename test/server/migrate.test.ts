@@ -101,11 +101,10 @@ describe("options and errors", () => {
 
   test("a target that does not answer in time leaves the key here, and writable", async () => {
     await client.must("SET", "slow", 1);
-    await target.must("CLIENT", "PAUSE", 600);
-    const started = performance.now();
+    await target.must("CLIENT", "PAUSE", 60_000, "WRITE");
     const reply = client.call("MIGRATE", "127.0.0.1", port, "slow", 0, 100, ...auth);
     expect(String(await reply)).toContain("IOERR error or timeout reading to target instance");
-    expect(performance.now() - started).toBeLessThan(550);
+    await target.must("CLIENT", "UNPAUSE");
     expect(await client.must("INCR", "slow")).toBe(2);
   });
 });

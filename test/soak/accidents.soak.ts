@@ -8,10 +8,11 @@
 import { test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
 import { accidents, runAccidents, singleAccidents } from "../scenarios/accidents.ts";
+import { soakSeed } from "../support/seed.ts";
 
 const clusters = Number(process.env["SOAK_CLUSTERS"] ?? 12);
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 30);
-const first = Number(process.env["SOAK_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
+const first = Number(process.env["SOAK_SEED"] ?? soakSeed);
 
 for (let seed = first; seed < first + clusters; seed++) {
   const random = new Prng(seed);

@@ -6,9 +6,9 @@
  */
 import { expect, test } from "bun:test";
 import { runCrashes } from "../persistence/crash-rounds.ts";
+import { soakSeed as seed } from "../support/seed.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 300);
-const seed = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 
 for (const policy of ["always", "everysec"] as const) {
   // With `everysec`, writes are at risk only while the system syncs the file, which it begins after a second.

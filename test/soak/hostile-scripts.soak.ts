@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { bombs, Victim } from "../scripting/hostile.ts";
+import { soakSeed as seed } from "../support/seed.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 let victim: Victim;
 
 beforeAll(async () => {

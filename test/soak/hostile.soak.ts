@@ -6,8 +6,8 @@
  */
 import { test } from "bun:test";
 import { commands, members, primary, replicas } from "../hostile/attacks.ts";
+import { soakSeed as first } from "../support/seed.ts";
 
-const first = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 const count = Number(process.env["SOAK_SEEDS"] ?? 20);
 const timeoutMs = 10 * 60_000;
 

@@ -7,9 +7,10 @@
  */
 import { test } from "bun:test";
 import { runCuts } from "../replication/link-cuts.ts";
+import { soakSeed } from "../support/seed.ts";
 
 const cuts = Number(process.env["SOAK_CUTS"] ?? 1000);
-const seed = Number(process.env["SOAK_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
+const seed = Number(process.env["SOAK_SEED"] ?? soakSeed);
 
 for (const [primary, replica] of [
   ["atoll", "atoll"],

@@ -9,7 +9,7 @@ import { faults, runPartitions } from "../scenarios/partitions.ts";
 import { testWithNetwork } from "../support/network.ts";
 
 const schedules = Number(process.env["SOAK_SCHEDULES"] ?? 20);
-const first = Number(process.env["SOAK_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
+const first = Number(process.env["SOAK_SEED"] ?? soakSeed);
 
 for (let seed = first; seed < first + schedules; seed++) {
   const random = new Prng(seed);

@@ -6,8 +6,8 @@
  */
 import { test } from "bun:test";
 import { losePower } from "../persistence/simulation-process.ts";
+import { soakSeed as seed } from "../support/seed.ts";
 
-const seed = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 const count = Number(process.env["SOAK_ROUNDS"] ?? 2000);
 
 test(

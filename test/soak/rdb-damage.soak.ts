@@ -7,8 +7,8 @@
 import { test } from "bun:test";
 import { startEngines } from "../engine/harness.ts";
 import { loadDamaged } from "../engine/rdb-damage.ts";
+import { soakSeed as first } from "../support/seed.ts";
 
-const first = Number(process.env["ATOLL_SEED"] ?? Date.now() % 0x7fffffff);
 const count = Number(process.env["SOAK_SEEDS"] ?? 20);
 
 for (let seed = first; seed < first + count; seed++) {

@@ -6,9 +6,10 @@
  */
 import { test } from "bun:test";
 import { runWitnessKills } from "../scenarios/witness-kills.ts";
+import { soakSeed } from "../support/seed.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 100);
-const seed = Number(process.env["SOAK_SEED"] ?? Math.floor(Math.random() * 2 ** 31));
+const seed = Number(process.env["SOAK_SEED"] ?? soakSeed);
 
 test(
   `${rounds} kills, seed ${seed}`,
