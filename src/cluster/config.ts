@@ -5,17 +5,25 @@ import type { NodeRecord, SlotMove } from "./node-line.ts";
 import type { ClusterConfig } from "./nodes-conf.ts";
 import { ClusterNode, ClusterState } from "./state.ts";
 
-export function toConfig(state: ClusterState): ClusterConfig {
+/** The part of the context that records are made from. */
+interface Source {
+  readonly state: ClusterState;
+  wallMs(timeMs: number): number;
+}
+
+export function toConfig(source: Source): ClusterConfig {
+  const { state } = source;
   const nodes: NodeRecord[] = [];
   for (const node of state.nodes.values()) {
-    if (!node.inHandshake) nodes.push(toRecord(state, node, node.port));
+    if (!node.inHandshake) nodes.push(toRecord(source, node, node.port));
   }
   const { currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch } = state;
   return { nodes, currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch };
 }
 
 /** Returns the record of one node. `port` is the client port to show. */
-export function toRecord(state: ClusterState, node: ClusterNode, port: number): NodeRecord {
+export function toRecord(source: Source, node: ClusterNode, port: number): NodeRecord {
+  const { state } = source;
   const isMyself = node === state.myself;
   const moves = (map: ReadonlyMap<number, ClusterNode>): SlotMove[] =>
     isMyself ? [...map].map(([slot, { id }]) => ({ slot, nodeId: id })) : [];
@@ -29,8 +37,8 @@ export function toRecord(state: ClusterState, node: ClusterNode, port: number): 
     hostname: node.hostname,
     flags: node.flags,
     primaryId: node.primary?.id ?? "",
-    pingSentMs: node.pingSentMs,
-    pongReceivedMs: node.pongReceivedMs,
+    pingSentMs: source.wallMs(node.pingSentMs),
+    pongReceivedMs: source.wallMs(node.pongReceivedMs),
     configEpoch,
     connected: isMyself || node.link !== null,
     slots: node.slots,

@@ -104,6 +104,7 @@ export const noStats = (): ClusterStats => ({
 
 export class ClusterContext {
   nowMs = 0;
+  wallOffsetMs = 0;
   facts: ReplicationFacts = { offset: 0, lastContactMs: 0, linkUp: false, loading: false };
   stats = noStats();
   nextRandomPingMs = 0;
@@ -178,6 +179,11 @@ export class ClusterContext {
     return this.state.myself;
   }
 
+  /** Converts one of our times to milliseconds since 1970. 0 means "never" in both. */
+  wallMs(timeMs: number): number {
+    return timeMs === 0 ? 0 : Math.max(1, timeMs + this.wallOffsetMs);
+  }
+
   /**
    * The replication offset to compare with the other replicas of this shard. It is 0 while our data belongs to another
    * history, and while it is being loaded. A replica with the offset 0 is not shown to clients.
@@ -223,7 +229,7 @@ export class ClusterContext {
    * sent to and fro. Everything else can be learned again from the other nodes.
    */
   private saveEffect(): ClusterEffect {
-    const config = toConfig(this.state);
+    const config = toConfig(this);
     const { currentEpoch, lastVoteEpoch, heldData = "current", sharedHistory } = config;
     const epochs = config.nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`);
     const promises = [currentEpoch, lastVoteEpoch, heldData, sharedHistory, ...epochs].join();

@@ -33,7 +33,7 @@ export interface ClusterCoreOptions {
   readonly directives: ClusterOptions;
   /** The contents of nodes.conf. Null: there is no such file, and the node creates an ID. */
   readonly config: ClusterConfig | null;
-  /** The time of construction, in milliseconds since 1970. */
+  /** The time of construction, by the clock of `handle`. */
   readonly nowMs: number;
 }
 
@@ -67,10 +67,12 @@ export class ClusterCore {
     return tickSlackMs(this.context);
   }
 
-  /**
-   * Handles one event and returns its effects. `nowMs` is in milliseconds since 1970, because some times are sent to
-   * other nodes, and must never decrease.
-   */
+  /** The wall clock time minus the time of `handle`, for the times that users and other nodes see. */
+  set wallOffsetMs(offsetMs: number) {
+    this.context.wallOffsetMs = offsetMs;
+  }
+
+  /** Handles one event and returns its effects. `nowMs` must never decrease, and 0 must be long ago. */
   handle(event: ClusterEvent, nowMs: number): ClusterEffect[] {
     this.context.nowMs = nowMs;
     this.eventCount++;

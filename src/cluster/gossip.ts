@@ -46,7 +46,7 @@ export function sendPing(
   if (clientIpv6 !== "") extensions.clientIpv6 = clientIpv6;
   if (clientPort !== 0) extensions.clientPort = clientPort;
   if (clientTlsPort !== 0) extensions.clientTlsPort = clientTlsPort;
-  const gossip = pickGossip(context).map(gossipEntry);
+  const gossip = pickGossip(context).map((node) => gossipEntry(context, node));
   context.send(link, context.message({ type, gossip, extensions }, MessageFlag.extensions));
 }
 
@@ -69,11 +69,11 @@ export function broadcastPong(
   }
 }
 
-function gossipEntry(node: ClusterNode): GossipEntry {
+function gossipEntry(context: ClusterContext, node: ClusterNode): GossipEntry {
   return {
     nodeId: node.id,
-    pingSentSeconds: Math.floor(node.pingSentMs / 1000),
-    pongReceivedMs: node.pongReceivedMs,
+    pingSentSeconds: Math.floor(context.wallMs(node.pingSentMs) / 1000),
+    pongReceivedMs: context.wallMs(node.pongReceivedMs),
     ip: node.ip,
     port: node.port,
     busPort: node.busPort,
@@ -152,7 +152,7 @@ function learnKnownNode(
   }
   // If all agree that the node is well, a newer pong that another node received replaces a ping of our own.
   if (!reportedDown && node.pingSentMs === 0 && failReportCount(context, node) === 0) {
-    const pongMs = entry.pongReceivedMs;
+    const pongMs = entry.pongReceivedMs === 0 ? 0 : entry.pongReceivedMs - context.wallOffsetMs;
     if (pongMs <= context.nowMs + gossipClockToleranceMs && pongMs > node.pongReceivedMs) {
       node.pongReceivedMs = pongMs;
     }

@@ -116,7 +116,7 @@ export class ClusterQueries {
 
   /** Returns everything that nodes.conf contains. */
   config(): ClusterConfig {
-    return toConfig(this.context.state);
+    return toConfig(this.context);
   }
 
   /** The number of connections with other nodes as Redis counts them: two for each known node. */
@@ -298,8 +298,8 @@ export class ClusterQueries {
       for (const link of [node.link, node.inboundLink]) {
         if (link === null) continue;
         const direction = link.inbound ? "from" : "to";
-        const { id: linkId, createdMs } = link;
-        found.push({ linkId, direction, nodeId: node.id, createdMs });
+        const createdMs = this.context.wallMs(link.createdMs);
+        found.push({ linkId: link.id, direction, nodeId: node.id, createdMs });
       }
     }
     return found;
@@ -345,7 +345,7 @@ export class ClusterQueries {
   }
 
   private line(node: ClusterNode, plainClient: boolean, origin: Origin): string {
-    const record = toRecord(this.context.state, node, this.portFor(node, plainClient, origin));
+    const record = toRecord(this.context, node, this.portFor(node, plainClient, origin));
     return nodeLine({ ...record, ip: shownIp(node, origin) });
   }
 

@@ -1,5 +1,7 @@
 import type { Clock } from "../node/clock.ts";
 
+const steadyStartMs = 2 ** 40;
+
 /**
  * The system's clocks. For speed, commands derive both times from one reading of the monotonic clock. `resync` updates
  * the offset between the clocks, so the wall clock may be changed while the server runs.
@@ -9,6 +11,14 @@ export class SystemClock implements Clock {
 
   monotonicMs(): number {
     return performance.now();
+  }
+
+  steadyMs(): number {
+    return steadyStartMs + Math.floor(performance.now());
+  }
+
+  get wallOffsetMs(): number {
+    return Math.floor(this.offsetMs) - steadyStartMs;
   }
 
   wallMs(monotonicMs: number): number {

@@ -165,7 +165,7 @@ export class Connection implements ClientLink, ClientSocketEvents {
   onClose(): void {
     const { client, node } = this;
     if (client !== undefined && !client.closed && !this.ending && node.log.shows("verbose")) {
-      const description = node.clients.describe(client, node.modules.clock.nowMs());
+      const description = node.clients.describe(client);
       node.log.verbose(`Client closed connection ${description}`);
     }
     this.socketClosed = true;

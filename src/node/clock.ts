@@ -2,6 +2,13 @@
 export interface Clock {
   /** Milliseconds with a fraction, from an arbitrary start; never decreases. */
   monotonicMs(): number;
+  /**
+   * The time for timeouts: whole milliseconds of the monotonic clock, which nobody can set. It begins far above 0, which
+   * stands for "long ago".
+   */
+  steadyMs(): number;
+  /** The wall clock time minus `steadyMs`. */
+  readonly wallOffsetMs: number;
   /** Converts a reading of `monotonicMs` to wall clock time: whole milliseconds since 1970. */
   wallMs(monotonicMs: number): number;
   /** Returns the wall clock time: whole milliseconds since 1970. */

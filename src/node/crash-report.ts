@@ -21,8 +21,8 @@ const parts: Readonly<Record<string, (node: Node, nowMs: number) => Iterable<str
       if (infoSections.includes(name)) yield* lines(node, nowMs);
     }
   },
-  CLIENTS: ({ clients }, nowMs) =>
-    [...clients].slice(0, clientsMax).map((client) => clients.describe(client, nowMs)),
+  CLIENTS: ({ clients }) =>
+    [...clients].slice(0, clientsMax).map((client) => clients.describe(client)),
 };
 
 /** Yields the lines one by one, the most important first: the state is damaged, so any part may fail. */
@@ -42,14 +42,14 @@ export function* crashReport(node: Node, reason: unknown): Generator<string> {
   yield "=== ATOLL BUG REPORT END: it may contain keys and values; check it before you share it ===";
 }
 
-function* currentCommand(node: Node, nowMs: number): Generator<string> {
+function* currentCommand(node: Node): Generator<string> {
   const { engine, execution, clients, modules } = node;
   engine.publishFrame();
   if (execution.current === undefined) {
     yield "No client was being served.";
     return;
   }
-  yield clients.describe(execution.current, nowMs);
+  yield clients.describe(execution.current);
   const argv = engine.arguments(Logged.Arguments);
   const row = modules.commands.lookupLine(argv);
   // Which arguments of an unknown command are secret is not known.

@@ -42,7 +42,7 @@ export interface CronNode {
   readonly appendOnly: AppendOnlyHooks;
   readonly cluster: ClusterHooks | undefined;
   readonly shutdown: Shutdown | undefined;
-  applyPauses(nowMs: number): void;
+  applyPauses(): void;
   hasGate(gate: Gate): boolean;
   takeJournal(): void;
   takeEvents(): void;
@@ -121,10 +121,10 @@ export class Cron {
     const { clock } = node.modules;
     clock.resync();
     if (this.paused) return;
-    const nowMs = clock.nowMs();
+    const nowMs = clock.steadyMs();
     if (nowMs - this.lastMetricMs >= metricPeriodMs) this.sampleMetrics(nowMs);
     const pauseEndMs = node.pauses.nextEndMs;
-    if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.applyPauses(nowMs);
+    if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.applyPauses();
     this.checkClients(nowMs);
     node.replication.cron(nowMs);
     node.persistence.cron(nowMs);
@@ -178,15 +178,16 @@ export class Cron {
       stats.inputPeak.note(engine.clientWord(client.handle, Field.QueryCapacity), nowMs);
       stats.outputPeak.note(client.link.pendingBytes, nowMs);
       if (client.link.pendingBytes > 0) this.node.checkOutputLimit(client);
-      if (timeoutMs > 0) this.closeIdle(client, nowMs, timeoutMs);
+      if (timeoutMs > 0) this.closeIdle(client, timeoutMs);
     }
   }
 
-  private closeIdle(client: Client, nowMs: number, timeoutMs: number): void {
+  private closeIdle(client: Client, timeoutMs: number): void {
+    const idleMs = this.node.modules.clock.monotonicMs() - client.lastActiveMs;
     const waits = client.state === ClientState.Blocked || client.state === ClientState.Paused;
     const exempt = client.kind !== "normal" || client.isMonitor || waits;
     // Redis counts in whole seconds and closes a client once its idle time exceeds the timeout.
-    if (exempt || client.closed || nowMs - client.lastActiveMs <= timeoutMs) return;
+    if (exempt || client.closed || idleMs <= timeoutMs) return;
     this.node.log.verbose("Closing idle client");
     this.node.drop(client);
   }

@@ -48,7 +48,7 @@ export interface ReplicationHooks {
   /** DEBUG CHANGE-REPL-ID. */
   changeReplicationId(): void;
   /** Called by every cron call. */
-  cron(nowMs: number): void;
+  cron(steadyMs: number): void;
   /** Called when a client has closed that is or was a replica or the link to the primary. */
   onClientClosed(client: Client): void;
   /** Called when a replica's connection has sent all pending bytes. */
@@ -99,7 +99,7 @@ export interface ClusterHooks {
   onReplicaAhead(): boolean;
   /** Called after FLUSHALL and FLUSHDB. */
   onFlushed(): void;
-  cron(nowMs: number): void;
+  cron(steadyMs: number): void;
   /** How many milliseconds later than usual the next call of `cron` may come. */
   readonly slackMs: number;
   /**
@@ -144,7 +144,7 @@ export interface PersistenceHooks {
   readonly isLoading: boolean;
   readonly facts: PersistenceFacts;
   /** Called by every cron call. */
-  cron(nowMs: number): void;
+  cron(steadyMs: number): void;
   /** Called when a client waits until the running snapshot has saved a value. */
   prioritizeSnapshot(): void;
   /** Called when FLUSHALL has deleted all data. */
@@ -192,7 +192,7 @@ export interface AppendOnlyHooks {
   fsyncedOffset(): number | undefined;
   /** With `appendfsync everysec`, the next cron syncs the file, however recent the last sync is. */
   requestSync(): void;
-  cron(nowMs: number): void;
+  cron(steadyMs: number): void;
   /** Receives journal bytes: whole commands and whole transactions. The view is valid only during the call. */
   onJournal(bytes: Uint8Array): void;
   /** Called when the data set is replaced by that of our primary. */

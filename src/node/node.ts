@@ -195,6 +195,7 @@ export class Node implements ExecutionHost {
     this.libraries = new FunctionLibraries(this.scripts, clock);
     this.runId = system.randomHex(40);
     this.clients = new ClientRegistry({
+      clock,
       engine,
       configuration,
       rowOf: (id) => this.rows[id],
@@ -250,8 +251,8 @@ export class Node implements ExecutionHost {
   }
 
   /** Passes the current pause to the engine and releases clients that no longer have to wait. */
-  applyPauses(nowMs: number): void {
-    const mode = this.pauses.current(nowMs);
+  applyPauses(): void {
+    const mode = this.pauses.current(this.modules.clock.steadyMs());
     this.setGate(Gate.PauseAll, mode === "all");
     this.setGate(Gate.PauseWrites, mode === "write");
     this.engine.setSetting(Setting.PausesPrimary, this.pauses.has("client") ? 1 : 0);
@@ -285,7 +286,7 @@ export class Node implements ExecutionHost {
     const id = this.clients.nextId();
     const handle = this.engine.newClient(id);
     if (handle === 0) return undefined;
-    const client = new Client(id, handle, link, this.modules.clock.nowMs());
+    const client = new Client(id, handle, link, this.modules.clock.monotonicMs());
     this.access.logOut(client);
     this.clients.add(client);
     return client;
@@ -343,16 +344,13 @@ export class Node implements ExecutionHost {
 
   /** Closes a client whose unsent replies exceed its limit, and the largest ones if all exceed `maxmemory-clients`. */
   checkOutputLimit(client: Client): void {
-    const nowMs = this.modules.clock.nowMs();
-    if (!client.closed && this.clients.overOutputLimit(client, nowMs))
-      this.closeForOutputLimit(client);
+    if (!client.closed && this.clients.overOutputLimit(client)) this.closeForOutputLimit(client);
     this.clientEviction.check(client);
   }
 
   /** Closes a client for exceeding its output limit. */
   closeForOutputLimit(client: Client): void {
-    const nowMs = this.modules.clock.nowMs();
-    const description = this.clients.describe(client, nowMs);
+    const description = this.clients.describe(client);
     this.log.warning(
       `Client ${description} scheduled to be closed ASAP for overcoming of output buffer limits.`,
     );

@@ -27,7 +27,7 @@ export interface ShutdownNode {
   readonly replication: ReplicationHooks;
   readonly cluster: ClusterHooks | undefined;
   readonly cron: { readonly paused: boolean };
-  applyPauses(nowMs: number): void;
+  applyPauses(): void;
 }
 
 /** The parts of the process that a shutdown ends; `src/io/server.ts` provides them. */
@@ -84,7 +84,7 @@ export class Shutdown {
   /** Handles a signal. As in Redis, SHUTDOWN ABORT can still stop it while DEBUG PAUSE-CRON is on. */
   onSignal(request: ShutdownRequest): void {
     this.signalled = request;
-    if (!this.node.cron.paused) this.tick(this.node.modules.clock.nowMs());
+    if (!this.node.cron.paused) this.tick(this.node.modules.clock.steadyMs());
   }
 
   begin(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
@@ -120,11 +120,11 @@ export class Shutdown {
     // Asked for now, because a pause holds back requests for acknowledgements.
     node.replication.requestAcknowledgements();
     node.replication.flushReplicas();
-    const nowMs = node.modules.clock.nowMs();
+    const nowMs = node.modules.clock.steadyMs();
     this.waiting = { request, offset, untilMs: nowMs + timeoutMs };
     if (onAborted !== undefined) this.abortListeners.push(onAborted);
     node.pauses.begin("shutdown", "write", Number.MAX_SAFE_INTEGER);
-    node.applyPauses(nowMs);
+    node.applyPauses();
     node.log.notice("Waiting for replicas before shutting down.");
     return { kind: "waiting" };
   }
@@ -157,7 +157,7 @@ export class Shutdown {
     this.signalled = undefined;
     this.afterStepDown = undefined;
     this.node.pauses.end("shutdown");
-    this.node.applyPauses(this.node.modules.clock.nowMs());
+    this.node.applyPauses();
     for (const listener of this.abortListeners.splice(0)) listener();
   }
 

@@ -5,7 +5,7 @@ const hourMs = 3_600_000;
 
 test("bytes written are counted since the start and for 24 hours", () => {
   let nowMs = 1000 * hourMs;
-  const clock = { nowMs: () => nowMs } as ConstructorParameters<typeof DiskWrites>[0];
+  const clock = { steadyMs: () => nowMs } as ConstructorParameters<typeof DiskWrites>[0];
   const writes = new DiskWrites(clock);
   writes.add("aof", 5);
   nowMs += hourMs;

@@ -55,6 +55,8 @@ export class SimulatedTime {
       this.nowMs += 0.01;
       return this.nowMs;
     },
+    steadyMs: () => Math.floor(this.nowMs),
+    wallOffsetMs: 0,
     wallMs: Math.floor,
     nowMs: () => Math.floor(this.nowMs),
     nowMicroseconds: () => Math.floor(this.nowMs * 1000),

@@ -7,6 +7,7 @@
 import { Prng } from "../../src/base/prng.ts";
 import { faults, runPartitions } from "../scenarios/partitions.ts";
 import { testWithNetwork } from "../support/network.ts";
+import { soakSeed } from "../support/seed.ts";
 
 const schedules = Number(process.env["SOAK_SCHEDULES"] ?? 20);
 const first = Number(process.env["SOAK_SEED"] ?? soakSeed);

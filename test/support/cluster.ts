@@ -33,6 +33,7 @@ export interface Place {
   readonly tls?: Bun.TLSOptions;
   /** See `ServerOptions`. */
   readonly wrapper?: readonly string[];
+  readonly preload?: string;
 }
 
 const here: Place = { host: "127.0.0.1" };
@@ -89,6 +90,7 @@ export class ClusterMember {
       args,
       address: { host, port, tls: this.place.tls },
       wrapper: this.place.wrapper ?? [],
+      preload: this.place.preload,
       cluster: true,
       real: kind === "redis",
     });

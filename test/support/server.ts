@@ -36,7 +36,7 @@ export interface ServerOptions {
   /** True for cluster nodes, whose bus port must also be free. */
   readonly cluster?: boolean;
   /** A module to load before the program, which then runs from source. */
-  readonly preload?: string;
+  readonly preload?: string | undefined;
   /** Starts redis-server instead of Atoll. */
   readonly real?: boolean;
   readonly env?: Record<string, string>;

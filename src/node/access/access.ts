@@ -225,7 +225,7 @@ export class AccessControl {
   }
 
   private describe(client: Client): string {
-    return this.node.clients.describe(client, this.node.modules.clock.nowMs());
+    return this.node.clients.describe(client);
   }
 
   addToLog(denied: Denied): void {

@@ -16,7 +16,7 @@ export interface BlockedClient {
   readonly firstKey: number;
   /** For each key, the index of the first argument that names it. */
   readonly keys: ReadonlyMap<string, number>;
-  /** Wall clock time in milliseconds; Infinity if there is no timeout. */
+  /** `Clock.steadyMs`; Infinity if there is no timeout. */
   readonly deadlineMs: number;
   done: boolean;
 }

@@ -90,7 +90,7 @@ export class Client {
   /** Set by CLIENT SETINFO. */
   libraryName = "";
   libraryVersion = "";
-  /** Wall clock time of the last command or reply, in milliseconds. */
+  /** `Clock.monotonicMs` at the last command or reply. */
   lastActiveMs: number;
   /** Bytes received so far. */
   inputBytes = 0;
@@ -102,7 +102,7 @@ export class Client {
   streamBytes = 0;
   /** Replication offset after its last command that may have written, for WAIT. */
   writeOffset = 0;
-  /** Wall clock time in milliseconds since when the output exceeds the soft limit; 0 if it does not. */
+  /** `Clock.steadyMs` since when the output exceeds the soft limit; 0 if it does not. */
   overSoftLimitSinceMs = 0;
   /** Time that the command took before it blocked; counted again when the wait ends (`duration` in Redis). */
   blockedMicroseconds = 0;

@@ -38,7 +38,7 @@ export class PauseControl {
     return mode;
   }
 
-  /** Wall clock time in milliseconds at which the next pause ends; undefined if there is none. */
+  /** `Clock.steadyMs` at which the next pause ends; undefined if there is none. */
   get nextEndMs(): number | undefined {
     // Read by every cron call, and there is rarely a pause.
     if (this.pauses.size === 0) return undefined;

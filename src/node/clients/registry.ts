@@ -5,6 +5,7 @@ import type { CommandRow } from "../../commands/row.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { BufferClass } from "../../config/special.ts";
 import type { Engine } from "../../engine/engine.ts";
+import type { Clock } from "../clock.ts";
 import { type Client, type ClientKind, ClientState } from "./client.ts";
 
 /** All clients by id, in the order in which they connected. */
@@ -14,6 +15,7 @@ export class ClientRegistry {
 
   constructor(
     private readonly modules: {
+      readonly clock: Clock;
       readonly engine: Engine;
       readonly configuration: Configuration;
       readonly rowOf: (id: Command) => CommandRow | undefined;
@@ -68,7 +70,7 @@ export class ClientRegistry {
   }
 
   /** Returns true when the client's unsent output exceeds its limit (checkClientOutputBufferLimits). */
-  overOutputLimit(client: Client, nowMs: number): boolean {
+  overOutputLimit(client: Client): boolean {
     const used = client.link.pendingBytes + client.streamBytes;
     const { hardBytes, softBytes, softSeconds } = this.outputLimit(client.kind);
     const needsAuth = (this.modules.engine.clientFlags(client.handle) & ClientFlag.NeedsAuth) !== 0;
@@ -78,6 +80,7 @@ export class ClientRegistry {
       client.overSoftLimitSinceMs = 0;
       return false;
     }
+    const nowMs = this.modules.clock.steadyMs();
     if (client.overSoftLimitSinceMs === 0) {
       client.overSoftLimitSinceMs = nowMs;
       return false;
@@ -110,7 +113,8 @@ export class ClientRegistry {
    * Returns one line of CLIENT LIST (catClientInfoString in Redis's networking.c, with 7.2's library fields at the
    * end). `command` is the command that the client is running now, which has left its query buffer.
    */
-  describe(client: Client, nowMs: number, command: readonly Uint8Array[] = []): string {
+  describe(client: Client, command: readonly Uint8Array[] = []): string {
+    const nowMs = this.modules.clock.monotonicMs();
     const { engine } = this.modules;
     const word = (field: Field): number => engine.clientWord(client.handle, field);
     const flags = word(Field.Flags);
@@ -124,8 +128,8 @@ export class ClientRegistry {
       `laddr=${client.link.localAddress}`,
       `fd=${client.link.fileDescriptor}`,
       `name=${client.name}`,
-      `age=${Math.max(0, Math.floor((nowMs - client.createdMs) / 1000))}`,
-      `idle=${Math.max(0, Math.floor((nowMs - client.lastActiveMs) / 1000))}`,
+      `age=${Math.floor((nowMs - client.createdMs) / 1000)}`,
+      `idle=${Math.floor((nowMs - client.lastActiveMs) / 1000)}`,
       `flags=${flagLetters(client, flags)}`,
       `db=${word(Field.Database)}`,
       `sub=${channels}`,

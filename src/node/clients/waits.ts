@@ -4,7 +4,7 @@ import type { Client } from "./client.ts";
 /** What one client of WAIT or WAITAOF waits for. */
 export interface Waiter {
   readonly client: Client;
-  /** Wall clock time in milliseconds; Infinity if there is no timeout. */
+  /** `Clock.steadyMs`; Infinity if there is no timeout. */
   readonly untilMs: number;
   /** Returns the reply that the client would get now, and whether it must wait no longer. */
   progress(): WaitProgress;

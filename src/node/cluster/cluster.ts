@@ -99,7 +99,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     this.busPort = directives.busPort;
     this.historyBeforeStart = config?.sharedHistory ?? "";
     this.core = new ClusterCore(
-      { directives, config, nowMs: clock.nowMs() },
+      { directives, config, nowMs: clock.steadyMs() },
       { prng: new Prng(seed), makeNodeId: () => system.randomHex(40) },
     );
     this.layout = new LayoutReplies(this.core);
@@ -165,7 +165,9 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   }
 
   private handle(event: ClusterEvent): void {
-    const nowMs = this.node.modules.clock.nowMs();
+    const { clock } = this.node.modules;
+    const nowMs = clock.steadyMs();
+    this.core.wallOffsetMs = clock.wallOffsetMs;
     this.handledKind = event.kind;
     this.perform(this.duringScript.takeHeld());
     if (event.kind === "tick" || event.kind === "messages" || event.kind === "admin") {
@@ -313,12 +315,12 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       case "pauseWrites":
         modules.replication.pausePings(true);
         node.pauses.begin("failover", "write", effect.untilMs);
-        node.applyPauses(node.modules.clock.nowMs());
+        node.applyPauses();
         return;
       case "resumeWrites":
         modules.replication.pausePings(false);
         node.pauses.end("failover");
-        node.applyPauses(node.modules.clock.nowMs());
+        node.applyPauses();
         return;
       case "deleteSlotKeys":
         this.slotDeletions.add(effect.slots);
@@ -446,8 +448,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
 
   /** Sends the core a tick ten times a second, because the node's cron may run more often (`hz`). */
   cron(nowMs: number): void {
-    const elapsedMs = nowMs - this.lastTickMs;
-    if (elapsedMs >= 0 && elapsedMs < tickPeriodMs - tickToleranceMs) return;
+    if (nowMs - this.lastTickMs < tickPeriodMs - tickToleranceMs) return;
     this.lastTickMs = nowMs;
     const { node } = this;
     const monotonicMs = node.modules.clock.monotonicMs();

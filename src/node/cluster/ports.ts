@@ -55,7 +55,7 @@ export interface ClusterReplication {
   /** Adds everything written so far to the replication stream, and returns the offset after it. */
   updateOffset(): number;
   /**
-   * Wall clock time in milliseconds of the last data from the primary, or of the moment when its link closed; 0 if
+   * `Clock.steadyMs` of the last data from the primary, or of the moment when its link closed; 0 if
    * there was none.
    */
   readonly lastContactMs: number;

@@ -63,7 +63,7 @@ function list(call: HostCall): ReplyValue {
 }
 
 function describe(call: HostCall, client: Client): string {
-  return call.node.clients.describe(client, call.nowMs, client === call.client ? call.argv : []);
+  return call.node.clients.describe(client, client === call.client ? call.argv : []);
 }
 
 function kindOf(word: string): ClientKind | undefined {
@@ -222,19 +222,18 @@ function pause(call: HostCall): ReplyValue {
   if (timeoutMs === undefined) return error("ERR timeout is not an integer or out of range");
   if (timeoutMs < 0) return error("ERR timeout is negative");
   const { node } = call;
-  // Not `call.nowMs`: in a transaction that is the time at which it began.
-  const nowMs = node.modules.clock.nowMs();
+  const nowMs = node.modules.clock.steadyMs();
   node.pauses.begin("client", word === "write" ? "write" : "all", nowMs + timeoutMs);
-  node.applyPauses(nowMs);
+  node.applyPauses();
   node.modules.system.after(Math.min(timeoutMs + 1, 0x7fffffff), () => {
-    node.applyPauses(node.modules.clock.nowMs());
+    node.applyPauses();
   });
   return ok;
 }
 
 function unpause(call: HostCall): ReplyValue {
   call.node.pauses.end("client");
-  call.node.applyPauses(call.node.modules.clock.nowMs());
+  call.node.applyPauses();
   return ok;
 }
 

@@ -89,14 +89,14 @@ function waitUntil(call: HostCall, timeoutMs: number, progress: () => WaitProgre
   const { node, client } = call;
   const { reached, reply } = progress();
   if (reached || call.insideExec) return reply;
-  const untilMs = timeoutMs === 0 ? Infinity : call.nowMs + timeoutMs;
+  const untilMs = timeoutMs === 0 ? Infinity : node.modules.clock.steadyMs() + timeoutMs;
   return {
     kind: "later",
     begin: (answer) => {
       node.waits.add({ client, untilMs, progress, answer });
       node.replication.requestAcknowledgements();
       if (untilMs < Infinity) {
-        const check = () => node.waits.check(node.modules.clock.nowMs());
+        const check = () => node.waits.check(node.modules.clock.steadyMs());
         node.modules.system.after(Math.min(timeoutMs + 1, 0x7fffffff), check);
       }
     },

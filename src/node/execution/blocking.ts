@@ -14,7 +14,7 @@ import type { TurnEnd } from "./turn-end.ts";
  * which key.
  */
 export class Blocking {
-  /** Wall clock time in milliseconds at which the timer for the next deadline fires; Infinity if there is none. */
+  /** `Clock.steadyMs` at which the timer for the next deadline fires; Infinity if there is none. */
   private deadlineTimerMs = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -31,10 +31,10 @@ export class Blocking {
   /** Parks a client whose command found no data, until one of its keys is ready. */
   block(client: Client): void {
     const { engine, blocked } = this.node;
-    const { call, timing, parking } = this.parts;
+    const { timing, parking } = this.parts;
     const database = engine.clientWord(client.handle, Field.Database);
     timing.measureBlocking(client);
-    blocked.add(client, database, call.nowMs);
+    blocked.add(client, database, this.node.modules.clock.steadyMs());
     parking.parkAs(client, ClientState.Blocked);
     if (client.closed) return;
     client.hostCommand = "";
@@ -121,10 +121,10 @@ export class Blocking {
     const deadlineMs = node.blocked.findNextDeadlineMs();
     if (deadlineMs >= this.deadlineTimerMs) return;
     this.deadlineTimerMs = deadlineMs;
-    const delayMs = Math.max(0, deadlineMs - clock.nowMs());
+    const delayMs = Math.max(0, deadlineMs - clock.steadyMs());
     system.after(Math.min(delayMs, timerMsMax), () => {
       if (this.deadlineTimerMs === deadlineMs) this.deadlineTimerMs = Number.POSITIVE_INFINITY;
-      for (const client of node.blocked.takeOverdue(clock.nowMs())) {
+      for (const client of node.blocked.takeOverdue(clock.steadyMs())) {
         this.replyLater(client, nullArray);
       }
       this.scheduleDeadline();

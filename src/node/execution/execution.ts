@@ -115,7 +115,7 @@ export class Execution {
     call.segmentStartMs = started;
     this.turnShare.begin(started);
     call.nowMs = clock.wallMs(started);
-    client.lastActiveMs = call.nowMs;
+    client.lastActiveMs = started;
     client.inputBytes += length;
     node.stats.reads++;
     node.stats.netInputBytes += length;

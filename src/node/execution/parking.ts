@@ -193,7 +193,7 @@ export class Parking {
   }
 
   private dropForInput(client: Client): void {
-    const description = this.node.clients.describe(client, this.node.modules.clock.nowMs());
+    const description = this.node.clients.describe(client);
     this.node.log.warning(`Closing client that reached max query buffer length: ${description}`);
     this.node.drop(client);
   }

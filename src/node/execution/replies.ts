@@ -66,7 +66,7 @@ export class Replies {
     }
     log.warning(
       `Replica generated a reply to command '${clients.lastCommand(client)}', disconnecting it: ` +
-        clients.describe(client, this.call.nowMs),
+        clients.describe(client),
     );
     this.node.drop(client);
   }

@@ -205,7 +205,7 @@ export class SlotExport {
   private sendLastWrites(): void {
     const { node } = this;
     this.setState("pausing");
-    this.pausedSinceMs = node.modules.clock.nowMs();
+    this.pausedSinceMs = node.modules.clock.steadyMs();
     this.pauseWrites();
     // These are the last writes. What follows in the journal are the deletions of the keys when the target has them.
     node.takeJournal();
@@ -220,7 +220,7 @@ export class SlotExport {
     this.send("CLUSTER", "SYNCSLOTS", "PAUSED");
     this.awaitOwner();
     const { clock, system } = this.node.modules;
-    const offeredMs = clock.nowMs();
+    const offeredMs = clock.steadyMs();
     system.after(exportPauseMsMax, () => this.giveUpOffer(offeredMs));
   }
 
@@ -228,7 +228,7 @@ export class SlotExport {
   private pauseWrites(): void {
     const { node } = this;
     node.pauses.begin("migration", "write", Number.MAX_SAFE_INTEGER);
-    node.applyPauses(node.modules.clock.nowMs());
+    node.applyPauses();
     node.modules.system.after(exportPauseMsMax, () => this.fail(notInTime));
   }
 
@@ -243,7 +243,7 @@ export class SlotExport {
     if (this.endIfMoved()) return;
     const target = queries.node(this.job.targetId);
     const isSilent = target !== null && target.dataReceivedMs < offeredMs + importTakeOverMsMax;
-    const waitedMs = modules.clock.nowMs() - offeredMs;
+    const waitedMs = modules.clock.steadyMs() - offeredMs;
     if (isSilent && target.isFailed) cluster.admin({ kind: "keepSlots" });
     else if (
       isSilent &&
@@ -288,7 +288,7 @@ export class SlotExport {
     const { job, node, modules } = this;
     if (hasEnded(job)) return;
     const wasSnapshotting = job.state === "snapshotting";
-    const nowMs = node.modules.clock.nowMs();
+    const nowMs = node.modules.clock.steadyMs();
     if (this.pausedSinceMs > 0) job.pausedMs = nowMs - this.pausedSinceMs;
     this.setState(state);
     job.message = message;
@@ -300,7 +300,7 @@ export class SlotExport {
     }
     if (this.pausedSinceMs > 0) {
       node.pauses.end("migration");
-      node.applyPauses(nowMs);
+      node.applyPauses();
     }
     const what = `Slot migration ${job.name} to ${job.targetId}`;
     if (state === "success") {

@@ -90,7 +90,7 @@ export class AofRewriter {
   get currentSeconds(): number {
     const { current, node } = this;
     if (current === undefined) return -1;
-    return Math.floor((node.modules.clock.nowMs() - current.startedMs) / 1000);
+    return Math.floor((node.modules.clock.steadyMs() - current.startedMs) / 1000);
   }
 
   /** Records the size of an append-only file that was loaded or created. */
@@ -152,7 +152,7 @@ export class AofRewriter {
       base: nextBase(directory.manifest, directory.fileName, start.format),
       start,
       firstKept: next?.entry,
-      startedMs: node.modules.clock.nowMs(),
+      startedMs: node.modules.clock.steadyMs(),
       file: undefined,
       isUnlisted: log.isOutdated,
     };
@@ -264,7 +264,7 @@ export class AofRewriter {
     const excess = this.failures - aofRewriteFailuresMax;
     if (excess < 0) return;
     const delayMs = Math.min(aofRewriteRetryMs * 2 ** excess, aofRewriteRetryMsMax);
-    this.retryAtMs = modules.clock.nowMs() + delayMs;
+    this.retryAtMs = modules.clock.steadyMs() + delayMs;
     log.warning(
       `Background AOF rewrite has repeatedly failed and triggered the limit, will retry in ${delayMs / 60_000} minutes`,
     );

@@ -53,6 +53,8 @@ export class Persistence implements PersistenceHooks {
   private loadedKeys = 0;
   private loadedExpired = 0;
   private progressLoggedMs = 0;
+  /** `Clock.steadyMs` of the last successful save, or of the start. */
+  private savedMs: number;
 
   constructor(
     private readonly node: Node,
@@ -63,6 +65,7 @@ export class Persistence implements PersistenceHooks {
       readonly replication: SavedReplication;
     },
   ) {
+    this.savedMs = node.modules.clock.steadyMs();
     this.dirtyAtSave = this.dirty;
     node.configuration.onChange(["save", "stop-writes-on-bgsave-error"], () => {
       this.applyGate();
@@ -126,7 +129,7 @@ export class Persistence implements PersistenceHooks {
     const { node, modules } = this;
     if (this.obstacle !== undefined) return "busy";
     this.saves++;
-    this.lastAttemptMs = node.modules.clock.nowMs();
+    this.lastAttemptMs = node.modules.clock.steadyMs();
     const file = modules.files.create("bgsave");
     if (typeof file === "string") {
       this.onSaveFailed(this.openFailure(file));
@@ -182,7 +185,7 @@ export class Persistence implements PersistenceHooks {
 
   /** Save points (serverCron): saves after enough changes and enough time, but not soon after a failure. */
   cron(nowMs: number): void {
-    if (this.isLoading) this.logProgress(nowMs);
+    if (this.isLoading) this.logProgress(this.node.modules.clock.nowMs());
     if (this.saving || this.replacingFile || this.isLoading) return;
     if (this.emptySaveDue) this.saveEmptyData();
     if (!this.lastSaveOk && nowMs - this.lastAttemptMs <= saveRetryDelayMs) return;
@@ -192,7 +195,7 @@ export class Persistence implements PersistenceHooks {
     }
     const changes = this.dirty - this.dirtyAtSave;
     if (changes <= 0) return;
-    const seconds = (nowMs - this.node.lastSaveMs) / 1000;
+    const seconds = (nowMs - this.savedMs) / 1000;
     for (const point of this.node.configuration.get("save")) {
       if (changes < point.changes || seconds <= point.seconds) continue;
       if (this.obstacle !== undefined) return;
@@ -308,6 +311,7 @@ export class Persistence implements PersistenceHooks {
   private onSaved(): void {
     this.node.log.notice("DB saved on disk");
     this.dirtyAtSave = this.dirtyAtStart;
+    this.savedMs = this.node.modules.clock.steadyMs();
     this.node.lastSaveMs = this.node.modules.clock.nowMs();
     this.lastSaveOk = true;
     this.applyGate();

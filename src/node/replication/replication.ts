@@ -129,7 +129,7 @@ export class NodeReplication implements ReplicationHooks {
     const core = new ReplicationCore({
       options: replicationOptions(node.configuration),
       random: this.modules.random,
-      nowMs: node.modules.clock.nowMs(),
+      nowMs: node.modules.clock.steadyMs(),
       primary: this.primaryAtStart,
       restored: null,
       spill: new StreamFiles(this.modules.files, node.log),
@@ -156,12 +156,12 @@ export class NodeReplication implements ReplicationHooks {
   }
 
   /**
-   * Wall clock time in milliseconds of the last data from the primary, or of the moment when its link closed; 0 if
+   * `Clock.steadyMs` of the last data from the primary, or of the moment when its link closed; 0 if
    * there was none, and on a primary.
    */
   get lastContactMs(): number {
     if (!this.core.isReplica) return 0;
-    const nowMs = this.node.modules.clock.nowMs();
+    const nowMs = this.node.modules.clock.steadyMs();
     return Math.max(0, nowMs - this.core.dataAgeMs(nowMs));
   }
 
@@ -230,7 +230,7 @@ export class NodeReplication implements ReplicationHooks {
   }
 
   replicaLags(offset: number): readonly ReplicaLag[] {
-    return this.core.replicaLags(offset, this.node.modules.clock.nowMs());
+    return this.core.replicaLags(offset, this.node.modules.clock.steadyMs());
   }
 
   get bufferBytes(): number {
@@ -271,7 +271,7 @@ export class NodeReplication implements ReplicationHooks {
 
   infoLines(): readonly string[] {
     this.node.takeJournal();
-    const nowMs = this.node.modules.clock.nowMs();
+    const nowMs = this.node.modules.clock.steadyMs();
     return this.core.infoReplication(nowMs).trimEnd().split("\r\n").slice(1);
   }
 
@@ -290,7 +290,7 @@ export class NodeReplication implements ReplicationHooks {
 
   onFsynced(): void {
     const { node } = this;
-    node.waits.check(node.modules.clock.nowMs());
+    node.waits.check(node.modules.clock.steadyMs());
     if (this.isReplica) {
       this.handle({ kind: "fsynced", offset: node.appendOnly.fsyncedOffset() ?? null });
     }
@@ -371,7 +371,7 @@ export class NodeReplication implements ReplicationHooks {
   private handle(event: ReplicationEvent): void {
     this.node.takeJournal();
     const wasLinkUp = this.core.linkUp;
-    const effects = this.core.handle(event, this.node.modules.clock.nowMs());
+    const effects = this.core.handle(event, this.node.modules.clock.steadyMs());
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
       this.applyState();
@@ -407,7 +407,7 @@ export class NodeReplication implements ReplicationHooks {
       case "failoverPause":
         if (effect.on) node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
         else node.pauses.end("failover");
-        node.applyPauses(node.modules.clock.nowMs());
+        node.applyPauses();
         return;
       case "startSnapshot":
         this.startSnapshot(effect);
@@ -449,9 +449,9 @@ export class NodeReplication implements ReplicationHooks {
   private onAcknowledged(): void {
     const { node } = this;
     const { clock, system } = node.modules;
-    node.waits.check(clock.nowMs());
+    node.waits.check(clock.steadyMs());
     // In a later turn, because it may end the process.
-    if (node.shutdown?.isWaiting) system.soon(() => node.shutdown?.tick(clock.nowMs()));
+    if (node.shutdown?.isWaiting) system.soon(() => node.shutdown?.tick(clock.steadyMs()));
   }
 
   /** Sets the journal and the gates as the core's state requires. */
@@ -547,7 +547,7 @@ export class NodeReplication implements ReplicationHooks {
     // REPLCONF GETACK is part of the stream, which must not grow while writes are paused.
     if (this.ackRequestDue && !this.node.isPausing) {
       this.ackRequestDue = false;
-      this.core.handle({ kind: "requestAcks" }, this.node.modules.clock.nowMs());
+      this.core.handle({ kind: "requestAcks" }, this.node.modules.clock.steadyMs());
     }
     this.outputs.flush();
   }

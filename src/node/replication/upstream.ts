@@ -229,7 +229,7 @@ export class Upstream {
       this.modules.dispatch({ kind: "primaryData", linkId, bytes });
       return;
     }
-    this.modules.core().streamReceived(bytes.length, this.node.modules.clock.nowMs());
+    this.modules.core().streamReceived(bytes.length, this.node.modules.clock.steadyMs());
     this.stream.execute(bytes);
   }
 }

@@ -39,13 +39,11 @@ export class DiskWrites {
   }
 
   private currentHour(): number {
-    return Math.floor(this.clock.nowMs() / hourMs);
+    return Math.floor(this.clock.steadyMs() / hourMs);
   }
 
   private forgetOldHours(): void {
     const now = this.currentHour();
-    // The clock may have been set back.
-    if (now < this.hour) this.hour = now;
     for (let passed = Math.min(now - this.hour, hoursKept); passed > 0; passed--) {
       for (const hours of this.hourly.values()) hours[(now - passed + 1) % hoursKept] = 0;
     }

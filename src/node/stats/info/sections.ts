@@ -63,7 +63,7 @@ function server(node: Node, nowMs: number): string[] {
   const { system, clock } = modules;
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - node.startedMs) / 1000));
   const hz = configuration.get("hz");
-  const shutdownMs = node.shutdown?.leftMs(nowMs);
+  const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
   return [
     `redis_version:${redisVersion}`,
     "redis_git_sha1:00000000",
@@ -95,7 +95,8 @@ function server(node: Node, nowMs: number): string[] {
   ];
 }
 
-function clients(node: Node, nowMs: number): string[] {
+function clients(node: Node): string[] {
+  const nowMs = node.modules.clock.steadyMs();
   const { stats } = node;
   return [
     `connected_clients:${node.clients.size - node.clients.count("replica")}`,
