@@ -5,6 +5,7 @@ import { replicationHandlers } from "../node/commands/replication.ts";
 import { addHandlers } from "../node/host-call.ts";
 import { type Connect, Targets } from "../node/migration/target.ts";
 import type { Node } from "../node/node.ts";
+import { AofReplay } from "../node/persistence/aof-replay.ts";
 import { AppendOnly } from "../node/persistence/append-only.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
 import { DatasetLoader } from "../node/persistence/loader.ts";
@@ -68,6 +69,7 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
   });
   const persistence = new Persistence(node, { files, snapshots, loader, replication });
   const appendOnly = new AppendOnly(node, {
+    openReplay: (source, start, events) => AofReplay.open(node, source, start, events),
     appendFiles: diskAppendFiles,
     files,
     snapshots,

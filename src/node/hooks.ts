@@ -2,9 +2,11 @@
  * The interfaces through which the node uses replication, persistence and the cluster. `src/io/server.ts` connects them
  * before the listeners open.
  */
+
 import type { RedirectKind } from "../../assembly/abi.ts";
 import type { ReplyValue } from "../base/reply.ts";
 import type { LinkDescription } from "../cluster/queries.ts";
+import type { StreamPoint } from "../persistence/aof-marks.ts";
 import type { ReplicaLag } from "../replication/replica-link.ts";
 import type { Client } from "./clients/client.ts";
 import type { SnapshotFile } from "./persistence/files.ts";
@@ -19,6 +21,9 @@ export interface ReplicationHooks {
   readonly linkUp: boolean;
   /** The replication offset after everything written so far, including what is still in the engine's journal. */
   readonly writtenOffset: number;
+  /** The same without the journal. */
+  readonly streamOffset: number;
+  readonly replicationId: string;
   /** While another snapshot is being taken, replicas that need one wait. */
   blockSnapshots(purpose: SnapshotPurpose, blocked: boolean): void;
   /** Adds everything written so far to the replication stream, and returns the offset after it. */
@@ -181,6 +186,8 @@ export interface AppendOnlyFacts {
 }
 
 export interface AppendOnlyHooks {
+  /** In a cluster: the point of the replication stream that the loaded files reach. */
+  readonly loadedPoint?: StreamPoint | undefined;
   readonly facts: AppendOnlyFacts;
   /** True while something written is not durable yet: the cron must come on time. */
   readonly isDirty: boolean;

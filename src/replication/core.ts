@@ -95,9 +95,9 @@ export class ReplicationCore {
   /**
    * Call this after the RDB file of the start was loaded. `restored` is the history and position of its data. Null: no
    * replica can continue from it. A restarted primary continues the history under a new ID; a restarted replica asks
-   * its primary for a partial synchronization.
+   * its primary for a partial synchronization. An append-only file tells only about how far it has `reached`.
    */
-  endLoading(restored: ReplicationHistory | null): void {
+  endLoading(restored: ReplicationHistory | null, reached?: ReplicationHistory): void {
     const { history, options } = this.context;
     if (this.isReplica) {
       if (restored !== null) this.replicaSide.resumeFrom(restored);
@@ -106,6 +106,7 @@ export class ReplicationCore {
       history.createBacklog(options);
     } else {
       history.freeBacklog();
+      if (reached !== undefined) history.countFrom(reached);
     }
   }
 

@@ -1,6 +1,8 @@
 /** Replication IDs and offsets. */
+
 import type { Prng } from "../base/prng.ts";
 import { Backlog } from "./backlog.ts";
+import type { ReplicationHistory } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";
 import type { StreamSpill } from "./stream-spill.ts";
 
@@ -22,8 +24,8 @@ export class StreamHistory {
   private offsetWithoutBacklog = 0;
   /** True when `replid` was created at a restart, for a history from a file, and was not yet sent to any replica. */
   private unpublished = false;
-  /** True since a restart that continued a history from a file. */
-  private fromFile = false;
+  /** Where the file ended from which this primary has restarted. Null after a change of role. */
+  private loaded: ReplicationHistory | null = null;
 
   constructor(
     private readonly random: Prng,
@@ -73,7 +75,7 @@ export class StreamHistory {
   shift(replid: string | null = null): void {
     this.replid2 = this.replid;
     this.secondOffset = this.offset + 1;
-    this.fromFile = false;
+    this.loaded = null;
     this.replid = replid ?? this.random.hex(REPLID_LENGTH);
     this.unpublished = false;
   }
@@ -95,17 +97,23 @@ export class StreamHistory {
     this.replid2 = replid;
     this.secondOffset = offset + 1;
     this.unpublished = true;
-    this.fromFile = true;
+    this.loaded = { replid, offset };
+  }
+
+  /** Continues only the offsets of a file's history, so that they can be compared. There must be no backlog. */
+  countFrom(reached: ReplicationHistory): void {
+    this.offsetWithoutBacklog = reached.offset;
+    this.loaded = reached;
   }
 
   /**
-   * True if we are still where the file ended, and its history went on to `position`. A history gets another ID when a
+   * True if the history of our file went on to `position` after the file ended. A history gets another ID when a
    * replica takes over and when a primary restarts. The last one is `lastReplid`.
    */
   isBehind(replid: string, position: number, lastReplid: string): boolean {
-    const isUnchanged = this.fromFile && this.offset + 1 === this.secondOffset;
-    const isOurs = [this.replid2, lastReplid].includes(replid.toLowerCase());
-    return isUnchanged && isOurs && position > this.offset;
+    const { loaded } = this;
+    if (loaded === null || position <= loaded.offset) return false;
+    return [loaded.replid, lastReplid].includes(replid.toLowerCase());
   }
 
   /** Call this when `replid` is sent to a replica. */

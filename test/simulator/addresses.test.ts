@@ -2,21 +2,16 @@
  * Simulates nodes that restart at other addresses. All nodes must find them, and replicas must follow their primaries.
  */
 import { expect } from "bun:test";
-import { formCluster, must } from "./layout.ts";
+import { formCluster, must, rotateAddresses } from "./layout.ts";
 import { scenario } from "./scenario.ts";
 import type { SimNode } from "./sim-node.ts";
 import type { Simulation } from "./simulation.ts";
 
 const oneEach = ["A", "B", "C"];
 
-/** Restarts the nodes so that each has the old ports of the next one in the list. */
 function rotate(simulation: Simulation, names: readonly string[], downMs: number): void {
   const movers = names.map((name) => simulation.node(name));
-  const ports = movers.map(({ port }) => port);
-  for (const mover of movers) mover.crash();
-  simulation.run(downMs);
-  for (const [i, mover] of movers.entries()) mover.moveTo(ports[(i + 1) % ports.length] as number);
-  for (const mover of movers) mover.start();
+  rotateAddresses(simulation, movers, downMs);
 }
 
 /** Checks that all links are up and that every replica gets the data of its own primary. */

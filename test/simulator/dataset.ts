@@ -7,6 +7,7 @@
  *   RESTORE slot id   the value of a slot that has moved here
  *   DEL slot          the keys of a slot that has moved away
  */
+
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
@@ -18,6 +19,7 @@ import {
   type ReplicationEvent,
   type ReplicationHistory,
 } from "../../src/replication/events.ts";
+import { AppendLog } from "./append-log.ts";
 import { BrokenInvariant } from "./checks.ts";
 import type { Host, Network, Packet, Socket } from "./network.ts";
 import type { Write, Writes } from "./writes.ts";
@@ -36,6 +38,8 @@ export interface DataWorld {
   readonly prng: Prng;
   readonly network: Network;
   readonly writes: Writes;
+  /** True: machines have append-only files. False: they save a snapshot every second. */
+  readonly appendOnly: boolean;
   note(line: string): void;
   after(delayMs: number, run: () => void): void;
 }
@@ -48,6 +52,8 @@ export interface Owner {
   readonly port: number;
   readonly up: boolean;
   readonly clockMs: number;
+  readonly diskMs: number;
+  readonly luck: Prng;
   readonly asleepUntilMs: number;
   /** The replication ID that replicas were told last before the start. */
   readonly historyBeforeStart: string;
@@ -92,6 +98,7 @@ export class Dataset implements Host {
   private core: ReplicationCore | null = null;
   /** What a restart finds on the disk. Null: no file. */
   private file: File | null = null;
+  private readonly log: AppendLog | undefined;
   private startedEmpty = false;
   private readonly clients = new Map<number, Client>();
   private readonly clientIds = new Map<Socket, number>();
@@ -106,7 +113,18 @@ export class Dataset implements Host {
   constructor(
     private readonly owner: Owner,
     private readonly world: DataWorld,
-  ) {}
+  ) {
+    if (!world.appendOnly) return;
+    this.log = new AppendLog({
+      luck: owner.luck,
+      diskMs: () => owner.diskMs,
+      nowMs: () => owner.clockMs,
+      after: (delayMs, run) => world.after(delayMs, run),
+      note: (line) => world.note(`${owner.name} ${line}`),
+      image: () => this.image(),
+      execute: (commands) => this.executeAll(commands),
+    });
+  }
 
   get name(): string {
     return this.owner.name;
@@ -148,16 +166,18 @@ export class Dataset implements Host {
       primary: upstream,
       restored: null,
     });
-    this.startedEmpty = file === null;
     this.core.beginLoading();
-    this.replaceValues(file?.values ?? new Map());
-    this.core.endLoading(file?.history ?? null);
+    for (const [slot, write] of file?.values ?? []) this.values.set(slot, write);
+    const reached = this.log?.start(this.core);
+    this.startedEmpty = file === null && reached === undefined;
+    this.core.endLoading(file?.history ?? null, reached);
     this.tick();
   }
 
   /** Ends the process. Without `isSynced`, what was written since the last `sync` is lost. */
   stop(isSynced: boolean): void {
     if (isSynced) this.sync();
+    this.log?.stop(!isSynced);
     this.core = null;
     this.upstream = null;
     this.values.clear();
@@ -169,18 +189,20 @@ export class Dataset implements Host {
     this.transferId++;
   }
 
-  /** Puts everything on the disk. */
+  /** Saves a snapshot, unless there is an append-only file. */
   sync(): void {
-    if (this.core === null) return;
+    if (this.core === null || this.log !== undefined) return;
     this.file = { values: new Map(this.values), history: this.core.historyToSave() };
   }
 
   deleteFile(): void {
     this.file = null;
+    this.log?.deleteFiles();
   }
 
   tick(): void {
     this.handle({ kind: "tick" });
+    this.log?.tick();
   }
 
   // --- the data ---
@@ -221,13 +243,10 @@ export class Dataset implements Host {
   }
 
   private feed(...words: readonly (string | number)[]): void {
-    this.core?.feed(latin1(commandText(words.map(String))));
+    const bytes = latin1(commandText(words.map(String)));
+    this.core?.feed(bytes);
+    this.log?.append(bytes);
     this.pump();
-  }
-
-  private replaceValues(values: ReadonlyMap<number, Write>): void {
-    this.values.clear();
-    for (const [slot, write] of values) this.values.set(slot, write);
   }
 
   // --- decisions of the cluster core ---
@@ -323,7 +342,7 @@ export class Dataset implements Host {
   private isBehind(replid: string, position: number): boolean {
     const { core, owner } = this;
     if (!this.startedEmpty) {
-      return core?.isBehind(replid, position, owner.historyBeforeStart) ?? false;
+      return core?.isBehind(replid, position, owner.historyBeforeStart) === true;
     }
     return position > 0 && replid !== "?" && this.values.size === 0;
   }
@@ -429,9 +448,16 @@ export class Dataset implements Host {
 
   // --- data sets and the stream ---
 
+  /** Returns the commands that create the current data. */
+  private image(): string {
+    return [...this.values]
+      .map(([slot, { id }]) => commandText(["RESTORE", `${slot}`, `${id}`]))
+      .join("");
+  }
+
   private sendSnapshot(snapshotId: number, clientIds: readonly number[]): void {
     const { world, core } = this;
-    const image = [...this.values].map(([slot, { id }]) => `${slot} ${id}\n`).join("");
+    const image = this.image();
     world.after(world.prng.below(loadMaxMs), () => {
       if (this.core !== core) return;
       for (const id of clientIds) this.clients.get(id)?.socket.send(latin1(image));
@@ -443,12 +469,9 @@ export class Dataset implements Host {
     const { world, transferId } = this;
     world.after(world.prng.below(loadMaxMs), () => {
       if (this.transferId !== transferId) return;
-      const values = new Map<number, Write>();
-      for (const line of this.received.split("\n").slice(0, -1)) {
-        const [slot = 0, id = 0] = line.split(" ").map(Number);
-        values.set(slot, world.writes.find(id));
-      }
-      this.replaceValues(values);
+      this.log?.restart();
+      this.values.clear();
+      this.executeAll(this.received);
       this.handle({ kind: "rdbLoaded", linkId });
     });
   }
@@ -473,6 +496,15 @@ export class Dataset implements Host {
       if (command.words[0] === "REPLCONF") this.handle({ kind: "ackRequested", linkId });
       this.execute(command.words);
       this.core?.appendExecuted(bytes);
+      if (!/^(ping|replconf)$/i.test(command.words[0] ?? "")) this.log?.append(bytes);
+    }
+  }
+
+  private executeAll(commands: string): void {
+    let rest = commands;
+    for (let command = takeCommand(rest); command !== null; command = takeCommand(rest)) {
+      this.execute(command.words);
+      rest = rest.slice(command.length);
     }
   }
 

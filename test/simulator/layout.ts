@@ -65,6 +65,19 @@ export function coverSlots(simulation: Simulation, end = 16_384): void {
   }
 }
 
+/** Restarts the nodes so that each has the old ports of the next one in the list. */
+export function rotateAddresses(
+  simulation: Simulation,
+  movers: readonly SimNode[],
+  downMs: number,
+): void {
+  const ports = movers.map(({ port }) => port);
+  for (const mover of movers) mover.crash();
+  simulation.run(downMs);
+  for (const [i, mover] of movers.entries()) mover.moveTo(ports[(i + 1) % ports.length] as number);
+  for (const mover of movers) mover.start();
+}
+
 export function must(node: SimNode, command: Parameters<SimNode["admin"]>[0]): void {
   const reply = node.admin(command);
   if (reply.kind === "error") throw new Error(`${node.name}: ${reply.text}`);

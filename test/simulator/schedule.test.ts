@@ -38,7 +38,7 @@ test.each([
   ["a spare replica is about to migrate when its primary fails", 5889],
   ["a replica wins its election, and crashes before anybody hears of it", 41_760],
 ])("a seed that has found a bug: %s", (_, seed) => {
-  expect(runSeed(seed).error).toBeUndefined();
+  expect(runSeed(seed, undefined, { appendOnly: false, clocksJump: false }).error).toBeUndefined();
 });
 
 /** CLUSTER FAILOVER to a replica that needs half a second for what it receives. */
@@ -100,3 +100,18 @@ test("canary: a manual failover that does not wait for all data is caught", () =
     "by CLUSTER FAILOVER without write",
   );
 }, 120_000);
+
+test("gossip tells the wall clock's time, whatever the steady clocks show", () => {
+  let lastPongMs = 0;
+  const effects: Sabotage["effects"] = (all) => {
+    for (const effect of all) {
+      if (effect.kind !== "send" || effect.message.body.type !== "ping") continue;
+      for (const entry of effect.message.body.gossip)
+        lastPongMs = Math.max(lastPongMs, entry.pongReceivedMs);
+    }
+    return all;
+  };
+  const simulation = new Simulation({ seed: 1, sabotage: { effects } });
+  formCluster(simulation, []);
+  expect(simulation.nowMs - lastPongMs).toBeWithin(0, 3000);
+});

@@ -38,6 +38,8 @@ export interface World extends DataWorld {
   readonly sabotage: Sabotage;
   /** True: a machine that crashes loses the data written since its last `fsync`. */
   readonly losesUnsynced: boolean;
+  /** True: wall clocks are set while the machines run. */
+  readonly clocksJump: boolean;
   /** True: messages are not encoded, and no table of slots is made for an engine. The same happens, in less time. */
   readonly isQuick: boolean;
   /** The probability that the machine crashes between two effects of one event. */
@@ -57,6 +59,8 @@ const settleMs = 150;
 const syncPeriodMs = 1000;
 /** The share of the writes whose client waits for replicas. */
 const waitShare = 0.1;
+/** The share of the ticks after which the wall clock is set. */
+const clockJumpShare = 0.005;
 
 const unchanged = (facts: ReplicationFacts): ReplicationFacts => facts;
 
@@ -66,7 +70,7 @@ export class SimNode implements Host, Owner {
   asleepUntilMs = 0;
   /** How long the disk needs to make nodes.conf durable. The process waits for it. */
   diskMs = 0;
-  /** The difference between this machine's clock and the true time. Change it only while the machine is down. */
+  /** The difference between this machine's wall clock and the true time. */
   clockErrorMs = 0;
   /** When this machine last returned from a crash or from a sleep. */
   private returnedMs = 0;
@@ -103,7 +107,7 @@ export class SimNode implements Host, Owner {
   private nextRequest = 1;
   private readonly sockets = new Map<LinkId, Socket>();
   private readonly linkIds = new Map<Socket, LinkId>();
-  private readonly luck: Prng;
+  readonly luck: Prng;
   private readonly replies = new Map<number, AdminReply>();
   historyBeforeStart = "";
 
@@ -114,8 +118,8 @@ export class SimNode implements Host, Owner {
     options: Partial<ClusterOptions>,
   ) {
     this.options = { ...defaultClusterOptions, ...options };
+    this.luck = new Prng(world.appendOnly ? world.prng.below(2 ** 30) : index);
     this.data = new Dataset(this, world);
-    this.luck = new Prng(index);
     this.moveTo(firstPort + index);
   }
 
@@ -130,8 +134,9 @@ export class SimNode implements Host, Owner {
     return this.busPort;
   }
 
+  /** The steady clock, which differs from machine to machine. */
   get clockMs(): number {
-    return this.world.nowMs + this.clockErrorMs;
+    return this.world.nowMs + this.port * 1000;
   }
 
   get isAsleep(): boolean {
@@ -198,6 +203,22 @@ export class SimNode implements Host, Owner {
     data.tick();
     this.write();
     this.handle({ kind: "tick" });
+    if (world.clocksJump && world.prng.chance(clockJumpShare)) this.setClock();
+    if (this.up && this.waiting === null) this.checkUpstream();
+  }
+
+  /** Sets the wall clock wrong by anything from a millisecond to days. */
+  private setClock(): void {
+    const { prng } = this.world;
+    this.clockErrorMs = prng.pick([-1, 1]) * prng.below(2 ** prng.below(30));
+    this.world.note(`--- ${this.name}: clock is set to ${this.clockErrorMs} ms from the true time`);
+  }
+
+  /** A replica gets writes only from its own primary. */
+  private checkUpstream(): void {
+    const { data, core } = this;
+    if (!data.linkUp || data.upstream?.nodeId === core.queries.primaryId) return;
+    throw new BrokenInvariant(`${this.name} still replicates its former primary`);
   }
 
   /** Stops the process for a while, as SIGSTOP or a slow disk does. */
@@ -269,6 +290,7 @@ export class SimNode implements Host, Owner {
     if (!this.up) return;
     this.onReplicationChanged();
     if (!this.up || core !== this.core) return;
+    core.wallOffsetMs = this.world.nowMs + this.clockErrorMs - this.clockMs;
     const effects = core.handle(event, this.clockMs);
     this.world.sabotage.state?.(core["context"].state);
     this.perform(effects);

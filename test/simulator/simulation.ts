@@ -10,6 +10,8 @@ import { type WriteBounds, Writes } from "./writes.ts";
 export interface SimulationOptions {
   readonly seed: number;
   readonly losesUnsynced?: boolean;
+  readonly appendOnly?: boolean;
+  readonly clocksJump?: boolean;
   readonly isQuick?: boolean;
   readonly sabotage?: Sabotage;
   readonly directives?: Partial<ClusterOptions>;
@@ -45,6 +47,8 @@ export class Simulation implements World {
   readonly sabotage: Sabotage;
   readonly seed: number;
   readonly losesUnsynced: boolean;
+  readonly appendOnly: boolean;
+  readonly clocksJump: boolean;
   readonly isQuick: boolean;
   crashBetweenEffects = 0;
   onVote: (voter: SimNode) => void = () => {};
@@ -60,6 +64,8 @@ export class Simulation implements World {
     this.network = new Network(this, this.prng);
     this.invariants = new Invariants();
     this.losesUnsynced = options.losesUnsynced ?? false;
+    this.appendOnly = options.appendOnly ?? false;
+    this.clocksJump = options.clocksJump ?? false;
     this.isQuick = options.isQuick ?? false;
     this.writes = new Writes(
       writeBounds({ ...defaultDirectives, ...options.directives }),

@@ -1,6 +1,7 @@
 import { latin1Text } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { reachedPoint, type StreamPoint } from "../../persistence/aof-marks.ts";
 import {
   type AofFileEntry,
   type AofManifest,
@@ -91,6 +92,18 @@ export class AofDirectory {
     }
     this.manifest = manifest;
     return undefined;
+  }
+
+  /** Returns the point of the replication stream that the files reach. Without marks, that is the start of any stream. */
+  readPoint(): StreamPoint {
+    for (const entry of this.manifest.increments.toReversed()) {
+      const source = this.modules.files.open(this.pathOf(entry));
+      if (source === undefined || typeof source === "string") break;
+      const point = reachedPoint(source);
+      source.close();
+      if (point !== undefined) return point;
+    }
+    return { replid: "", offset: 0 };
   }
 
   /** Moves the single file of Redis before version 7 into the directory, where it becomes the base file. */

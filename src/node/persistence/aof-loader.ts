@@ -3,7 +3,7 @@ import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
 import type { Node } from "../node.ts";
-import { AofReplay, type ReplayOutcome } from "./aof-replay.ts";
+import type { OpenReplay, ReplayOutcome } from "./aof-replay.ts";
 import type { AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 import type { DatasetLoader, LoadProgress } from "./loader.ts";
@@ -41,6 +41,7 @@ export class AofLoader {
       readonly appendFiles: AppendFiles;
       readonly files: SnapshotFiles;
       readonly loader: DatasetLoader;
+      readonly openReplay: OpenReplay;
     },
     private readonly onLoaded: (outcome: AofLoadOutcome) => void,
   ) {}
@@ -151,7 +152,7 @@ export class AofLoader {
   }
 
   private replay(file: LoadedFile, source: SnapshotSource, start: number): void {
-    const replay = AofReplay.open(this.node, source, start, {
+    const replay = this.modules.openReplay(source, start, {
       onProgress: (bytes) => {
         this.loadedBytes += bytes;
       },

@@ -20,6 +20,18 @@ export interface ReplayOutcome {
   readonly failures: number;
 }
 
+interface ReplayEvents {
+  onProgress(bytes: number): void;
+  done(outcome: ReplayOutcome): void;
+}
+
+/** `AofReplay.open` for one node. */
+export type OpenReplay = (
+  source: SnapshotSource,
+  start: number,
+  events: ReplayEvents,
+) => { run(): void } | undefined;
+
 /**
  * Errors which show that this server lacks something: a command or option of a later version, a database, or memory. The
  * data would be incomplete. Other errors may have occurred when the file was written, too, as in scripts before Redis 7.
@@ -48,7 +60,7 @@ export class AofReplay {
     node: Node,
     source: SnapshotSource,
     start: number,
-    events: { onProgress(bytes: number): void; done(outcome: ReplayOutcome): void },
+    events: ReplayEvents,
   ): AofReplay | undefined {
     let replay: AofReplay | undefined;
     const client = node.openClient(new ReplayLink((text) => replay?.onReply(text)));
@@ -63,7 +75,7 @@ export class AofReplay {
     private readonly file: {
       readonly source: SnapshotSource;
       readonly start: number;
-      readonly events: { onProgress(bytes: number): void; done(outcome: ReplayOutcome): void };
+      readonly events: ReplayEvents;
     },
   ) {
     this.client = client;

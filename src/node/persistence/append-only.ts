@@ -1,11 +1,13 @@
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
+import { AofMarks, type StreamPoint } from "../../persistence/aof-marks.ts";
 import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
 import type { AppendOnlyFacts, AppendOnlyHooks } from "../hooks.ts";
 import type { Node } from "../node.ts";
 import { baseStart, timestampLine } from "./aof-base.ts";
 import { AofDirectory, type Fault } from "./aof-directory.ts";
 import { AofLoader, type AofLoadOutcome } from "./aof-loader.ts";
+import type { OpenReplay } from "./aof-replay.ts";
 import { AofRewriter, type RewrittenLog } from "./aof-rewriter.ts";
 import { AofWriter } from "./aof-writer.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
@@ -18,6 +20,7 @@ export interface AppendOnlyModules {
   readonly files: SnapshotFiles;
   readonly snapshots: Snapshots;
   readonly loader: DatasetLoader;
+  readonly openReplay: OpenReplay;
   /** Tells replication whether snapshots for replicas are blocked now. */
   readonly blockSnapshots: (blocked: boolean) => void;
 }
@@ -45,6 +48,9 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   private syncedOffset = 0;
   /** Seconds in the last annotation (`aof-timestamp-enabled`). */
   private lastTimestamp = 0;
+  /** Those of the current file. Only a cluster has a use for them. */
+  private marks: AofMarks | undefined;
+  loadedPoint: StreamPoint | undefined;
 
   constructor(
     private readonly node: Node,
@@ -107,7 +113,23 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       this.lastTimestamp = seconds;
     }
     if (this.writeDelayMs > 0) node.modules.system.sleepSync(this.writeDelayMs);
-    writer?.append(bytes);
+    this.mark(bytes.length);
+    this.writer?.append(bytes);
+  }
+
+  /** Appends a mark if one is due. A primary's stream already has the `nextBytes` that will follow it. */
+  private mark(nextBytes = 0): void {
+    const { writer, marks } = this;
+    if (writer === undefined || marks === undefined) return;
+    const { replicationId, streamOffset, isReplica } = this.node.replication;
+    const position = writer.fileBytes + writer.bufferBytes;
+    const offset = Math.max(0, streamOffset - nextBytes);
+    const mark = marks.at(position, replicationId, offset, !isReplica);
+    if (mark !== undefined) writer.append(mark);
+  }
+
+  private resetMarks(): void {
+    if (this.node.configuration.get("cluster-enabled")) this.marks = new AofMarks();
   }
 
   /** True while the cron must come on time, because something is not durable yet. */
@@ -225,10 +247,13 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     if (writer === undefined) {
       this.olderBytes = 0;
       this.openWriter(file);
-      return;
+    } else {
+      this.olderBytes += writer.fileBytes;
+      writer.switchTo(file);
     }
-    this.olderBytes += writer.fileBytes;
-    writer.switchTo(file);
+    // The files with the earlier marks will be deleted.
+    this.resetMarks();
+    this.mark();
   }
 
   onRewritten(bytes: number): void {
@@ -288,7 +313,11 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     if (writer === undefined) return undefined;
     node.takeJournal();
     node.log.notice("Calling fsync() on the AOF file.");
-    return writer.syncNow() ? undefined : "Error writing the AOF file, can't exit";
+    if (!writer.syncNow()) return "Error writing the AOF file, can't exit";
+    // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
+    this.mark();
+    writer.syncNow();
+    return undefined;
   }
 
   // Starting.
@@ -334,6 +363,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
       this.olderBytes = outcome.totalBytes;
       rewriter.noteSize(outcome.baseBytes);
+      if (node.configuration.get("cluster-enabled")) this.loadedPoint = directory.readPoint();
       // DEBUG LOADAOF also works while the append-only file is off.
       done(this.isOn ? this.open() : undefined);
     };
@@ -396,6 +426,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     node.takeJournal();
     node.engine.journalForgetDatabase();
     this.openWriter(file);
+    this.resetMarks();
     this.noteSynced(node.replication.writtenOffset);
     this.directory.deleteHistory();
   }

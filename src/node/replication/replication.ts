@@ -117,7 +117,10 @@ export class NodeReplication implements ReplicationHooks {
     this.dataLoaded = true;
     this.startedEmpty = !hasFile;
     this.node.takeJournal();
-    this.core.endLoading(this.dataMatchesHistory ? restored : null);
+    this.core.endLoading(
+      this.dataMatchesHistory ? restored : null,
+      this.node.appendOnly.loadedPoint,
+    );
     this.upstream.database = restored?.database ?? 0;
     this.applyState();
     this.handle({ kind: "tick" });
@@ -220,6 +223,10 @@ export class NodeReplication implements ReplicationHooks {
   /** Adds everything written so far to the replication stream, and returns the offset after it. */
   updateOffset(): number {
     this.node.takeJournal();
+    return this.core.offset;
+  }
+
+  get streamOffset(): number {
     return this.core.offset;
   }
 
@@ -348,8 +355,8 @@ export class NodeReplication implements ReplicationHooks {
   }
 
   /**
-   * Returns true if we have restarted without the last writes of our history, and have made none since, but this
-   * replica has them. `lastReplid` is the ID that replicas were told last before the restart.
+   * Returns true if we have restarted without the last writes of our history, and this replica has them.
+   * `lastReplid` is the ID that replicas were told last before the restart.
    */
   isBehind({ replid, offset }: SyncRequest, lastReplid: string): boolean {
     const position = Number(offset) - 1;

@@ -1,0 +1,59 @@
+/**
+ * Marks tell to which point of the replication stream an append-only file reaches. So a primary that has lost the end of
+ * its file knows which replicas have more. A mark is an annotation, which Redis skips:
+ *
+ *   #REPL:<replication ID>:<replication offset>:<position of this line in the file> CRLF
+ *
+ * After a mark, file and stream grow by the same bytes; the next one is written when they have not. The position tells a
+ * mark from a value that looks like one.
+ */
+import { latin1, latin1Text } from "../base/bytes.ts";
+import type { ReadableFile } from "./aof-tail.ts";
+
+/** A replication ID, and a number of bytes of its stream. */
+export interface StreamPoint {
+  readonly replid: string;
+  readonly offset: number;
+}
+
+/** The greatest distance between marks, except for single large writes. It keeps the search for the last one short. */
+const distanceBytes = 1024 * 1024;
+const markBytesMax = 80;
+const markPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
+
+/** Decides when one file gets a mark. */
+export class AofMarks {
+  private replid = "";
+  private offset = 0;
+  /** The position after the last mark. */
+  private end = 0;
+
+  /**
+   * Returns the mark to append at `position`, where the stream is at `offset`; undefined if the last mark implies it. A
+   * replica counts its offset a little after it writes, so there the offset is not compared (`isExact`).
+   */
+  at(position: number, replid: string, offset: number, isExact: boolean): Uint8Array | undefined {
+    const distance = position - this.end;
+    const isImplied = replid === this.replid && (!isExact || offset === this.offset + distance);
+    if (isImplied && distance < distanceBytes) return undefined;
+    const mark = latin1(`#REPL:${replid}:${offset}:${position}\r\n`);
+    this.replid = replid;
+    this.offset = offset;
+    this.end = position + mark.length;
+    return mark;
+  }
+}
+
+/** Returns the point that the end of a file has reached; undefined if it has no mark. */
+export function reachedPoint(file: ReadableFile): StreamPoint | undefined {
+  for (let end = file.length; end > 0; end -= distanceBytes) {
+    const start = Math.max(0, end - distanceBytes);
+    const text = latin1Text(file.read(start, end - start + markBytesMax));
+    const marks = [...text.matchAll(markPattern)];
+    const last = marks.findLast((mark) => Number(mark[3]) === start + mark.index);
+    if (last === undefined) continue;
+    const [line, replid = "", offset, position] = last;
+    return { replid, offset: Number(offset) + file.length - Number(position) - line.length };
+  }
+  return undefined;
+}

@@ -1,0 +1,155 @@
+/**
+ * `appendonly yes` on a simulated machine. The server's own `AppendOnly` writes, syncs, rewrites, loads and repairs the
+ * files. Only the engine is replaced: by the commands of `dataset.ts`.
+ */
+import { latin1, latin1Text } from "../../src/base/bytes.ts";
+import type { Prng } from "../../src/base/prng.ts";
+import type { Node } from "../../src/node/node.ts";
+import { AppendOnly, type AppendOnlyModules } from "../../src/node/persistence/append-only.ts";
+import type { SnapshotFile } from "../../src/node/persistence/files.ts";
+import type { SnapshotSink } from "../../src/node/persistence/snapshots.ts";
+import type { StreamPoint } from "../../src/persistence/aof-marks.ts";
+import { AofScanner } from "../../src/persistence/aof-scan.ts";
+import type { ReplicationCore } from "../../src/replication/core.ts";
+import { newConfiguration } from "../config/fake-environment.ts";
+import { BrokenInvariant } from "./checks.ts";
+import { Disk } from "./disk.ts";
+
+/** The machine and its data. */
+export interface LogOwner {
+  readonly luck: Prng;
+  /** How much longer than usual the disk needs. */
+  diskMs(): number;
+  nowMs(): number;
+  after(delayMs: number, run: () => void): void;
+  note(line: string): void;
+  /** Returns the commands that create the current data. */
+  image(): string;
+  execute(commands: string): void;
+}
+
+const diskMaxMs = 50;
+const ignore = (): void => {};
+
+const settings = newConfiguration();
+settings.overwrite("cluster-enabled", true);
+settings.overwrite("appendonly", true);
+settings.overwrite("aof-use-rdb-preamble", false);
+// A rewrite every ten seconds or so.
+settings.overwrite("auto-aof-rewrite-min-size", 3000n);
+
+export class AppendLog {
+  private readonly disk = new Disk((action) => this.later(action));
+  /** Null while the process does not run. */
+  private log: AppendOnly | null = null;
+  private sink: SnapshotSink | null = null;
+
+  constructor(private readonly owner: LogOwner) {}
+
+  /** Executes the files, or creates them. Returns how far they reach; undefined if there were none. */
+  start(core: ReplicationCore): StreamPoint | undefined {
+    const log = new AppendOnly(this.node(core), this.modules());
+    this.log = log;
+    const check = (fault: readonly string[] | undefined): void => {
+      if (fault !== undefined) throw new BrokenInvariant(`no start: ${fault.join(" ")}`);
+    };
+    if (!log.load(check)) check(log.create(undefined));
+    return log.loadedPoint;
+  }
+
+  stop(losesPower: boolean): void {
+    this.log = null;
+    this.sink = null;
+    if (losesPower) this.disk.losePower(this.owner.luck);
+  }
+
+  deleteFiles(): void {
+    this.disk.files.clear();
+  }
+
+  append(bytes: Uint8Array): void {
+    this.log?.onJournal(bytes);
+  }
+
+  /** The data was replaced by that of our primary. */
+  restart(): void {
+    this.log?.restart();
+  }
+
+  tick(): void {
+    this.log?.cron(this.owner.nowMs());
+  }
+
+  private later(action: () => void): void {
+    const { owner, log } = this;
+    owner.after(owner.diskMs() + owner.luck.below(diskMaxMs), () => {
+      if (this.log === log) action();
+    });
+  }
+
+  /** Returns the parts of a node that `AppendOnly` uses. */
+  private node(core: ReplicationCore): Node {
+    const { nowMs, note } = this.owner;
+    return {
+      configuration: { get: settings.get.bind(settings), onChange: ignore },
+      log: { notice: ignore, warning: note },
+      modules: { clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs }, system: { pid: 0 } },
+      engine: { usedMemory: 1, journalLength: 0, journalForgetDatabase: ignore },
+      replication: {
+        get isReplica() {
+          return core.isReplica;
+        },
+        get replicationId() {
+          return core.replid;
+        },
+        get writtenOffset() {
+          return core.offset;
+        },
+        get streamOffset() {
+          return core.offset;
+        },
+        onFsynced: ignore,
+      },
+      libraries: { codes: [] },
+      replyBarrier: {},
+      diskWrites: { add: ignore },
+      latencyMonitor: { add: ignore },
+      takeJournal: ignore,
+      setGate: ignore,
+      setJournalReader: ignore,
+    } as unknown as Node;
+  }
+
+  private modules(): AppendOnlyModules {
+    const { owner, disk } = this;
+    const snapshots = {
+      start: (_header: Uint8Array, sink: SnapshotSink) => {
+        this.sink = sink;
+        sink.write(latin1(owner.image()));
+        this.later(() => this.sink === sink && sink.end());
+        return true;
+      },
+      abort: () => {
+        this.sink = null;
+      },
+      saveNow: (file: SnapshotFile, path: string) => file.commitNow(path),
+    };
+    return {
+      appendFiles: disk,
+      files: disk,
+      snapshots: snapshots as unknown as AppendOnlyModules["snapshots"],
+      loader: { loading: false } as AppendOnlyModules["loader"],
+      blockSnapshots: ignore,
+      openReplay: (source, start, { done }) => ({
+        run: () => {
+          const scanner = new AofScanner(start);
+          scanner.push(source.read(start, source.length));
+          const offset = scanner.validEnd;
+          owner.execute(latin1Text(source.read(start, offset - start)).replace(/#.*\r\n/g, ""));
+          const end = offset === source.length ? "complete" : "incomplete";
+          done({ end, offset, lastCommand: "", error: "", failures: 0 });
+        },
+      }),
+    };
+  }
+}

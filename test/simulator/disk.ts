@@ -1,0 +1,127 @@
+/** The files of a simulated machine. A sync takes time, and a loss of power tears off what was not synced. */
+import { latin1, latin1Text } from "../../src/base/bytes.ts";
+import type { Prng } from "../../src/base/prng.ts";
+import type { AppendFile, AppendFiles } from "../../src/node/persistence/append-files.ts";
+import type {
+  SnapshotFile,
+  SnapshotFiles,
+  SnapshotSource,
+} from "../../src/node/persistence/files.ts";
+
+type Done = (failure: string | undefined) => void;
+/** Runs an action after the time that the disk needs, unless the process ends before. */
+type Later = (action: () => void) => void;
+
+class File implements AppendFile, SnapshotSource {
+  syncedBytes: number;
+
+  constructor(
+    public text: string,
+    private readonly later: Later,
+  ) {
+    this.syncedBytes = text.length;
+  }
+
+  get length(): number {
+    return this.text.length;
+  }
+
+  read(position: number, max: number): Uint8Array {
+    return latin1(this.text.slice(position, position + max));
+  }
+
+  append(bytes: Uint8Array): undefined {
+    this.text += latin1Text(bytes);
+  }
+
+  syncNow(): undefined {
+    this.syncedBytes = this.length;
+  }
+
+  sync(done: Done): void {
+    const { length } = this;
+    this.later(() => {
+      this.syncedBytes = Math.max(this.syncedBytes, length);
+      done(undefined);
+    });
+  }
+
+  close(): void {
+    // There is no descriptor.
+  }
+}
+
+export class Disk implements AppendFiles, SnapshotFiles {
+  readonly files = new Map<string, File>();
+
+  constructor(private readonly later: Later) {}
+
+  losePower(luck: Prng): void {
+    for (const [path, { text, length, syncedBytes }] of this.files) {
+      const kept = text.slice(0, syncedBytes + luck.below(length - syncedBytes + 1));
+      // The file may have got its length before its data.
+      this.replaceNow(path, luck.chance(0.2) ? kept.padEnd(length, "\0") : kept);
+    }
+  }
+
+  makeDirectory(): undefined {
+    // A path is only a name here.
+  }
+
+  exists(path: string): boolean {
+    return this.files.has(path);
+  }
+
+  open(path: string): File | undefined {
+    return this.files.get(path);
+  }
+
+  openAppend(path: string, empty: boolean): File {
+    if (empty || !this.exists(path)) this.replaceNow(path, "");
+    return this.files.get(path) as File;
+  }
+
+  replaceNow(path: string, text: string): undefined {
+    this.files.set(path, new File(text, this.later));
+  }
+
+  replace(path: string, text: string, done: Done): void {
+    this.later(() => done(this.replaceNow(path, text)));
+  }
+
+  rename(from: string, to: string): undefined {
+    this.files.set(to, this.openAppend(from, false));
+    this.remove(from);
+  }
+
+  cut(path: string, length: number): undefined {
+    this.replaceNow(path, this.openAppend(path, false).text.slice(0, length));
+  }
+
+  remove(path: string): void {
+    this.files.delete(path);
+  }
+
+  create(): SnapshotFile {
+    const file = new File("", this.later);
+    let isDiscarded = false;
+    const commitNow = (path: string): string | undefined =>
+      isDiscarded ? "discarded" : this.replaceNow(path, file.text);
+    return {
+      get length() {
+        return file.length;
+      },
+      write: (bytes) => file.append(bytes),
+      commitNow,
+      commit: (path, done) => this.later(() => done(commitNow(path))),
+      reread: () => file,
+      discard: () => {
+        isDiscarded = true;
+      },
+    };
+  }
+
+  createUnnamed(): SnapshotFile {
+    return this.create();
+  }
+}
