@@ -183,10 +183,7 @@ export class ReplicationCore {
     return this.replicaSide.transfer?.history?.replid === this.context.history.replid;
   }
 
-  /**
-   * True if our data comes from a file, nothing was written since, and that history went on to `position`, perhaps under
-   * the ID `lastReplid`.
-   */
+  /** True if we have restarted from a file whose history went on to `position`, perhaps under the ID `lastReplid`. */
   isBehind(replid: string, position: number, lastReplid: string): boolean {
     return !this.isReplica && this.context.history.isBehind(replid, position, lastReplid);
   }

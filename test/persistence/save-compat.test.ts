@@ -66,11 +66,11 @@ testWithRedis("during a rewrite of the append-only file", async () => {
       ...["BGSAVE", "CONFIG SET rdb-key-save-delay 0", "SET a 1", "SAVE"],
     );
     const saved = await saveFacts(client);
+    await untilField(client, "aof_rewrite_in_progress", "0");
     const scheduled = await replies(
       client,
       ...["CONFIG SET rdb-key-save-delay 50000", "BGREWRITEAOF", "SET b 1", "BGSAVE SCHEDULE"],
     );
-    // A rewrite that SAVE has completed in Atoll may still run in Redis.
     await untilField(client, "rdb_saves", "2");
     await untilField(client, "rdb_bgsave_in_progress", "0");
     return [during, saved, scheduled[3], await saveFacts(client)];

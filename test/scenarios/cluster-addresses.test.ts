@@ -56,7 +56,7 @@ describe("addresses of a cluster", () => {
       }
       // The nodes still use the real address.
       expect(second.nodesConf).toContain(`${first.id} 127.0.0.1:${first.port}@`);
-      expect((await first.fields("cluster")).get("cluster_state")).toBe("ok");
+      await cluster.untilOk();
     },
     TIMEOUT_MS,
   );

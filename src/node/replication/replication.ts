@@ -2,6 +2,7 @@ import { unreachable } from "../../base/assert.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { Prng } from "../../base/prng.ts";
 import type { ReplyValue } from "../../base/reply.ts";
+import type { StreamPoint } from "../../persistence/aof-marks.ts";
 import { ReplicationCore } from "../../replication/core.ts";
 import type {
   PrimaryChoice,
@@ -111,16 +112,13 @@ export class NodeReplication implements ReplicationHooks {
 
   /**
    * Called when the data set has been loaded at the start. `restored` is the replication history from the RDB file;
-   * `hasFile` is false if there was neither that file nor an append-only file.
+   * `hasFile` is false if there was neither that file nor an append-only file; `reached` is how far the latter goes.
    */
-  begin(restored: SavedHistory | null, hasFile = true): void {
+  begin(restored: SavedHistory | null, hasFile = true, reached?: StreamPoint): void {
     this.dataLoaded = true;
     this.startedEmpty = !hasFile;
     this.node.takeJournal();
-    this.core.endLoading(
-      this.dataMatchesHistory ? restored : null,
-      this.node.appendOnly.loadedPoint,
-    );
+    this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
     this.upstream.database = restored?.database ?? 0;
     this.applyState();
     this.handle({ kind: "tick" });
