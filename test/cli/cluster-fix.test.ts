@@ -68,9 +68,12 @@ test("two nodes that both give a slot away", async () => {
   const keys = keysOf("given");
   const slot = keyHashSlot(keys[0]!);
   await nodes[0].must("CLUSTER", "SETSLOT", slot, "MIGRATING", nodes[1].id);
+  // In one step, or a message of the owner could take the slot back in between.
+  await nodes[1].must("MULTI");
   await nodes[1].must("CLUSTER", "DELSLOTS", slot);
   await nodes[1].must("CLUSTER", "ADDSLOTS", slot);
   await nodes[1].must("CLUSTER", "BUMPEPOCH");
+  await nodes[1].must("EXEC");
   await cluster.untilAgreed();
   await nodes[1].must("CLUSTER", "SETSLOT", slot, "MIGRATING", nodes[2].id);
   // The second node sends clients to the third, which sends them back.

@@ -245,9 +245,11 @@ describe("a primary is lost under load", () => {
           expect(Math.abs(atMs - lostAt), `${key} was lost`).toBeLessThan(WINDOW_MS);
         }
         if (loss.orderly) expect(lost).toEqual([]);
-        // If a confirmed write did not reach the replica before the stop, only the old primary has it. Then a full
-        // synchronization is necessary, as in Redis.
-        if (loss.hangs && lost.length === 0)
+        // A signal may come between a write and its sending, even before it is confirmed. Then only the old primary has
+        // it, and a full synchronization is necessary, as in Redis.
+        const wasAhead =
+          loss.name === "SIGSTOP" && replica.log.includes("Requested offset for second ID");
+        if (loss.hangs && lost.length === 0 && !wasAhead)
           expect([before.full, before.partial + 1]).toEqual([after.full, after.partial]);
         for (const member of cluster.runningMembers) {
           expect((await member.viewOf(primary))?.flags.join().replace("myself,", "")).toBe("slave");
