@@ -32,6 +32,8 @@ export function failover(simulation: Simulation, node: SimNode): void {
   // FORCE and TAKEOVER use whatever data the replica has. Operators are responsible for that, so they are used only
   // when nothing can be lost.
   if (mode !== "normal" && (source === undefined || !leadsAlone(simulation, source))) return;
+  // The link of a replica that is cut off counts as up until it times out.
+  if (mode === "takeover" && source && !simulation.network.connected(node, source)) return;
   command(simulation, node, { kind: "failover", mode });
   // If a node crashed before others hear of its TAKEOVER, it would take the slots back from their owner when it returns.
   if (mode === "takeover") simulation.run(50);
