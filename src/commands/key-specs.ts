@@ -177,7 +177,8 @@ function beginOf(begin: KnownBegin, argv: readonly Uint8Array[]): number {
   if (begin.type === "index") return begin.index;
   const forwards = begin.startFrom > 0;
   const start = forwards ? begin.startFrom : argv.length + begin.startFrom;
-  for (let at = start; at > 0 && at < argv.length; at += forwards ? 1 : -1) {
+  // As the last argument, the word is followed by no key.
+  for (let at = start; at > 0 && at < argv.length - 1; at += forwards ? 1 : -1) {
     const word = argv[at];
     if (word !== undefined && latin1Text(word).toUpperCase() === begin.keyword) return at + 1;
   }

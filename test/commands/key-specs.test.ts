@@ -50,6 +50,7 @@ test("keys after a count", () => {
 test("keys after a word, in either direction", () => {
   expect(positions([streams], "xread COUNT 2 streams a b 0 0")).toEqual([4, 5]);
   expect(positions([streams], "xread COUNT 2")).toEqual([]);
+  expect(positions([streams], "xread COUNT 2 STREAMS")).toEqual([]);
   expect(positions([trailing], "migrate h p  0 10 KEYS a b c")).toEqual([7, 8, 9]);
 });
 
