@@ -71,7 +71,8 @@ export class DamageRun {
         if (this.load(server)) loaded++;
         if (performance.now() - started > loadMsMax) throw new Error("it takes too long");
         const needsMuch = (): boolean => process.memoryUsage.rss() > residentBytes + growthMax;
-        if (needsMuch()) Bun.gc(true);
+        // Pages return to the system some time after a collection, so garbage must not come near the limit.
+        if (index % 500 === 0 || needsMuch()) Bun.gc(true);
         if (needsMuch()) throw new Error("it needs much memory");
       } catch (cause) {
         const list = [...files].map(([path, bytes]) => `${path} ${JSON.stringify(String(bytes))}`);

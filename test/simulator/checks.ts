@@ -71,6 +71,7 @@ export class Invariants {
     if (isElected && !this.votedEpochs.has(epoch)) {
       throw new BrokenInvariant(`${nodeId} became a primary under epoch ${epoch} without votes`);
     }
+    if (!isElected) this.unvoted.add(epoch);
     const key = `${nodeId} ${epoch}`;
     if (this.promotions.has(key)) {
       throw new BrokenInvariant(`${nodeId} became a primary twice under epoch ${epoch}`);

@@ -382,8 +382,8 @@ export class SimNode implements Host, Owner {
     if (claim === null) return;
     const { invariants, nowMs } = this.world;
     const isForced = nowMs - this.forcedMs <= manualFailoverTimeoutMs;
-    invariants.noteClaim(myId, claim.configEpoch, claim.slots, this.promoted && !isForced);
     if (this.promoted) this.checkPromotion(claim.configEpoch, claim.slots, isForced);
+    invariants.noteClaim(myId, claim.configEpoch, claim.slots, this.promoted && !isForced);
     this.promoted = false;
   }
 
