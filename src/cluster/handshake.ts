@@ -71,6 +71,8 @@ export function repeatMeet(context: ClusterContext, node: ClusterNode): void {
   const { nowMs } = context;
   const { link, inboundLink, introducedMs } = node;
   if (introducedMs === 0 || inboundLink !== null || link?.open !== true) return;
+  // Until there is a reply, another node may be at this address, as after CLUSTER RESET HARD.
+  if (node.pingSentMs !== 0) return;
   if (nowMs - introducedMs < meetRepeatPeriodMs) return;
   node.introducedMs = nowMs;
   context.log("verbose", `Node ${node.id} is not connected to us, sending it another MEET`);

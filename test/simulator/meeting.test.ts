@@ -75,3 +75,18 @@ scenario(
     expect(pingsInTenSeconds()).toBeGreaterThan(8);
   },
 );
+
+scenario("a node that is reset just after a MEET is not met again", { runs: 12 }, (simulation) => {
+  const [first, second] = [simulation.add("A"), simulation.add("B")];
+  must(second, { kind: "meet", ip: "127.0.0.1", port: String(first.port), busPort: null });
+  simulation.until(
+    "they know each other",
+    5000,
+    () => knows(first, second) && knows(second, first),
+  );
+  simulation.run(500);
+  simulation.network.delayMaxMs = 400;
+  must(first, { kind: "reset", hard: true, dbEmpty: true });
+  simulation.run(5000);
+  expect(knows(first, second)).toBe(false);
+});
