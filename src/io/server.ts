@@ -212,7 +212,7 @@ class Server {
         );
         process.exit(1);
       }
-      data.replication.begin(history, hasFile, this.node.appendOnly.loadedPoint);
+      data.replication.begin(history, hasFile, data.appendOnly.loadedPoint);
       this.cluster?.onDataLoaded();
       this.reportReady();
     });

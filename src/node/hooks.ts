@@ -6,7 +6,6 @@
 import type { RedirectKind } from "../../assembly/abi.ts";
 import type { ReplyValue } from "../base/reply.ts";
 import type { LinkDescription } from "../cluster/queries.ts";
-import type { StreamPoint } from "../persistence/aof-marks.ts";
 import type { ReplicaLag } from "../replication/replica-link.ts";
 import type { Client } from "./clients/client.ts";
 import type { SnapshotFile } from "./persistence/files.ts";
@@ -186,8 +185,6 @@ export interface AppendOnlyFacts {
 }
 
 export interface AppendOnlyHooks {
-  /** In a cluster: the point of the replication stream that the loaded files reach. */
-  readonly loadedPoint?: StreamPoint | undefined;
   readonly facts: AppendOnlyFacts;
   /** True while something written is not durable yet: the cron must come on time. */
   readonly isDirty: boolean;

@@ -30,13 +30,12 @@ function settle(simulation: Simulation): void {
 }
 
 /** Adds a primary without slots. */
-function addSpare(simulation: Simulation, epoch = 0): SimNode {
+function addSpare(simulation: Simulation, epoch = 0): void {
   const { port } = simulation.node("A");
   const spare = simulation.add(`S${simulation.nodes.length}`);
   if (epoch > 0) must(spare, { kind: "setConfigEpoch", epoch: String(epoch) });
   must(spare, { kind: "meet", ip: "127.0.0.1", port: String(port), busPort: null });
   settle(simulation);
-  return spare;
 }
 
 const steps: Readonly<Record<string, (simulation: Simulation, owner: SimNode) => void>> = {

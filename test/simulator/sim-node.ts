@@ -118,6 +118,7 @@ export class SimNode implements Host, Owner {
     options: Partial<ClusterOptions>,
   ) {
     this.options = { ...defaultClusterOptions, ...options };
+    // The seeds that have found bugs (`schedule.test.ts`) depend on the luck that the index gives.
     this.luck = new Prng(world.appendOnly ? world.prng.below(2 ** 30) : index);
     this.data = new Dataset(this, world);
     this.moveTo(firstPort + index);

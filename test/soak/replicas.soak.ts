@@ -7,13 +7,15 @@
  *   SOAK_EVERY      number of commands between two comparisons, default 10 000
  *   SOAK_PRIMARY    "redis": the primary is redis-server
  */
+
 import { expect, test } from "bun:test";
 import { runConvergence } from "../replication/convergence.ts";
+import { soakSeed } from "../support/seed.ts";
 
 test(
   "replicas of both kinds agree with their primary",
   async () => {
-    const seed = Number(process.env["SOAK_SEED"] ?? Math.floor(Math.random() * 1e9));
+    const seed = Number(process.env["SOAK_SEED"] ?? soakSeed);
     const commands = Number(process.env["SOAK_COMMANDS"] ?? 1_000_000);
     process.stderr.write(`SOAK_SEED=${seed}, ${commands} commands\n`);
     const every = Number(process.env["SOAK_EVERY"] ?? 10_000);

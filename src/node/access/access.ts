@@ -213,7 +213,7 @@ export class AccessControl {
       ...refusal(details & 0xff, row, argument),
       context: contextNames[context],
       username: client.user ?? "",
-      clientInfo: this.describe(client).replace(/ cmd=\S+/, ` cmd=${command}`),
+      clientInfo: this.node.clients.describe(client).replace(/ cmd=\S+/, ` cmd=${command}`),
     });
   }
 
@@ -221,11 +221,13 @@ export class AccessControl {
   onLoginFailed(client: Client, object: string, name: Uint8Array, insideExec: boolean): void {
     const username = latin1Text(name.subarray(0, Region.DeniedName));
     const context = insideExec ? "multi" : "toplevel";
-    this.addToLog({ reason: "auth", context, object, username, clientInfo: this.describe(client) });
-  }
-
-  private describe(client: Client): string {
-    return this.node.clients.describe(client);
+    this.addToLog({
+      reason: "auth",
+      context,
+      object,
+      username,
+      clientInfo: this.node.clients.describe(client),
+    });
   }
 
   addToLog(denied: Denied): void {

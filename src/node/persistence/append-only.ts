@@ -50,6 +50,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   private lastTimestamp = 0;
   /** Those of the current file. Only a cluster has a use for them. */
   private marks: AofMarks | undefined;
+  /** In a cluster: the point of the replication stream that the loaded files reach. */
   loadedPoint: StreamPoint | undefined;
 
   constructor(
