@@ -28,7 +28,7 @@ import {
 import { resetManualFailover } from "./manual-failover.ts";
 import { becomePrimary } from "./roles.ts";
 import { hasSlot } from "./slot-bitmap.ts";
-import type { ClusterNode } from "./state.ts";
+import type { ClusterNode, Link } from "./state.ts";
 import { hasVote } from "./voters.ts";
 
 /**
@@ -157,19 +157,12 @@ function updateRank(context: ClusterContext): void {
 }
 
 function requestVotes(context: ClusterContext): void {
-  const { election, manual, state, myself } = context;
+  const { election, state, myself } = context;
   state.currentEpoch = nextEpoch(state.currentEpoch);
   election.epoch = state.currentEpoch;
   election.requested = true;
   context.log("warning", `Starting a failover election for epoch ${election.epoch}.`);
-  const { primary } = myself;
-  // A voter that does not know of the failure yet would refuse. This announcement arrives before the request. A failure
-  // from before our start is not announced: the primary may have returned since.
-  if (primary?.isFailed === true && primary.failedMs !== 0) {
-    context.broadcast(context.message({ type: "fail", nodeId: primary.id }));
-  }
-  const flags = manual.endMs !== 0 ? MessageFlag.forceAck : 0;
-  context.broadcast(context.message({ type: "failoverAuthRequest" }, flags));
+  for (const message of voteRequest(context)) context.broadcast(message);
   if (hasVote(state, myself)) {
     // This replica is a voter itself. Its vote for this epoch is its own.
     state.lastVoteEpoch = election.epoch;
@@ -177,6 +170,26 @@ function requestVotes(context: ClusterContext): void {
   }
   context.due.save = true;
   context.due.updateHealth = true;
+}
+
+/** Asks for a missing vote on a link that has just connected. The first request may have had no link to travel on. */
+export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, link: Link): void {
+  const { election, state, nowMs } = context;
+  if (!election.requested || nowMs - election.startMs > electionTimeoutMs(context)) return;
+  // The header would ask for a vote in the later epoch, and take it from another replica.
+  if (election.epoch !== state.currentEpoch) return;
+  if (!hasVote(state, voter) || election.votes.has(voter.id)) return;
+  for (const message of voteRequest(context)) context.send(link, message);
+}
+
+function voteRequest(context: ClusterContext): BusMessage[] {
+  const flags = context.manual.endMs !== 0 ? MessageFlag.forceAck : 0;
+  const request = context.message({ type: "failoverAuthRequest" }, flags);
+  const { primary } = context.myself;
+  // A failure from before our start is not announced: the primary may have returned since.
+  if (primary?.isFailed !== true || primary.failedMs === 0) return [request];
+  // A voter that does not know of the failure yet would refuse.
+  return [context.message({ type: "fail", nodeId: primary.id }), request];
 }
 
 function winElection(context: ClusterContext): void {
@@ -219,6 +232,7 @@ export function onVoteRequest(
   context: ClusterContext,
   sender: ClusterNode,
   request: BusMessage,
+  link: Link,
 ): void {
   const { state, myself, nowMs } = context;
   if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
@@ -232,9 +246,8 @@ export function onVoteRequest(
   if (sender.primary !== null) sender.primary.votedMs = nowMs;
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
-  if (sender.link !== null) {
-    context.send(sender.link, context.message({ type: "failoverAuthAck" }));
-  }
+  // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
+  context.send(link, context.message({ type: "failoverAuthAck" }));
   context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
 }
 

@@ -4,11 +4,13 @@
  * other nodes learn of the new one through gossip from members.
  * Source: Redis Cluster Specification, "Nodes handshake".
  */
+
 import { normalIp } from "../base/ip.ts";
 import { type Address, senderAddress, updateAddress } from "./addresses.ts";
 import { type BusMessage, NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
 import type { LinkId } from "./effects.ts";
+import { repeatVoteRequest } from "./election.ts";
 import { sendPing } from "./gossip.ts";
 import { handshakeTimeoutMinMs, meetRepeatPeriodMs, nodesMax } from "./limits.ts";
 import { deleteNode } from "./members.ts";
@@ -109,6 +111,7 @@ export function onLinkOpened(
   sendPing(context, link, node.is(NodeFlag.meet) ? "meet" : "ping");
   if (oldPingSentMs !== 0) node.pingSentMs = oldPingSentMs;
   node.flags &= ~NodeFlag.meet;
+  repeatVoteRequest(context, node, link);
   context.log("debug", `Connecting with Node ${node.id} at ${node.ip}:${node.busPort}`);
 }
 

@@ -1,6 +1,6 @@
 /**
- * Each pair of nodes has two connections. A node sends on the one that it opened; only a PONG is sent on the connection
- * that the PING came from.
+ * Each pair of nodes has two connections. A node sends on the one that it opened; only answers (a PONG, a vote) are sent
+ * on the connection that the question came from.
  */
 import { type BusMessage, NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";

@@ -64,7 +64,7 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
       });
       return;
     case "failoverAuthRequest":
-      if (sender !== null) onVoteRequest(context, sender, message);
+      if (sender !== null) onVoteRequest(context, sender, message, link);
       return;
     case "failoverAuthAck":
       if (sender !== null) onVote(context, sender, message);

@@ -5,7 +5,7 @@
 import { NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
 import { advanceElection, watchCandidate } from "./election.ts";
-import { suspectIfOverdue } from "./failure.ts";
+import { markFailingIfAgreed, suspectIfOverdue } from "./failure.ts";
 import { sendPing } from "./gossip.ts";
 import { advanceHandOver } from "./hand-over.ts";
 import { handshakeExpired, repeatMeet } from "./handshake.ts";
@@ -146,7 +146,10 @@ function checkNode(context: ClusterContext, node: ClusterNode): void {
       return;
     }
   }
-  if (suspectIfOverdue(context, node)) tellReplicas(context, node);
+  if (!suspectIfOverdue(context, node)) return;
+  tellReplicas(context, node);
+  // The reports of the others may be here already.
+  markFailingIfAgreed(context, node);
 }
 
 /**

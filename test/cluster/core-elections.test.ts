@@ -5,6 +5,7 @@ import type { ClusterEffect } from "../../src/cluster/effects.ts";
 import type { ClusterOptions } from "../../src/cluster/options.ts";
 import {
   a,
+  about,
   b,
   c,
   kinds,
@@ -39,6 +40,11 @@ describe("votes (Replica election and promotion)", () => {
     const [saved] = effects;
     expect(saved?.kind === "saveConfig" && saved.config.lastVoteEpoch).toBe(6);
     expect(logs(effects)).toEqual([`Failover auth granted to ${replica} for epoch 6`]);
+  });
+
+  test("a vote is sent although we have no link of our own to the replica", () => {
+    teller.handle({ kind: "linkClosed", linkId: teller.links.get(replica)!, reason: "reset" });
+    expect(kinds(request(replica, 6))).toEqual(["saveConfig", "send failoverAuthAck"]);
   });
 
   test("votes once per epoch, also after a restart", () => {
@@ -159,6 +165,31 @@ describe("a replica", () => {
       "send pong",
     ]);
     expect(teller.core.queries.claim?.slots).toEqual(slotsOf([100, 199]));
+  });
+
+  test("asks again on a new link, while that vote is missing and can still count", () => {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+    const sentOnNewLink = (id: string): string[] => {
+      teller.handle({ kind: "linkClosed", linkId: teller.links.get(id)!, reason: "reset" });
+      return kinds(teller.openLinks());
+    };
+    teller.hear(b, { type: "fail", nodeId: a });
+    expect(sentOnNewLink(c)).toEqual(["send ping"]);
+    teller.wait(1100);
+    teller.hear(b, { type: "failoverAuthAck" }, { currentEpoch: 6 });
+    expect(sentOnNewLink(b)).toEqual(["send ping"]);
+    expect(sentOnNewLink(c)).toEqual(["send ping", "send fail", "send failoverAuthRequest"]);
+    teller.hear(replica, ping("ping"), { currentEpoch: 7 });
+    expect(sentOnNewLink(c)).toEqual(["send ping"]);
+  });
+
+  test("counts the reports at once when it is the last to suspect its primary", () => {
+    const teller = replicaOfA();
+    teller.wait(900);
+    for (const id of [b, c]) {
+      teller.hear(id, ping("ping", [about(a, NodeFlag.primary | NodeFlag.pfail)]));
+    }
+    expect(logs(teller.wait(200))).toContain(`Marking node ${a} as failing (quorum reached).`);
   });
 
   test("counts each vote once, and only in the election that requested it", () => {

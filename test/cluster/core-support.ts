@@ -82,13 +82,18 @@ export class Teller {
   /** Starts the core and opens all links. */
   connect(): this {
     this.handle({ kind: "start" });
-    for (const effect of this.tick()) {
-      if (effect.kind !== "openLink") continue;
-      this.links.set(effect.nodeId, effect.linkId);
-      const { linkId } = effect;
-      this.handle({ kind: "linkOpened", linkId, localIp: "10.0.0.9", remoteIp: effect.host });
-    }
+    this.openLinks();
     return this;
+  }
+
+  /** Lets the core open its missing links. Returns what it does when they are connected. */
+  openLinks(): ClusterEffect[] {
+    return this.tick().flatMap((effect) => {
+      if (effect.kind !== "openLink") return [];
+      const { nodeId, linkId, host } = effect;
+      this.links.set(nodeId, linkId);
+      return this.handle({ kind: "linkOpened", linkId, localIp: "10.0.0.9", remoteIp: host });
+    });
   }
 
   handle(event: ClusterEvent): ClusterEffect[] {

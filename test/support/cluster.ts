@@ -257,11 +257,17 @@ export class TestCluster {
     return this.members.filter((member) => member.isRunning);
   }
 
-  /** Waits until every running node knows `count` nodes and none is in handshake. */
+  /**
+   * Waits until every running node knows `count` nodes, and has a link to each that runs. Redis drops the votes and
+   * published messages for a node that it has only heard of.
+   */
   async untilAllKnow(count: number): Promise<void> {
     await this.untilAll(`${count} known nodes`, async (member) => {
       const nodes = await member.clusterNodes();
-      return nodes.length === count && !nodes.some(({ flags }) => flags.includes("handshake"));
+      const isPending = ({ id, flags, isConnected }: NodeLine): boolean =>
+        flags.includes("handshake") ||
+        (!isConnected && this.runningMembers.some((other) => other.id === id));
+      return nodes.length === count && !nodes.some(isPending);
     });
   }
 
