@@ -162,8 +162,9 @@ export interface AccidentOptions {
 
 export async function runAccidents(options: AccidentOptions): Promise<void> {
   const { seed, inMemory = false, movesSlots = false, accidents: list } = options;
-  // A shard whose two nodes have died together has only what is in their files.
-  const args = ["--appendonly", inMemory ? "no" : "yes"];
+  // A shard whose two nodes have died together has only what is in their files. `everysec` would keep writes in
+  // memory during a slow sync; `no` writes each at once, which is enough when only processes die.
+  const args = ["--appendonly", inMemory ? "no" : "yes", "--appendfsync", "no"];
   if (movesSlots) args.push("--rdb-key-save-delay", "50");
   const cluster = await TestCluster.start({ kinds: Array(NODES).fill("atoll"), args });
   const world = new World(cluster, new Prng(seed));

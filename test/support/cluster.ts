@@ -42,6 +42,7 @@ const here: Place = { host: "127.0.0.1" };
 export class ClusterMember {
   private server: TestServer | undefined;
   private client: RespClient | undefined;
+  private earlierLogs = "";
   /** CLUSTER MYID, set once the node was asked. */
   id = "";
 
@@ -66,6 +67,11 @@ export class ClusterMember {
     return this.server?.log ?? "";
   }
 
+  /** The logs of all processes that this node has had. */
+  get history(): string {
+    return this.earlierLogs + this.log;
+  }
+
   get pid(): number {
     return this.running.pid;
   }
@@ -84,6 +90,7 @@ export class ClusterMember {
   async start(): Promise<void> {
     const { port, host, directory, args, kind } = this;
     this.dropConnection();
+    this.earlierLogs = this.history;
     this.server = await startServer({
       port,
       directory,

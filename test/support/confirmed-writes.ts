@@ -91,6 +91,7 @@ export class ConfirmedWrites {
       }
       client.close();
     }
+    if (lost.length > 0) for (const { history } of this.cluster.members) console.log(history);
     expect(lost, `${what}: confirmed writes are lost`).toEqual([]);
   }
 
