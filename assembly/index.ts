@@ -30,6 +30,7 @@ export {
   scriptCall,
   scriptContinue,
   scriptEnd,
+  scriptEndWithReply,
   scriptHasWritten,
   scriptReserve,
   scriptShowCaller,

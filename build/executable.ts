@@ -9,7 +9,8 @@
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { fetchRuntime, hostTarget, TARGETS, type Target } from "./targets.ts";
-import { buildStale, outputDirectory, quiet, root, type Say } from "./wasm.ts";
+import { root } from "./tools.ts";
+import { buildStale, modifiedAt, outputDirectory, quiet, type Say, serverModules } from "./wasm.ts";
 
 /** Returns the path of the executable, whether or not it exists. Without a target, the one for this system. */
 export function executablePath(target?: Target): string {
@@ -19,7 +20,7 @@ export function executablePath(target?: Target): string {
 /** Builds the executable if a source is newer, and returns its path. Without a target, builds for this system. */
 export async function buildExecutable(target?: Target, say = quiet): Promise<string> {
   const output = executablePath(target);
-  await buildStale(["engine"], say);
+  await buildStale(serverModules, say);
   const builtAt = modifiedAt(output);
   if (builtAt > newestInput()) return output;
 
@@ -80,16 +81,11 @@ async function compile(output: string, flags: readonly string[]): Promise<void> 
   if (status !== 0) throw new Error(`bun build failed:\n${text}${errors}`.trim());
 }
 
-/** Returns milliseconds since 1970, or 0 when the file does not exist. */
-function modifiedAt(path: string): number {
-  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-}
-
 function newestInput(): number {
   const inputs = ["package-lock.json", "tsconfig.json", "build/targets.ts", "build/executable.ts"];
   for (const name of new Bun.Glob("src/**/*").scanSync(root)) inputs.push(name);
-  const times = inputs.map((name) => modifiedAt(join(root, name)));
-  return Math.max(modifiedAt(join(outputDirectory, "engine.wasm")), ...times);
+  for (const name of serverModules) inputs.push(`build/out/${name}.wasm`);
+  return Math.max(...inputs.map((name) => modifiedAt(join(root, name))));
 }
 
 /** Builds all targets with `--all`, else the given ones, else only the one for this system. */

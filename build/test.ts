@@ -12,7 +12,8 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { effort } from "../test/support/effort.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
-import { buildStale, outputDirectory, root } from "./wasm.ts";
+import { root, runTool } from "./tools.ts";
+import { buildStale, outputDirectory, serverModules } from "./wasm.ts";
 
 /** For tests without their own timeout. */
 const TEST_TIMEOUT_MS = 60_000;
@@ -39,35 +40,21 @@ interface Check {
 }
 
 const CHECKS: readonly Check[] = [
-  { name: "types of src, test and build (tsc)", run: () => node("typescript", "tsc", "-p", ".") },
   {
-    name: "the engine in all its builds (asc)",
-    run: () => buildStale(["engine", "engine-release", "engine-verify"]),
+    name: "types of src, test and build (tsc)",
+    run: () => runTool("typescript", "tsc", "-p", "."),
+  },
+  {
+    name: "the engine in all its builds, and Lua (asc)",
+    run: () => buildStale([...serverModules, "engine-release", "engine-verify"]),
   },
   {
     name: "format and lint (biome)",
     run: () =>
-      node("@biomejs/biome", "biome", "ci", ".", "--colors=off", "--diagnostic-level=error"),
+      runTool("@biomejs/biome", "biome", "ci", ".", "--colors=off", "--diagnostic-level=error"),
   },
   { name: "the executable (bun build)", run: () => buildExecutable() },
 ];
-
-/** Runs a JavaScript program of an installed package in Node.js. */
-async function node(name: string, binary: string, ...args: readonly string[]): Promise<void> {
-  const program = join(root, "node_modules", name, "bin", binary);
-  const child = Bun.spawn(["node", program, ...args], {
-    cwd: root,
-    stdin: "ignore",
-    stdout: "pipe",
-    stderr: "pipe",
-  });
-  const [output, errors, status] = await Promise.all([
-    new Response(child.stdout).text(),
-    new Response(child.stderr).text(),
-    child.exited,
-  ]);
-  if (status !== 0) throw new Error(`${output}${errors}`.trim() || `exit code ${status}`);
-}
 
 async function runCheck(check: Check, counts: Counts, failures: string[]): Promise<void> {
   const startedAt = performance.now();

@@ -5,12 +5,14 @@
  *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions
  * None of them may have imports. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
  * needs its text format, which takes two seconds more, so the first build does not do it.
+ *
+ * A fourth module, lua.wasm, runs scripts: see `lua.ts`.
  */
 import { mkdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
+import { linkLua } from "./lua.ts";
+import { root, runTool } from "./tools.ts";
 
-export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 export const outputDirectory = join(root, "build", "out");
 
 /** Prints a progress message for the user. */
@@ -21,6 +23,10 @@ export const quiet: Say = () => {};
 const progressEveryMs = 5_000;
 
 type Flavour = "engine" | "engine-release" | "engine-verify";
+type WasmModule = Flavour | "lua";
+
+/** The modules in the executable. */
+export const serverModules: readonly WasmModule[] = ["engine", "lua"];
 
 const sharedFlags = [
   "--runtime",
@@ -51,44 +57,35 @@ function flagsOf(flavour: Flavour): string[] {
 }
 
 /** Compiles one module. Throws an error with the compiler's messages. */
-export async function buildWasm(flavour: Flavour, say = quiet): Promise<string> {
+async function buildWasm(name: WasmModule, say = quiet): Promise<void> {
   mkdirSync(outputDirectory, { recursive: true });
-  const wasm = join(outputDirectory, `${flavour}.wasm`);
+  const wasm = join(outputDirectory, `${name}.wasm`);
   // The file has a temporary name until it is complete, because a test may be reading the old one.
-  const fresh = join(outputDirectory, `${flavour}.${process.pid}.tmp.wasm`);
-  const text = flavour === "engine-release" ? `${fresh}.wat` : undefined;
+  const fresh = join(outputDirectory, `${name}.${process.pid}.tmp.wasm`);
   const startedAt = new Date();
   const seconds = () => ((Date.now() - startedAt.getTime()) / 1000).toFixed(1);
-  say("compiling the engine (AssemblyScript)...");
+  say(`compiling ${name === "lua" ? "the bridge to Lua" : "the engine"} (AssemblyScript)...`);
   const progress = setInterval(() => say(`still compiling, ${seconds()} s`), progressEveryMs);
   try {
-    await compile(flavour, ["-o", fresh, ...(text === undefined ? [] : ["-t", text])]);
-    checkImports(flavour, readFileSync(fresh));
-    if (text !== undefined) checkRuntime(flavour, readFileSync(text, "utf8"));
+    await (name === "lua" ? linkLua(fresh) : compileEngine(name, fresh));
     // Sets the time of the start, so that sources edited during the build count as newer.
     utimesSync(fresh, startedAt, startedAt);
     renameSync(fresh, wasm);
   } finally {
     clearInterval(progress);
-    for (const path of [fresh, text]) if (path !== undefined) rmSync(path, { force: true });
+    for (const path of [fresh, `${fresh}.wat`]) rmSync(path, { force: true });
   }
   say(`${wasm.slice(root.length + 1)} in ${seconds()} s`);
-  return wasm;
 }
 
-async function compile(flavour: Flavour, output: readonly string[]): Promise<void> {
-  const asc = join(root, "node_modules", "assemblyscript", "bin", "asc.js");
-  const child = Bun.spawn(
-    ["node", asc, ...flagsOf(flavour), ...sharedFlags, "--use", "abort=", ...output],
-    { stdout: "pipe", stderr: "pipe" },
-  );
-  const [text, errors, status] = await Promise.all([
-    new Response(child.stdout).text(),
-    new Response(child.stderr).text(),
-    child.exited,
-  ]);
-  if (status !== 0) throw new Error(`asc failed for ${flavour}:\n${text}${errors}`);
+async function compileEngine(flavour: Flavour, output: string): Promise<void> {
+  const text = flavour === "engine-release" ? `${output}.wat` : undefined;
+  const flags = [...flagsOf(flavour), ...sharedFlags, "--use", "abort=", "-o", output];
+  if (text !== undefined) flags.push("-t", text);
+  const errors = await runTool("assemblyscript", "asc.js", ...flags);
   if (errors.includes("WARNING")) process.stderr.write(errors);
+  checkImports(flavour, readFileSync(output));
+  if (text !== undefined) checkRuntime(flavour, readFileSync(text, "utf8"));
 }
 
 function checkImports(flavour: Flavour, code: Uint8Array<ArrayBuffer>): void {
@@ -106,36 +103,32 @@ function checkRuntime(flavour: Flavour, text: string): void {
   if (found) throw new Error(`${flavour} holds "${found[0]}": the engine must stand alone`);
 }
 
-/** Builds the modules that are older than the newest source file. */
-export async function buildStale(flavours: readonly Flavour[], say = quiet): Promise<void> {
-  const newest = newestSource(join(root, "assembly"));
+/** Builds the modules that are older than their newest source file. */
+export async function buildStale(names: readonly WasmModule[], say = quiet): Promise<void> {
   await Promise.all(
-    flavours.map(async (flavour) => {
-      const output = join(outputDirectory, `${flavour}.wasm`);
-      let builtAt = 0;
-      try {
-        builtAt = statSync(output).mtimeMs;
-      } catch {
-        // Not built yet.
-      }
-      if (builtAt < newest) await buildWasm(flavour, say);
+    names.map(async (name) => {
+      const builtAt = modifiedAt(join(outputDirectory, `${name}.wasm`));
+      if (builtAt < newestSource(name)) await buildWasm(name, say);
     }),
   );
 }
 
-function newestSource(directory: string): number {
-  let newest = statSync(fileURLToPath(import.meta.url)).mtimeMs;
-  for (const name of new Bun.Glob("**/*.ts").scanSync(directory)) {
-    newest = Math.max(newest, statSync(join(directory, name)).mtimeMs);
-  }
-  return newest;
+/** Returns milliseconds since 1970, or 0 when the file does not exist. */
+export function modifiedAt(path: string): number {
+  return statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+function newestSource(name: WasmModule): number {
+  const paths = ["build/wasm.ts", "build/lua.ts", ...new Bun.Glob("assembly/**").scanSync(root)];
+  // The bridge uses parts of the engine, but not the other way round.
+  const used = paths.filter((path) => name === "lua" || !path.includes("/lua"));
+  return Math.max(...used.map((path) => modifiedAt(join(root, path))));
 }
 
 if (import.meta.main) {
-  const wanted = process.argv.slice(2) as Flavour[];
-  const flavours: Flavour[] = wanted.length > 0 ? wanted : ["engine"];
+  const wanted = process.argv.slice(2) as WasmModule[];
   try {
-    for (const flavour of flavours) await buildWasm(flavour);
+    for (const name of wanted.length > 0 ? wanted : serverModules) await buildWasm(name);
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`);
     process.exit(1);

@@ -17,7 +17,7 @@ const HOST_ORDER: readonly (readonly string[])[] = [
 ];
 
 const ENGINE_ORDER: readonly (readonly string[])[] = [
-  ["abi", "command-ids", "config", "settings"],
+  ["abi", "command-ids", "config", "lua-abi", "settings"],
   ["base"],
   ["protocol"],
   ["structures"],
@@ -25,7 +25,7 @@ const ENGINE_ORDER: readonly (readonly string[])[] = [
   ["types"],
   ["execution"],
   ["host-calls"],
-  ["index", "verify"],
+  ["index", "lua", "verify"],
 ];
 
 /** Folders of the same group that must not import from each other. */
@@ -173,7 +173,7 @@ function wayBack(path: string, graph: ReadonlyMap<string, readonly string[]>): s
 function mayLeave(top: string, target: string): boolean {
   if (top !== "src") return false;
   return (
-    /^assembly\/(?:abi|command-ids|settings)(\.ts)?$/.test(target) ||
+    /^assembly\/(?:abi|command-ids|lua-abi|settings)(\.ts)?$/.test(target) ||
     target.startsWith("build/out/") ||
     target === "package.json"
   );

@@ -1,11 +1,12 @@
 /**
- * Commands that a Lua script calls. The host runs the script as a host command, and enters the engine here for each
- * `redis.call`. Checks and texts: Redis 7.0 script.c.
+ * Commands that a Lua script calls. The host runs the script as a host command, and the bridge (`assembly/lua/`) enters
+ * the engine here for each `redis.call`. Checks and texts: Redis 7.0 script.c.
  *
  * All calls of a script use one client record, which the host keeps for this. It has the flag `Executing`: commands do
  * not block, the time stands still, and all writes of a script form one unit of the journal.
  */
 import { ClientFlag, Frame, JournalTarget, KeyEvent, ScriptFlag, Yield } from "../abi";
+import { bytesEqual } from "../base/bytes";
 import { ClientState } from "../base/client";
 import {
   Arg,
@@ -21,6 +22,8 @@ import {
   publishFrame,
   replyAt,
   replyBase,
+  replyLost,
+  replyReserve,
   Settings,
   setArguments,
   setClient,
@@ -41,15 +44,25 @@ import {
 } from "../base/memory";
 import { CommandFlag } from "../command-ids";
 import { CommandRow, findCommand, findSubcommand } from "../command-table";
+import { PrefetchedKey } from "../keyspace/database";
 import { EvictionResult, evict } from "../keyspace/eviction";
 import { beginUnit, endUnit, setJournalTargets } from "../keyspace/journal";
 import { refreshClock } from "../keyspace/keyspace";
+import { Lookahead } from "../keyspace/prefetch";
 import { replyError } from "../protocol/reply";
 import { Gate, Setting } from "../settings";
 import { examinedSlot, isSingleOwnedKey, SlotFault, slotFaultOf, slotOfArgument } from "./checks";
 import { Keys } from "./command-keys";
 import { denyScriptCall } from "./denials";
-import { completeFailure, countCall, refreshStats, setCommandStat, yieldToHost } from "./dispatch";
+import {
+  completeFailure,
+  countCall,
+  NO_REPLY_FLAGS,
+  refreshStats,
+  replaceLostReply,
+  setCommandStat,
+  yieldToHost,
+} from "./dispatch";
 import { reserveMemory } from "./memory-reserve";
 import { beginRecord, endRecord } from "./monitored";
 import { clientSetPermissions } from "./permissions";
@@ -87,6 +100,8 @@ let memoryIsFull: bool = false;
 let hasUntrackedKeys: bool = false;
 /** The slot of the keys that the script has named or used; -1: none yet. */
 let scriptSlot: i32 = -1;
+/** Length of `PrefetchedKey` if that is the script's first key, else -1. */
+let prefetchedLength: i32 = -1;
 
 /** Returns the address for the arguments of a call, `bytes` in total; 0 when memory is short. */
 export function scriptReserve(bytes: u32): usize {
@@ -102,17 +117,17 @@ export function scriptReserve(bytes: u32): usize {
 }
 
 /**
- * Begins a script for the client at `callerPtr`, whose host command is running. Returns where the replies of the
- * script's commands begin in the reply region. Returns -1 when the script may not run; the reply is written then.
+ * Begins a script for the client at `callerPtr`, whose host command is running. `clientPtr` is the record that its
+ * commands use. Returns false when the script may not run; the reply is written then.
  */
-export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowMs: f64): i32 {
+export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowMs: f64): bool {
   setNow(<i64>nowMs);
   setClient(callerPtr);
   refreshClock();
   markReply();
   if (!mayBegin(flags)) {
     publishFrame();
-    return -1;
+    return false;
   }
   caller = callerPtr;
   callerCommand = commandId;
@@ -123,6 +138,8 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
   options = flags;
   replyOffset = replyAt - replyBase;
   hasWritten = false;
+  Lookahead.isForScripts = false;
+  prefetchedLength = argc > 3 && Arg.ptr(3) == PrefetchedKey.key ? <i32>Arg.length(3) : -1;
   scriptSlot = -1;
   if (clusterEnabled && (flags & ScriptFlag.Declared) != 0) {
     Keys.counted(2);
@@ -141,7 +158,7 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
   ownsUnit = (from.flags & ClientFlag.Executing) == 0;
   if (ownsUnit) beginUnit();
   setFrame(Frame.InsideExec, 1);
-  return <i32>replyOffset;
+  return true;
 }
 
 /** Whether the client's commands pass no gates: it is the link to our primary, or reads a file. */
@@ -181,11 +198,10 @@ function refuseScript(text: string): bool {
 }
 
 /**
- * Runs the command whose `count` arguments are at the address that `scriptReserve` returned. Returns `Yield.Idle` when
- * its reply is the last one in the reply region, and `Yield.Host` when the host must run it. `protocol` is that of the
- * reply.
+ * Runs the command whose `count` arguments are at the address that `scriptReserve` returned. Returns the address of its
+ * reply, in RESP of version `protocol`; 0 when the host must run it.
  */
-export function scriptCall(count: u32, protocol: u32): i32 {
+export function scriptCall(count: u32, protocol: u32): usize {
   ClientState.at(scriptClient).protocol = protocol;
   clientSetPermissions(scriptClient, ClientState.at(caller).permissions);
   setClient(scriptClient);
@@ -199,7 +215,7 @@ export function scriptCall(count: u32, protocol: u32): i32 {
   endCheckedAllocations();
   refreshStats();
   publishFrame();
-  return outcome;
+  return outcome == Yield.Host ? 0 : replyBase + replyOffset;
 }
 
 function checkAndCall(): i32 {
@@ -236,7 +252,7 @@ function checkAndCall(): i32 {
   }
   if (gates != 0 && !checkGates(row)) return Yield.Idle;
   const first = row.firstKey;
-  if (first > 0 && first < <i32>argc) setSlot(slotOfArgument(first));
+  if (first > 0 && first < <i32>argc) setFirstKey(first);
   if ((flags & CommandFlag.Write) != 0) hasWritten = true;
   if (clusterEnabled && !obeys() && !checkSlots(row, first)) return Yield.Idle;
   const isMonitored = (gates & Gate.Monitored) != 0;
@@ -250,6 +266,16 @@ function checkAndCall(): i32 {
   countCall();
   if (commandFailed) completeFailure();
   return Yield.Idle;
+}
+
+/** Slot and hash of the prefetched key are known, and found by its address. */
+function setFirstKey(index: u32): void {
+  Lookahead.isForScripts = true;
+  const length = Arg.length(index);
+  if (<i32>length == prefetchedLength && bytesEqual(Arg.ptr(index), PrefetchedKey.key, length)) {
+    store<usize>(argv + (index << 3), PrefetchedKey.key);
+  }
+  setSlot(slotOfArgument(index));
 }
 
 /** Redis 7.0 tracks the keys that a script declares, later versions those that it reads. Clients may rely on either. */
@@ -336,6 +362,7 @@ export function scriptHasWritten(): i32 {
 export function scriptContinue(): void {
   // Input of other clients will take the place of the caller's arguments.
   hasUntrackedKeys = false;
+  prefetchedLength = -1;
   replyOffset = 0;
   setNow(scriptNow);
   setFrame(Frame.InsideExec, 1);
@@ -368,4 +395,16 @@ export function scriptEnd(): void {
     argumentsCapacity = 0;
   }
   publishFrame();
+}
+
+/** Does the same, and returns the address for the script's reply; 0 if the caller does not get it. */
+export function scriptEndWithReply(bytes: usize): usize {
+  scriptEnd();
+  if ((clientFlags & NO_REPLY_FLAGS) != 0) return 0;
+  const target = replyReserve(bytes);
+  if (target != 0) return target;
+  replyError(outOfMemory);
+  if (replyLost) replaceLostReply();
+  publishFrame();
+  return 0;
 }

@@ -18,6 +18,9 @@ const PAIRS_BYTES: usize = 8192;
 const pairsPointer: usize = memory.data(8192, 16);
 /** Longer keys are not hashed in advance. */
 const KEY_MAX: u32 = 256;
+/** The first four letters of EVAL and FCALL, as words. */
+const EVAL: u32 = 0x6c617665;
+const FCAL: u32 = 0x6c616366;
 
 /** 32 bytes. A command that was parsed in advance. */
 @unmanaged
@@ -26,7 +29,7 @@ class PrefetchedCommand {
   end: usize;
   pairs: usize;
   count: u32;
-  /** Address of the first argument after the name if its slot and hash are known, else 0. */
+  /** Address of the argument that is probably its key if slot and hash are known, else 0. */
   key: usize;
   slot: u32;
   hash: u32;
@@ -44,6 +47,9 @@ let queued: u32 = 0;
 let next: u32 = 0;
 
 export class Lookahead {
+  /** Whether the first key of a script is worth loading: the last script has called a command. */
+  static isForScripts: bool = false;
+
   /** Empties the queue, because the input region has new content. */
   @inline static reset(): void {
     queued = 0;
@@ -82,7 +88,7 @@ export class Lookahead {
       ahead.end = after;
       ahead.pairs = pairs;
       ahead.count = parsedArgumentCount;
-      if (!repeatsKey(ahead)) noteKey(ahead, database);
+      noteKey(ahead, database);
       queued++;
       pairs += (<usize>parsedArgumentCount) << 3;
       at = after;
@@ -103,29 +109,35 @@ export class Lookahead {
 
 let touched: u32 = 0;
 
-/** If the command has the same key as the previous one, copies slot and hash, so that the data is read only once. */
-function repeatsKey(ahead: PrefetchedCommand): bool {
-  if (queued == 0 || ahead.count < 2) return false;
-  const before = PrefetchedCommand.at(queued - 1);
-  if (before.key == 0) return false;
-  const key = load<usize>(ahead.pairs, 8);
-  const length = load<u32>(ahead.pairs, 12);
-  if (load<u32>(before.pairs, 12) != length || !bytesEqual(before.key, key, length)) return false;
-  ahead.key = key;
-  ahead.slot = before.slot;
-  ahead.hash = before.hash;
-  ahead.line = 0;
-  return true;
+/** Length of the key of the command before. */
+let lastLength: u32 = 0;
+
+/** Returns the index of the argument that is the first key of most commands with this beginning. */
+function likelyKey(ahead: PrefetchedCommand): u32 {
+  if (!Lookahead.isForScripts || ahead.count < 4) return 1;
+  const start = load<u32>(load<usize>(ahead.pairs)) | 0x20202020;
+  return start == EVAL || start == FCAL ? 3 : 1;
 }
 
 function noteKey(ahead: PrefetchedCommand, database: Database): void {
   ahead.key = 0;
   ahead.line = 0;
   if (ahead.count < 2) return;
-  const key = load<usize>(ahead.pairs, 8);
-  const length = load<u32>(ahead.pairs, 12);
+  const pair = ahead.pairs + (likelyKey(ahead) << 3);
+  const key = load<usize>(pair);
+  const length = load<u32>(pair, 4);
   if (length > KEY_MAX) return;
   ahead.key = key;
+  if (queued > 0 && length == lastLength) {
+    // The data of a repeated key is read only once.
+    const before = PrefetchedCommand.at(queued - 1);
+    if (before.key != 0 && bytesEqual(before.key, key, length)) {
+      ahead.slot = before.slot;
+      ahead.hash = before.hash;
+      return;
+    }
+  }
+  lastLength = length;
   ahead.slot = keySlot(key, <i32>length);
   ahead.hash = KeyHash.of(key, length);
   // The slot's table is the first of the three reads.

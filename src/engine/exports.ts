@@ -1,4 +1,4 @@
-import type { MoveStatus, SnapshotForm, Yield } from "../../assembly/abi.ts";
+import type { MoveStatus, SnapshotForm } from "../../assembly/abi.ts";
 /**
  * The functions that `assembly/index.ts` exports. Addresses are u32 but arrive signed: this folder converts them with
  * `>>> 0`.
@@ -157,9 +157,6 @@ export interface EngineExports {
   ): number;
 
   /** See `ScriptCalls`. */
-  scriptBegin(caller: number, client: number, flags: number, nowMs: number): number;
-  scriptReserve(bytes: number): number;
-  scriptCall(count: number, protocol: number): Yield;
   scriptHasWritten(): number;
   scriptDeclare(isFunction: number, name: number, length: number, flags: number): void;
   setJournalTargets(targets: number): void;

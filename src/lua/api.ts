@@ -1,26 +1,11 @@
 /** The C API of Lua 5.1 (https://www.lua.org/manual/5.1/manual.html#3), as its WebAssembly module exports it. */
+export { globalsIndex, LuaType, registryIndex } from "../../assembly/lua-abi.ts";
+
+import type { LuaType } from "../../assembly/lua-abi.ts";
 
 /** Address of a `lua_State`: the main one, or a coroutine. */
 export type LuaState = number;
 export type LuaFunction = (state: LuaState) => number;
-
-/** The types of values (`lua_type`). */
-export enum LuaType {
-  None = -1,
-  Nil = 0,
-  Boolean = 1,
-  LightUserData = 2,
-  Number = 3,
-  String = 4,
-  Table = 5,
-  Function = 6,
-  UserData = 7,
-  Thread = 8,
-}
-
-/** Pseudo-indexes of the stack. */
-export const registryIndex = -10000;
-export const globalsIndex = -10002;
 
 /** Results of `lua_pcall`. */
 export enum LuaStatus {
@@ -33,15 +18,15 @@ export enum LuaStatus {
 
 /** The functions that are used here, by their names in the manual. */
 export interface LuaApi {
-  readonly memory: WebAssembly.Memory;
   readonly __indirect_function_table: WebAssembly.Table;
+  // From `assembly/lua/index.ts`.
+  readonly allocate: CallableFunction;
+  checkSoon(): void;
+  growOutput(bytes: number): void;
+  // From Lua.
   __wasm_call_ctors(): void;
-  stackSave(): number;
-  stackRestore(pointer: number): void;
-  setThrew(threw: number, value: number): void;
   malloc(size: number): number;
-  realloc(pointer: number, size: number): number;
-  luaL_newstate(): LuaState;
+  lua_newstate(allocator: number, data: number): LuaState;
   lua_gettop(state: LuaState): number;
   lua_settop(state: LuaState, index: number): void;
   lua_checkstack(state: LuaState, extra: number): number;
@@ -77,7 +62,7 @@ export interface LuaApi {
   lua_next(state: LuaState, index: number): number;
   lua_call(state: LuaState, count: number, results: number): void;
   lua_pcall(state: LuaState, count: number, results: number, handler: number): LuaStatus;
-  lua_error(state: LuaState): number;
+  lua_error(state: LuaState): never;
   lua_gc(state: LuaState, what: number, data: number): number;
   lua_sethook(state: LuaState, hook: number, mask: number, count: number): number;
   lua_getstack(state: LuaState, level: number, record: number): number;
@@ -91,7 +76,7 @@ export interface LuaApi {
   luaL_checkany(state: LuaState, index: number): void;
   luaL_checknumber(state: LuaState, index: number): number;
   luaL_optinteger(state: LuaState, index: number, standard: number): number;
-  luaL_argerror(state: LuaState, index: number, text: number): number;
+  luaL_argerror(state: LuaState, index: number, text: number): never;
   luaL_getmetafield(state: LuaState, index: number, field: number): number;
   luaopen_base(state: LuaState): number;
   luaopen_table(state: LuaState): number;

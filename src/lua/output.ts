@@ -1,40 +1,38 @@
+import { LuaWord } from "../../assembly/lua-abi.ts";
 import { writeLatin1 } from "../base/bytes.ts";
 import { type LuaApi, LuaOutOfMemory, type LuaState } from "./api.ts";
 
 /** For less, a loop is faster than a call into the runtime. */
 const shortMax = 48;
-const capacityMin = 4096;
 
 /**
  * Where functions of the host build strings. It lies in Lua's memory, so that Lua's limit applies. Functions may call
  * each other: each one notes `length`, appends, and takes its part away with `push`.
  */
 export class LuaOutput {
-  length = 0;
-  private address = 0;
-  private capacity = 0;
-  /** One array of each short length, for `take`. */
-  private readonly shortCopies = Array.from(
-    { length: shortMax },
-    (_, length) => new Uint8Array(length),
-  );
+  constructor(
+    private readonly vm: {
+      readonly api: LuaApi;
+      readonly bytes: Uint8Array;
+      readonly words: Uint32Array;
+    },
+  ) {}
 
-  constructor(private readonly vm: { readonly api: LuaApi; readonly bytes: Uint8Array }) {}
+  get length(): number {
+    return this.vm.words[LuaWord.OutputLength] as number;
+  }
 
   /** Appends `length` bytes, and returns where they must be written. `vm.bytes` may change. */
   extend(length: number): number {
-    const start = this.length;
-    if (start + length > this.capacity) this.grow(start + length);
-    this.length = start + length;
-    return this.address + start;
+    const { vm, length: start } = this;
+    if (start + length > (vm.words[LuaWord.OutputCapacity] as number)) this.grow(length);
+    vm.words[LuaWord.OutputLength] = start + length;
+    return (vm.words[LuaWord.OutputAddress] as number) + start;
   }
 
-  private grow(needed: number): void {
-    const capacity = Math.max(needed + capacityMin, this.capacity + (this.capacity >>> 1));
-    const address = capacity < 2 ** 31 ? this.vm.api.realloc(this.address, capacity) : 0;
-    if (address === 0) throw new LuaOutOfMemory();
-    this.address = address;
-    this.capacity = capacity;
+  private grow(length: number): void {
+    if (length >= 2 ** 31) throw new LuaOutOfMemory();
+    this.vm.api.growOutput(length);
   }
 
   byte(value: number): void {
@@ -64,22 +62,15 @@ export class LuaOutput {
 
   /** Removes the bytes from `start` on, and pushes them as a string. */
   push(state: LuaState, start: number): void {
-    this.vm.api.lua_pushlstring(state, this.address + start, this.length - start);
-    this.length = start;
-  }
-
-  /** Removes the bytes from `start` on, and returns a copy that is valid until the next call. */
-  take(start: number): Uint8Array {
-    const length = this.length - start;
-    const taken = length < shortMax ? this.shortCopies[length]! : new Uint8Array(length);
-    copyBytes(taken, 0, this.vm.bytes, this.address + start, length);
-    this.length = start;
-    return taken;
+    const { vm } = this;
+    const address = vm.words[LuaWord.OutputAddress] as number;
+    vm.api.lua_pushlstring(state, address + start, this.length - start);
+    vm.words[LuaWord.OutputLength] = start;
   }
 }
 
 /** Copies bytes from one memory to another. */
-export function copyBytes(
+function copyBytes(
   target: Uint8Array,
   to: number,
   source: Uint8Array,

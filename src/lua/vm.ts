@@ -1,7 +1,9 @@
 /**
  * One instance of Lua 5.1, compiled to WebAssembly. Functions of the host are called like C functions: they get the Lua
- * state, find their arguments on its stack, and return how many results they have pushed.
+ * state, find their arguments on its stack, and return how many results they have pushed. An error of Lua passes through
+ * them as a `WebAssembly.Exception`, which they must not catch.
  */
+import { LuaName } from "../../assembly/lua-abi.ts";
 import { latin1, latin1Part, latin1Text } from "../base/bytes.ts";
 import {
   type LuaApi,
@@ -17,10 +19,6 @@ import { LuaOutput } from "./output.ts";
 import { trampolines } from "./trampolines.ts";
 import { Watchdog } from "./watchdog.ts";
 
-/** Thrown to unwind to the nearest `lua_pcall`. Functions of the host must let it pass. */
-class LuaJump {}
-const jump = new LuaJump();
-
 const scratchBytes = 256;
 /**
  * Lua collects garbage whenever its memory has doubled, and marks all libraries each time. With this many unused bytes,
@@ -28,6 +26,8 @@ const scratchBytes = 256;
  */
 const ballastBytes = 128 * 1024;
 const pageBytes = 65_536;
+/** The limits that Lua was compiled with. */
+const pages = { initial: 256, maximum: 32_768 };
 
 export class LuaVm {
   readonly api: LuaApi;
@@ -37,8 +37,7 @@ export class LuaVm {
   view = new DataView(new ArrayBuffer());
   readonly output: LuaOutput;
   readonly watchdog: Watchdog;
-  /** The main state, or the coroutine that runs. */
-  private running: LuaState = 0;
+  private readonly memory = new WebAssembly.Memory(pages);
   /** Entries of the module's function table, which is slow to read. */
   private readonly functions: ((...values: number[]) => number)[] = [];
   /** For what the API returns through a pointer. */
@@ -48,41 +47,44 @@ export class LuaVm {
 
   /**
    * `memoryMax`: the bytes that Lua may use. Beyond it, scripts get the error "not enough memory".
-   * `check` is called regularly while Lua runs.
+   * `check` is called regularly while Lua runs. `imports` are those of the bridge, but for memory.
    */
-  constructor(module: WebAssembly.Module, memoryMax: number, check: (state: LuaState) => void) {
-    const instance = new WebAssembly.Instance(module, this.environment(module, memoryMax));
+  constructor(
+    module: WebAssembly.Module,
+    memoryMax: number,
+    check: (state: LuaState) => void,
+    imports: Bun.WebAssembly.Imports,
+  ) {
+    const instance = new WebAssembly.Instance(module, {
+      ...this.environment(module, memoryMax),
+      ...imports,
+      host: { ...imports["host"], memory: this.memory, outOfMemory },
+    });
     this.api = instance.exports as unknown as LuaApi;
     this.refreshViews();
     this.api.__wasm_call_ctors();
     this.output = new LuaOutput(this);
     this.watchdog = new Watchdog(this, check);
-    this.main = this.api.luaL_newstate();
+    const allocator = this.api.__indirect_function_table.grow(1, this.api.allocate);
+    this.main = this.api.lua_newstate(allocator, 0);
     this.scratch = this.api.malloc(scratchBytes);
-    this.running = this.main;
     this.watchdog.watch(this.main);
+    for (const [place, name] of Object.entries(luaNames)) {
+      this.pushText(this.main, name);
+      this.api.lua_rawseti(this.main, registryIndex, Number(place));
+    }
     this.api.lua_newuserdata(this.main, ballastBytes);
     this.api.luaL_ref(this.main, registryIndex);
   }
 
   /**
-   * The functions that the module imports. Lua's own libraries for files and processes are never opened, so their
+   * The functions that the C library imports. Lua's own libraries for files and processes are never opened, so their
    * imports are never called.
    */
   private environment(module: WebAssembly.Module, memoryMax: number): Bun.WebAssembly.Imports {
-    const used: Readonly<Record<string, (...values: number[]) => number | undefined>> = {
-      invoke_vii: (fn = 0, first = 0, second = 0) => this.invoke(fn, first, second),
-      _emscripten_throw_longjmp: () => {
-        throw jump;
-      },
-      // Lua reports an error outside of `lua_pcall`, which only a lack of memory causes.
-      fd_write: () => {
-        throw new LuaOutOfMemory();
-      },
-      emscripten_memcpy_js: (to = 0, from = 0, length = 0) => {
-        this.bytes.copyWithin(to, from, from + length);
-        return undefined;
-      },
+    const used: Readonly<Record<string, (...values: number[]) => number>> = {
+      // Lua exits after an error outside of `lua_pcall`, which only a lack of memory causes.
+      exit: outOfMemory,
       emscripten_resize_heap: (size = 0) => (this.grow(size >>> 0, memoryMax) ? 1 : 0),
       environ_sizes_get: (countAt = 0, sizeAt = 0) => {
         this.words[countAt >>> 2] = 0;
@@ -103,24 +105,6 @@ export class LuaVm {
     return imports;
   }
 
-  /** Calls a function of the module, and catches a jump out of it: this is C's `setjmp`. */
-  private invoke(fn: number, state: LuaState, data: number): undefined {
-    const { api, running } = this;
-    const stack = api.stackSave();
-    const { length } = this.output;
-    if (state !== running) this.watchdog.onCoroutineEntered(state);
-    this.running = state;
-    try {
-      this.functionAt(fn)(state, data);
-    } catch (reason) {
-      if (reason !== jump) throw reason;
-      api.stackRestore(stack);
-      api.setThrew(1, 0);
-      this.output.length = length;
-    }
-    this.running = running;
-  }
-
   /** Returns the function that a pointer of C means. */
   functionAt(pointer: number): (...values: number[]) => number {
     this.functions[pointer] ??= this.api.__indirect_function_table.get(pointer);
@@ -132,19 +116,19 @@ export class LuaVm {
     // Growing takes long, and pages cost nothing until they are used.
     const wanted = Math.min(memoryMax, size + (size >>> 3));
     try {
-      this.api.memory.grow(Math.ceil((wanted - this.bytes.length) / pageBytes));
+      this.memory.grow(Math.ceil((wanted - this.bytes.length) / pageBytes));
     } catch {
       return false;
     }
     this.refreshViews();
-    this.watchdog.watch(this.running, 1);
+    this.api.checkSoon();
     return true;
   }
 
   private refreshViews(): void {
-    this.bytes = new Uint8Array(this.api.memory.buffer);
-    this.words = new Uint32Array(this.api.memory.buffer);
-    this.view = new DataView(this.api.memory.buffer);
+    this.bytes = new Uint8Array(this.memory.buffer);
+    this.words = new Uint32Array(this.memory.buffer);
+    this.view = new DataView(this.memory.buffer);
   }
 
   /** Makes functions of the host callable. Returns their numbers, for `pushFunction`. */
@@ -256,8 +240,7 @@ export class LuaVm {
 
   /** Raises the value on top of the stack as an error. */
   raise(state: LuaState): never {
-    this.api.lua_error(state);
-    throw jump;
+    return this.api.lua_error(state);
   }
 
   /** Raises a text, after the place in the script that has called the current function. */
@@ -272,8 +255,7 @@ export class LuaVm {
   /** Raises "bad argument #index to 'name' (text)". */
   failArgument(state: LuaState, index: number, text: string): never {
     this.pushText(state, text);
-    this.api.luaL_argerror(state, index, this.stringAt(state, -1));
-    throw jump;
+    return this.api.luaL_argerror(state, index, this.stringAt(state, -1));
   }
 
   /**
@@ -324,6 +306,24 @@ export class LuaVm {
   }
 }
 
+function outOfMemory(): never {
+  throw new LuaOutOfMemory();
+}
+
+export const luaNames: Readonly<Record<LuaName, string>> = {
+  [LuaName.Err]: "err",
+  [LuaName.Ok]: "ok",
+  [LuaName.Double]: "double",
+  [LuaName.BigNumber]: "big_number",
+  [LuaName.VerbatimString]: "verbatim_string",
+  [LuaName.Map]: "map",
+  [LuaName.Set]: "set",
+  [LuaName.Format]: "format",
+  [LuaName.String]: "string",
+  [LuaName.Counted]: "ignore_error_stats_update",
+  [LuaName.Keys]: "KEYS",
+  [LuaName.Argv]: "ARGV",
+};
 const typeNames = [
   "nil",
   "boolean",

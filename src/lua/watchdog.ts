@@ -14,13 +14,11 @@ const bytesPerCheck = 2 ** 33;
 const stepsPerCheck = 100_000;
 /** The steps for looking at one value of Lua. */
 export const valueSteps = 20;
-const entriesPerCheck = 64;
 const countMask = 8;
 
 export class Watchdog {
   private readonly hook: number;
   private steps = 0;
-  private entries = 0;
 
   /** `check` may throw to end the script. */
   constructor(
@@ -37,13 +35,9 @@ export class Watchdog {
   }
 
   /** Begins to count the instructions of the main state or a coroutine. */
-  watch(state: LuaState, count = bytesPerCheck / this.vm.bytes.length): void {
+  watch(state: LuaState): void {
+    const count = bytesPerCheck / this.vm.bytes.length;
     this.vm.api.lua_sethook(state, this.hook, countMask, count);
-  }
-
-  /** Each coroutine has its own count, which short ones never reach. */
-  onCoroutineEntered(state: LuaState): void {
-    if (++this.entries % entriesPerCheck === 0) this.watch(state, 1);
   }
 
   spend(state: LuaState, steps: number): void {

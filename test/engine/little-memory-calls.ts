@@ -185,10 +185,16 @@ function moveKey(pressed: PressedEngine): void {
   if (transfer.end(pressed.moving, isSent, nowMs)) pressed.moving = undefined;
 }
 
+type BridgeImports = Record<
+  "scriptBegin" | "scriptReserve" | "scriptCall" | "scriptEndWithReply",
+  (...values: number[]) => number
+>;
+
 /** Runs some commands as a Lua script does. */
 function runScript({ engine, prng, nowMs }: PressedEngine): void {
   const [caller, client] = [engine.newClient(1), engine.newClient(2)];
-  if (caller !== 0 && client !== 0 && engine.scripts.begin(caller, client, 0, nowMs)) {
+  const bridge = engine.scripts.imports as unknown as BridgeImports;
+  if (caller !== 0 && client !== 0 && bridge.scriptBegin(caller, client, 0, nowMs) === 1) {
     for (let count = prng.below(4); count > 0; count--) {
       const value = "v".repeat(prng.pick([1, 1000, 200_000]));
       const argv = prng
@@ -202,7 +208,7 @@ function runScript({ engine, prng, nowMs }: PressedEngine): void {
         ])
         .map((word) => Buffer.from(word));
       const size = argv.reduce((sum, word) => sum + word.length, 0);
-      const base = engine.scripts.reserve(argv.length, size);
+      const base = bridge.scriptReserve(argv.length * 8 + size);
       if (base === 0) continue;
       let at = base + argv.length * 8;
       for (const [index, word] of argv.entries()) {
@@ -214,13 +220,14 @@ function runScript({ engine, prng, nowMs }: PressedEngine): void {
       engine.scripts.setTargets(JournalTarget.All);
       engine.scripts.declare("function", "name", ScriptFlag.Declared);
       engine.scripts.declare("function", "name", 0);
-      engine.scripts.call(argv.length, 2);
+      if (bridge.scriptCall(argv.length, 2) === 0) engine.scripts.reply(Buffer.from(value));
     }
     engine.scripts.showCaller();
     engine.scripts.withEarlierWrites(() => undefined);
     engine.scripts.continue();
     engine.scripts.hasWritten;
-    engine.scripts.end();
+    if (prng.chance(0.5)) engine.scripts.end();
+    else bridge.scriptEndWithReply(prng.pick([4, 200_000, 20_000_000]));
   }
   engine.clearReplies();
   for (const handle of [caller, client]) if (handle !== 0) engine.freeClient(handle);

@@ -1,10 +1,10 @@
 /** Runs simulations in processes of their own, because they replace the runtime's functions for files. */
 import { expect } from "bun:test";
 import { join } from "node:path";
-import { buildStale } from "../../build/wasm.ts";
+import { buildStale, serverModules } from "../../build/wasm.ts";
 
 async function run(script: string, seed: number, count: number): Promise<string> {
-  await buildStale(["engine"]);
+  await buildStale(serverModules);
   const command = [process.execPath, join(import.meta.dir, script), String(seed), String(count)];
   const child = Bun.spawn(command, { stdout: "pipe", stderr: "inherit" });
   const output = await new Response(child.stdout).text();

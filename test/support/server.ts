@@ -7,14 +7,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Subprocess } from "bun";
-import { buildStale } from "../../build/wasm.ts";
+import { buildStale, serverModules } from "../../build/wasm.ts";
 import { freePort } from "./ports.ts";
 import { type Address, RespClient } from "./resp-client.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
 // A server that runs from source reads the engine from build/out.
-if (!process.env["ATOLL_BINARY"]) await buildStale(["engine"]);
+if (!process.env["ATOLL_BINARY"]) await buildStale(serverModules);
 
 /** Returns the command that starts Atoll, without arguments. */
 export function atollCommand(preload?: string): string[] {

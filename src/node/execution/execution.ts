@@ -164,9 +164,12 @@ export class Execution {
           if (parking.parkIfCongested(client)) return;
           break;
         case Yield.Host:
-          if (this.quick.run(client)) {
-            if (client.closed) return;
-          } else if (!this.hostCommands.run(client)) return;
+          if (!this.quick.run(client)) {
+            if (!this.hostCommands.run(client)) return;
+          } else if (client.closed) {
+            this.replies.flushOutput(client);
+            return;
+          }
           measuredCommands = 1;
           break;
         case Yield.Slice:

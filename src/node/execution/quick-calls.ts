@@ -7,7 +7,7 @@ import type { ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Client } from "../clients/client.ts";
 import { commandBytes } from "../clients/registry.ts";
-import type { ScriptRun } from "../scripts/script-run.ts";
+import { type ScriptRun, writtenReply } from "../scripts/script-run.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 import type { HostCommandStat } from "../stats/command-stats.ts";
 import type { CurrentCall } from "./current-call.ts";
@@ -161,7 +161,7 @@ export class QuickCalls {
     const run = node.scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs });
     const reply = this.runKnown(id, run);
     if (reply === undefined) return false;
-    if (!client.closed) this.replies.addReply(client, reply, row);
+    if (reply !== writtenReply) this.replies.addReply(client, reply, row);
     this.measure(client, node.commandStats.of(row.fullName), 1, startedMs, true);
     return true;
   }

@@ -1,17 +1,19 @@
 /** The library `redis` of scripts: https://redis.io/docs/latest/develop/programmability/lua-api/ */
 
 import { JournalTarget } from "../../../assembly/abi.ts";
+import { LuaWord } from "../../../assembly/lua-abi.ts";
 import { redisVersion } from "../../base/version.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
 import type { LuaVm } from "../../lua/vm.ts";
+import type { Bridge } from "./bridge.ts";
 import type { ScriptHost, ScriptRun } from "./script-run.ts";
 
 /** The parts of `ScriptRuntime` that the library uses. */
 export interface ScriptCommands {
   /** Undefined while a function library is loaded. */
   readonly run: ScriptRun | undefined;
-  command(state: LuaState, raisesErrors: boolean): number;
+  readonly bridge: Bridge;
   argumentsOf(state: LuaState): Uint8Array[] | undefined;
   pushError(state: LuaState, text: string, isCounted: boolean): void;
   fail(state: LuaState, text: string): never;
@@ -38,8 +40,8 @@ export function redisLibrary(runtime: ScriptCommands, vm: LuaVm, host: ScriptHos
 
   return {
     functions: {
-      call: (state) => runtime.command(state, true),
-      pcall: (state) => runtime.command(state, false),
+      call: runtime.bridge.redisCall,
+      pcall: runtime.bridge.redisPcall,
       ...logFunction(runtime, vm, host),
       setresp: (state) => {
         requireRun(state, "redis.setresp");
@@ -50,7 +52,7 @@ export function redisLibrary(runtime: ScriptCommands, vm: LuaVm, host: ScriptHos
         if (protocol !== 2 && protocol !== 3) {
           runtime.fail(state, "ERR RESP version must be 2 or 3.");
         }
-        if (runtime.run !== undefined) runtime.run.protocol = protocol;
+        vm.words[LuaWord.Protocol] = protocol;
         return 0;
       },
       sha1hex: (state) => {

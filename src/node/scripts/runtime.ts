@@ -1,30 +1,34 @@
 /**
  * Runs Lua functions and the commands that they call. There are two: one for EVAL, one for function libraries, as in
- * Redis. The commands run in the engine: see `src/engine/script-calls.ts`.
+ * Redis. Arguments, commands and results do not pass through here: see `assembly/lua/index.ts`.
  */
 
-import { Client as Field, Region, Yield } from "../../../assembly/abi.ts";
-import { latin1, untilZero } from "../../base/bytes.ts";
-import { encodeReply, error, type ReplyValue } from "../../base/reply.ts";
+import {
+  CallEnd,
+  CallProblem,
+  CallStyle,
+  LuaName,
+  LuaWord,
+  MainStack,
+} from "../../../assembly/lua-abi.ts";
+import { latin1, latin1Part, untilZero } from "../../base/bytes.ts";
+import { double, encodeReply, error, type ReplyValue } from "../../base/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
 import { LuaOutOfMemory, type LuaState, LuaStatus, LuaType, registryIndex } from "../../lua/api.ts";
 import { LuaGlobals } from "../../lua/globals.ts";
 import { numberText } from "../../lua/number-text.ts";
-import { copyBytes } from "../../lua/output.ts";
-import { LuaVm } from "../../lua/vm.ts";
-import { ArgumentTable } from "./argument-table.ts";
-import { countedField, LuaReplies } from "./lua-replies.ts";
-import { LuaResult } from "./lua-result.ts";
+import { LuaVm, luaNames } from "../../lua/vm.ts";
+import { valueSteps } from "../../lua/watchdog.ts";
+import type { Bridge, BridgeHost } from "./bridge.ts";
 import { osLibrary, redisLibrary } from "./redis-library.ts";
-import type { ScriptHost, ScriptRun } from "./script-run.ts";
+import { type ScriptHost, type ScriptRun, writtenReply } from "./script-run.ts";
 
 /** Memory that one instance of Lua may use. A script that needs more gets an error. */
 const memoryMax = 512 * 1024 * 1024;
 /** An instance whose memory has grown by more than this is replaced: memory never shrinks. */
 const growthKept = 64 * 1024 * 1024;
-/** What always lies on the stack of the main state. KEYS and ARGV lie between these. */
-const globalsAt = 1;
-const handlerAt = 4;
+const handlerAt = MainStack.ErrorHandler;
+const countedField = luaNames[LuaName.Counted];
 
 /** Ends a script at once. An error of Lua would not: scripts can catch it, and loop in an error handler. */
 class Interruption extends Error {}
@@ -32,22 +36,14 @@ class Interruption extends Error {}
 export class ScriptRuntime {
   readonly vm: LuaVm;
   readonly globals: LuaGlobals;
-  private readonly replies: LuaReplies;
-  private readonly result: LuaResult;
-  private readonly keys: ArgumentTable;
-  private readonly argv: ArgumentTable;
+  readonly bridge: Bridge;
   /** References of functions without upvalues. Like scripts, they cannot keep anything for later calls. */
   private readonly stateless = new Set<number>();
   /** The engine's record for the commands of scripts. */
   private handle: ClientHandle = 0;
   run: ScriptRun | undefined;
-  /** Addresses and lengths of the arguments of a command. */
-  private readonly addresses: number[] = [];
-  private readonly lengths: number[] = [];
   /** Set when an exception has passed through Lua, whose state is then invalid. */
   isBroken = false;
-  /** True while the server works for the script. An exception is then not the script's fault. */
-  private isInServer = false;
   /** The memory that is not counted as growth, in bytes. */
   private settledBytes = 0;
 
@@ -56,14 +52,15 @@ export class ScriptRuntime {
     private readonly host: ScriptHost,
     private readonly interruptLoad?: () => string | undefined,
   ) {
-    this.vm = new LuaVm(host.luaModule(), memoryMax, (state) => this.check(state));
-    this.replies = new LuaReplies(this.vm);
-    this.result = new LuaResult(this.vm);
+    this.vm = new LuaVm(host.luaModule(), memoryMax, (state) => this.check(state), {
+      engine: host.engine.scripts.imports,
+      host: this.bridgeHost(),
+    });
+    this.bridge = this.vm.api as unknown as Bridge;
+    this.bridge.initBridge(this.vm.main);
     const redis = redisLibrary(this, this.vm, host);
     this.globals = new LuaGlobals(this.vm, { redis, server: redis, os: osLibrary(this.vm, host) });
-    const isForScripts = interruptLoad === undefined;
-    this.keys = new ArgumentTable(this.vm, isForScripts ? "KEYS" : undefined, globalsAt);
-    this.argv = new ArgumentTable(this.vm, isForScripts ? "ARGV" : undefined, globalsAt);
+    this.vm.api.lua_settop(this.vm.main, handlerAt - 1);
     const [handler = 0] = this.vm.addFunctions([(state) => this.addPlace(state)]);
     this.vm.pushFunction(this.vm.main, handler);
   }
@@ -155,83 +152,69 @@ export class ScriptRuntime {
     if (!this.isBroken) this.vm.api.luaL_unref(this.vm.main, registryIndex, reference);
   }
 
-  /**
-   * Runs a script with the arguments of the current host command.
-   */
+  /** Runs a script with the arguments of the current host command. */
   call(run: ScriptRun, reference: number): ReplyValue {
     const { engine } = this.host;
     this.handle ||= engine.newClient(0);
     if (this.handle === 0) return error(outOfMemory);
-    if (!engine.scripts.begin(run.client.handle, this.handle, run.flags, run.nowMs)) {
-      this.host.countFailure(run.client);
-      return { kind: "encoded", bytes: new Uint8Array() };
-    }
     this.run = run;
     try {
-      this.pushArguments(run, reference);
-      return this.complete(run);
+      const end = this.bridge.callScript(
+        run.client.handle,
+        this.handle,
+        run.flags,
+        run.nowMs,
+        reference,
+        this.styleOf(run, reference),
+        run.keyCount,
+      );
+      return end === CallEnd.Replied ? writtenReply : this.fails(run, end);
     } catch (reason) {
       const text = this.onException(reason);
+      engine.scripts.end();
       if (reason instanceof Interruption) return error(latin1(`ERR ${text}`));
       return error(`ERR Error running script ${run.name}, ${text}`);
     } finally {
       this.run = undefined;
-      engine.scripts.end();
     }
+  }
+
+  private styleOf(run: ScriptRun, reference: number): CallStyle {
+    if (!run.isFunction) return CallStyle.Script;
+    return this.stateless.has(reference) ? CallStyle.StatelessFunction : CallStyle.Function;
+  }
+
+  /** Ends a call that has no result. Returns its reply. */
+  private fails(run: ScriptRun, end: CallEnd): ReplyValue {
+    const { api, main } = this.vm;
+    if (end === CallEnd.Refused) {
+      this.host.countFailure(run.client);
+      return writtenReply;
+    }
+    let reply = error("ERR reached lua stack limit");
+    if (end === CallEnd.Raised) reply = this.errorReply(main, run);
+    else if (end === CallEnd.ReturnedError) reply = this.returnedError(main);
+    api.lua_settop(main, handlerAt);
+    this.host.engine.scripts.end();
+    return reply;
+  }
+
+  private returnedError(state: LuaState): ReplyValue {
+    const { vm } = this;
+    vm.getField(state, -1, "err");
+    const text = latin1(untilZero(vm.textAt(state, -1)).replace(/[\r\n]/g, " "));
+    const isCounted = vm.getField(state, -2, countedField) === LuaType.Boolean;
+    return { kind: "error", text, isCounted };
   }
 
   /** Lua has its own memory, so whatever has gone wrong in it, a new instance repairs it. Returns the reason. */
   private onException(reason: unknown): string {
-    if (this.isInServer || !(reason instanceof Error)) throw reason;
+    if (this.vm.words[LuaWord.InServer] === 1 || !(reason instanceof Error)) throw reason;
     this.isBroken = true;
     if (!(reason instanceof Interruption || reason instanceof LuaOutOfMemory)) {
       this.host.log(warningLevel, `Lua has failed and is started again: ${reason.message}`);
     }
     return reason.message;
-  }
-
-  /** Pushes the function. Keys and arguments become its parameters, or the variables KEYS and ARGV. */
-  private pushArguments({ keyCount, isFunction }: ScriptRun, reference: number): void {
-    const { api, main } = this.vm;
-    api.lua_rawgeti(main, registryIndex, reference);
-    const keysEnd = 3 + keyCount;
-    const reuses = !isFunction || this.stateless.has(reference);
-    this.fillTable(reuses ? this.keys : undefined, 3, keysEnd);
-    this.fillTable(reuses ? this.argv : undefined, keysEnd, this.host.engine.argumentCount);
-    if (!isFunction || !reuses) return;
-    api.lua_pushvalue(main, this.keys.at);
-    api.lua_pushvalue(main, this.argv.at);
-  }
-
-  /** Puts arguments of the command into a table that is kept, or into a new one on top of the stack. */
-  private fillTable(kept: ArgumentTable | undefined, from: number, end: number): void {
-    const { vm } = this;
-    const { engine } = this.host;
-    const { api, main } = vm;
-    if (kept === undefined) api.lua_createtable(main, end - from, 0);
-    else kept.prepare(end - from);
-    for (let index = from; index < end; index++) {
-      vm.pushBytes(
-        main,
-        engine.memory.bytes,
-        engine.argumentAddress(index),
-        engine.argumentLength(index),
-      );
-      api.lua_rawseti(main, kept?.at ?? -2, index - from + 1);
-    }
-  }
-
-  private complete(run: ScriptRun): ReplyValue {
-    const { vm } = this;
-    const { api, main } = vm;
-    const status = api.lua_pcall(main, run.isFunction ? 2 : 0, 1, handlerAt);
-    const protocol = this.host.engine.clientWord(run.client.handle, Field.Protocol);
-    const reply =
-      status === LuaStatus.Ok
-        ? this.result.read(run.protocol, protocol === 3 ? 3 : 2)
-        : this.errorReply(main, run);
-    api.lua_settop(main, handlerAt);
-    return reply;
   }
 
   private errorReply(state: LuaState, run: ScriptRun): ReplyValue {
@@ -282,9 +265,9 @@ export class ScriptRuntime {
 
   private check(state: LuaState): void {
     const { run } = this;
-    this.isInServer = true;
+    this.vm.words[LuaWord.InServer] = 1;
     const problem = run === undefined ? this.interruptLoad?.() : this.host.interrupt(run);
-    this.isInServer = false;
+    this.vm.words[LuaWord.InServer] = 0;
     if (problem === undefined) return;
     const place = this.vm.placeOf(state, 0);
     if (run === undefined || place === undefined) throw new Interruption(problem);
@@ -310,71 +293,24 @@ export class ScriptRuntime {
     this.vm.raise(state);
   }
 
-  /** `redis.call` and `redis.pcall`: runs the command on the stack, and pushes its reply. */
-  command(state: LuaState, raisesErrors: boolean): number {
-    const { vm, run } = this;
-    const { api } = vm;
-    if (run === undefined) {
-      this.fail(state, "ERR redis.call/pcall can only be called inside a script invocation");
-    }
-    const { engine } = this.host;
-    if (engine.eventsLength > Region.FlushAt) {
-      this.isInServer = true;
-      this.host.takeEvents();
-      this.isInServer = false;
-    }
-    const count = api.lua_gettop(state);
-    const problem = this.readArguments(state, count);
-    if (problem !== undefined) {
-      this.pushError(state, problem, false);
-      if (raisesErrors) vm.raise(state);
-      return 1;
-    }
-    const offset = engine.scripts.replyOffset;
-    this.isInServer = true;
-    const isHost = engine.scripts.call(count, run.protocol) === Yield.Host;
-    const bytes = isHost
-      ? encodeReply(this.host.runHostCommand(run), run.protocol)
-      : engine.memory.bytes;
-    this.isInServer = false;
-    const at = isHost ? 0 : engine.replyAddress + offset;
-    api.lua_settop(state, 0);
-    this.replies.push(state, bytes, at);
-    if (raisesErrors && bytes[at] === errorMark) vm.raise(state);
-    return 1;
-  }
-
-  /** Copies the arguments on the stack to the engine. Returns an error text if there is a wrong one. */
-  private readArguments(state: LuaState, count: number): string | undefined {
-    const { vm, addresses, lengths } = this;
-    const { api } = vm;
-    if (count === 0) return "ERR Please specify at least one argument for this redis lib call";
-    let total = 0;
-    for (let index = 0; index < count; index++) {
-      if (api.lua_type(state, index + 1) === LuaType.Number) {
-        vm.pushText(state, numberText(api.lua_tonumber(state, index + 1), 17));
-        api.lua_replace(state, index + 1);
-      }
-      const at = vm.stringAt(state, index + 1);
-      if (at === 0) return "ERR Lua redis lib command arguments must be strings or integers";
-      addresses[index] = at;
-      lengths[index] = vm.length;
-      total += vm.length;
-    }
-    const { engine } = this.host;
-    // One string may be given thousands of times.
-    const base = total > memoryMax ? 0 : engine.scripts.reserve(count, total);
-    if (base === 0) return outOfMemory;
-    const { bytes, words } = engine.memory;
-    let at = base + count * 8;
-    for (let index = 0; index < count; index++) {
-      const length = lengths[index] as number;
-      words[(base >>> 2) + index * 2] = at;
-      words[(base >>> 2) + index * 2 + 1] = length;
-      copyBytes(bytes, at, vm.bytes, addresses[index] as number, length);
-      at += length;
-    }
-    return undefined;
+  private bridgeHost(): BridgeHost {
+    const { host } = this;
+    return {
+      pushProblem: (state, problem) => this.pushError(state, problemTexts[problem], false),
+      runHostCommand: () => {
+        const protocol = this.vm.words[LuaWord.Protocol] === 3 ? 3 : 2;
+        const reply = host.runHostCommand(this.run as ScriptRun);
+        return host.engine.scripts.reply(encodeReply(reply, protocol));
+      },
+      takeEvents: () => host.takeEvents(),
+      spend: (state, values) => this.vm.watchdog.spend(state, (values + tableFields) * valueSteps),
+      pushNumberText: (state, value) => this.vm.pushText(state, numberText(value, 17)),
+      readDouble: (from, end) => {
+        const text = latin1Part(host.engine.memory.bytes, from >>> 0, end >>> 0);
+        return Number(text.replace("inf", "Infinity"));
+      },
+      writeDouble: (value, protocol) => this.vm.output.append(encodeReply(double(value), protocol)),
+    };
   }
 
   /** Returns views of the arguments on the stack, valid until Lua runs again; undefined if one is no string. */
@@ -393,6 +329,13 @@ export class ScriptRuntime {
   }
 }
 
-const errorMark = 0x2d;
+/** How many fields are looked for in each table of a result. */
+const tableFields = LuaName.Set;
 const warningLevel = 3;
 const outOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
+const problemTexts: Readonly<Record<CallProblem, string>> = {
+  [CallProblem.NoScript]: "ERR redis.call/pcall can only be called inside a script invocation",
+  [CallProblem.NoArguments]: "ERR Please specify at least one argument for this redis lib call",
+  [CallProblem.WrongType]: "ERR Lua redis lib command arguments must be strings or integers",
+  [CallProblem.NoMemory]: outOfMemory,
+};

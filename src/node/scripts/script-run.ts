@@ -3,6 +3,9 @@ import type { ReplyValue } from "../../base/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
 
+/** Stands for a reply that is among the engine's replies already. */
+export const writtenReply: ReplyValue = { kind: "encoded", bytes: new Uint8Array() };
+
 export interface Script {
   readonly name: string;
   /** One character for each byte. */
@@ -35,8 +38,6 @@ export class ScriptRun {
   isFunction = false;
   /** Sum of `ScriptFlag` bits. */
   flags = 0;
-  /** RESP version of the replies that the script gets. */
-  protocol: 2 | 3 = 2;
   /** It has run for longer than `busy-reply-threshold`, so other clients are served meanwhile. */
   isBusy = false;
   isKilled = false;
@@ -58,7 +59,6 @@ export class ScriptRun {
     this.nowMs = call.nowMs;
     this.startedMs = call.startedMs;
     this.flags = call.readsOnly ? ScriptFlag.ReadOnlyCommand : 0;
-    this.protocol = 2;
     this.isBusy = false;
     this.isKilled = false;
     this.argv = undefined;

@@ -1,0 +1,64 @@
+/**
+ * Lua's allocator (`lua_Alloc`). Scripts create and drop small strings and tables all the time, so freed blocks of these
+ * sizes wait in lists, and do not go back to `malloc`.
+ */
+import { free, malloc, realloc } from "./api";
+
+/** Class `n` has `8 * n + 4` bytes, which is what `malloc` rounds to. */
+const CLASS_COUNT: usize = 16;
+const SMALL_MAX: usize = 8 * (CLASS_COUNT - 1) + 4;
+/** More than one garbage collection frees between short scripts. */
+const WAITING_MAX: u32 = 8192;
+
+/** The first block of each class. A block begins with the address of the next. */
+const lists: usize = memory.data(<i32>CLASS_COUNT * 4, 4);
+let waiting: u32 = 0;
+
+function listOf(size: usize): usize {
+  return lists + (((size + 3) >> 3) << 2);
+}
+
+function rounded(size: usize): usize {
+  return ((size + 3) & ~7) + 4;
+}
+
+export function allocate(_data: usize, block: usize, oldSize: usize, size: usize): usize {
+  if (size == 0) {
+    if (block != 0) release(block, oldSize);
+    return 0;
+  }
+  if (block != 0 || size > SMALL_MAX) return resize(block, size);
+  const list = listOf(size);
+  const first = load<usize>(list);
+  if (first == 0) return resize(0, size);
+  store<usize>(list, load<usize>(first));
+  waiting--;
+  return first;
+}
+
+function release(block: usize, size: usize): void {
+  if (size > SMALL_MAX || waiting == WAITING_MAX) return free(block);
+  const list = listOf(size);
+  store<usize>(block, load<usize>(list));
+  store<usize>(list, block);
+  waiting++;
+}
+
+function resize(block: usize, size: usize): usize {
+  const wanted = size > SMALL_MAX ? size : rounded(size);
+  const resized = block == 0 ? malloc(wanted) : realloc(block, wanted);
+  if (resized != 0 || waiting == 0) return resized;
+  // The waiting blocks may be what divides the free memory.
+  freeWaiting();
+  return realloc(block, wanted);
+}
+
+function freeWaiting(): void {
+  for (let list = lists; list < lists + CLASS_COUNT * 4; list += 4) {
+    for (let block = load<usize>(list); block != 0; block = load<usize>(list)) {
+      store<usize>(list, load<usize>(block));
+      free(block);
+    }
+  }
+  waiting = 0;
+}

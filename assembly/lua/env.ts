@@ -1,0 +1,12 @@
+/** The functions of `env.wat`, which AssemblyScript cannot express. */
+
+export declare function engineByte(at: usize): u32;
+export declare function engineWord(at: usize): u32;
+export declare function setEngineWord(at: usize, value: u32): void;
+/** Both copies may write up to `COPY_SLACK` bytes too many. */
+export declare function copyFromEngine(to: usize, from: usize, length: usize): void;
+export declare function copyToEngine(to: usize, from: usize, length: usize): void;
+/** Calls an entry of the function table. Returns false if it was left by `longjmp`. */
+export declare function tryCall(fn: usize, state: usize, data: usize): bool;
+
+export const COPY_SLACK: usize = 16;
