@@ -1,6 +1,8 @@
 import { httpBodyBytesMax, httpConnectionsMax, httpIdleSecondsMax } from "../base/limits.ts";
 import type { HttpModules } from "../http/context.ts";
 import { errorCodeText } from "./disk.ts";
+import { HttpStandIn } from "./epoll/http-stand-in.ts";
+import type { PolledLoop } from "./epoll/loop.ts";
 import { type Listening, listenOnAll } from "./listen.ts";
 import { usesMoreDescriptors } from "./open-files.ts";
 
@@ -12,8 +14,13 @@ export class HttpPort {
   /** The garbage of all requests so far, as a number of connections: see `GarbageWatch`. */
   garbage = 0;
   private servers: Listening[] = [];
+  private readonly standIn: HttpStandIn | undefined;
 
-  constructor(private readonly modules: HttpModules) {
+  constructor(
+    private readonly modules: HttpModules,
+    loop: PolledLoop | undefined,
+  ) {
+    this.standIn = loop && new HttpStandIn(loop);
     modules.node.configuration.onChange(["http-port", "http-bind"], () =>
       this.open() ? undefined : "Unable to listen on this port. Check server logs.",
     );
@@ -23,39 +30,47 @@ export class HttpPort {
   open(): boolean {
     const { configuration, log, system } = this.modules.node.modules;
     for (const server of this.servers.splice(0)) server.stop(true);
+    this.standIn?.forget();
     const port = configuration.get("http-port");
     if (port === 0) return true;
     // Few servers need this code, and a static import would delay every start.
     const app = import("../http/app.ts").then(({ createApp }) => createApp(this.modules));
-    const opened = listenOnAll(
-      configuration.get("http-bind"),
-      port,
-      (options) =>
-        Bun.serve({
-          ...options,
-          development: false,
-          // Otherwise two nodes could share the port, and each would answer some of the requests.
-          reusePort: false,
-          idleTimeout: httpIdleSecondsMax,
-          maxRequestBodySize: httpBodyBytesMax,
-          fetch: async (request, server) => {
-            this.garbage += garbagePerRequest;
-            const remoteIp = server.requestIP(request)?.address ?? "";
-            const { fetch } = await app;
-            const complete = withHost(request);
-            // Our loop serves clients between such actions, so a flood of requests does not stall them.
-            return new Promise<Response>((resolve) =>
-              system.soon(() => resolve(fetch(complete, { remoteIp }))),
-            );
-          },
-        }),
-      (address, code) =>
-        log.warning(`Could not listen for HTTP on ${address}:${port}: ${errorCodeText(code)}`),
-    );
+    const listen = () =>
+      listenOnAll(
+        configuration.get("http-bind"),
+        port,
+        (options) =>
+          Bun.serve({
+            ...options,
+            development: false,
+            // Otherwise two nodes could share the port, and each would answer some of the requests.
+            reusePort: false,
+            idleTimeout: httpIdleSecondsMax,
+            maxRequestBodySize: httpBodyBytesMax,
+            fetch: async (request, server) => {
+              this.garbage += garbagePerRequest;
+              const remoteIp = server.requestIP(request)?.address ?? "";
+              const { fetch } = await app;
+              const complete = withHost(request);
+              // Our loop serves clients between such actions, so a flood of requests does not stall them.
+              return new Promise<Response>((resolve) =>
+                system.soon(() => resolve(fetch(complete, { remoteIp }))),
+              );
+            },
+          }),
+        (address, code) =>
+          log.warning(`Could not listen for HTTP on ${address}:${port}: ${errorCodeText(code)}`),
+      );
+    const opened = this.standIn === undefined ? listen() : this.standIn.adopt(listen);
     this.servers = opened ?? [];
     if (this.servers.length > 0)
       log.notice(`Serving /metrics, /healthz and /readyz on HTTP port ${port}`);
     return opened !== undefined;
+  }
+
+  /** Called regularly while a script runs long. */
+  serveDuringScript(): void {
+    this.standIn?.accept();
   }
 
   /**

@@ -1,4 +1,4 @@
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { codeOf } from "./listen.ts";
@@ -49,12 +49,27 @@ export function usesMoreDescriptors(count: number): boolean {
   }
 }
 
+/** Returns what each open descriptor is, for example `socket:[1234]` (proc(5)). Empty without /proc. */
+export function descriptorTargets(): Map<number, string> {
+  const targets = new Map<number, string>();
+  for (const name of attempt(() => readdirSync("/proc/self/fd")) ?? []) {
+    // The descriptor with which the directory was read is closed already.
+    const target = attempt(() => readlinkSync(`/proc/self/fd/${name}`));
+    if (target !== undefined) targets.set(Number(name), target);
+  }
+  return targets;
+}
+
+function attempt<Result>(action: () => Result): Result | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns Infinity if the limit cannot be read. */
 function openFilesMax(): number {
-  try {
-    const soft = /^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"))?.[1];
-    return soft === undefined ? Number.POSITIVE_INFINITY : Number(soft);
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
+  const limits = attempt(() => readFileSync("/proc/self/limits", "latin1")) ?? "";
+  return Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY);
 }

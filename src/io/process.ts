@@ -21,6 +21,8 @@ export function nodeSystem(options: {
   readonly loop: EventLoop;
   readonly supervisor: string;
   readonly expectLoad: () => void;
+  /** Serves what the loop does not, while a script runs long. */
+  readonly serveDuringScript?: () => void;
 }): NodeSystem {
   const { loop } = options;
   return {
@@ -44,7 +46,10 @@ export function nodeSystem(options: {
     cancelSlack: () => loop.cancelSlack(),
     expectLoad: options.expectLoad,
     luaModule,
-    serveClients: () => loop.serveNow(),
+    serveClients: () => {
+      options.serveDuringScript?.();
+      loop.serveNow();
+    },
     releaseMemory: lazyRelease(),
     turnMeter: new LoopTurnMeter(loop),
   };

@@ -82,6 +82,8 @@ class Server {
   private readonly supervision: Supervision;
   private readonly node: Node;
   private readonly loop: EventLoop;
+  /** The same loop, unless that is the runtime's. */
+  private readonly polledLoop: PolledLoop | undefined;
   private readonly tls: ServerTls;
   private readonly listener: Listener;
   private readonly data: DataServices;
@@ -118,6 +120,7 @@ class Server {
       { wasm: instantiate(engineModule) },
     );
     const polledLoop = PolledLoop.open();
+    this.polledLoop = polledLoop;
     this.loop = polledLoop ?? runtimeLoop;
     const system = nodeSystem({
       executable: toLatin1(process.execPath),
@@ -126,6 +129,7 @@ class Server {
       startDirectory: loaded.directory,
       supervisor: this.supervision.supervisor,
       expectLoad: () => this.compiler.expectLoad(),
+      serveDuringScript: () => this.http?.serveDuringScript(),
     });
     const clock = new SystemClock();
     this.node = new Node({ engine, configuration, commands, log: this.log, clock, system });
@@ -170,7 +174,10 @@ class Server {
     }
     if (!this.listener.open() || !this.openCluster()) return 1;
     const cluster = this.cluster?.core.queries;
-    this.http = new HttpPort({ node, cluster, certificateExpiryMs: this.tls.expiryMs });
+    this.http = new HttpPort(
+      { node, cluster, certificateExpiryMs: this.tls.expiryMs },
+      this.polledLoop,
+    );
     if (!this.http.open()) return 1;
     this.logBanner();
     this.writePid();
@@ -263,8 +270,7 @@ class Server {
       );
       return false;
     }
-    const { loop } = this;
-    const bus = new TcpClusterBus(loop, this.tls, loop instanceof PolledLoop ? loop : undefined);
+    const bus = new TcpClusterBus(this.loop, this.tls, this.polledLoop);
     const exit = (code: number): never => process.exit(code);
     const cluster = new ClusterRuntime(node, opened.config, { ...this.data, bus, store, exit });
     const { busPort } = clusterOptions(configuration);

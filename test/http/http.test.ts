@@ -53,6 +53,28 @@ test("unusual requests are answered or refused", async () => {
   }
 });
 
+test("during an endless script the node is alive and not ready", async () => {
+  const node = await HttpNode.start("--busy-reply-threshold", "10");
+  node.httpPort = freePort();
+  await node.set("http-port", node.httpPort);
+  const other = await node.server.connect();
+  const reply = node.client.call("EVAL", "while true do end", 0);
+  await until(async () => String(await other.call("PING")).includes("BUSY"));
+  const unfinished: RespClient[] = [];
+  for (let count = 0; count < 70; count++) {
+    unfinished.push(await RespClient.connect({ port: node.httpPort }));
+    unfinished.at(-1)?.send("GET /");
+  }
+  expect(await node.get("/healthz?a=b")).toBe("200 ok\n");
+  expect(await node.get("/readyz")).toBe("503 busy running a script\n");
+  expect(await node.get("/metrics")).toStartWith("503 ");
+  await until(() => unfinished.some(({ closed }) => closed));
+  await other.must("SCRIPT", "KILL");
+  expect(String(await reply)).toContain("killed");
+  expect(await node.get("/readyz")).toBe("200 ok\n");
+  for (const each of unfinished) each.close();
+});
+
 test("a flood of connections is closed, and the port stays open", async () => {
   const node = await HttpNode.start();
   const flood: RespClient[] = [];

@@ -1,8 +1,9 @@
 import { drainMicrotasks } from "bun:jsc";
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
+import { descriptorTargets } from "../open-files.ts";
 import { Outbox } from "./socket.ts";
 import { EpollEvent, SystemCalls } from "./system-calls.ts";
 import { WaitMode, WaitPolicy } from "./wait-policy.ts";
@@ -324,10 +325,9 @@ function findRuntimeEpoll(): number | undefined {
     const watched = (probe as unknown as { readonly fd?: number }).fd;
     if (watched === undefined) return undefined;
     const line = new RegExp(`^tfd:\\s+${watched} `, "m");
-    for (const name of readdirSync("/proc/self/fd")) {
-      if (isEpoll(name) && line.test(readFileSync(`/proc/self/fdinfo/${name}`, "latin1"))) {
-        return Number(name);
-      }
+    for (const [descriptor, target] of descriptorTargets()) {
+      if (target !== "anon_inode:[eventpoll]") continue;
+      if (line.test(readFileSync(`/proc/self/fdinfo/${descriptor}`, "latin1"))) return descriptor;
     }
   } catch {
     // There is no /proc, or nothing can be opened: the runtime's loop is used.
@@ -335,12 +335,4 @@ function findRuntimeEpoll(): number | undefined {
     probe?.stop(true);
   }
   return undefined;
-}
-
-function isEpoll(descriptor: string): boolean {
-  try {
-    return readlinkSync(`/proc/self/fd/${descriptor}`) === "anon_inode:[eventpoll]";
-  } catch {
-    return false;
-  }
 }
