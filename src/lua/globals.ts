@@ -1,7 +1,7 @@
 /**
  * The global variables of scripts. All scripts share them, so they are read-only. Lua 5.1 cannot freeze a table: scripts
  * get an empty table instead, whose metatable leads to the real one. Functions that would go around the metatable are
- * replaced.
+ * replaced. The memory safety of `assembly/lua/young-strings.ts` depends on this: no script may keep a value.
  */
 
 import {
