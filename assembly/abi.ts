@@ -193,6 +193,16 @@ export enum ScriptFlag {
   ReadOnlyCommand = 64,
 }
 
+/** What an attempt to evict keys has achieved. */
+export enum EvictionResult {
+  /** The limit is not exceeded, or this node must not evict now. */
+  Enough = 0,
+  /** The limit is still exceeded; more calls must follow. */
+  Running = 1,
+  /** The limit is exceeded, and no key can be evicted. */
+  Nothing = 2,
+}
+
 /** What ACL rules refuse of a command. */
 export enum Denial {
   None = 0,

@@ -10,7 +10,7 @@ import { initMemory } from "./base/pages";
 import { freeHeldInput, freeQueue, releaseReservedInput } from "./base/pending-input";
 import { seedRandom } from "./base/random";
 import { Stats } from "./base/stats";
-import { refreshStats } from "./execution/dispatch";
+import { refreshStats } from "./execution/completion";
 import { releaseWaits } from "./keyspace/blocking";
 import {
   countDatabases,

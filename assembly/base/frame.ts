@@ -154,7 +154,7 @@ export function dropReply(): void {
  * the beginning of the reply, and it is dropped at the end. The slack makes those writes safe.
  */
 const REPLY_SLACK: usize = 8192;
-/** True when the reply of the current command did not fit into memory; see `replaceLostReply` in dispatch.ts. */
+/** True when the reply of the current command did not fit into memory; see `replaceLostReply` in completion.ts. */
 export let replyLost: bool = false;
 
 /** Makes space for `bytes` (at most 4 KiB). Callers then store at `replyAt` and advance it. */

@@ -1,6 +1,6 @@
 /** The checks of a command before it runs, and which slot it belongs to. */
 
-import { ClientFlag, CommandStat, Frame, RedirectKind, SlotState } from "../abi";
+import { ClientFlag, CommandStat, EvictionResult, Frame, RedirectKind, SlotState } from "../abi";
 import { compareBytes } from "../base/bytes";
 import { ClientState } from "../base/client";
 import {
@@ -24,7 +24,7 @@ import { Stats } from "../base/stats";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
 import { countDatabases, databaseAt, find, PrefetchedKey } from "../keyspace/database";
-import { EvictionResult, evict } from "../keyspace/eviction";
+import { evict } from "../keyspace/eviction";
 import { isExpired, slotOf } from "../keyspace/keyspace";
 import {
   discardTransaction,

@@ -5,7 +5,15 @@
  * All calls of a script use one client record, which the host keeps for this. It has the flag `Executing`: commands do
  * not block, the time stands still, and all writes of a script form one unit of the journal.
  */
-import { ClientFlag, Frame, JournalTarget, KeyEvent, ScriptFlag, Yield } from "../abi";
+import {
+  ClientFlag,
+  EvictionResult,
+  Frame,
+  JournalTarget,
+  KeyEvent,
+  ScriptFlag,
+  Yield,
+} from "../abi";
 import { bytesEqual } from "../base/bytes";
 import { ClientState } from "../base/client";
 import {
@@ -45,7 +53,7 @@ import {
 import { CommandFlag } from "../command-ids";
 import { CommandRow, findCommand, findSubcommand } from "../command-table";
 import { PrefetchedKey } from "../keyspace/database";
-import { EvictionResult, evict } from "../keyspace/eviction";
+import { evict } from "../keyspace/eviction";
 import { beginUnit, endUnit, setJournalTargets } from "../keyspace/journal";
 import { refreshClock } from "../keyspace/keyspace";
 import { Lookahead } from "../keyspace/prefetch";
@@ -53,7 +61,6 @@ import { replyError } from "../protocol/reply";
 import { Gate, Setting } from "../settings";
 import { examinedSlot, isSingleOwnedKey, SlotFault, slotFaultOf, slotOfArgument } from "./checks";
 import { Keys } from "./command-keys";
-import { denyScriptCall } from "./denials";
 import {
   completeFailure,
   countCall,
@@ -61,8 +68,9 @@ import {
   refreshStats,
   replaceLostReply,
   setCommandStat,
-  yieldToHost,
-} from "./dispatch";
+} from "./completion";
+import { denyScriptCall } from "./denials";
+import { yieldToHost } from "./dispatch";
 import { reserveMemory } from "./memory-reserve";
 import { beginRecord, endRecord } from "./monitored";
 import { clientSetPermissions } from "./permissions";

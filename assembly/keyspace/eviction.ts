@@ -3,7 +3,7 @@
  * policy decides which keys are the best candidates. A few keys are sampled at a time, and a pool keeps the best
  * candidates of all samples so far.
  */
-import { ClientFlag, Notify, Stat } from "../abi";
+import { ClientFlag, EvictionResult, Notify, Stat } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { client, clientFlags, gates, isReplica, now, Settings } from "../base/frame";
 import { alloc, canAllocate, free, inputReservedBytes, usedMemory } from "../base/memory";
@@ -22,16 +22,6 @@ import { freeGarbage, hasGarbage } from "./lazy-free";
 import { notify } from "./notify";
 import { SAMPLE_MAX, Sample, sampleKeys } from "./sample";
 import { SnapshotMarks } from "./snapshot-marks";
-
-/** Results of `evict`. */
-export enum EvictionResult {
-  /** The limit is not exceeded, or this node must not evict now. */
-  Enough = 0,
-  /** The limit is still exceeded; more calls must follow. */
-  Running = 1,
-  /** The limit is exceeded, and no key can be evicted. */
-  Nothing = 2,
-}
 
 /** 24 bytes. A key that was sampled. */
 @unmanaged

@@ -1,17 +1,18 @@
 import {
   Client,
   type ClientFlag,
+  EvictionResult,
   Frame,
   Stat,
   type ValueType,
   type Yield,
 } from "../../assembly/abi.ts";
 import type { Setting } from "../../assembly/settings.ts";
-import { latin1, latin1Text, utf8Text, writeLatin1 } from "../base/bytes.ts";
+import { latin1Text, utf8Text, writeLatin1 } from "../base/bytes.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
 import { EngineCounters } from "./counters.ts";
+import { DebugCalls } from "./debug-calls.ts";
 import type { EngineExports } from "./exports.ts";
-import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";
 import { KeyTransfer } from "./key-transfer.ts";
 import { lend } from "./lend.ts";
 import { EngineMemory, InputRegion } from "./memory.ts";
@@ -75,6 +76,8 @@ export class Engine {
   readonly tracking: TrackingTable;
   readonly permissions: Permissions;
   readonly scripts: ScriptCalls;
+  readonly debug: DebugCalls;
+
   /** `seed`: 64 random bits, the key of the hash function. Throws `RangeError` when memory is too small. */
   constructor(
     options: { readonly databases: number; readonly seed: readonly [number, number] },
@@ -102,6 +105,7 @@ export class Engine {
     this.tracking = new TrackingTable(this.shared);
     this.permissions = new Permissions(this.shared);
     this.scripts = new ScriptCalls(this.shared);
+    this.debug = new DebugCalls(this.shared, this);
   }
 
   /**
@@ -487,12 +491,12 @@ export class Engine {
 
   /** Returns true if more keys must be evicted than one call may delete. */
   evictMore(nowMs: number): boolean {
-    return this.wasm.evictMore(nowMs) === 1;
+    return this.wasm.evictMore(nowMs) === EvictionResult.Running;
   }
 
   /** Evicts keys if needed. Returns true if the limit is exceeded, and no key may be evicted. */
   evictsInVain(nowMs: number): boolean {
-    return this.wasm.evictMore(nowMs) === 2;
+    return this.wasm.evictMore(nowMs) === EvictionResult.Nothing;
   }
 
   lazyFree(budget: number): number {
@@ -502,43 +506,6 @@ export class Engine {
   /** Continues to resize hash tables. Returns true if there is more to do. */
   resizeTables(budget: number): boolean {
     return this.wasm.resizeTables(budget) === 1;
-  }
-
-  /** DEBUG DIGEST: returns 40 hex digits. */
-  digest(): string {
-    this.wasm.digest();
-    return Buffer.from(this.output.view()).toString("hex");
-  }
-
-  /**
-   * Returns facts about the key in argument `index` of the current host command, for MEMORY USAGE and DEBUG OBJECT.
-   * With `serialize` they include its length in an RDB file; with `counts` the lookup counts as a hit or a miss.
-   * Returns undefined if there is no such key.
-   */
-  inspect(index: number, options: InspectOptions = {}): KeyFacts | undefined {
-    const { serialize = false, samples = 5, counts = false } = options;
-    const found = this.wasm.inspect(index, Number(serialize), samples, Number(counts));
-    return found === 0 ? undefined : keyFactsIn(this.output.view());
-  }
-
-  /**
-   * DEBUG DIGEST-VALUE of argument `index` of the current host command: returns 40 hex digits, which are zeros if there
-   * is no such key.
-   */
-  digestValue(database: number, index: number): string {
-    this.wasm.digestValue(database, this.argumentAddress(index), this.argumentLength(index));
-    return Buffer.from(this.output.view()).toString("hex");
-  }
-
-  /**
-   * DEBUG POPULATE: creates `count` keys `prefix:N` with values `value:N`, padded with zero bytes or cut to `size` (0:
-   * unchanged). Existing keys are kept. Returns false when memory ran out; some keys may exist then.
-   */
-  populate(database: number, count: number, prefix: string, size: number, nowMs: number): boolean {
-    // Redis cuts the prefix to 127 bytes.
-    const bytes = latin1(prefix).subarray(0, 127);
-    this.memory.write(this.scratch, bytes);
-    return this.wasm.populate(database, count, bytes.length, size, nowMs) === 1;
   }
 
   /**

@@ -78,7 +78,7 @@ export const hostCalls: readonly HostCall[] = [
   },
   ({ engine, prng, nowMs }) => {
     // Uses a database that no command uses, because these calls do not write to the journal.
-    engine.populate(ownDatabase, prng.below(2000), "key", prng.pick([0, 10, 5000]), nowMs);
+    engine.debug.populate(ownDatabase, prng.below(2000), "key", prng.pick([0, 10, 5000]), nowMs);
     engine.flush(ownDatabase, prng.chance(0.5));
   },
   ({ engine, prng }) => {
@@ -98,7 +98,7 @@ export const hostCalls: readonly HostCall[] = [
   },
   ({ engine, prng }) => {
     const database = prng.below(databases);
-    if (prng.chance(0.2)) engine.digest();
+    if (prng.chance(0.2)) engine.debug.digest();
     engine.keyCount(database);
     engine.tableBytes(database);
     engine.expiresCount(database);

@@ -42,7 +42,8 @@ export function runWithLittleMemory(options: RunOptions): PressedEngine {
     now = "with memory again";
     pressed.relieve();
     if (isRefusal(pressed.run(2, ["SET", "a", "v".repeat(1_000_000)]))) throw new Error("refused");
-    if (pressed.engine.digest() !== pressed.twin.digest()) throw new Error("the data differs");
+    if (pressed.engine.debug.digest() !== pressed.twin.debug.digest())
+      throw new Error("the data differs");
     if (!sound(pressed.instance)) throw new Error("an invariant does not hold");
   } catch (error) {
     throw new Error(`seed ${seed}, ${now}: ${String(error)}`, { cause: error });

@@ -87,8 +87,8 @@ export class PressedEngine {
   private host(argv: readonly string[]): string {
     const { engine, prng } = this;
     if (argv.length > 2 && prng.chance(0.5)) {
-      engine.inspect(2, { serialize: prng.chance(0.5) });
-      engine.digestValue(0, 2);
+      engine.debug.inspect(2, { serialize: prng.chance(0.5) });
+      engine.debug.digestValue(0, 2);
     }
     return "+HOST\r\n";
   }

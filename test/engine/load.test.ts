@@ -20,12 +20,12 @@ for (const instance of await startEngines()) {
   describe(`load (${name})`, () => {
     test("loads a file in chunks that are cut at any byte", () => {
       fill(session, seeded(5), 60);
-      const digest = engine.digest();
+      const digest = engine.debug.digest();
       const keys = [0, 1, 9].reduce((sum, database) => sum + engine.keyCount(database), 0);
       const whole = snapshotOf(engine);
       for (const size of [1, 2, 3, 7, 100, 4096]) {
         expect(loadAll(engine, whole, size)).toBe(LoadStatus.Done);
-        expect(engine.digest()).toBe(digest);
+        expect(engine.debug.digest()).toBe(digest);
         expect(engine.rdbReader.keys).toBe(keys);
         expect(engine.rdbReader.bytes).toBe(whole.length);
       }
@@ -171,19 +171,19 @@ for (const instance of await startEngines()) {
       };
       engine.flush(-1, false);
       fill(session, seeded(6), 500);
-      const next = { file: snapshotOf(engine), digest: engine.digest() };
+      const next = { file: snapshotOf(engine), digest: engine.debug.digest() };
       engine.flush(-1, false);
       fill(session, seeded(7), 300);
       session.call("SET", "mine", "old");
       session.call("WATCH", "mine");
-      const old = engine.digest();
+      const old = engine.debug.digest();
 
       const memory: number[] = [];
       for (let round = 0; round < 3; round++) {
         expect(loadAside(next.file.subarray(0, next.file.length - 100))).toBe(LoadStatus.More);
         engine.rdbReader.drop();
         rest();
-        expect(engine.digest()).toBe(old);
+        expect(engine.debug.digest()).toBe(old);
         memory.push(usedMemory());
       }
       expect(memory[2]).toBe(memory[1] as number);
@@ -197,12 +197,12 @@ for (const instance of await startEngines()) {
         if (!adopted) engine.rdbReader.adopt(true);
         adopted = true;
       });
-      expect(engine.digest()).toBe(next.digest);
+      expect(engine.debug.digest()).toBe(next.digest);
       expect(transaction()).toBeNull();
       rest();
       expect(sound(instance)).toBe(true);
       expect(loadAll(engine, saved)).toBe(LoadStatus.Done);
-      expect(engine.digest()).toBe(old);
+      expect(engine.debug.digest()).toBe(old);
     });
   });
 }

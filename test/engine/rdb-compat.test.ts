@@ -160,7 +160,9 @@ describeWithRedis("the engine compared with redis-server", () => {
       writeFileSync(join(directory, "dump.rdb"), snapshotOf(instance.engine, 500));
       await withRedis(async (server) => {
         const client = await server.connect();
-        expect(await client.call("DEBUG", "DIGEST"), `seed ${seed}`).toBe(instance.engine.digest());
+        expect(await client.call("DEBUG", "DIGEST"), `seed ${seed}`).toBe(
+          instance.engine.debug.digest(),
+        );
         client.close();
       }, directory);
     } finally {
@@ -189,7 +191,9 @@ describeWithRedis("the engine compared with redis-server", () => {
           const file = readFileSync(join(server.directory, "dump.rdb"));
           expect(loadAll(instance.engine, file, 1000, Date.now())).toBe(LoadStatus.Done);
           const note = `seed ${seed}, ${policy}, ${compression}`;
-          expect(instance.engine.digest(), note).toBe(String(await client.call("DEBUG", "DIGEST")));
+          expect(instance.engine.debug.digest(), note).toBe(
+            String(await client.call("DEBUG", "DIGEST")),
+          );
           expect(instance.engine.rdbReader.aux().get("redis-ver")).toStartWith("7.0.");
         }
       }
@@ -209,8 +213,8 @@ describeWithRedis("the engine compared with redis-server", () => {
         [30, prefix, 0],
       ] as const) {
         await client.must("DEBUG", "POPULATE", count, name, ...(size === 0 ? [] : [size]));
-        expect(instance.engine.populate(0, count, name, size, Date.now())).toBe(true);
-        expect(instance.engine.digest()).toBe(String(await client.call("DEBUG", "DIGEST")));
+        expect(instance.engine.debug.populate(0, count, name, size, Date.now())).toBe(true);
+        expect(instance.engine.debug.digest()).toBe(String(await client.call("DEBUG", "DIGEST")));
       }
       client.close();
     });

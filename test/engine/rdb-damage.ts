@@ -120,8 +120,8 @@ export function loadDamaged(instance: Instance, seed: number, count: number): nu
 /** What was accepted must be valid: it can be read completely, saved, and loaded again. */
 function expectSameAfterSaving(instance: Instance, note: string): void {
   const { engine } = instance;
-  const digest = engine.digest();
+  const digest = engine.debug.digest();
   const saved = snapshotOf(engine);
   expect(loadAll(engine, saved), note).toBe(LoadStatus.Done);
-  expect(engine.digest(), note).toBe(digest);
+  expect(engine.debug.digest(), note).toBe(digest);
 }

@@ -43,13 +43,13 @@ for (const instance of await startEngines()) {
 
     test("every type has the same value afterwards", () => {
       for (const key of ["set", "list", "hash", "zset", "stream", "string"]) {
-        const digest = engine.digest();
+        const digest = engine.debug.digest();
         const payload = dump(key);
         client.call("DEL", key);
         const before = client.slices;
         expect(client.call("RESTORE", key, 0, payload)).toBe("OK");
         if (key !== "stream") expect(client.slices - before).toBeGreaterThan(0);
-        expect(engine.digest()).toBe(digest);
+        expect(engine.debug.digest()).toBe(digest);
       }
     });
 
@@ -126,7 +126,7 @@ for (const instance of await startEngines()) {
 
     test("a file that is loaded meanwhile is complete, and the command begins again", () => {
       client.call("DEL", "first", "second");
-      const digest = engine.digest();
+      const digest = engine.debug.digest();
       const file = snapshotOf(engine);
       for (const closes of [true, false]) {
         const session = new Session(instance);
@@ -141,7 +141,7 @@ for (const instance of await startEngines()) {
         }
         expect(engine.rdbReader.push(file.subarray(0, 0))).toBe(LoadStatus.Done);
         engine.rdbReader.end();
-        expect(engine.digest()).toBe(digest);
+        expect(engine.debug.digest()).toBe(digest);
         if (!closes) expect(finish(session)).toBe("OK");
       }
       expect(client.call("SCARD", "first")).toBe(members.length);

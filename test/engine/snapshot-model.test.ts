@@ -168,7 +168,7 @@ for (const [build, instance] of (await startEngines()).entries()) {
           else session.setFlag(ClientFlag.Primary, at % 2 === 0);
           return session;
         });
-        const before = engine.digest();
+        const before = engine.debug.digest();
         const parts: Buffer[] = [];
         let held = 0;
         let transactions = 0;
@@ -220,19 +220,19 @@ for (const [build, instance] of (await startEngines()).entries()) {
         else {
           expect(loadAll(target.engine, file, 1 + (random() % 100_000))).toBe(LoadStatus.Done);
         }
-        expect(target.engine.digest()).toBe(before);
+        expect(target.engine.debug.digest()).toBe(before);
         // Neither this snapshot nor incomplete ones may leave marks that disturb the next one.
-        const last = engine.digest();
+        const last = engine.debug.digest();
         for (let i = 0; i < 17; i++) {
           engine.snapshot.begin(header, nowMs);
           engine.snapshot.next(3000);
           loader.call("SET", `{one slot}${random() % 4000}`, i);
           engine.snapshot.end();
         }
-        const settled = engine.digest();
+        const settled = engine.debug.digest();
         expect(settled).not.toBe(last);
         expect(loadAll(target.engine, snapshotOf(engine, 100_000))).toBe(LoadStatus.Done);
-        expect(target.engine.digest()).toBe(settled);
+        expect(target.engine.debug.digest()).toBe(settled);
         loader.free();
       }, 60_000);
     }

@@ -49,7 +49,7 @@ for (const instance of await startEngines()) {
         const random = seeded(seed);
         session.call("FLUSHALL");
         fill(session, random, 1500);
-        const before = engine.digest();
+        const before = engine.debug.digest();
         let turn = 0;
         const between = (): void => {
           turn++;
@@ -78,7 +78,7 @@ for (const instance of await startEngines()) {
         while (engine.lazyFree(100_000) > 0);
         expect(sound(instance), `seed ${seed}`).toBe(true);
         expect(loadAll(engine, file, 777), `seed ${seed}`).toBe(LoadStatus.Done);
-        expect(engine.digest(), `seed ${seed}`).toBe(before);
+        expect(engine.debug.digest(), `seed ${seed}`).toBe(before);
         expect(sound(instance), `seed ${seed}`).toBe(true);
       }
     });
@@ -110,7 +110,7 @@ for (const instance of await startEngines()) {
       for (let i = 0; i < 300; i++) {
         session.call("SET", `{one}${i}`, Uint8Array.from({ length: 3000 }, random));
       }
-      const before = engine.digest();
+      const before = engine.debug.digest();
       engine.snapshot.begin(header, NOW);
       const parts = [takeSnapshotBytes(engine)];
       for (let more = true; more; ) {
@@ -122,7 +122,7 @@ for (const instance of await startEngines()) {
       engine.snapshot.end();
       expect(Math.max(...parts.map(({ length }) => length))).toBeLessThan(4 * 1000 + 3100);
       expect(loadAll(engine, Buffer.concat(parts))).toBe(LoadStatus.Done);
-      expect(engine.digest()).toBe(before);
+      expect(engine.debug.digest()).toBe(before);
     });
 
     test("a script that may write waits for its large unsaved keys", () => {
@@ -145,7 +145,7 @@ for (const instance of await startEngines()) {
       const members = Array.from({ length: 5000 }, (_, at) => `member:${at}`);
       for (const key of ["big", "gone", "other"]) session.call("SADD", key, ...members);
       const [one, two, three] = [1, 2, 3].map(() => new Session(instance, { nowMs: NOW }));
-      const before = engine.digest();
+      const before = engine.debug.digest();
       engine.snapshot.begin(header, NOW);
       const parts = [takeSnapshotBytes(engine)];
       // A command that changes nothing does not wait.
@@ -188,13 +188,13 @@ for (const instance of await startEngines()) {
       while (engine.lazyFree(100_000) > 0);
       expect(sound(instance)).toBe(true);
       expect(loadAll(engine, Buffer.concat(parts))).toBe(LoadStatus.Done);
-      expect(engine.digest()).toBe(before);
+      expect(engine.debug.digest()).toBe(before);
     });
 
     test("works with more flushes than it can record", () => {
       session.call("FLUSHALL");
       fill(session, seeded(8), 400);
-      const before = engine.digest();
+      const before = engine.debug.digest();
       const file = snapshotOf(engine, 5000, () => {
         for (let i = 0; i < 40; i++) {
           session.call("SET", "k", i);
@@ -204,7 +204,7 @@ for (const instance of await startEngines()) {
       while (engine.lazyFree(100_000) > 0);
       expect(sound(instance)).toBe(true);
       expect(loadAll(engine, file)).toBe(LoadStatus.Done);
-      expect(engine.digest()).toBe(before);
+      expect(engine.debug.digest()).toBe(before);
     });
 
     test("a saved database can be freed before the end of the snapshot", () => {
@@ -213,7 +213,7 @@ for (const instance of await startEngines()) {
         session.call("SELECT", database);
         for (let i = 0; i < 100; i++) session.call("SET", `key:${i}`, "value");
       }
-      const before = engine.digest();
+      const before = engine.debug.digest();
       const file = snapshotOf(engine, 100, () => {
         if (engine.keyCount(0) < 100) return;
         session.call("SELECT", 1);
@@ -229,7 +229,7 @@ for (const instance of await startEngines()) {
       while (engine.lazyFree(100_000) > 0);
       expect(sound(instance)).toBe(true);
       expect(loadAll(engine, file)).toBe(LoadStatus.Done);
-      expect(engine.digest()).toBe(before);
+      expect(engine.debug.digest()).toBe(before);
       session.call("FLUSHALL");
       session.call("SELECT", 1);
       session.call("SET", "late", "v");
@@ -284,7 +284,7 @@ test("when memory is short, the snapshot fails and the command succeeds", () => 
   const session = new Session(instance, { nowMs: NOW });
   const value = "v".repeat(1 << 20);
   for (let i = 0; i < 20; i++) session.call("SET", `{one}${i}`, value);
-  const digest = engine.digest();
+  const digest = engine.debug.digest();
   entry(instance.build, "limitMemory")(Math.ceil(engine.counters.stat(Stat.MemoryPages)));
   while (entry(instance.build, "canAllocate")(4 << 20) === 1)
     entry(instance.build, "alloc")(1 << 20);
@@ -295,6 +295,6 @@ test("when memory is short, the snapshot fails and the command succeeds", () => 
   expect(engine.snapshot.view().length).toBe(0);
   engine.snapshot.end();
   for (let i = 0; i < 20; i++) expect(session.call("SET", `{one}${i}`, value)).toBe("OK");
-  expect(engine.digest()).toBe(digest);
+  expect(engine.debug.digest()).toBe(digest);
   expect(sound(instance)).toBe(true);
 });

@@ -375,10 +375,10 @@ for (const build of builds) {
             session.call("HPTTL", key, "FIELDS", 3, "a", "b", "c"),
           );
         expect(times()).toEqual(Array(4).fill([4000, 5000, -1]));
-        const digest = instance.engine.digest();
+        const digest = instance.engine.debug.digest();
         const file = snapshotOf(instance.engine);
         loadAll(instance.engine, file);
-        expect(instance.engine.digest()).toBe(digest);
+        expect(instance.engine.debug.digest()).toBe(digest);
         expect(times()).toEqual(Array(4).fill([4000, 5000, -1]));
         expect(sound(instance)).toBe(true);
         session.nowMs += 5600;
@@ -499,7 +499,7 @@ for (const build of builds) {
           expect(pairsOf(session.call("HGETALL", "h")), where).toEqual(expected);
           expect(sound(instance), where).toBe(true);
           follow();
-          expect(replica.engine.digest(), where).toBe(instance.engine.digest());
+          expect(replica.engine.debug.digest(), where).toBe(instance.engine.debug.digest());
           expect(sound(replica), where).toBe(true);
         }
       }

@@ -109,11 +109,11 @@ for (const instance of await startEngines()) {
       session.call("HSET", "mixed", "a", "1", "b", "x".repeat(3000));
       session.call("HEXPIRE", "mixed", "100", "FIELDS", "1", "b");
       session.call("HEXPIRE", "large", "100", "FIELDS", "2", "f1", "f600");
-      const digest = instance.engine.digest();
+      const digest = instance.engine.debug.digest();
       const file = snapshotOf(instance.engine);
       for (const size of [1, 7, 100, 65536]) {
         loadAll(instance.engine, file, size);
-        expect(instance.engine.digest()).toBe(digest);
+        expect(instance.engine.debug.digest()).toBe(digest);
       }
       expect(sound(instance)).toBe(true);
       session.call("FLUSHALL");

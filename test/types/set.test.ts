@@ -424,15 +424,15 @@ function modelRun(instance: Instance, seed: number, intsetMax: number, range: nu
     }
     journal.push(...session.journal.splice(0));
   }
-  const digest = engine.digest();
+  const digest = engine.debug.digest();
   engine.setSetting(Setting.Journal, 0);
   const file = snapshotOf(engine);
   expect(loadAll(engine, file, 100)).toBe(LoadStatus.Done);
-  expect([engine.digest(), sound(instance)]).toEqual([digest, true]);
+  expect([engine.debug.digest(), sound(instance)]).toEqual([digest, true]);
   session.call("FLUSHALL");
   session.feed(Buffer.concat(journal));
   session.raw();
-  expect([engine.digest(), sound(instance)]).toEqual([digest, true]);
+  expect([engine.debug.digest(), sound(instance)]).toEqual([digest, true]);
   session.call("FLUSHALL");
   session.free();
 }

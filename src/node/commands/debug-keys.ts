@@ -4,7 +4,7 @@ import type { ListFacts } from "../../engine/key-facts.ts";
 import type { HostCall } from "../host-call.ts";
 
 export function debugObject(call: HostCall): ReplyValue {
-  const facts = call.node.engine.inspect(2, { serialize: true });
+  const facts = call.node.engine.debug.inspect(2, { serialize: true });
   if (facts === undefined) return error("ERR no such key");
   const clock = (Math.floor(call.nowMs / 1000) - facts.idleSeconds) & 0xffffff;
   return simple(
@@ -28,7 +28,7 @@ function listText(call: HostCall, list: ListFacts | undefined): string {
  * line.
  */
 export function debugListpack(call: HostCall): ReplyValue {
-  const facts = call.node.engine.inspect(2, { serialize: true, counts: true });
+  const facts = call.node.engine.debug.inspect(2, { serialize: true, counts: true });
   if (facts === undefined) return error("ERR no such key");
   const { encoding } = facts;
   if (encoding !== "listpack" && encoding !== "listpackex") {
@@ -39,7 +39,7 @@ export function debugListpack(call: HostCall): ReplyValue {
 }
 
 export function debugQuicklist(call: HostCall): ReplyValue {
-  const facts = call.node.engine.inspect(2, { serialize: true, counts: true });
+  const facts = call.node.engine.debug.inspect(2, { serialize: true, counts: true });
   if (facts === undefined) return error("ERR no such key");
   if (facts.encoding !== "quicklist") return error("ERR Not a quicklist encoded object.");
   call.node.log.notice(`DEBUG QUICKLIST:${listText(call, facts.list)}`);
@@ -49,14 +49,14 @@ export function debugQuicklist(call: HostCall): ReplyValue {
 export function debugDigestValue(call: HostCall): ReplyValue {
   const digests: ReplyValue[] = [];
   for (let at = 2; at < call.count; at++) {
-    digests.push(simple(call.node.engine.digestValue(call.database, at)));
+    digests.push(simple(call.node.engine.debug.digestValue(call.database, at)));
   }
   return array(digests);
 }
 
 /** DEBUG HTSTATS-KEY. The tables have no chains, so only the first lines are those of Redis. */
 export function debugKeyTable(call: HostCall): ReplyValue {
-  const table = call.node.engine.inspect(2, { counts: true })?.table;
+  const table = call.node.engine.debug.inspect(2, { counts: true })?.table;
   if (table === undefined) return error("ERR no such key");
   if (table.segments === 0) {
     return error(

@@ -85,7 +85,7 @@ const subcommands: ReadonlyMap<string, DebugCommand> = new Map<string, DebugComm
   ["listpack", [3, 3, debugListpack]],
   ["quicklist", [3, 4, debugQuicklist]],
   ["digest-value", [2, Number.POSITIVE_INFINITY, debugDigestValue]],
-  ["digest", [2, 2, (call) => simple(call.node.engine.digest())]],
+  ["digest", [2, 2, (call) => simple(call.node.engine.debug.digest())]],
   ["populate", [3, 5, populate]],
   ["quicklist-packed-threshold", [3, 3, setPackedThreshold]],
   ["set-active-expire", [3, 3, setActiveExpire]],
@@ -141,7 +141,7 @@ function populate(call: HostCall): ReplyValue {
     return error("ERR value is out of range, must be positive");
   }
   const prefix = call.count > 3 ? call.text(3) : "key";
-  const done = call.node.engine.populate(call.database, count, prefix, size, call.nowMs);
+  const done = call.node.engine.debug.populate(call.database, count, prefix, size, call.nowMs);
   return done ? ok : outOfMemory;
 }
 
