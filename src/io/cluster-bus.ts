@@ -12,7 +12,7 @@ import { StandIn } from "./epoll/stand-in.ts";
 import type { EventLoop } from "./event-loop.ts";
 import { type Listening, listenOnAll } from "./listen.ts";
 import type { ServerTls } from "./server-tls.ts";
-import { isDisconnected, throwLater } from "./socket.ts";
+import { connectFrom, isDisconnected, throwLater } from "./socket.ts";
 
 /** One TCP connection of the cluster bus, in either direction. */
 class BusLink {
@@ -78,6 +78,7 @@ export class TcpClusterBus implements ClusterBus {
     private readonly loop: Pick<EventLoop, "soon">,
     private readonly tls?: ServerTls,
     polledLoop?: PolledLoop,
+    private readonly sourceAddress = (): string => "",
   ) {
     this.standIn = polledLoop && new StandIn(polledLoop);
   }
@@ -137,7 +138,7 @@ export class TcpClusterBus implements ClusterBus {
 
   /** Rejects the promise instead of throwing: the runtime refuses some addresses at once. */
   private async connect(link: BusLink, hostname: string, port: number): Promise<void> {
-    await Bun.connect<BusLink>({
+    await connectFrom<BusLink>(this.sourceAddress(), {
       hostname,
       port,
       data: link,

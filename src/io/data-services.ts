@@ -57,6 +57,7 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
       new PrimaryConnection({ host, port }, events, {
         soon,
         tls: tls?.forPeer(directive, "client"),
+        sourceAddress: node.configuration.get("bind-source-addr"),
       });
   // As in Redis, MIGRATE follows `tls-cluster`, also without a cluster.
   const connect = connectWith("tls-cluster");

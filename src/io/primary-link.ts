@@ -5,7 +5,7 @@ import { type Channel, socketHandler } from "../tls/runtime-socket.ts";
 import type { OpenSession } from "../tls/session.ts";
 import { errorCodeText } from "./disk.ts";
 import { endpoint } from "./listener.ts";
-import { isDisconnected, throwLater } from "./socket.ts";
+import { connectFrom, isDisconnected, throwLater } from "./socket.ts";
 
 /** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
 const readBytesMax = 256 * 1024;
@@ -40,6 +40,7 @@ export class PrimaryConnection implements PrimarySocket {
       readonly soon: (action: () => void) => void;
       readonly lookUp?: typeof addressesOf;
       readonly tls?: OpenSession | undefined;
+      readonly sourceAddress?: string;
     },
   ) {
     this.connect(host, port).catch((reason: unknown) => this.onClose(reasonText(reason)));
@@ -64,7 +65,7 @@ export class PrimaryConnection implements PrimarySocket {
   /** Rejects the promise instead of throwing: the runtime refuses some addresses at once. */
   private async open(hostname: string, port: number): Promise<void> {
     if (this.closed) return;
-    await Bun.connect({
+    await connectFrom(this.modules.sourceAddress ?? "", {
       hostname,
       port,
       socket: socketHandler(() => this.modules.tls, {

@@ -270,7 +270,8 @@ class Server {
       );
       return false;
     }
-    const bus = new TcpClusterBus(this.loop, this.tls, this.polledLoop);
+    const sourceAddress = (): string => configuration.get("bind-source-addr");
+    const bus = new TcpClusterBus(this.loop, this.tls, this.polledLoop, sourceAddress);
     const exit = (code: number): never => process.exit(code);
     const cluster = new ClusterRuntime(node, opened.config, { ...this.data, bus, store, exit });
     const { busPort } = clusterOptions(configuration);

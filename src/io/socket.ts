@@ -1,5 +1,26 @@
 /** Helpers for the runtime's sockets, for all listeners and links. */
-import type { Socket } from "bun";
+import type { Socket, TCPSocketConnectOptions } from "bun";
+import { isIpAddress } from "../base/identifiers.ts";
+import { codeOf } from "./listen.ts";
+
+/**
+ * Opens a connection from `localAddress`, the value of `bind-source-addr`. If that cannot be used for this peer, the
+ * system chooses the address, as with Redis.
+ */
+export async function connectFrom<Data>(
+  localAddress: string,
+  options: TCPSocketConnectOptions<Data>,
+): Promise<Socket<Data>> {
+  const isSameFamily = localAddress.includes(":") === options.hostname.includes(":");
+  if (!isIpAddress(localAddress) || !isSameFamily) return Bun.connect(options);
+  try {
+    // The runtime's types lack this option.
+    return await Bun.connect({ ...options, localAddress } as typeof options);
+  } catch (reason) {
+    if (codeOf(reason) !== "EADDRNOTAVAIL") throw reason;
+    return Bun.connect(options);
+  }
+}
 
 /**
  * Returns true if the peer reset the connection before it was accepted. Then its addresses are undefined, although

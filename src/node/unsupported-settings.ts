@@ -15,7 +15,6 @@ export const withoutEffect: ReadonlySet<DirectiveName> = new Set([
   "aof-rewrite-incremental-fsync",
   "aof_rewrite_cpulist",
   "bgsave_cpulist",
-  "bind-source-addr",
   "bio_cpulist",
   "crash-memcheck-enabled",
   "disable-thp",
