@@ -33,6 +33,7 @@ const marks: Readonly<Record<string, Token>> = {
   ":": "T_COLON",
   "\0": "T_END",
 };
+const marksByCode = Array.from({ length: 256 }, (_, code) => marks[String.fromCharCode(code)]);
 
 const escapes: Readonly<Record<string, string>> = {
   '"': '"',
@@ -58,7 +59,8 @@ export class JsonDecoder {
   /** The current token: its start, and its value or what is wrong with it. */
   private token: Token = "T_END";
   private start = 0;
-  private text: Uint8Array = new Uint8Array();
+  /** Where the content of a string ends. It begins after `start`. */
+  private textEnd = 0;
   private number = 0;
   private isTrue = false;
   private problem = "";
@@ -87,7 +89,7 @@ export class JsonDecoder {
     const { api } = vm;
     switch (this.token) {
       case "T_STRING":
-        vm.pushBytes(state, this.text, 0, this.text.length);
+        this.pushString();
         return;
       case "T_NUMBER":
         api.lua_pushnumber(state, this.number);
@@ -109,6 +111,10 @@ export class JsonDecoder {
     }
   }
 
+  private pushString(): void {
+    this.vm.pushBytes(this.state, this.source, this.start + 1, this.textEnd - this.start - 1);
+  }
+
   private descend(slots: number): void {
     this.depth++;
     const { vm, state, depth } = this;
@@ -123,7 +129,7 @@ export class JsonDecoder {
     this.next();
     for (let isOpen = !this.is("T_OBJ_END"); isOpen; isOpen = this.continues("T_OBJ_END")) {
       if (!this.is("T_STRING")) this.fail("object key string");
-      vm.pushBytes(state, this.text, 0, this.text.length);
+      this.pushString();
       this.next();
       if (!this.is("T_COLON")) this.fail("colon");
       this.next();
@@ -170,12 +176,12 @@ export class JsonDecoder {
     while (isBlank(source[this.at] as number)) this.at++;
     this.start = this.at;
     const code = source[this.at] as number;
-    const mark = marks[String.fromCharCode(code)];
+    const mark = marksByCode[code];
     if (mark !== undefined) {
       this.token = mark;
       if (mark !== "T_END") this.at++;
     } else if (code === quote) this.readString();
-    else if (code === 0x2d || (code >= 0x30 && code <= 0x39)) {
+    else if (code === 0x2d || isDigit(code)) {
       if (!this.options.invalidNumbers && this.isLenientNumber()) this.refuse("invalid number");
       else this.readNumber();
     } else if (this.reads("true") || this.reads("false")) {
@@ -201,9 +207,12 @@ export class JsonDecoder {
     return true;
   }
 
-  /** The next characters, as many as a number may have. */
+  /** The next characters that may belong to a number. */
   private ahead(): string {
-    return latin1Part(this.source, this.at, Math.min(this.source.length, this.at + numberBytesMax));
+    const { source, at } = this;
+    let end = at;
+    while (end < at + numberBytesMax && mayBeInNumber(source[end] as number)) end++;
+    return latin1Part(source, at, end);
   }
 
   private isLenientNumber(): boolean {
@@ -211,21 +220,35 @@ export class JsonDecoder {
     return lenientForm.test(this.ahead());
   }
 
+  /** Reads digits that a double holds exactly, which most numbers are. Returns false for other numbers. */
+  private readsPlainInteger(): boolean {
+    const { source } = this;
+    let value = 0;
+    let end = this.at;
+    for (; isDigit(source[end] as number); end++)
+      value = value * 10 + ((source[end] as number) - 0x30);
+    if (value > Number.MAX_SAFE_INTEGER || mayBeInNumber(source[end] as number)) return false;
+    this.number = value;
+    this.at = end;
+    return true;
+  }
+
   private readNumber(): void {
+    this.token = "T_NUMBER";
+    if (this.readsPlainInteger()) return;
     numberForm.lastIndex = 0;
     const text = numberForm.exec(this.ahead())?.[0];
     if (text === undefined) {
       this.refuse("invalid number");
       return;
     }
-    this.token = "T_NUMBER";
-    this.number = numberOf(text.toLowerCase());
+    this.number = numberOf(text);
     this.at += text.length;
   }
 
   private readString(): void {
     const { source } = this;
-    const from = ++this.at;
+    this.at++;
     while (source[this.at] !== quote && source[this.at] !== backslash) {
       if (source[this.at] === 0) {
         this.refuse("unexpected end of string");
@@ -234,15 +257,12 @@ export class JsonDecoder {
       this.at++;
     }
     this.token = "T_STRING";
-    if (source[this.at] === quote) {
-      this.text = source.subarray(from, this.at++);
-      return;
-    }
-    this.readEscaped(from);
+    if (source[this.at] === quote) this.textEnd = this.at++;
+    else this.readEscaped();
   }
 
   /** Reads the rest of a string that has escapes. */
-  private readEscaped(from: number): void {
+  private readEscaped(): void {
     const { source } = this;
     // The result is never longer than its source, so it takes the place of that.
     let end = this.at;
@@ -275,7 +295,7 @@ export class JsonDecoder {
       this.at += 2;
     }
     this.at++;
-    this.text = source.subarray(from, end);
+    this.textEnd = end;
   }
 
   /** Reads `\uXXXX`, or two of them that form one character. */
@@ -305,9 +325,21 @@ function isBlank(code: number): boolean {
   return code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 }
 
+function isDigit(code: number): boolean {
+  return code >= 0x30 && code <= 0x39;
+}
+
+/** Letters, digits, signs and the point. */
+function mayBeInNumber(code: number): boolean {
+  const isLetter = (code | 0x20) >= 0x61 && (code | 0x20) <= 0x7a;
+  return isLetter || isDigit(code) || code === 0x2b || code === 0x2d || code === 0x2e;
+}
+
 function numberOf(text: string): number {
+  const decimal = Number(text);
+  if (!Number.isNaN(decimal)) return decimal;
   const sign = text.startsWith("-") ? -1 : 1;
-  const plain = text.replace(/^[-+]/, "");
+  const plain = text.toLowerCase().replace(/^[-+]/, "");
   if (plain.startsWith("inf")) return sign * Number.POSITIVE_INFINITY;
   return sign * (plain === "nan" ? Number.NaN : Number(plain));
 }

@@ -3,14 +3,12 @@
  * milliseconds.
  */
 import { type LuaFunction, type LuaState, LuaType } from "./api.ts";
-import { toLong } from "./number-text.ts";
+import { exactDigitsMax, toLong } from "./number-text.ts";
 import type { LuaVm } from "./vm.ts";
 
 const conversion = /%%|%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.)/gs;
 const bases: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 };
 const unsignedMax = 2n ** 64n - 1n;
-/** A double holds each integer with this many decimal digits. */
-const exactDigitsMax = 15;
 
 /** Formats the integers that Lua's function cannot, and gives them to it as strings. */
 export function longFormat(vm: LuaVm, original: LuaFunction): LuaFunction {

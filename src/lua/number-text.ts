@@ -1,5 +1,7 @@
+/** A double holds each number with this many decimal digits. */
+export const exactDigitsMax = 15;
 /** By precision: integers below this are printed with all their digits. */
-const plainLimits = Array.from({ length: 16 }, (_, precision) => 10 ** precision);
+const plainLimits = Array.from({ length: exactDigitsMax + 1 }, (_, precision) => 10 ** precision);
 
 /**
  * Returns a number as C's `printf("%.<precision>g")` prints it. Lua shows numbers with a precision of 14, and Redis
@@ -13,6 +15,9 @@ export function numberText(value: number, precision: number): string {
     if (Number.isNaN(value)) return "nan";
     return value > 0 ? "inf" : "-inf";
   }
+  // If the shortest text that means this double has few digits, the digits after them round to zero.
+  const shortest = precision <= exactDigitsMax && Math.abs(value) >= 1e-4 ? String(value) : "e";
+  if (shortest.length <= precision && !shortest.includes("e")) return shortest;
   const [mantissa = "", power = "0"] = rounded(value, precision).split("e");
   const exponent = Number(power);
   const sign = value < 0 ? "-" : "";

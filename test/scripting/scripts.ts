@@ -335,6 +335,8 @@ return cjson.decode('null') == cjson.null
 return cjson.decode('true')
 return cjson.decode('1 2')
 return tostring(cjson.decode('0x10'))
+return cjson.encode(cjson.decode('[9007199254740991,9007199254740993,12e2,-0,007,1.,0.0001,0.00001,1234567.1234567,12345678.1234567]'))
+return cjson.decode('12x')
 return tostring(cjson.decode('nan'))
 return tostring(cjson.decode('-inf'))
 return tostring(cjson.decode('+5'))
