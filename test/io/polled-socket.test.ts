@@ -418,6 +418,35 @@ test("watching a listener again is retried until it succeeds", async () => {
   own?.stop();
 });
 
+test("a listener that had no descriptor continues during a script, while other timers wait", async () => {
+  const here = listenHere();
+  let acceptsFail = true;
+  const faultySystem: unknown = Object.create(loop.system, {
+    accept: { value: (fd: number) => (acceptsFail ? -1 : loop.system.accept(fd)) },
+    errno: { get: () => (acceptsFail ? 24 : loop.system.errno) },
+  });
+  const order: string[] = [];
+  const own = PolledListener.open(Object.create(loop, { system: { value: faultySystem } }), here, {
+    accepted: (socket) => {
+      order.push("accepted");
+      socket.end();
+    },
+    onFault: () => {
+      acceptsFail = false;
+      loop.after(0, () => order.push("timer"));
+      const giveUpMs = performance.now() + 10_000;
+      // Actions run before timers, so this one stands for a script that begins now.
+      loop.soon(() => {
+        while (order.length === 0 && performance.now() < giveUpMs) loop.serveNow();
+      });
+    },
+  });
+  await connectTo(here.port);
+  await until("both have happened", () => order.length === 2);
+  own?.stop();
+  expect(order).toEqual(["accepted", "timer"]);
+});
+
 test("actions and timers run in order, with microtasks between them", async () => {
   const order: string[] = [];
   const done = Promise.withResolvers<void>();

@@ -65,19 +65,19 @@ export class PolledListener implements Listening, Polled {
 
   /**
    * Stops watching the listener. The waiting connection stays in the queue, so the loop would report it again and
-   * again.
+   * again. The pause also ends during a script, or nobody could connect to kill it.
    */
   private pause(): void {
     const { loop, listening } = this;
     loop.unwatch(listening.fd);
-    loop.after(acceptPauseMs, () => this.resume());
+    loop.afterEvenDuringScript(acceptPauseMs, () => this.resume());
   }
 
   private resume(): void {
     const { loop, listening } = this;
     if (this.stopped || loop.watch(listening.fd, EpollEvent.In, this)) return;
     this.modules.onFault("epoll_ctl", loop.system.errno);
-    loop.after(acceptPauseMs, () => this.resume());
+    loop.afterEvenDuringScript(acceptPauseMs, () => this.resume());
   }
 
   stop(): void {

@@ -57,6 +57,8 @@ export class PolledLoop implements EventLoop {
   private readonly timers: Timer[] = [];
   /** Some timers have slack. */
   private hasSlack = false;
+  /** The actions of timers that also run during a script. */
+  private readonly urgent = new Set<() => void>();
   private actions: (() => void)[] = [];
   /** How many of `actions` have run. */
   private actionsDone = 0;
@@ -123,6 +125,16 @@ export class PolledLoop implements EventLoop {
     timers.splice(at, 0, { dueMs, earliestMs, latestMs: dueMs + slackMs, action });
   }
 
+  /** Like `after`, but `serveNow` runs the action, too. It must be safe in the middle of a script. */
+  afterEvenDuringScript(milliseconds: number, action: () => void): void {
+    const once = (): void => {
+      this.urgent.delete(once);
+      action();
+    };
+    this.urgent.add(once);
+    this.after(milliseconds, once);
+  }
+
   cancelSlack(): void {
     if (!this.hasSlack) return;
     this.hasSlack = false;
@@ -131,6 +143,7 @@ export class PolledLoop implements EventLoop {
   }
 
   serveNow(): void {
+    if (this.urgent.size > 0) this.runUrgentTimer();
     // The rest of the interrupted pass comes first: the system does not report it again.
     this.serve();
     if (this.servedCount === this.readyCount) {
@@ -304,6 +317,13 @@ export class PolledLoop implements EventLoop {
     this.actions = actions.slice(this.actionsDone);
     this.actionsDone = 0;
     return nowMs;
+  }
+
+  private runUrgentTimer(): void {
+    const { timers, urgent } = this;
+    const nowMs = performance.now();
+    const at = timers.findLastIndex(({ action, dueMs }) => dueMs <= nowMs && urgent.has(action));
+    if (at >= 0) timers.splice(at, 1)[0]?.action();
   }
 
   private runTimers(nowMs: number): void {
