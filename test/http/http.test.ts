@@ -1,7 +1,6 @@
 /** The HTTP port: listening, health checks, access, and the format of the metrics. */
 import { afterEach, expect, test } from "bun:test";
 import { randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { Hono } from "hono/tiny";
 import { defaultUser } from "../../src/acl/user.ts";
 import { requireCommand } from "../../src/http/access.ts";
@@ -56,19 +55,27 @@ test("unusual requests are answered or refused", async () => {
 test("during an endless script the node is alive and not ready", async () => {
   const node = await HttpNode.start("--busy-reply-threshold", "10");
   node.httpPort = freePort();
-  await node.set("http-port", node.httpPort);
+  await node.set("http-port", node.httpPort, "http-bind", "127.0.0.1 127.0.0.2");
   const other = await node.server.connect();
   const reply = node.client.call("EVAL", "while true do end", 0);
   await until(async () => String(await other.call("PING")).includes("BUSY"));
+  // The server finds the probe and the flood behind it at the same time.
+  await node.freeze();
+  const probe = await RespClient.connect({ port: node.httpPort });
+  probe.send("GET http://node/healthz HTTP/1.1\r\nHost: node\r\n\r\n");
   const unfinished: RespClient[] = [];
   for (let count = 0; count < 70; count++) {
-    unfinished.push(await RespClient.connect({ port: node.httpPort }));
+    unfinished.push(await RespClient.connect({ host: "127.0.0.2", port: node.httpPort }));
     unfinished.at(-1)?.send("GET /");
   }
+  node.server.process.kill("SIGCONT");
+  await until(() => probe.closed);
+  expect(probe.leftover).toStartWith("HTTP/1.1 200 ");
   expect(await node.get("/healthz?a=b")).toBe("200 ok\n");
   expect(await node.get("/readyz")).toBe("503 busy running a script\n");
   expect(await node.get("/metrics")).toStartWith("503 ");
-  await until(() => unfinished.some(({ closed }) => closed));
+  // More would take the descriptors that clients need for SCRIPT KILL.
+  await until(() => unfinished.filter(({ closed }) => !closed).length <= 16);
   await other.must("SCRIPT", "KILL");
   expect(String(await reply)).toContain("killed");
   expect(await node.get("/readyz")).toBe("200 ok\n");
@@ -117,8 +124,7 @@ test("a replica is ready only when it has loaded its data and follows its primar
     ["SET", "first", 1],
     ["WAIT", 1, 0],
   ]);
-  replica.server.process.kill("SIGSTOP");
-  await until(() => /\) T /.test(readFileSync(`/proc/${replica.server.pid}/stat`, "latin1")));
+  await replica.freeze();
   primary.client.send("SET last 1\r\nSHUTDOWN\r\n");
   await primary.untilReadiness("503 shutting down\n");
 });

@@ -1,4 +1,5 @@
 /** Servers with an HTTP port, and a strict reader of their metrics. */
+import { readFileSync } from "node:fs";
 import { freePorts } from "../support/ports.ts";
 import type { Argument, RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../support/server.ts";
@@ -31,6 +32,12 @@ export class HttpNode {
       await server.signal("SIGKILL");
       await server.stop();
     }
+  }
+
+  /** Stops the process until it gets SIGCONT. */
+  async freeze(): Promise<void> {
+    this.server.process.kill("SIGSTOP");
+    await until(() => /\) T /.test(readFileSync(`/proc/${this.server.pid}/stat`, "latin1")));
   }
 
   async set(...words: Argument[]): Promise<void> {

@@ -7,9 +7,14 @@ import { httpIdleSecondsMax } from "../../base/limits.ts";
 import { descriptorTargets } from "../open-files.ts";
 import type { PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
+import { EpollEvent } from "./system-calls.ts";
 
-/** With more connections that have not sent a whole request, the oldest one is closed. */
-const waitingMax = 64;
+/**
+ * With more connections that have not sent a whole request, the oldest one is closed. They must fit into the descriptors
+ * that `maxclients` leaves free.
+ */
+const waitingMax = 16;
+const acceptsPerCall = 64;
 const requestBytesMax = 16 * 1024;
 
 export class HttpStandIn {
@@ -37,7 +42,7 @@ export class HttpStandIn {
   /** Accepts the connections that wait. Our own loop serves them. */
   accept(): void {
     for (const listener of this.listeners) {
-      for (let count = 0; count < waitingMax; count++) {
+      for (let count = 0; count < acceptsPerCall; count++) {
         const descriptor = this.loop.system.accept(listener);
         if (descriptor < 0) break;
         this.serve(new PolledSocket(this.loop, descriptor));
@@ -48,7 +53,7 @@ export class HttpStandIn {
   private serve(socket: PolledSocket): void {
     const { waiting } = this;
     const [oldest] = waiting;
-    if (oldest !== undefined && waiting.size >= waitingMax) this.close(oldest);
+    if (oldest !== undefined && waiting.size >= waitingMax) this.giveUp(oldest);
     waiting.add(socket);
     let request = "";
     socket.open({
@@ -70,6 +75,12 @@ export class HttpStandIn {
     this.closeLater();
   }
 
+  private giveUp(socket: PolledSocket): void {
+    // Its request may have arrived since the loop has last looked.
+    socket.onReady(EpollEvent.In);
+    this.close(socket);
+  }
+
   private close(socket: PolledSocket): void {
     if (this.waiting.delete(socket)) socket.end();
   }
@@ -80,13 +91,13 @@ export class HttpStandIn {
     this.isClosingLater = true;
     this.loop.after(httpIdleSecondsMax * 1000, () => {
       this.isClosingLater = false;
-      for (const socket of this.waiting) this.close(socket);
+      for (const socket of this.waiting) this.giveUp(socket);
     });
   }
 }
 
 function responseTo(request: string): string {
-  const isLiveness = /^(?:GET|HEAD) \/healthz[ ?]/.test(request);
+  const isLiveness = /^(?:GET|HEAD) (?:http:\/\/[^/ ]*)?\/healthz\/?[ ?]/.test(request);
   const body = isLiveness ? "ok\n" : "busy running a script\n";
   return [
     `HTTP/1.1 ${isLiveness ? "200 OK" : "503 Service Unavailable"}`,
