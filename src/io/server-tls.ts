@@ -72,7 +72,7 @@ export class ServerTls {
     let server: TlsContext | undefined;
     try {
       const settings = serverSettings(configuration);
-      const identity = clientIdentity(configuration);
+      const identity = clientIdentity(configuration, log);
       server = createTlsContext(settings);
       const client =
         identity === undefined ? server : createTlsContext({ ...settings, ...identity });
@@ -144,11 +144,17 @@ function serverSettings(configuration: Configuration): TlsSettings {
 }
 
 /** Returns the certificate for connections to other servers; undefined if it is the same as for clients. */
-function clientIdentity(configuration: Configuration): TlsSettings | undefined {
+function clientIdentity(configuration: Configuration, log: Logger): TlsSettings | undefined {
   const certFile = configuration.get("tls-client-cert-file");
   const keyFile = configuration.get("tls-client-key-file");
-  if (certFile === "" || keyFile === "") return undefined;
-  return { certFile, keyFile, keyPassword: configuration.get("tls-client-key-file-pass") };
+  if (certFile !== "" && keyFile !== "") {
+    return { certFile, keyFile, keyPassword: configuration.get("tls-client-key-file-pass") };
+  }
+  if (certFile !== "")
+    log.warning("tls-client-cert-file has no effect without tls-client-key-file.");
+  if (keyFile !== "")
+    log.warning("tls-client-key-file has no effect without tls-client-cert-file.");
+  return undefined;
 }
 
 function parseVersions(text: string): readonly TlsVersion[] {

@@ -168,6 +168,14 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
     await server.untilLogged("locked.crt is only valid from");
   });
 
+  test.each([
+    ["tls-client-cert-file", "client.crt", "tls-client-key-file"],
+    ["tls-client-key-file", "client.key", "tls-client-cert-file"],
+  ])("a warning about %s alone", async (name, file, missing) => {
+    await set(name, authority.path(file));
+    await server.untilLogged(`${name} has no effect without ${missing}`);
+  });
+
   test("files may begin with a byte order mark", async () => {
     const { cert, key } = authority.issue("marked");
     const path = authority.path("marked.crt");
