@@ -56,7 +56,9 @@ export function startProblems(configuration: Configuration): readonly string[] {
 export function missingFeatureWarnings(configuration: Configuration): readonly string[] {
   const ignored = directiveNames.filter((name) => {
     const { format, initial } = directiveOf(name);
-    return withoutEffect.has(name) && configuration.text(name) !== format(initial);
+    const text = configuration.text(name);
+    const isIgnored = withoutEffect.has(name) || (alwaysOn.has(name) && text !== "yes");
+    return isIgnored && text !== format(initial);
   });
   return ignored.length > 0 ? [`Directives without effect in Atoll: ${ignored.join(", ")}.`] : [];
 }
@@ -66,7 +68,7 @@ export function watchIgnoredDirectives(
   configuration: Configuration,
   log: Pick<Logger, "warning">,
 ): void {
-  configuration.onChange([...withoutEffect], () => {
+  configuration.onChange([...withoutEffect, ...alwaysOn], () => {
     for (const line of missingFeatureWarnings(configuration)) log.warning(line);
     return undefined;
   });

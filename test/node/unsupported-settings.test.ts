@@ -43,6 +43,21 @@ describe("directives without effect", () => {
     expect(lines).toEqual(["Directives without effect in Atoll: list-compress-depth."]);
   });
 
+  test("include those that are always on, if they ask for something else", () => {
+    const configuration = loaded("lazyfree-lazy-user-del yes\nlazyfree-lazy-server-del no");
+    expect(missingFeatureWarnings(configuration)).toEqual([]);
+    const lines: string[] = [];
+    watchIgnoredDirectives(configuration, { warning: (line) => void lines.push(line) });
+    expect(configuration.set(["sanitize-dump-payload", "clients"]).ok).toBe(true);
+    expect(lines).toEqual(["Directives without effect in Atoll: sanitize-dump-payload."]);
+  });
+
+  test("are all named in the list of differences", () => {
+    const text = readFileSync(join(import.meta.dir, "../../docs/differences.md"), "utf8");
+    const names = [...withoutEffect, ...alwaysOn];
+    expect(names.filter((name) => !text.includes(`\`${name}\``))).toEqual([]);
+  });
+
   test("are exactly those that no code reads", () => {
     const root = dirname(dirname(import.meta.dir));
     const source = [...new Bun.Glob("src/**/*.ts").scanSync(root)]
