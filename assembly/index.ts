@@ -33,6 +33,7 @@ export {
   scriptEndWithReply,
   scriptHasWritten,
   scriptReserve,
+  scriptReserveReply,
   scriptShowCaller,
 } from "./execution/script-calls";
 export { scriptDeclare } from "./execution/script-flags";

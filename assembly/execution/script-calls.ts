@@ -361,6 +361,13 @@ function slotRefusal(fault: SlotFault): string {
   }
 }
 
+/** Returns the address for the reply of a command that the host has run for the script; 0 when memory is short. */
+export function scriptReserveReply(bytes: usize): usize {
+  // The host may have sent the caller's earlier replies: they must precede a message that it publishes to itself.
+  replyOffset = replyAt - replyBase;
+  return replyReserve(bytes);
+}
+
 /** Returns 1 when the script has called a command that writes. */
 export function scriptHasWritten(): i32 {
   return hasWritten ? 1 : 0;

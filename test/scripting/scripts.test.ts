@@ -46,6 +46,20 @@ test("replies of a pipeline stay in order", async () => {
   expect(replies).toEqual(["OK", "1", "1", 5, "x"]);
 });
 
+test("a script that publishes to its own client leaves the other replies whole", async () => {
+  const [, client] = await start();
+  await client.must("HELLO", 3);
+  client.send("SUBSCRIBE news\r\n");
+  const script = "redis.call('PUBLISH', 'news', 'x') return redis.call('ECHO', 'during')";
+  const replies = await client.pipeline([
+    ["ECHO", "before"],
+    ["EVAL", script, 0],
+    ["ECHO", "after"],
+  ]);
+  expect(replies).toEqual(["before", "during", "after"]);
+  expect(client.pushes.at(-1)?.items).toEqual(["message", "news", "x"]);
+});
+
 const directories: string[] = [];
 
 afterAll(() => {
