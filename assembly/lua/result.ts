@@ -94,10 +94,14 @@ function writeBoolean(isTrue: bool): void {
   endLine(outputSpace(2));
 }
 
-/** Writes a string up to its first zero byte, with spaces for line ends. */
-function writeLine(mark: Mark, text: usize): void {
+function lengthUntilZero(text: usize): usize {
   let length: usize = 0;
   while (load<u8>(text + length) != 0) length++;
+  return length;
+}
+
+/** Writes a string with spaces for line ends. */
+function writeLine(mark: Mark, text: usize, length: usize): void {
   if (mark == Mark.Bulk) writeHeader(mark, length);
   else writeByte(mark);
   const at = outputSpace(length + 2);
@@ -141,9 +145,13 @@ function writeField(state: LuaState, name: LuaName, type: LuaType, depth: u32): 
   if (type == LuaType.Number && name == LuaName.Double) {
     writeDouble(value.number, protocol);
   } else if (type == LuaType.String && (name == LuaName.Err || name == LuaName.Ok)) {
-    writeLine(name == LuaName.Ok ? Mark.Simple : Mark.Error, value.text);
+    writeLine(
+      name == LuaName.Ok ? Mark.Simple : Mark.Error,
+      value.text,
+      lengthUntilZero(value.text),
+    );
   } else if (type == LuaType.String && name == LuaName.BigNumber) {
-    writeLine(protocol == 3 ? Mark.BigNumber : Mark.Bulk, value.text);
+    writeLine(protocol == 3 ? Mark.BigNumber : Mark.Bulk, value.text, value.length);
   } else if (type == LuaType.Table && (name == LuaName.Map || name == LuaName.Set)) {
     writeEntries(state, name == LuaName.Map, depth);
   } else return type == LuaType.Table && name == LuaName.VerbatimString && writeVerbatim(state);
