@@ -60,6 +60,18 @@ test("a script that publishes to its own client leaves the other replies whole",
   expect(client.pushes.at(-1)?.items).toEqual(["message", "news", "x"]);
 });
 
+test("the reply of a script is measured right although earlier replies were sent meanwhile", async () => {
+  const [, client] = await start({ args: ["--commandlog-reply-larger-than", "100"] });
+  await client.must("HELLO", 3);
+  client.send("SUBSCRIBE news\r\n");
+  const script = ["EVAL", "redis.call('PUBLISH', 'news', 'x') return string.rep('x', 100)", 0];
+  const echo = ["ECHO", "x".repeat(50)];
+  // A script that is known takes another path than a new one.
+  await client.pipeline([echo, script, echo, script]);
+  const entries = (await client.must("COMMANDLOG", "GET", 2, "large-reply")) as unknown[][];
+  expect(entries.map((entry) => entry[2])).toEqual([108, 108]);
+});
+
 const directories: string[] = [];
 
 afterAll(() => {

@@ -94,6 +94,8 @@ export class Client {
   lastActiveMs: number;
   /** Bytes received so far. */
   inputBytes = 0;
+  /** Bytes of replies taken from the engine so far. */
+  replyBytes = 0;
   /**
    * The value of `cmd=` in CLIENT LIST if the last command ran in the host, for example `client|list`; otherwise empty.
    */

@@ -54,7 +54,7 @@ export class HostCommands {
     if (isMonitored && (row.flags & CommandFlag.SkipMonitor) !== 0) {
       node.monitors.show(client, row, argv);
     }
-    const repliedBefore = engine.replyLength;
+    const repliedBefore = replies.totalBytes(client);
     const reply = node.runHostCommand(command);
     const microseconds = timing.measureHost(command, started, reply.kind === "later");
     if (reply.kind === "later") {
@@ -64,7 +64,7 @@ export class HostCommands {
       return false;
     }
     if (reply.kind !== "silent") replies.addReply(client, reply, row);
-    timing.measureSizes(command, microseconds, engine.replyLength - repliedBefore);
+    timing.measureSizes(command, microseconds, replies.totalBytes(client) - repliedBefore);
     if (isMonitored) this.showAfter(command);
     return !this.closeIfLast(client);
   }

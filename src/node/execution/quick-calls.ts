@@ -38,9 +38,9 @@ export class QuickCalls {
     if (engine.argumentCount > manyArguments) this.node.modules.system.expectLoad?.();
     if (this.node.monitors.isActive || this.node.slotUsage.isEnabled) return false;
     if (id !== Command.PubSub && this.mayBeLarge()) return false;
-    const repliedBefore = engine.replyLength;
+    const repliedBefore = this.replies.totalBytes(client);
     if (!this.runById(client, id)) return false;
-    const replyBytes = engine.replyLength - repliedBefore;
+    const replyBytes = this.replies.totalBytes(client) - repliedBefore;
     if (replyBytes >= this.node.largeReplies.threshold) this.logLargeReply(client, id, replyBytes);
     return true;
   }

@@ -36,9 +36,15 @@ export class Replies {
     if (this.node.tracking.isFlushDue) this.node.tracking.afterReplies(client);
   }
 
+  /** Returns the bytes of all replies to the current client so far. Some commands send earlier replies while they run. */
+  totalBytes(client: Client): number {
+    return client.replyBytes + this.engine.replyLength;
+  }
+
   private sendReplies(client: Client): void {
     const { engine } = this;
     const length = engine.replyLength;
+    client.replyBytes += length;
     if (this.node.publisher.hasWaiting) this.node.publisher.flushTo(client);
     if (client.kind === "replica") this.disconnectReplica(client);
     else if (length >= this.node.tuning.replyBytesMax && client.kind === "normal") {
