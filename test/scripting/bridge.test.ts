@@ -17,7 +17,7 @@ function texts(letter: string, count: number): string[] {
   return Array.from({ length: count }, (_, index) => letter + String(1000 + index));
 }
 
-test("the strings of a call are freed and no longer counted when it ends", async () => {
+test("the strings of a call are freed and no longer counted when it ends, unless the collector is at work", async () => {
   await client.must("SCRIPT", "FLUSH");
   const used = "collectgarbage('stop') return collectgarbage('count') * 1024";
   const echo = "return redis.call('GETRANGE', KEYS[1], 0, ARGV[1])";
@@ -28,6 +28,11 @@ test("the strings of a call are freed and no longer counted when it ends", async
   const before = await client.must("EVAL", used, 1, "text", 0);
   await client.pipeline(Array.from({ length: 200 }, (_, end) => ["EVAL", echo, 1, "text", end]));
   expect(await client.must("EVAL", used, 1, "text", 0)).toBe(before);
+  // In the middle of a collection they must stay: the collector may still come to them.
+  await client.must("EVAL", "collectgarbage('step') collectgarbage('stop')", 1, "text", 0);
+  const during = Number(await client.must("EVAL", used, 1, "text", 0));
+  await client.must("EVAL", echo, 1, "text", 150);
+  expect(await client.must("EVAL", used, 1, "text", 0)).toBeGreaterThan(during);
   await client.must("SCRIPT", "FLUSH");
 });
 
