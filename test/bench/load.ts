@@ -7,6 +7,8 @@ export interface Load {
   readonly mode: Mode;
   readonly pipeline: number;
   readonly requests: number;
+  /** The least number of requests after which the other server has its turn; default: all. */
+  readonly sliceRequests?: number;
 }
 
 export interface Measured {

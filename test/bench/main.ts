@@ -66,6 +66,7 @@ interface Plan {
   readonly scale: number;
 }
 
+const SLICE_REQUESTS = 12_000;
 const IDLE_SETTLE_MS = 1_500;
 const IDLE_MS = 5_000;
 
@@ -83,7 +84,7 @@ async function measureSpeed(mode: Mode, plan: Plan, programs: Programs): Promise
     for (const pipeline of plan.pipelines) {
       for (const test of plan.tests) {
         const requests = requestsFor(test, pipeline, plan.scale);
-        const load = { test, mode, pipeline, requests };
+        const load = { test, mode, pipeline, requests, sliceRequests: SLICE_REQUESTS * pipeline };
         progress(`${mode}: ${test.name} x${pipeline}`);
         for (const side of SIDES) {
           await refill(pair[side], load, programs.benchmark);

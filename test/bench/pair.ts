@@ -22,7 +22,10 @@ export function warmUpOf(load: Load): Load {
   return { ...load, requests: Math.round(load.requests / 2) };
 }
 
-/** Measures both servers alternately. Each round starts with the other one. */
+/**
+ * Measures both servers alternately. A round consists of slices, each of which starts with the other server: the speed
+ * of a shared machine changes within seconds, by more than the servers differ without a pipeline.
+ */
 export async function alternate(
   pair: Pair,
   load: Load,
@@ -30,14 +33,31 @@ export async function alternate(
   benchmark: string,
 ): Promise<Record<Side, Measured[]>> {
   const results: Record<Side, Measured[]> = { redis: [], atoll: [] };
+  const count = Math.max(1, Math.floor(load.requests / (load.sliceRequests ?? load.requests)));
+  const slice = { ...load, requests: Math.round(load.requests / count) };
   for (let round = 0; round < rounds; round += 1) {
-    const order = round % 2 === 0 ? SIDES : [...SIDES].reverse();
-    for (const side of order) {
-      await refill(pair[side], load, benchmark);
-      results[side].push(await runLoad(benchmark, pair[side], load));
+    const slices: Record<Side, Measured[]> = { redis: [], atoll: [] };
+    for (let index = round * count; index < (round + 1) * count; index += 1) {
+      for (const side of index % 2 === 0 ? SIDES : [...SIDES].reverse()) {
+        await refill(pair[side], slice, benchmark);
+        slices[side].push(await runLoad(benchmark, pair[side], slice));
+      }
     }
+    for (const side of SIDES) results[side].push(joined(slices[side]));
   }
   return results;
+}
+
+/** Returns the result of a round whose slices have the same number of requests. */
+function joined(slices: readonly Measured[]): Measured {
+  const mean = (of: (slice: Measured) => number): number =>
+    slices.reduce((sum, slice) => sum + of(slice), 0) / slices.length;
+  return {
+    perSecond: 1 / mean(({ perSecond }) => 1 / perSecond),
+    cpuMicros: mean(({ cpuMicros }) => cpuMicros),
+    p50Ms: mean(({ p50Ms }) => p50Ms),
+    p99Ms: mean(({ p99Ms }) => p99Ms),
+  };
 }
 
 /** Adds the data that the run will remove or read. */

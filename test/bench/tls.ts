@@ -13,6 +13,8 @@ import {
 import { medians, SPEED_HEADER, speedRow, table } from "./report.ts";
 
 const bar = { throughputMin: 1, cpuMax: 1 };
+/** Each slice begins with handshakes, which must not weigh much. */
+const sliceRequests = 30_000;
 const rows = [
   { command: "SET", pipeline: 1, requests: 150_000 },
   { command: "GET", pipeline: 1, requests: 150_000 },
@@ -42,7 +44,13 @@ export async function measureTls(
         weight: 1,
         bars: { [pipeline]: bar },
       };
-      const load = { test, mode: "standalone", pipeline, requests: requests * plan.scale } as const;
+      const load = {
+        test,
+        mode: "standalone",
+        pipeline,
+        requests: requests * plan.scale,
+        sliceRequests: sliceRequests * pipeline,
+      } as const;
       progress(`${test.name} x${pipeline}`);
       await alternate(pair, warmUpOf(load), 1, programs.benchmark);
       const { redis, atoll } = await alternate(pair, load, plan.rounds, programs.benchmark);
