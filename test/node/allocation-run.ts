@@ -3,7 +3,7 @@
  * Between the lines COMMANDS BEGIN and COMMANDS END only commands run, and between IDLE and CANARY BEGINS only the cron.
  * Between CANARY BEGINS and CANARY the script allocates on purpose.
  */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { Logger } from "../../src/base/log.ts";
 import { CommandTable } from "../../src/commands/table.ts";
@@ -80,6 +80,8 @@ const chunks = [
 const client = node.openClient(link);
 if (client === undefined) throw new Error("no memory for a client");
 
+/** `process.stderr` would queue a line while the pipe is full of the collector's log, and lose it at the exit. */
+const mark = (text: string): void => void writeSync(2, `${text}\n`);
 const runTurn = (chunk: Buffer): void => {
   node.execution.receive(client, chunk);
   while (dueActions.length > 0) dueActions.pop()?.();
@@ -89,19 +91,19 @@ const run = (count: number): void => {
 };
 run(200_000); // Gives the compiler time to finish first.
 Bun.gc(true);
-process.stderr.write("COMMANDS BEGIN\n");
+mark("COMMANDS BEGIN");
 run(commandCount);
-process.stderr.write("COMMANDS END\n");
+mark("COMMANDS END");
 // This node has no handler for PUBSUB, so only the quick path can reply, however large the request is.
 const sentBefore = sentBytes;
 runTurn(encode(["PUBSUB", "NUMSUB", "n".repeat(2_000_000)]));
 if (sentBytes - sentBefore < 2_000_000) throw new Error("NUMSUB has left its quick path");
 for (let i = 0; i < 20_000; i++) node.cron.tick();
 Bun.gc(true);
-process.stderr.write("IDLE\n");
+mark("IDLE");
 for (let i = 0; i < cronCalls; i++) node.cron.tick();
-process.stderr.write("CANARY BEGINS\n");
+mark("CANARY BEGINS");
 const kept: unknown[] = [];
 for (let i = 0; i < commandCount; i++) kept[0] = [i, sentBytes];
-process.stderr.write("CANARY\n");
+mark("CANARY");
 process.exit(kept.length === 1 && sentBytes > 0 ? 0 : 1);
