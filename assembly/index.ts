@@ -33,7 +33,6 @@ export {
   scriptEndWithReply,
   scriptHasWritten,
   scriptReserve,
-  scriptReserveReply,
   scriptShowCaller,
 } from "./execution/script-calls";
 export { scriptDeclare } from "./execution/script-flags";

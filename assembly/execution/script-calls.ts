@@ -4,6 +4,9 @@
  *
  * All calls of a script use one client record, which the host keeps for this. It has the flag `Executing`: commands do
  * not block, the time stands still, and all writes of a script form one unit of the journal.
+ *
+ * The reply of each command takes the place of the one before, at `replyMark`. Earlier replies to the caller lie before
+ * that mark, until the host sends them.
  */
 import {
   ClientFlag,
@@ -28,9 +31,8 @@ import {
   gates,
   markReply,
   publishFrame,
-  replyAt,
-  replyBase,
   replyLost,
+  replyMark,
   replyReserve,
   Settings,
   setArguments,
@@ -38,7 +40,6 @@ import {
   setCommand,
   setFrame,
   setNow,
-  setReplyAt,
   setScripting,
   setSlot,
   slot,
@@ -98,8 +99,6 @@ let callerPairs: usize = 0;
 let scriptClient: usize = 0;
 /** Sum of `ScriptFlag` bits. */
 let options: u32 = 0;
-/** Where the replies of the script's commands begin. Replies of earlier commands of the caller may lie before it. */
-let replyOffset: usize = 0;
 let ownsUnit: bool = false;
 let hasWritten: bool = false;
 let scriptNow: i64 = 0;
@@ -144,7 +143,6 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
   callerPairs = argv;
   scriptClient = clientPtr;
   options = flags;
-  replyOffset = replyAt - replyBase;
   hasWritten = false;
   Lookahead.isForScripts = false;
   prefetchedLength = argc > 3 && Arg.ptr(3) == PrefetchedKey.key ? <i32>Arg.length(3) : -1;
@@ -213,8 +211,7 @@ export function scriptCall(count: u32, protocol: u32): usize {
   ClientState.at(scriptClient).protocol = protocol;
   clientSetPermissions(scriptClient, ClientState.at(caller).permissions);
   setClient(scriptClient);
-  setReplyAt(replyBase + replyOffset);
-  markReply();
+  dropReply();
   setArguments(count, argumentsBase);
   beginCheckedAllocations();
   setScripting(true);
@@ -223,7 +220,7 @@ export function scriptCall(count: u32, protocol: u32): usize {
   endCheckedAllocations();
   refreshStats();
   publishFrame();
-  return outcome == Yield.Host ? 0 : replyBase + replyOffset;
+  return outcome == Yield.Host ? 0 : replyMark;
 }
 
 function checkAndCall(): i32 {
@@ -361,13 +358,6 @@ function slotRefusal(fault: SlotFault): string {
   }
 }
 
-/** Returns the address for the reply of a command that the host has run for the script; 0 when memory is short. */
-export function scriptReserveReply(bytes: usize): usize {
-  // The host may have sent the caller's earlier replies: they must precede a message that it publishes to itself.
-  replyOffset = replyAt - replyBase;
-  return replyReserve(bytes);
-}
-
 /** Returns 1 when the script has called a command that writes. */
 export function scriptHasWritten(): i32 {
   return hasWritten ? 1 : 0;
@@ -378,7 +368,7 @@ export function scriptContinue(): void {
   // Input of other clients will take the place of the caller's arguments.
   hasUntrackedKeys = false;
   prefetchedLength = -1;
-  replyOffset = 0;
+  markReply();
   setNow(scriptNow);
   setFrame(Frame.InsideExec, 1);
 }
@@ -388,7 +378,7 @@ export function scriptContinue(): void {
  * last command. Called before other clients are served.
  */
 export function scriptShowCaller(): void {
-  setReplyAt(replyBase + replyOffset);
+  dropReply();
   setArguments(callerCount, callerPairs);
   publishFrame();
 }
@@ -399,8 +389,6 @@ export function scriptEnd(): void {
   setFrame(Frame.InsideExec, ownsUnit ? 0 : 1);
   setCommand(callerCommand);
   if (ownsUnit) endUnit();
-  setReplyAt(replyBase + replyOffset);
-  markReply();
   setClient(caller);
   setArguments(callerCount, callerPairs);
   dropReply();

@@ -157,7 +157,6 @@ export interface EngineExports {
   ): number;
 
   /** See `ScriptCalls`. */
-  scriptReserveReply(bytes: number): number;
   scriptHasWritten(): number;
   scriptDeclare(isFunction: number, name: number, length: number, flags: number): void;
   setJournalTargets(targets: number): void;

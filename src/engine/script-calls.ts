@@ -20,7 +20,7 @@ export class ScriptCalls {
 
   /** Writes the reply to a script's host command. Returns its address; 0 when memory is short. */
   reply(bytes: Uint8Array): number {
-    const address = this.modules.wasm.scriptReserveReply(bytes.length) >>> 0;
+    const address = this.modules.wasm.replyReserve(bytes.length) >>> 0;
     if (address !== 0) this.modules.memory.write(address, bytes);
     return address;
   }
