@@ -9,7 +9,7 @@
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { fetchRuntime, hostTarget, TARGETS, type Target } from "./targets.ts";
-import { root } from "./tools.ts";
+import { root, runProgram } from "./tools.ts";
 import { buildStale, modifiedAt, outputDirectory, quiet, type Say, serverModules } from "./wasm.ts";
 
 /** Returns the path of the executable, whether or not it exists. Without a target, the one for this system. */
@@ -33,7 +33,16 @@ export async function buildExecutable(target?: Target, say = quiet): Promise<str
   const fresh = `${output}.${process.pid}.tmp`;
   say("compiling the server and putting all into one file (bun build)...");
   try {
-    await compile(fresh, flags);
+    const entry = join(root, "src", "main.ts");
+    await runProgram([
+      process.execPath,
+      "build",
+      entry,
+      ...SHARED_FLAGS,
+      ...flags,
+      "--outfile",
+      fresh,
+    ]);
     // Sets the time of the start, so that sources edited during the build count as newer.
     utimesSync(fresh, startedAt, startedAt);
     renameSync(fresh, output);
@@ -66,20 +75,6 @@ const SHARED_FLAGS = [
   "--no-compile-autoload-dotenv",
   "--no-compile-autoload-bunfig",
 ];
-
-async function compile(output: string, flags: readonly string[]): Promise<void> {
-  const main = join(root, "src", "main.ts");
-  const child = Bun.spawn(
-    [process.execPath, "build", main, ...SHARED_FLAGS, ...flags, "--outfile", output],
-    { cwd: root, stdin: "ignore", stdout: "pipe", stderr: "pipe" },
-  );
-  const [text, errors, status] = await Promise.all([
-    new Response(child.stdout).text(),
-    new Response(child.stderr).text(),
-    child.exited,
-  ]);
-  if (status !== 0) throw new Error(`bun build failed:\n${text}${errors}`.trim());
-}
 
 function newestInput(): number {
   const inputs = ["package-lock.json", "tsconfig.json", "build/targets.ts", "build/executable.ts"];

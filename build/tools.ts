@@ -3,13 +3,14 @@ import { fileURLToPath } from "node:url";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/**
- * Runs a JavaScript program of an installed package in Node.js. Returns what it has written to its standard error.
- * Throws an error with its messages if it fails.
- */
-export async function runTool(name: string, binary: string, ...args: string[]): Promise<string> {
-  const program = join(root, "node_modules", name, "bin", binary);
-  const child = Bun.spawn(["node", program, ...args], {
+/** Runs a JavaScript program of an installed package in Node.js, as `runProgram` does. */
+export function runTool(name: string, binary: string, ...args: string[]): Promise<string> {
+  return runProgram(["node", join(root, "node_modules", name, "bin", binary), ...args]);
+}
+
+/** Returns what the program has written to its standard error. Throws an error with its messages if it fails. */
+export async function runProgram(command: string[]): Promise<string> {
+  const child = Bun.spawn(command, {
     cwd: root,
     stdin: "ignore",
     stdout: "pipe",

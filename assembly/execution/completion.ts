@@ -88,7 +88,7 @@ export function replaceLostReply(): void {
   else changeFlags(0, ClientFlag.Closing);
 }
 
-/** Does the same for a command that does not count as a call. */
+/** Does what `afterCommand` does, for a command that does not count as a call. */
 export function afterRefusal(state: ClientState): bool {
   const id = commandId;
   state.lastCommand = commandStat;

@@ -2,7 +2,7 @@
  * Lua's allocator (`lua_Alloc`). Scripts create and drop small strings and tables all the time, so freed blocks of these
  * sizes wait in lists, and do not go back to `malloc`.
  */
-import { free, malloc, realloc } from "./api";
+import { free, realloc } from "./api";
 
 /** Class `n` has `8 * n + 4` bytes, which is what `malloc` rounds to. */
 const CLASS_COUNT: usize = 16;
@@ -36,7 +36,7 @@ export function allocate(_data: usize, block: usize, oldSize: usize, size: usize
   return first;
 }
 
-function release(block: usize, size: usize): void {
+export function release(block: usize, size: usize): void {
   if (size > SMALL_MAX || waiting == WAITING_MAX) return free(block);
   const list = listOf(size);
   store<usize>(block, load<usize>(list));
@@ -46,7 +46,7 @@ function release(block: usize, size: usize): void {
 
 function resize(block: usize, size: usize): usize {
   const wanted = size > SMALL_MAX ? size : rounded(size);
-  const resized = block == 0 ? malloc(wanted) : realloc(block, wanted);
+  const resized = realloc(block, wanted);
   if (resized != 0 || waiting == 0) return resized;
   // The waiting blocks may be what divides the free memory.
   freeWaiting();

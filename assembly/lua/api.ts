@@ -3,7 +3,6 @@
 /** Address of a `lua_State`: the main one, or a coroutine. */
 export type LuaState = usize;
 
-export declare function malloc(size: usize): usize;
 export declare function realloc(pointer: usize, size: usize): usize;
 export declare function free(pointer: usize): void;
 export declare function stackSave(): usize;

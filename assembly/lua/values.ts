@@ -8,8 +8,15 @@ import { LuaState, lua_rawget, lua_rawgeti } from "./api";
 const TOP_OFFSET: usize = 8;
 const BASE_OFFSET: usize = 12;
 const VALUE_BYTES: usize = 16;
-const LENGTH_OFFSET: usize = 12;
-const TEXT_OFFSET: usize = 16;
+
+/** `TString`. Its bytes and a zero byte follow. */
+@unmanaged
+export class LuaString {
+  next: usize;
+  marks: u32;
+  hash: u32;
+  length: usize;
+}
 
 /** A place on a stack (`TValue`). Whatever makes the stack grow moves it. */
 @unmanaged
@@ -33,10 +40,10 @@ export class Value {
   }
   /** The address of a string's bytes, which a zero byte follows. */
   @inline get text(): usize {
-    return this.object + TEXT_OFFSET;
+    return this.object + offsetof<LuaString>();
   }
   @inline get length(): usize {
-    return load<usize>(this.object, LENGTH_OFFSET);
+    return changetype<LuaString>(this.object).length;
   }
   @inline get table(): Table {
     return changetype<Table>(this.object);

@@ -6,9 +6,9 @@
  * This is safe only for code that cannot keep anything for later calls: see `src/lua/globals.ts`. The layouts are those
  * of lstate.h and lobject.h in Lua 5.1.
  */
-import { allocate } from "./allocator";
+import { release } from "./allocator";
 import { LuaState, lua_pushlstring } from "./api";
-import { Value } from "./values";
+import { LuaString, Value } from "./values";
 
 /** The beginning of `global_State`. */
 @unmanaged
@@ -21,15 +21,6 @@ const HEAP_OFFSET: usize = 16;
 const PHASE_OFFSET: usize = 21;
 const USED_BYTES_OFFSET: usize = 68;
 const PHASE_PAUSE: u8 = 0;
-
-/** `TString`. Its bytes and a zero byte follow. */
-@unmanaged
-class LuaString {
-  next: usize;
-  marks: u32;
-  hash: u32;
-  length: usize;
-}
 
 /** Further strings of a call are left to the garbage collector. */
 const YOUNG_MAX: u32 = 32;
@@ -66,7 +57,7 @@ export function freeYoungStrings(state: LuaState): void {
     if (!unlink(changetype<Heap>(heap), address, load<u32>(entry, 4))) continue;
     const bytes = offsetof<LuaString>() + changetype<LuaString>(address).length + 1;
     store<usize>(heap, load<usize>(heap, USED_BYTES_OFFSET) - bytes, USED_BYTES_OFFSET);
-    allocate(0, address, bytes, 0);
+    release(address, bytes);
   }
 }
 

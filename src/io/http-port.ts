@@ -1,9 +1,10 @@
+import type { Hono } from "hono/tiny";
 import { httpBodyBytesMax, httpConnectionsMax, httpIdleSecondsMax } from "../base/limits.ts";
-import type { HttpModules } from "../http/context.ts";
+import type { HttpEnv, HttpModules } from "../http/context.ts";
 import { errorCodeText } from "./disk.ts";
 import { HttpStandIn } from "./epoll/http-stand-in.ts";
 import type { PolledLoop } from "./epoll/loop.ts";
-import { type Listening, listenOnAll } from "./listen.ts";
+import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
 import { usesMoreDescriptors } from "./open-files.ts";
 
 /** A page of metrics leaves much more garbage than a connection. */
@@ -28,7 +29,7 @@ export class HttpPort {
 
   /** Changes to the configured port and addresses. Returns false if that fails; the reason is in the log. */
   open(): boolean {
-    const { configuration, log, system } = this.modules.node.modules;
+    const { configuration, log } = this.modules.node.modules;
     for (const server of this.servers.splice(0)) server.stop(true);
     this.standIn?.forget();
     const port = configuration.get("http-port");
@@ -39,25 +40,7 @@ export class HttpPort {
       listenOnAll(
         configuration.get("http-bind"),
         port,
-        (options) =>
-          Bun.serve({
-            ...options,
-            development: false,
-            // Otherwise two nodes could share the port, and each would answer some of the requests.
-            reusePort: false,
-            idleTimeout: httpIdleSecondsMax,
-            maxRequestBodySize: httpBodyBytesMax,
-            fetch: async (request, server) => {
-              this.garbage += garbagePerRequest;
-              const remoteIp = server.requestIP(request)?.address ?? "";
-              const { fetch } = await app;
-              const complete = withHost(request);
-              // Our loop serves clients between such actions, so a flood of requests does not stall them.
-              return new Promise<Response>((resolve) =>
-                system.soon(() => resolve(fetch(complete, { remoteIp }))),
-              );
-            },
-          }),
+        (options) => this.serve(options, app),
         (address, code) =>
           log.warning(`Could not listen for HTTP on ${address}:${port}: ${errorCodeText(code)}`),
       );
@@ -66,6 +49,28 @@ export class HttpPort {
     if (this.servers.length > 0)
       log.notice(`Serving /metrics, /healthz and /readyz on HTTP port ${port}`);
     return opened !== undefined;
+  }
+
+  private serve(options: ListenOptions, app: Promise<Hono<HttpEnv>>): Listening {
+    const { system } = this.modules.node.modules;
+    return Bun.serve({
+      ...options,
+      development: false,
+      // Otherwise two nodes could share the port, and each would answer some of the requests.
+      reusePort: false,
+      idleTimeout: httpIdleSecondsMax,
+      maxRequestBodySize: httpBodyBytesMax,
+      fetch: async (request, server) => {
+        this.garbage += garbagePerRequest;
+        const remoteIp = server.requestIP(request)?.address ?? "";
+        const { fetch } = await app;
+        const complete = withHost(request);
+        // Our loop serves clients between such actions, so a flood of requests does not stall them.
+        return new Promise<Response>((resolve) =>
+          system.soon(() => resolve(fetch(complete, { remoteIp }))),
+        );
+      },
+    });
   }
 
   /** Called regularly while a script runs long. */

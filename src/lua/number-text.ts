@@ -16,8 +16,10 @@ export function numberText(value: number, precision: number): string {
     return value > 0 ? "inf" : "-inf";
   }
   // If the shortest text that means this double has few digits, the digits after them round to zero.
-  const shortest = precision <= exactDigitsMax && Math.abs(value) >= 1e-4 ? String(value) : "e";
-  if (shortest.length <= precision && !shortest.includes("e")) return shortest;
+  if (precision <= exactDigitsMax && Math.abs(value) >= 1e-4) {
+    const shortest = String(value);
+    if (shortest.length <= precision && !shortest.includes("e")) return shortest;
+  }
   const [mantissa = "", power = "0"] = rounded(value, precision).split("e");
   const exponent = Number(power);
   const sign = value < 0 ? "-" : "";
