@@ -3,7 +3,7 @@
  *   engine.wasm         for the executable: only `assembly/index.ts`
  *   engine-release.wasm the same code with the test exports of `assembly/verify.ts`
  *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions
- * None of them may have imports. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
+ * Their only import is the clock. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
  * needs its text format, which takes two seconds more, so the first build does not do it.
  *
  * A fourth module, lua.wasm, runs scripts: see `lua.ts`.
@@ -89,7 +89,8 @@ async function compileEngine(flavour: Flavour, output: string): Promise<void> {
 }
 
 function checkImports(flavour: Flavour, code: Uint8Array<ArrayBuffer>): void {
-  const [found] = WebAssembly.Module.imports(new WebAssembly.Module(code));
+  const imports = WebAssembly.Module.imports(new WebAssembly.Module(code));
+  const found = imports.find(({ name }) => name !== "wallMs");
   if (found === undefined) return;
   throw new Error(`${flavour} imports ${found.module}.${found.name}: the engine must stand alone`);
 }

@@ -35,6 +35,7 @@ import {
 import { LongCommand } from "../base/long-command";
 import { beginCheckedAllocations, endCheckedAllocations } from "../base/memory";
 import { Stats } from "../base/stats";
+import { TimeSlice } from "../base/time-slices";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow, findCommand, findSubcommand } from "../command-table";
 import {
@@ -70,7 +71,14 @@ import {
   setCommandStat,
 } from "./completion";
 import { denyCommand, denyQueued } from "./denials";
-import { dropRegion, dropRegionOfOthers, parseNext, takeInput, unparseCommand } from "./input";
+import {
+  dropRegion,
+  dropRegionOfOthers,
+  inputLeft,
+  parseNext,
+  takeInput,
+  unparseCommand,
+} from "./input";
 import { reserveMemory } from "./memory-reserve";
 import { beginRecord, changeRecord, endRecord, recordExecEnd } from "./monitored";
 import {
@@ -82,19 +90,11 @@ import {
   Verdict,
 } from "./refusals";
 import { run } from "./run";
-import { TimeSlice } from "./time-slices";
 import { noteHostKeys } from "./used-keys";
-
-/**
- * The current transaction may take long. The time does not change during a transaction, so the host must provide a new
- * time before the commands that follow in the same input.
- */
-let execTakesTime: bool = false;
 
 /** Adds `length` bytes of input for the client and runs all complete commands. */
 export function execute(ptr: usize, length: u32, nowMs: f64): i32 {
   begin(ptr, nowMs);
-  TimeSlice.resetLimit();
   Tracking.isDue = false;
   const state = ClientState.at(ptr);
   takeInput(ptr, length);
@@ -108,7 +108,6 @@ export function resume(ptr: usize, nowMs: f64): i32 {
   dropRegionOfOthers(ptr);
   const yielded = state.yielded;
   state.yielded = Yield.Idle;
-  if (yielded == Yield.Slice) TimeSlice.doubleLimit();
   if (yielded == Yield.Host || yielded == Yield.Redirect) {
     setCommand(state.yieldedCommand);
     setCommandStat(state.yieldedCommand);
@@ -197,7 +196,7 @@ function loop(state: ClientState): i32 {
         if (!endOfExec(state)) return Yield.Close;
         if (readyReported) return yieldForReady();
         if (Tracking.isDue) return Yield.Flush;
-        if (execTakesTime) return Yield.Slice;
+        if (TimeSlice.isOver(inputLeft(state) != 0)) return Yield.Slice;
         continue;
       }
       const outcome = runQueued(state, changetype<CommandRow>(row));
@@ -225,7 +224,8 @@ function loop(state: ClientState): i32 {
       return Yield.Flush;
     }
     if (receivesOwnEvents()) return Yield.Flush;
-    if (TimeSlice.countArguments(argc) && !isExecuting(state)) return Yield.Slice;
+    if (!TimeSlice.countArguments(argc) || isExecuting(state)) continue;
+    if (TimeSlice.isOver(inputLeft(state) != 0)) return Yield.Slice;
   }
 }
 
@@ -298,6 +298,7 @@ function checkAndRun(state: ClientState): i32 {
     if (row.firstKey > 0 && row.firstKey < <i32>argc) setSlot(slotOfArgument(row.firstKey));
   } else if (clusterEnabled || ((clientFlags & WATCHED_FLAGS) | gates) != 0) {
     const outcome = checkAll(row);
+    if ((gates & Gate.MaxMemory) != 0 && row.id != Command.Exec) TimeSlice.afterEviction();
     if (outcome != Verdict.Run) {
       if (outcome == Verdict.Replied) return refuse(state);
       if (outcome == Verdict.Redirect) return Yield.Redirect;
@@ -347,7 +348,6 @@ function runCommand(state: ClientState, row: CommandRow): i32 {
   }
   if (row.id == Command.Exec) {
     if (beginExec()) {
-      execTakesTime = (state.queuedFlagsAny & (CommandFlag.Host | CommandFlag.Heavy)) != 0;
       if ((clientFlags & NO_REPLY_FLAGS) != 0) dropReply();
       return Yield.Idle;
     }

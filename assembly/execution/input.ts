@@ -8,7 +8,6 @@ import { Lookahead } from "../keyspace/prefetch";
 import { copyToQuery, inputArrived, Parse } from "../protocol/query";
 import { replyError } from "../protocol/reply";
 import { continueParsing, parseCompleteCommand, unreadCommand } from "../protocol/resp";
-import { TimeSlice } from "./time-slices";
 
 /** The part of the shared region that is not parsed yet, and the client that it belongs to. */
 let regionAt: usize = 0;
@@ -56,7 +55,6 @@ export function inputLeft(state: ClientState): u32 {
  * memory is short, marks the client, and `resume` closes it.
  */
 export function park(ptr: usize): void {
-  TimeSlice.resetLimit();
   if (regionOwner != ptr) return;
   const state = ClientState.at(ptr);
   if (regionAt < regionEnd && !copyToQuery(state, regionAt, <u32>(regionEnd - regionAt))) {

@@ -14,9 +14,11 @@
  * The bytes wait until the host takes them (`output.ts`). When memory is short, the snapshot fails and frees its
  * memory, and the current command continues.
  */
+
 import { Frame, Interest, SnapshotForm, ValueType } from "../abi";
 import { Arg, argc, publishFrame, Settings, setFrame, setNow, setOwnGate } from "../base/frame";
 import { canAllocate } from "../base/memory";
+import { TimeSlice } from "../base/time-slices";
 import { Database, SLOT_COUNT } from "../keyspace/database";
 import { Entry } from "../keyspace/entry";
 import { keepFlushedDatabases, onDatabaseFreedEarly } from "../keyspace/flush";
@@ -242,6 +244,7 @@ function finish(): void {
 /** Called before an entry changes that is not saved. Restores the iterators that the current command may use. */
 function saveBeforeChange(database: Database, e: usize): void {
   if (!running || failed) return;
+  TimeSlice.addHeavy();
   const at = Dict.at;
   const leaf = TreeCursor.leaf;
   const index = TreeCursor.index;

@@ -169,7 +169,7 @@ const engineGroups: Readonly<Record<string, CommandGroup>> = {
 /** Commands without Redis's flag `fast` that still take only about a microsecond. */
 const quickNames: ReadonlySet<string> = new Set(
   (
-    "set setex psetex setrange getrange substr mset msetnx setbit del rename restore object randomkey " +
+    "set setex psetex setrange getrange substr mset msetnx setbit del rename object randomkey " +
     "blpop brpop lmove blmove rpoplpush brpoplpush xread geodist geohash geopos exec"
   ).split(" "),
 );

@@ -112,12 +112,13 @@ class Server {
     this.logStart();
     for (const warning of missingFeatureWarnings(configuration)) this.log.warning(warning);
     const random = crypto.getRandomValues(new Uint32Array(2));
+    const clock = new SystemClock();
     const engine = new Engine(
       {
         databases: databaseCount(configuration),
         seed: [random[0] as number, random[1] as number],
       },
-      { wasm: instantiate(engineModule) },
+      { wasm: instantiate(engineModule, () => clock.wallMs(clock.monotonicMs())) },
     );
     const polledLoop = PolledLoop.open();
     this.polledLoop = polledLoop;
@@ -131,7 +132,6 @@ class Server {
       expectLoad: () => this.compiler.expectLoad(),
       serveDuringScript: () => this.http?.serveDuringScript(),
     });
-    const clock = new SystemClock();
     this.node = new Node({ engine, configuration, commands, log: this.log, clock, system });
     addHandlers(this.node, connectionHandlers);
     addHandlers(this.node, serverHandlers);

@@ -57,11 +57,11 @@ const moduleOf = memoize(async (name: Build["name"]) => {
   return WebAssembly.compile(await readFile(join(outputDirectory, `${name}.wasm`)));
 });
 
-/** Returns new instances of `engine-release` and `engine-verify`. */
-export async function loadBuilds(): Promise<Build[]> {
+/** Returns new instances of `engine-release` and `engine-verify`. Without `wallMs`, no time passes in a call. */
+export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
   const builds: Build[] = [];
   for (const name of ["engine-release", "engine-verify"] as const) {
-    const instance = new WebAssembly.Instance(await moduleOf(name));
+    const instance = new WebAssembly.Instance(await moduleOf(name), { clock: { wallMs } });
     const memory = instance.exports["memory"] as WebAssembly.Memory;
     builds.push({
       name,

@@ -1,7 +1,8 @@
 import { beforeAll, expect, test } from "bun:test";
-import { Region } from "../../assembly/abi.ts";
+import { Region, Stat } from "../../assembly/abi.ts";
+import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import { loadBuilds } from "../assembly/load.ts";
-import { encode, Session, startEngines } from "./harness.ts";
+import { encode, Session, startEngine, startEngines } from "./harness.ts";
 
 /**
  * A call of the engine returns to the host after a certain amount of work, so that one client cannot block the
@@ -39,16 +40,6 @@ test("commands with 502 arguments run in slices of three", async () => {
   expect(await slicesOf(repeated(["SADD", "s", ...members], 20))).toEqual([6, 6]);
 });
 
-test("expensive commands run in slices of two, then of more while they are fast", async () => {
-  const fill = encode(["SADD", "s", ...members]);
-  const counts = [1, 2, 6, 14, 30, 46];
-  const expected = [0, 1, 2, 3, 4, 5];
-  for (const [at, count] of counts.entries()) {
-    const slices = await slicesOf(fill, repeated(["SUNIONSTORE", "t", "s"], count));
-    expect(slices).toEqual([expected[at] as number, expected[at] as number]);
-  }
-});
-
 test("input in the client's own buffer runs in slices, too", async () => {
   const bytes = repeated(["GET", "k"], 5000);
   const slices = await slicesOf(bytes.subarray(0, 7), bytes.subarray(7));
@@ -58,4 +49,52 @@ test("input in the client's own buffer runs in slices, too", async () => {
 test("a transaction is never divided", async () => {
   const queued = Array.from({ length: 20 }, () => encode(["SADD", "s", ...members]));
   expect(await slicesOf(encode(["MULTI"]), ...queued, encode(["EXEC"]))).toEqual([0, 0]);
+});
+
+/** A client of an engine whose clock is a second ahead of the time that the call was given. */
+async function lateSessions() {
+  const startMs = 1_700_000_000_000;
+  const builds = await loadBuilds(() => startMs + 1000);
+  return builds.map((build) => new Session(startEngine(build), { nowMs: startMs }));
+}
+
+const megabyte = "x".repeat(1 << 20);
+
+test.each([
+  ["an expensive command", 1, [["SUNIONSTORE", "t", "s"]]],
+  ["a cheap command that takes much memory", 1, [["SETBIT", "new", "80000000", "1"]]],
+  ["a cheap command that frees much memory", 1, [["SET", "large", "v"]]],
+  ["a transaction", 1, [["MULTI"], ["SUNIONSTORE", "t", "s"], ["GET", "k"], ["EXEC"]]],
+  ["40 cheap commands", 1, Array.from({ length: 40 }, () => ["GET", "k"])],
+  ["16 cheap commands", 0, Array.from({ length: 16 }, () => ["SET", "k", "v"])],
+])("after %s, the engine returns %d times for a new time", async (_, slices, commands) => {
+  for (const session of await lateSessions()) {
+    for (const fill of [
+      ["SADD", "s", "m"],
+      ["SET", "large", megabyte],
+      ["SET", "k", "v"],
+    ]) {
+      session.feed(encode(fill));
+    }
+    session.slices = 0;
+    session.feed(Buffer.concat([...commands, ["PING"]].map(encode)));
+    expect(session.slices).toBe(slices);
+  }
+});
+
+test("expensive commands run in one slice while no time passes", async () => {
+  const input = [encode(["SADD", "s", ...members]), repeated(["SUNIONSTORE", "t", "s"], 46)];
+  expect(await slicesOf(...input)).toEqual([0, 0]);
+});
+
+test("a time to live begins after the eviction that made room for the key", async () => {
+  for (const session of await lateSessions()) {
+    const { engine, nowMs } = session;
+    session.call("SET", "large", megabyte);
+    engine.setSetting(Setting.MaxMemoryPolicy, MaxMemoryPolicy.AllKeysRandom);
+    engine.setSetting(Setting.MaxMemory, engine.counters.stat(Stat.UsedMemory) - 500_000);
+    engine.setSetting(Setting.Gates, Gate.MaxMemory);
+    expect(session.call("SET", "lock", "A", "PX", "200")).toBe("OK");
+    expect(session.call("PEXPIRETIME", "lock")).toBe(nowMs + 1200);
+  }
 });

@@ -57,3 +57,18 @@ test("TIME never decreases", async () => {
   const steps = times.slice(1).filter((time, index) => time < (times[index] as number));
   expect(steps).toEqual([]);
 });
+
+test("a time to live begins after the slow command before it in the same packet", async () => {
+  await shared.call(
+    "RPUSH",
+    "big",
+    ...Array.from({ length: 100_000 }, (_, at) => `e${(at * 7919) % 100_003}`),
+  );
+  await shared.call("CONFIG", "SET", "slowlog-log-slower-than", "2000");
+  await shared.call("SLOWLOG", "RESET");
+  await pipeline(["SET before A PX 900000", "SORT big ALPHA LIMIT 0 1", "SET after A PX 900000"]);
+  const log = (await shared.call("SLOWLOG", "GET")) as [number, number, number, string[]][];
+  const [before, after] = (await pipeline(["PEXPIRETIME before", "PEXPIRETIME after"])) as number[];
+  const sortMs = log.find(([, , , words]) => words[0] === "SORT")![2] / 1000;
+  expect(after! - before!).toBeGreaterThanOrEqual(Math.floor(sortMs) - 1);
+});

@@ -45,15 +45,13 @@ export class Blocking {
    * Runs the commands of clients whose keys are ready. The current client's replies must have been taken out before.
    */
   serveReady(): void {
-    const { blocked, modules } = this.node;
+    const { blocked } = this.node;
     const { call } = this.parts;
     if (!blocked.hasReady || call.outer !== undefined) return;
     // The running script, which has made the keys ready, may change them again.
     if (call.suspended !== undefined) return;
     const current = call.client;
     call.outer = current;
-    // A key that expired during the transaction that wrote it must not serve a client.
-    call.nowMs = modules.clock.wallMs(modules.clock.monotonicMs());
     blocked.serve((waiting, argument) => this.serveOne(waiting, argument));
     call.outer = undefined;
     call.client = current;
@@ -67,6 +65,8 @@ export class Blocking {
     const { client } = blocked;
     call.client = client;
     const startedMs = modules.clock.monotonicMs();
+    // A key that expired during the transaction that wrote it must not serve a client.
+    call.nowMs = modules.clock.wallMs(startedMs);
     const yielded = engine.serveBlocked(client.handle, call.nowMs, argument);
     if (yielded === Yield.Blocked) {
       replies.flushOutput(client);

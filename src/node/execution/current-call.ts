@@ -1,5 +1,6 @@
 import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
+import type { Clock } from "../clock.ts";
 import type { ExecutionHost } from "./execution-host.ts";
 
 /** The state of the current call: the engine works for one client at a time, on one chunk of its input. */
@@ -19,12 +20,20 @@ export class CurrentCall {
   /** Number of commands of the chunk that have run. */
   chunkCommands = 0;
   private readonly engine: Engine;
+  private readonly clock: Clock;
   /** Records of clients that are gone; the engine may still use one of them. */
   private readonly closedHandles: number[] = [];
 
   constructor(node: ExecutionHost) {
     this.engine = node.engine;
+    this.clock = node.modules.clock;
     this.nowMs = node.startedMs;
+  }
+
+  /** Reads the clock for the engine's next run. */
+  beginSegment(): void {
+    this.segmentStartMs = this.clock.monotonicMs();
+    this.nowMs = this.clock.wallMs(this.segmentStartMs);
   }
 
   /** Returns true while the engine works for this client. */

@@ -109,12 +109,10 @@ export class Execution {
 
   private beginRead(client: Client, length: number): void {
     const { node, call } = this;
-    const { clock } = node.modules;
-    const started = clock.monotonicMs();
+    call.beginSegment();
+    const started = call.segmentStartMs;
     if (started > node.stallDeadlineMs) node.cluster?.onStalled();
-    call.segmentStartMs = started;
     this.turnShare.begin(started);
-    call.nowMs = clock.wallMs(started);
     client.lastActiveMs = started;
     client.inputBytes += length;
     node.stats.reads++;
@@ -136,6 +134,7 @@ export class Execution {
         return;
       }
       call.client = client;
+      call.beginSegment();
       this.run(client, this.engine.execute(client.handle, piece, call.nowMs));
     }
   }

@@ -123,9 +123,7 @@ export class Parking {
     client.state = ClientState.Ready;
     if (client.parked) {
       client.parked = false;
-      const { clock } = this.node.modules;
-      call.segmentStartMs = clock.monotonicMs();
-      call.nowMs = clock.wallMs(call.segmentStartMs);
+      call.beginSegment();
       call.client = client;
       const { handle } = client;
       const first = skips

@@ -1,0 +1,58 @@
+/**
+ * Decides when the engine yields `Slice`, so that the host can provide a new time, and let other clients run.
+ *
+ * A command's time must not be older than about a millisecond, or a lock would expire early. But reading the clock costs
+ * half as much as a GET. So it is read only after work that may have taken long: an expensive command, a transaction, some
+ * dozen arguments, or a large change of the used memory. The last shows cheap commands that met large data.
+ */
+import { Region } from "../abi";
+import { wallMs } from "./clock";
+import { now, setNow } from "./frame";
+import { usedMemory } from "./memory";
+
+const ARGUMENTS_PER_READING: u32 = 64;
+const BYTES_PER_READING: usize = 32 << 10;
+
+/** Arguments of all commands since the call began, and their number at which the clock is read next. */
+let argumentsRun: u32 = 0;
+let argumentsAtReading: u32 = 0;
+/** The used memory when the time was last known. */
+let bytesAtReading: usize = 0;
+
+export class TimeSlice {
+  /** Starts the counts of a new call. */
+  @inline static begin(): void {
+    argumentsRun = 0;
+    planReading();
+  }
+  /** Reports work that may have taken long. */
+  @inline static addHeavy(): void {
+    argumentsAtReading = 0;
+  }
+  /** Adds the arguments of one command. Returns whether `isOver` must be asked before the next one. */
+  @inline static countArguments(count: u32): bool {
+    argumentsRun += count;
+    return argumentsRun >= argumentsAtReading || TimeSlice.hasMemoryChanged();
+  }
+  /** Returns whether the engine must yield. Without more input, no command needs a new time. */
+  static isOver(hasInput: bool): bool {
+    if (argumentsRun >= <u32>Region.SliceArguments) return true;
+    planReading();
+    return hasInput && <i64>wallMs() > now;
+  }
+  /** Renews the time of the current command if much was evicted for it. The host's time follows after the command. */
+  @inline static afterEviction(): void {
+    if (!TimeSlice.hasMemoryChanged()) return;
+    setNow(max(now, <i64>wallMs()));
+    argumentsRun = Region.SliceArguments;
+  }
+  @inline private static hasMemoryChanged(): bool {
+    // The difference may be negative, and then wraps around.
+    return usedMemory() - bytesAtReading + BYTES_PER_READING > 2 * BYTES_PER_READING;
+  }
+}
+
+function planReading(): void {
+  argumentsAtReading = min(argumentsRun + ARGUMENTS_PER_READING, <u32>Region.SliceArguments);
+  bytesAtReading = usedMemory();
+}
