@@ -3,11 +3,11 @@
  *
  * A command's time must not be older than about a millisecond, or a lock would expire early. But reading the clock costs
  * half as much as a GET. So it is read only after work that may have taken long: an expensive command, a transaction, some
- * dozen arguments, or a large change of the used memory. The last shows cheap commands that met large data.
+ * dozen arguments, or many bytes that were replied, allocated or freed. The bytes show cheap commands that met large data.
  */
 import { Region } from "../abi";
 import { wallMs } from "./clock";
-import { now, setNow } from "./frame";
+import { now, replyAt, replyBase, setNow } from "./frame";
 import { usedMemory } from "./memory";
 
 const ARGUMENTS_PER_READING: u32 = 64;
@@ -16,8 +16,9 @@ const BYTES_PER_READING: usize = 32 << 10;
 /** Arguments of all commands since the call began, and their number at which the clock is read next. */
 let argumentsRun: u32 = 0;
 let argumentsAtReading: u32 = 0;
-/** The used memory when the time was last known. */
+/** The used memory, and the length of the replies, when the time was last known. */
 let bytesAtReading: usize = 0;
+let repliedAtReading: usize = 0;
 
 export class TimeSlice {
   /** Starts the counts of a new call. */
@@ -32,7 +33,8 @@ export class TimeSlice {
   /** Adds the arguments of one command. Returns whether `isOver` must be asked before the next one. */
   @inline static countArguments(count: u32): bool {
     argumentsRun += count;
-    return argumentsRun >= argumentsAtReading || TimeSlice.hasMemoryChanged();
+    if (argumentsRun >= argumentsAtReading || TimeSlice.hasMemoryChanged()) return true;
+    return replyAt - replyBase > repliedAtReading + BYTES_PER_READING;
   }
   /** Returns whether the engine must yield. Without more input, no command needs a new time. */
   static isOver(hasInput: bool): bool {
@@ -55,4 +57,5 @@ export class TimeSlice {
 function planReading(): void {
   argumentsAtReading = min(argumentsRun + ARGUMENTS_PER_READING, <u32>Region.SliceArguments);
   bytesAtReading = usedMemory();
+  repliedAtReading = replyAt - replyBase;
 }

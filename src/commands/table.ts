@@ -166,11 +166,13 @@ const engineGroups: Readonly<Record<string, CommandGroup>> = {
   hyperloglog: CommandGroup.HyperLogLog,
 };
 
-/** Commands without Redis's flag `fast` that still take only about a microsecond. */
+/** Commands without Redis's flag `fast` that take about a microsecond, unless their reply or their value is large. */
 const quickNames: ReadonlySet<string> = new Set(
   (
     "set setex psetex setrange getrange substr mset msetnx setbit del rename object randomkey " +
-    "blpop brpop lmove blmove rpoplpush brpoplpush xread geodist geohash geopos exec"
+    "blpop brpop lmove blmove rpoplpush brpoplpush xread geodist geohash geopos exec " +
+    "lrange lindex hgetall hkeys hvals smembers xrange xrevrange zrange zrevrange " +
+    "zrangebyscore zrevrangebyscore zrangebylex zrevrangebylex"
   ).split(" "),
 );
 

@@ -64,6 +64,9 @@ test.each([
   ["an expensive command", 1, [["SUNIONSTORE", "t", "s"]]],
   ["a cheap command that takes much memory", 1, [["SETBIT", "new", "80000000", "1"]]],
   ["a cheap command that frees much memory", 1, [["SET", "large", "v"]]],
+  ["a cheap command with a long reply", 1, [["GETRANGE", "large", "0", "40000"]]],
+  ["a walk to the middle of a long list", 1, [["LINDEX", "list", "1500"]]],
+  ["a look at the start of a long list", 0, [["LRANGE", "list", "0", "9"]]],
   ["a transaction", 1, [["MULTI"], ["SUNIONSTORE", "t", "s"], ["GET", "k"], ["EXEC"]]],
   ["40 cheap commands", 1, Array.from({ length: 40 }, () => ["GET", "k"])],
   ["16 cheap commands", 0, Array.from({ length: 16 }, () => ["SET", "k", "v"])],
@@ -71,6 +74,7 @@ test.each([
   for (const session of await lateSessions()) {
     for (const fill of [
       ["SADD", "s", "m"],
+      ["RPUSH", "list", ...Array(6).fill(members).flat()],
       ["SET", "large", megabyte],
       ["SET", "k", "v"],
     ]) {

@@ -1,4 +1,5 @@
 /** Places in a quicklist: finding and reading elements, and changing a list between its ends (quicklist.c). */
+import { TimeSlice } from "../../base/time-slices";
 import { replyBulk } from "../../protocol/reply";
 import { LP_EMPTY } from "../listpack";
 import {
@@ -54,11 +55,15 @@ export function seekEnd(ptr: usize, tail: bool): void {
   ListCursor.p = tail ? entryBefore(node.end) : node.first;
 }
 
+/** Passing more elements than this may take long. */
+const FAR_ELEMENTS: u32 = 1024;
+
 /** Sets `ListCursor` to the element at `index` (0 to count - 1). */
 export function seek(ptr: usize, index: u32): void {
   const list = Quicklist.at(ptr);
   const fromTail = index > list.count >> 1;
   let left = fromTail ? list.count - 1 - index : index;
+  if (left > FAR_ELEMENTS) TimeSlice.addHeavy();
   let at = fromTail ? list.tail : list.head;
   let node = QuickNode.at(at);
   while (left >= node.count) {
