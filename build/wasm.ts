@@ -121,6 +121,7 @@ export function modifiedAt(path: string): number {
 
 function newestSource(name: WasmModule): number {
   const paths = ["build/wasm.ts", "build/lua.ts", ...new Bun.Glob("assembly/**").scanSync(root)];
+  paths.push("build/lua-patches.ts");
   // The bridge uses parts of the engine, but not the other way round.
   const used = paths.filter((path) => name === "lua" || !path.includes("/lua"));
   return Math.max(...used.map((path) => modifiedAt(join(root, path))));

@@ -77,7 +77,10 @@ export function longToNumber(vm: LuaVm, original: LuaFunction): LuaFunction {
     }
     original(state);
     if (base !== 10 && api.lua_type(state, -1) === LuaType.Number) {
-      api.lua_pushnumber(state, unsignedIn(vm.textAt(state, 1), base));
+      const text = vm.textAt(state, 1);
+      // The packaged C library takes a prefix without digits for 0.
+      if (base === 16 && /x\s*$/i.test(text)) api.lua_pushnil(state);
+      else api.lua_pushnumber(state, unsignedIn(text, base));
     }
     return 1;
   };

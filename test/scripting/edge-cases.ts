@@ -9,6 +9,18 @@ return string.format('%123d', 2^40)
 return tostring(tonumber('ffffffffff', 16)) .. ' ' .. tonumber('0xffffffffff') .. ' ' .. tonumber('zzzzzzzzz', 36)
 return {tostring(tonumber('-1', 16)), tostring(tonumber(' 0x1F ', 16)), tostring(tonumber('12', 2)), tostring(tonumber(('f'):rep(20), 16)), tostring(tonumber('', 8)), tonumber(11, 2)}
 return tonumber('1', 99)
+return {tostring(tonumber('0x')), tostring(tonumber('-0X ', 16)), tostring(tonumber('0x', 36)), tostring(tonumber('-0x10')), tostring(tonumber('0x1x'))}
+return 0x
+return 'key:' .. tostring(cjson.null) .. tostring(cjson.decode('[null]')[1])
+return {tostring({}):find('^table: 0x%x+$') ~= nil, tostring(type):find('^function: 0x%x+$') ~= nil}
+return {[[a[[b]], [[[[]], [[a[[[b]], [==[a[==[b]==], [[a[=[b]]}
+return 1 --[[ a [[ b ]] + 1
+return [[a[[b]]]]
+return loadstring('return [[a[[b]]')()
+local s = 'abc' return {s:sub(2, 9999999999), s:sub(2^31), s:sub(-2^40), s:sub('1', 2^53), s:sub(1, 1/0), s:sub(0/0), s:sub(-1.5), s:sub(2, nil)}
+local s = 'abc' return {{s:byte(-2^40, 2^40)}, {s:byte(2^40)}, {s:byte()}, {s:byte(-1)}, {s:byte(1, 1/0)}}
+return ('abc'):sub()
+return ('abc'):byte(1, {})
 return select('#', unpack({}, 1, 7990))
 return select('#', unpack({}, 1, 8000))
 local t = {} for i = 1, 9 do t[redis.sha1hex(i)] = i end return cjson.encode(t)
