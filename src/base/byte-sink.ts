@@ -1,4 +1,4 @@
-import { utf8 } from "./bytes.ts";
+import { writeLatin1 } from "./bytes.ts";
 
 /** Texts up to this length are copied by a loop, which is faster than a call into the runtime. */
 const shortMax = 32;
@@ -14,31 +14,16 @@ export class ByteSink {
     this.buffer[this.length++] = value;
   }
 
-  /** Appends bytes, or a text in UTF-8. */
+  /** Appends bytes, or a text with one character for each byte. Some replies have hundreds of thousands of short ones. */
   append(text: string | Uint8Array): void {
-    if (text.length <= shortMax && this.appendShort(text)) return;
-    const bytes = typeof text === "string" ? utf8(text) : text;
-    this.reserve(bytes.length);
-    this.buffer.set(bytes, this.length);
-    this.length += bytes.length;
-  }
-
-  /**
-   * Appends a text of ASCII characters or bytes. Returns false when the text has other characters. Some replies contain
-   * hundreds of thousands of short texts, so this path must be fast.
-   */
-  private appendShort(text: string | Uint8Array): boolean {
     this.reserve(text.length);
     const { buffer, length } = this;
     if (typeof text === "string") {
-      for (let at = 0; at < text.length; at++) {
-        const code = text.charCodeAt(at);
-        if (code > 127) return false;
-        buffer[length + at] = code;
-      }
-    } else for (let at = 0; at < text.length; at++) buffer[length + at] = text[at] as number;
+      if (text.length > shortMax) writeLatin1(buffer, text, length);
+      else for (let at = 0; at < text.length; at++) buffer[length + at] = text.charCodeAt(at);
+    } else if (text.length > shortMax) buffer.set(text, length);
+    else for (let at = 0; at < text.length; at++) buffer[length + at] = text[at] as number;
     this.length = length + text.length;
-    return true;
   }
 
   /** Appends a copy of the bytes from `start` to `end`. */

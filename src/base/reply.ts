@@ -8,17 +8,16 @@
  */
 import { assert, unreachable } from "./assert.ts";
 import { ByteSink } from "./byte-sink.ts";
-import { utf8 } from "./bytes.ts";
 
 /** The RESP version of a connection: 2 until HELLO changes it to 3. */
 export type Protocol = 2 | 3;
 
-/** Strings are sent as UTF-8, byte arrays unchanged. */
+/** Bytes. A string has one character for each, like all text in the server: see `bytes.ts`. */
 export type Text = string | Uint8Array;
 
 export type ReplyValue =
   | { readonly kind: "simple"; readonly text: Text }
-  /** `isCounted`: the error is in the statistics already. */
+  /** Only the errors of scripts have `isCounted`: whether the error is in the statistics already. */
   | { readonly kind: "error"; readonly text: Text; readonly isCounted?: boolean }
   | { readonly kind: "bulk"; readonly text: Text }
   | { readonly kind: "verbatim"; readonly format: string; readonly text: Text }
@@ -251,10 +250,9 @@ class ReplySink extends ByteSink {
   }
 
   blob(mark: string, text: Text, prefix = ""): void {
-    const body = typeof text === "string" ? utf8(text) : text;
-    this.line(mark, String(prefix.length + body.length));
+    this.line(mark, String(prefix.length + text.length));
     this.append(prefix);
-    this.append(body);
+    this.append(text);
     this.append("\r\n");
   }
 }

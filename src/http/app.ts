@@ -3,6 +3,7 @@
  * needs. This folder knows no sockets; `src/io/http-port.ts` loads it when the port is opened.
  */
 import { Hono } from "hono/tiny";
+import { printableUnicode } from "../base/printable.ts";
 import { requireCommand } from "./access.ts";
 import type { HttpEnv, HttpModules } from "./context.ts";
 import { expositionType } from "./metrics/exposition.ts";
@@ -16,7 +17,8 @@ export function createApp(modules: HttpModules): Hono<HttpEnv> {
   app.get("/healthz", (context) => context.text("ok\n"));
   app.get("/readyz", (context) => {
     const reason = whyNotReady(modules);
-    return reason === undefined ? context.text("ok\n") : context.text(`${reason}\n`, 503);
+    if (reason === undefined) return context.text("ok\n");
+    return context.text(`${printableUnicode(reason)}\n`, 503);
   });
   app.get("/metrics", requireCommand(node, "info"), (context) =>
     context.body(metricsText(modules), 200, { "Content-Type": expositionType }),

@@ -13,7 +13,7 @@ import {
   type TlsVersion,
   tlsVersions,
 } from "../tls/session.ts";
-import { pathBytes } from "./path.ts";
+import { pathBytes, toLatin1 } from "./path.ts";
 
 /** Nodes try to connect ten times a second. */
 const busWarningEveryMs = 10_000;
@@ -81,7 +81,9 @@ export class ServerTls {
       this.checkDates("client", identity ?? {});
     } catch (reason) {
       server?.close();
-      log.warning((reason as Error).message);
+      // The runtime has decoded the path in its messages about files, and the log takes bytes.
+      const { message, path } = reason as NodeJS.ErrnoException;
+      log.warning(path === undefined ? message : toLatin1(message));
       return false;
     }
     old?.server.close();

@@ -1,4 +1,5 @@
 /** The replication section of INFO, and the reply of ROLE. */
+import { printable } from "../base/printable.ts";
 import { type ReplicationContext, secondsSince } from "./context.ts";
 import type { FailoverState } from "./failover.ts";
 import type { PrimarySide } from "./primary.ts";
@@ -61,7 +62,7 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
   const { history, nowMs, options } = context;
   const known = linkUp || replica.resumable;
   const lines = [
-    `master_host:${primary.host}`,
+    `master_host:${printable(primary.host)}`,
     `master_port:${primary.port}`,
     `master_link_status:${linkUp ? "up" : "down"}`,
     `master_last_io_seconds_ago:${linkUp ? secondsSince(replica.lastIoMs, nowMs) : -1}`,

@@ -201,7 +201,7 @@ test("the page stays valid with hostile names, and a scrape counts as no command
   }
   await until(async () => (await node.metrics())["redis_connected_slaves"] === 2, 20_000);
   const metrics = await node.metrics();
-  expect(metrics['redis_errors_total{err="A\\"\\\\ÿ}"}']).toBe(1);
+  expect(metrics['redis_errors_total{err="A\\"\\\\_}"}']).toBe(1);
   expect(metrics["atoll_ready"]).toBe(1);
   const expiry = metrics['atoll_tls_certificate_expiry_timestamp_seconds{use="server"}'] ?? 0;
   expect((expiry - Date.now() / 1000) / 86_400).toBeCloseTo(2, 1);

@@ -1,4 +1,5 @@
 /** Writes the text format of Prometheus, version 0.0.4. */
+import { printableUnicode } from "../../base/printable.ts";
 
 export const expositionType = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -33,10 +34,10 @@ export class Exposition {
   }
 }
 
+/** The values are bytes, and may be any: scripts choose the codes of their errors. */
 export function labelsOf(labels: Readonly<Record<string, string | undefined>>): string {
   const pairs = Object.entries(labels).map(([name, value = ""]) => {
-    // Scripts choose the codes of their errors, so a value may have any character.
-    const escaped = value.replace(/["\\\n]/g, (found) => (found === "\n" ? "\\n" : `\\${found}`));
+    const escaped = printableUnicode(value).replace(/["\\]/g, "\\$&");
     return `${name}="${escaped}"`;
   });
   return `{${pairs.join(",")}}`;

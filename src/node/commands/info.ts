@@ -1,3 +1,4 @@
+import { printable } from "../../base/printable.ts";
 import { type ReplyValue, verbatim } from "../../base/reply.ts";
 import type { HostCall } from "../host-call.ts";
 import { type Section, sections } from "../stats/info/sections.ts";
@@ -23,7 +24,7 @@ function chooseSections(words: ReadonlySet<string>): readonly Section[] {
 function infoText(call: HostCall, chosen: readonly Section[]): string {
   return chosen
     .map(({ title, lines }) => {
-      const body = lines(call.node, call.nowMs).map((line) => `${line}\r\n`);
+      const body = lines(call.node, call.nowMs).map((line) => `${printable(line)}\r\n`);
       return `# ${title}\r\n${body.join("")}`;
     })
     .join("\r\n");

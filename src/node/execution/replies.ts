@@ -1,7 +1,7 @@
 import { ClientFlag, Client as Field, Frame, KeyEvent } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
-import { encodeReply, type Protocol, type ReplyValue, type Text } from "../../base/reply.ts";
+import { encodeReply, type Protocol, type ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -9,6 +9,7 @@ import type { Client } from "../clients/client.ts";
 import { faultOf } from "../persistence/load-failure.ts";
 import { takeKeyEvents } from "../pubsub/key-events.ts";
 import { isAfterReply } from "../pubsub/notification-order.ts";
+import { errorCodeOf } from "../stats/stats.ts";
 import type { CurrentCall } from "./current-call.ts";
 import type { ExecutionHost } from "./execution-host.ts";
 
@@ -137,18 +138,13 @@ export class Replies {
     if (isFlushed) node.onFlushed(isInsideExec);
   }
 
-  private countError(reply: Text): void {
-    const text = typeof reply === "string" ? reply : latin1Text(reply);
-    const end = text.indexOf(" ");
-    this.node.stats.countError(end < 0 ? text : text.slice(0, end));
-  }
-
   /** Appends a host reply to those of the engine, unless the client has turned replies off. */
   addReply(client: Client, reply: ReplyValue, row?: CommandRow): void {
     const { engine } = this;
     const flags = engine.clientFlags(client.handle);
     if (reply.kind === "error") {
-      if (reply.isCounted !== true) this.countError(reply.text);
+      const { text, isCounted } = reply;
+      if (isCounted !== true) this.node.stats.countError(errorCodeOf(text), isCounted === false);
       if (row !== undefined) this.node.commandStats.of(row.fullName).failed++;
     }
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) return;

@@ -1,4 +1,19 @@
+import { latin1Part } from "../../base/bytes.ts";
 import { errorCodesMax, metricPeriodMs, metricSamples } from "../../base/limits.ts";
+import { printable } from "../../base/printable.ts";
+import type { Text } from "../../base/reply.ts";
+
+/** Redis looks no further for the end of an error's code. */
+const errorCodeBytesMax = 30;
+
+/** Returns the first word of an error's text; `ERR` if that is long, or the only one. */
+export function errorCodeOf(text: Text): string {
+  const length = Math.min(text.length, errorCodeBytesMax + 1);
+  const head = typeof text === "string" ? text.slice(0, length) : latin1Part(text, 0, length);
+  // Line ends are sent as spaces.
+  const end = head.search(/[ \r\n]/);
+  return end < 0 ? "ERR" : head.slice(0, end);
+}
 
 /** Counters of the host for INFO. CONFIG RESETSTAT resets most of them. */
 export class ServerStats {
@@ -26,11 +41,16 @@ export class ServerStats {
   /** Commands of our primary that failed here. */
   unexpectedErrors = 0;
 
-  /** Counts an error reply of the host by its code, which is the first word. */
-  countError(code: string): void {
+  /**
+   * Counts an error reply of the host by its code. Codes that look the same count together. Scripts may make theirs from
+   * data, so as many places as they can take are left for those of the server.
+   */
+  countError(word: string, isFromScript = false): void {
     this.hostErrors++;
+    const code = printable(word);
     const known = this.errors.get(code);
-    if (known === undefined && this.errors.size >= errorCodesMax) return;
+    const codesMax = isFromScript ? errorCodesMax : 2 * errorCodesMax;
+    if (known === undefined && this.errors.size >= codesMax) return;
     this.errors.set(code, (known ?? 0) + 1);
   }
 
