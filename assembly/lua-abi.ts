@@ -37,6 +37,8 @@ export enum LuaWord {
   Protocol = 5,
   /** 1 while the server works for the script. An exception is then not the script's fault. */
   InServer = 6,
+  /** 1 while clients are in MONITOR mode. */
+  IsMonitored = 7,
 }
 
 /** Places of constant strings in the registry. The host puts them there. */

@@ -39,7 +39,16 @@ function runCommand(state: LuaState): bool {
   if (reply == 0) return refuse(state, CallProblem.NoMemory);
   pop(state, count);
   pushReply(state, reply);
-  return engineByte(reply) != Mark.Error;
+  const isDone = engineByte(reply) != Mark.Error;
+  if (Shared.get(LuaWord.IsMonitored) != 0) showToMonitors();
+  return isDone;
+}
+
+/** A line of MONITOR has the time at which the host takes the command's record. */
+function showToMonitors(): void {
+  Shared.set(LuaWord.InServer, 1);
+  takeEvents();
+  Shared.set(LuaWord.InServer, 0);
 }
 
 function refuse(state: LuaState, problem: CallProblem): bool {

@@ -25,6 +25,11 @@ export class EngineCounters {
     floats[this.stats + Stat.Dirty] = this.stat(Stat.Dirty) + 1;
   }
 
+  /** Counts a command that the host has run for a script. The engine counts all others. */
+  countCommand(): void {
+    this.modules.memory.floats[this.stats + Stat.Commands] = this.stat(Stat.Commands) + 1;
+  }
+
   resetStat(stat: Stat): void {
     this.modules.memory.floats[this.stats + stat] = 0;
   }

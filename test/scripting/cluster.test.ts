@@ -42,6 +42,16 @@ test("a replica redirects a script that declares writes", async () => {
   expect(String(await replica.call("EVAL", "#!lua\nreturn 1", 1, "b"))).toContain("MOVED");
 });
 
+test("what a busy script has published reaches the subscribers of other nodes", async () => {
+  const subscriber = await cluster.member(1).running.connect();
+  await subscriber.must("SUBSCRIBE", "progress");
+  const client = await primary.running.connect();
+  const reply = client.call("EVAL", "redis.call('PUBLISH', 'progress', 'x') while true do end", 0);
+  expect(await subscriber.next()).toEqual(["message", "progress", "x"]);
+  await primary.must("SCRIPT", "KILL");
+  expect(String(await reply)).toContain("Script killed by user");
+});
+
 test("during an endless script a node answers on old and new links, and changes its role only afterwards", async () => {
   const client = await primary.running.connect();
   const reply = client.call("EVAL", "while true do redis.call('GET', KEYS[1]) end", 1, "b");

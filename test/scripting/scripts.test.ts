@@ -19,6 +19,8 @@ async function start(options: ServerOptions = {}): Promise<[TestServer, RespClie
   return [server, await server.connect()];
 }
 
+const sha1 = (text: string): string => Bun.SHA1.hash(text, "hex");
+
 const library = `#!lua name=shop
 redis.register_function('buy', function(keys, args) return redis.call('DECRBY', keys[1], args[1]) end)`;
 
@@ -204,6 +206,71 @@ test("scripts that are only sent with EVAL are forgotten, loaded ones are not", 
   for (let n = 0; n < 600; n++) await client.must("EVAL", `return ${n}`, 0);
   expect(String(await client.must("INFO", "memory"))).toContain("number_of_cached_scripts:501");
   expect(await client.must("EVALSHA", String(loaded), 0)).toBe("kept");
+});
+
+/** Runs scripts that differ from all others. */
+async function evalMany(client: RespClient, from: number, count: number): Promise<void> {
+  await client.pipeline(Array.from({ length: count }, (_, n) => ["EVAL", `return ${from + n}`, 0]));
+}
+
+test("the script that has not run for the longest time is forgotten, however the others were called", async () => {
+  const [server, client] = await start();
+  const uses: ((text: string) => Promise<unknown>)[] = [
+    (text) => client.must("EVALSHA", sha1(text), 0),
+    (text) => client.must("EVALSHA_RO", sha1(text).toUpperCase(), 0),
+    (text) => client.must("EVAL", text, 0),
+    (text) => client.pipeline([["MULTI"], ["EVALSHA", sha1(text), 0], ["EXEC"]]),
+    // With a monitor, no call takes the quick path.
+    async (text) => {
+      await (await server.connect()).must("MONITOR");
+      await client.must("EVALSHA", sha1(text), 0);
+    },
+  ];
+  for (const use of uses) {
+    await client.must("SCRIPT", "FLUSH");
+    for (const text of ["return 'used'", "return 'idle'"]) await client.must("EVAL", text, 0);
+    await evalMany(client, 0, 497);
+    await use("return 'used'");
+    await evalMany(client, 497, 2);
+    const names = ["return 'used'", "return 'idle'", "return 0"].map(sha1);
+    expect(await client.must("SCRIPT", "EXISTS", ...names)).toEqual([1, 0, 1]);
+  }
+});
+
+test("SCRIPT LOAD takes no place among the scripts of EVAL", async () => {
+  const [, client] = await start();
+  await evalMany(client, 0, 500);
+  await client.must("SCRIPT", "LOAD", "return 'new'");
+  await client.must("SCRIPT", "LOAD", "return 1");
+  await evalMany(client, 500, 1);
+  expect(await client.must("SCRIPT", "EXISTS", sha1("return 0"))).toEqual([1]);
+  await evalMany(client, 501, 2);
+  const names = ["return 0", "return 1", "return 2", "return 3"].map(sha1);
+  expect(await client.must("SCRIPT", "EXISTS", ...names)).toEqual([0, 1, 0, 1]);
+});
+
+test("a function with many parameters and `...` is called with few arguments, at any height of the stack", async () => {
+  const [server, client] = await start();
+  const names = Array.from({ length: 120 }, (_, n) => `p${n}`);
+  const script = `
+    local function wide(${names.join(", ")}, ...) return p0 + select('#', ...) end
+    local function nested(depth) if depth == 0 then return wide(1) + 0 end return nested(depth - 1) + 0 end
+    local sum = 0
+    for depth = 0, 199 do sum = sum + coroutine.wrap(nested)(depth) end
+    collectgarbage()
+    return sum`;
+  expect(await client.call("EVAL", script, 0)).toBe(200);
+  expect(server.log).not.toContain("Lua has failed");
+});
+
+test("MIGRATE is refused with words for the place where it is called", async () => {
+  const [server, client] = await start();
+  const migrate = ["MIGRATE", "127.0.0.1", server.port, "key", 0, 100];
+  const script = ["EVAL", "return redis.pcall(unpack(ARGV))", 0, ...migrate];
+  const refusal = (place: string) => ({ message: `ERR MIGRATE is not allowed inside a ${place}` });
+  expect(await client.call(...script)).toMatchObject(refusal("script"));
+  const replies = await client.pipeline([["MULTI"], script, migrate, ["EXEC"]]);
+  expect(replies.at(-1)).toMatchObject([refusal("script"), refusal("transaction")]);
 });
 
 test("SCRIPT SHOW returns the bytes of a script", async () => {

@@ -31,7 +31,10 @@ function migrate(call: HostCall, targets: Targets): HostReply {
   const timeoutMs = call.integer(5);
   const database = call.integer(4);
   if (timeoutMs === undefined || database === undefined) return notAnInteger;
-  if (call.insideExec) return error("ERR MIGRATE is not allowed inside a transaction");
+  if (call.insideExec) {
+    const place = call.node.scripts.current === undefined ? "transaction" : "script";
+    return error(`ERR MIGRATE is not allowed inside a ${place}`);
+  }
   const { transfer } = call.node.engine;
   const keys: { key: Uint8Array; moving: MovingKey }[] = [];
   let isShort = false;

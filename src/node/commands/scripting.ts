@@ -65,11 +65,8 @@ function scriptHandler(): Handler {
         : bulk(latin1(script.text));
     },
     load: (call) => {
-      const { scripts } = call.node;
-      const script = scripts.define(call.text(2));
-      if (!("name" in script)) return script;
-      scripts.keep(script);
-      return bulk(script.name);
+      const script = call.node.scripts.define(call.text(2), true);
+      return "name" in script ? bulk(script.name) : script;
     },
   });
 }

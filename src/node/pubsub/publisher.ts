@@ -228,7 +228,8 @@ export class Publisher {
     if (protocol === 3) log.mark(2, ranges[0] as number);
   }
 
-  private flush(): void {
+  /** Sends all waiting messages. */
+  flush(): void {
     const { log } = this;
     if (log.segmentCount === 1) this.flushSegment();
     else if (log.segmentCount > 1) this.flushSegments();

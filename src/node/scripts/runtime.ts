@@ -158,6 +158,7 @@ export class ScriptRuntime {
     this.handle ||= engine.newClient(0);
     if (this.handle === 0) return error(outOfMemory);
     this.run = run;
+    this.vm.words[LuaWord.IsMonitored] = this.host.isMonitored ? 1 : 0;
     try {
       const end = this.bridge.callScript(
         run.client.handle,

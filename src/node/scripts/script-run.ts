@@ -17,6 +17,8 @@ export interface Script {
   reference: number | undefined;
   /** Sent by SCRIPT LOAD: it stays until SCRIPT FLUSH. */
   isLoaded: boolean;
+  /** Orders the scripts by their last use. */
+  lastUse: number;
 }
 
 /** What a call of a script needs besides the script. */
@@ -76,6 +78,8 @@ export class ScriptRun {
 /** What a running script may do outside of Lua. */
 export interface ScriptHost {
   readonly engine: Engine;
+  /** True while clients are in MONITOR mode. */
+  readonly isMonitored: boolean;
   /** Compiled once, when the first script comes. */
   luaModule(): WebAssembly.Module;
   /** Returns the pages of an instance of Lua to the system, without waiting for the garbage collector. */

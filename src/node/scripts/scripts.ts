@@ -2,7 +2,7 @@
 import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1 } from "../../base/bytes.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
@@ -15,17 +15,13 @@ import type { Clock } from "../clock.ts";
 import type { HostCommandRunner } from "../execution/execution-host.ts";
 import type { ReplicationHooks } from "../hooks.ts";
 import type { HostCommandStats } from "../stats/command-stats.ts";
-import type { ServerStats } from "../stats/stats.ts";
+import { errorCodeOf, type ServerStats } from "../stats/stats.ts";
 import { sha1 } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
+import { ScriptCache } from "./script-cache.ts";
 import { readShebang } from "./script-flags.ts";
 import { type Script, type ScriptHost, ScriptRun } from "./script-run.ts";
 
-/**
- * Scripts that were only sent with EVAL are forgotten when there are more than this: applications that build them from
- * their data would fill the memory. Redis does the same since 7.4.
- */
-const evalScriptsMax = 500;
 /** How often others are served during a script that runs long. */
 const servePeriodMs = 1;
 
@@ -51,6 +47,8 @@ interface ScriptNode {
     endSuspension(client: Client): void;
     takeEvents(): void;
   };
+  readonly monitors: { readonly isActive: boolean };
+  readonly publisher: { flush(): void };
   readonly access: AccessControl;
   readonly stats: ServerStats;
   readonly commandStats: HostCommandStats;
@@ -65,10 +63,7 @@ interface ScriptNode {
 
 export class Scripts implements ScriptHost {
   private runtime: ScriptRuntime | undefined;
-  private readonly byName = new Map<string, Script>();
-  /** Finding a script by its text is faster than computing its SHA-1. */
-  private readonly byText = new Map<string, Script>();
-  private evalCount = 0;
+  private readonly cache = new ScriptCache((script) => this.onForgotten(script));
   private bytes = 0;
   private module: WebAssembly.Module | undefined;
   current: ScriptRun | undefined;
@@ -79,6 +74,10 @@ export class Scripts implements ScriptHost {
 
   get engine(): Engine {
     return this.node.engine;
+  }
+
+  get isMonitored(): boolean {
+    return this.node.monitors.isActive;
   }
 
   luaModule(): WebAssembly.Module {
@@ -98,7 +97,7 @@ export class Scripts implements ScriptHost {
   // The scripts.
 
   get count(): number {
-    return this.byName.size;
+    return this.cache.size;
   }
 
   /** Bytes that the texts of scripts use. */
@@ -118,50 +117,47 @@ export class Scripts implements ScriptHost {
 
   /** Finds a script by its SHA-1, in upper or lower case. */
   find(name: string): Script | undefined {
-    return this.byName.get(name) ?? this.byName.get(name.toLowerCase());
+    return this.cache.find(name);
   }
 
   findText(text: string): Script | undefined {
-    return this.byText.get(text);
+    return this.cache.findText(text);
   }
 
   flush(): void {
     this.renewRuntime();
-    for (const script of this.byName.values()) this.forget(script);
+    this.cache.clear();
   }
 
-  /** Returns the script with this text, which is compiled if it is new, or an error. */
-  define(text: string): Script | ReplyValue {
-    const known = this.byText.get(text);
-    if (known !== undefined) return known;
+  /**
+   * Returns the script with this text, which is compiled if it is new, or an error. With `isLoaded` it stays until SCRIPT
+   * FLUSH.
+   */
+  define(text: string, isLoaded = false): Script | ReplyValue {
+    const known = this.cache.findText(text);
+    if (known !== undefined) {
+      if (isLoaded) this.cache.keep(known);
+      return known;
+    }
     const body = latin1(text);
     const shebang = readShebang(body);
-    if (typeof shebang === "string") return error(latin1(`ERR ${shebang}`));
+    if (typeof shebang === "string") return error(`ERR ${shebang}`);
     const script: Script = {
       name: sha1(body),
       text,
       flags: shebang.flags,
       shebang: shebang.length,
       reference: undefined,
-      isLoaded: false,
+      isLoaded,
+      lastUse: 0,
     };
     const problem = this.compile(script);
     if (problem !== undefined) return problem;
-    this.byName.set(script.name, script);
-    this.byText.set(text, script);
+    this.cache.add(script);
     this.bytes += text.length;
     this.countText(text.length);
-    this.evalCount++;
     if (script.flags !== 0) this.engine.scripts.declare("script", script.name, script.flags);
-    if (this.evalCount > evalScriptsMax) this.forgetOldest();
     return script;
-  }
-
-  /** Keeps a script until SCRIPT FLUSH. */
-  keep(script: Script): void {
-    if (script.isLoaded) return;
-    script.isLoaded = true;
-    this.evalCount--;
   }
 
   private compile(script: Script): ReplyValue | undefined {
@@ -170,26 +166,15 @@ export class Scripts implements ScriptHost {
     const compiled = this.runtime.compile(source, "@user_script");
     if (typeof compiled === "string") {
       if (this.runtime.isWorn) this.renewRuntime();
-      return error(latin1(`ERR Error compiling script (new function): ${compiled}`));
+      return error(`ERR Error compiling script (new function): ${compiled}`);
     }
     script.reference = compiled;
     return undefined;
   }
 
-  private forgetOldest(): void {
-    for (const script of this.byName.values()) {
-      if (script.isLoaded) continue;
-      this.forget(script);
-      return;
-    }
-  }
-
-  private forget(script: Script): void {
-    this.byName.delete(script.name);
-    this.byText.delete(script.text);
+  private onForgotten(script: Script): void {
     this.bytes -= script.text.length;
     this.countText(-script.text.length);
-    if (!script.isLoaded) this.evalCount--;
     if (script.flags !== 0) this.engine.scripts.declare("script", script.name, 0);
     if (script.reference !== undefined) this.runtime?.release(script.reference);
   }
@@ -202,11 +187,7 @@ export class Scripts implements ScriptHost {
       const problem = this.compile(script);
       if (problem !== undefined) return problem;
     }
-    if (this.evalCount === evalScriptsMax && !script.isLoaded) {
-      // Those that are in use are forgotten last.
-      this.byName.delete(script.name);
-      this.byName.set(script.name, script);
-    }
+    this.cache.noteUse(script);
     const runtime = this.runtime as ScriptRuntime;
     run.setCalled(script.name, script.flags, false);
     const reply = this.call(runtime, run, script.reference as number);
@@ -218,7 +199,7 @@ export class Scripts implements ScriptHost {
   private renewRuntime(): void {
     this.runtime?.free();
     this.runtime = undefined;
-    for (const script of this.byName.values()) script.reference = undefined;
+    for (const script of this.cache.all()) script.reference = undefined;
   }
 
   /** Calls a compiled script or function. */
@@ -241,15 +222,17 @@ export class Scripts implements ScriptHost {
     const { row } = resolved;
     const { client, nowMs } = run;
     const id = engine.frameWord(Frame.CommandId) as Command;
+    // Earlier key events are published before the effects of this command.
+    if (engine.eventsLength > 0) this.takeEvents();
     const reply = node.runHostCommand({ client, id, row, argv, insideExec: true, nowMs });
     const stat = node.commandStats.of(row.fullName);
     stat.calls++;
+    engine.counters.countCommand();
     // Commands that answer later, or not at all, are not allowed in scripts.
     if (reply.kind === "later" || reply.kind === "silent") return error("ERR no reply");
     if (reply.kind === "error") {
       stat.failed++;
-      const text = typeof reply.text === "string" ? reply.text : latin1Text(reply.text);
-      node.stats.countError(text.split(" ", 1)[0] as string);
+      node.stats.countError(errorCodeOf(reply.text));
     }
     return reply;
   }
@@ -299,6 +282,9 @@ export class Scripts implements ScriptHost {
       this.passEarlierWrites(run.client);
       this.setBusy(run, true);
     }
+    // Messages wait for the end of the turn, and this one may have none.
+    this.takeEvents();
+    node.publisher.flush();
     node.execution.serveOthers(run.client);
     if (!run.isKilled) return undefined;
     node.log.warning("Lua script killed by user with SCRIPT KILL.");

@@ -1,0 +1,78 @@
+import type { Script } from "./script-run.ts";
+
+/**
+ * Scripts that were only sent with EVAL are forgotten when there are more than this: applications that build them from
+ * their data would fill the memory. Redis does the same since 7.4.
+ */
+const evalScriptsMax = 500;
+
+/** The scripts that the server knows, by SHA-1 and by text. */
+export class ScriptCache {
+  private readonly byName = new Map<string, Script>();
+  /** Finding a script by its text is faster than computing its SHA-1. */
+  private readonly byText = new Map<string, Script>();
+  /** Those that SCRIPT LOAD has not sent, in no order. */
+  private readonly evictable: Script[] = [];
+  private uses = 0;
+
+  /** `onRemoved` is called for each script that is forgotten. */
+  constructor(private readonly onRemoved: (script: Script) => void) {}
+
+  get size(): number {
+    return this.byName.size;
+  }
+
+  all(): Iterable<Script> {
+    return this.byName.values();
+  }
+
+  /** Finds a script by its SHA-1, in upper or lower case. */
+  find(name: string): Script | undefined {
+    return this.byName.get(name) ?? this.byName.get(name.toLowerCase());
+  }
+
+  findText(text: string): Script | undefined {
+    return this.byText.get(text);
+  }
+
+  /** Adds a script that is new. One that `isLoaded` takes the place of no other. */
+  add(script: Script): void {
+    this.byName.set(script.name, script);
+    this.byText.set(script.text, script);
+    if (script.isLoaded) return;
+    if (this.evictable.length === evalScriptsMax) this.evict();
+    this.evictable.push(script);
+    this.noteUse(script);
+  }
+
+  /** Keeps a script until `clear`. */
+  keep(script: Script): void {
+    if (script.isLoaded) return;
+    script.isLoaded = true;
+    this.evictable.splice(this.evictable.indexOf(script), 1);
+  }
+
+  /** A use only leaves a number. The search is left to `evict`, which follows a compilation that costs far more. */
+  noteUse(script: Script): void {
+    script.lastUse = ++this.uses;
+  }
+
+  clear(): void {
+    for (const script of this.byName.values()) this.remove(script);
+    this.evictable.length = 0;
+  }
+
+  /** Forgets the script that has not run for the longest time. */
+  private evict(): void {
+    const { evictable } = this;
+    const oldest = evictable.reduce((old, each) => (each.lastUse < old.lastUse ? each : old));
+    evictable.splice(evictable.indexOf(oldest), 1);
+    this.remove(oldest);
+  }
+
+  private remove(script: Script): void {
+    this.byName.delete(script.name);
+    this.byText.delete(script.text);
+    this.onRemoved(script);
+  }
+}
