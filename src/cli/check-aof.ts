@@ -9,7 +9,7 @@ import { compileHostCode } from "../io/compiler-policy.ts";
 import { readText } from "../io/disk.ts";
 import { toLatin1 } from "../io/path.ts";
 import { AofScanner, beginsWithRdb } from "../persistence/aof-scan.ts";
-import { type AofManifest, parseManifest } from "../persistence/manifest.ts";
+import { type AofManifest, beginsAsManifest, parseManifest } from "../persistence/manifest.ts";
 import { checkRdbFile } from "./check-rdb.ts";
 import { CheckedFile, printLine } from "./checked-file.ts";
 
@@ -73,7 +73,7 @@ async function checkPath(request: Request): Promise<Verdict> {
   const { path } = request;
   const file = CheckedFile.open(path);
   if (typeof file === "string") return failed(`Cannot open file ${path}: ${file}`);
-  const isManifest = /^(?:#.*\n)*file/.test(latin1Text(file.head()));
+  const isManifest = beginsAsManifest(latin1Text(file.head()));
   file.close();
   if (isManifest) return checkManifest(request);
   printLine("Start checking Old-Style AOF");

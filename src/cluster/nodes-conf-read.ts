@@ -2,6 +2,7 @@
  * Reads `nodes.conf` line by line, as clusterLoadConfig of Redis 7.0 does. A file that redis-server accepts also starts
  * this node, with the same cluster. So a file may lack its last line feed or its `vars` line, a node may have several
  * lines, numbers end at the first character that is no digit, and if a slot has two owners the first one is kept.
+ * Other encodings and line ends are accepted, too: see `cleanText`.
  *
  * Rejected are files that Redis rejects or crashes on, and epochs of 2^53 or more, which this node could not store.
  * Values that Redis keeps although they are useless (a port above 65535, a hostname with invalid characters) count as
@@ -9,6 +10,8 @@
  */
 import { latin1Text } from "../base/bytes.ts";
 import { isAddressText, isHostnameText, isNodeId } from "../base/identifiers.ts";
+import { cleanText } from "../base/saved-text.ts";
+import { withSlip } from "../base/typing-slips.ts";
 import { splitArguments } from "../config/quoting.ts";
 import { NodeFlag, SLOT_COUNT } from "./bus/message.ts";
 import { busPortIncrement } from "./limits.ts";
@@ -25,10 +28,10 @@ export type ParsedConfig = { config: ClusterConfig } | { reason: string; line: n
  */
 export function parseClusterConfig(bytes: Uint8Array): ParsedConfig {
   const reading = new ConfigParser();
-  const lines = latin1Text(bytes).split("\n");
+  const lines = cleanText(latin1Text(bytes)).split("\n");
   for (const [i, line] of lines.entries()) {
     const reason = reading.take(line);
-    if (reason !== "") return { reason, line: i + 1 };
+    if (reason !== "") return { reason: withSlip(reason, line), line: i + 1 };
   }
   const config = reading.finish();
   return config === null ? { reason: "no node is marked myself", line: lines.length } : { config };
@@ -107,6 +110,8 @@ class ConfigParser {
     node.configEpoch = epoch;
     node.connected = link === "connected";
     for (const text of fields.slice(8)) {
+      // As a number, each word of a comment would be slot 0.
+      if (/^(?:#|\/\/|;)/.test(text)) break;
       const wrong = text.startsWith("[") ? this.takeMove(text) : this.takeSlots(node, text);
       if (wrong !== "") return wrong;
     }

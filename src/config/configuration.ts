@@ -30,8 +30,6 @@ export interface FileOnlyLines {
   readonly includedUsers: (readonly string[])[];
   /** The path and arguments of each `loadmodule` line. */
   readonly modules: (readonly string[])[];
-  /** `module.setting value`; the last one of each is kept. */
-  readonly moduleSettings: Map<string, string>;
   /** `rename-command` lines in order. An empty target removes the command. */
   readonly renames: { readonly source: string; readonly target: string }[];
   readonly sentinel: SentinelLine[];
@@ -71,10 +69,11 @@ export class Configuration {
     users: [],
     includedUsers: [],
     modules: [],
-    moduleSettings: new Map(),
     renames: [],
     sentinel: [],
   };
+  /** Lines for the log about what was loaded, but is probably not what its author meant. */
+  readonly loadWarnings: string[] = [];
   readonly #environment: ConfigEnvironment;
   readonly #stored = new Map<DirectiveName, unknown>();
   readonly #read = new Map<DirectiveName, unknown>();

@@ -61,6 +61,8 @@ const plainTexts = {
   "sentinel-mode": "sentinel directive while not in sentinel mode",
   "replica-in-cluster": "replicaof directive not allowed in cluster mode",
   "include-depth": "Too many nested include directives",
+  "zero-byte":
+    "The line has text after a zero byte. The file is damaged, or a part of it is in UTF-16 or UTF-32",
   "wrong-type": "value of a wrong type",
   immutable: "can't set immutable config",
   protected: "can't set protected config",
@@ -96,37 +98,56 @@ export function configErrorText(error: ConfigError): string {
   }
 }
 
+/** Where lines of the configuration come from. */
+export type Origin = "file" | "input" | "options";
+
 /** Why a configuration could not be loaded at the start. */
-export type LoadFailure =
+export type LoadFailure = (
   | {
       readonly code: "line";
-      /** Counted from 1 in the file. If there are standard input and options, they count as following lines. */
+      readonly origin: Origin;
+      /** Counted from 1 in its own file. */
       readonly lineNumber: number;
       readonly line: string;
+      /** The line without its password, if it has one. */
+      readonly redacted?: string | undefined;
       readonly error: ConfigError;
     }
   /** Each line is valid, but not the combination. */
   | { readonly code: "whole"; readonly error: ConfigError }
-  | { readonly code: "unreadable"; readonly path: string; readonly reason: string };
+  | { readonly code: "unreadable"; readonly path: string; readonly reason: string }
+) & {
+  /** Sentences about the likely cause, which follow the text of Redis. */
+  readonly advice?: readonly string[];
+};
 
 /**
- * Returns what Redis 7.0.15 prints before it exits with status 1. For an unreadable file that is a log line of level
- * warning (`log`), for everything else a block on standard error.
+ * Returns what the server prints before it exits with status 1. For an unreadable file that is a log line of level
+ * warning (`log`), for everything else a block on standard error. About files, it begins as that of Redis 7.0.15.
  */
 export function loadFailureText(failure: LoadFailure): {
   readonly sink: "stderr" | "log";
   readonly text: string;
 } {
+  const { advice = [] } = failure;
   if (failure.code === "unreadable") {
     const text = `Fatal error, can't open config file '${failure.path}': ${failure.reason}`;
-    return { sink: "log", text };
+    return { sink: "log", text: advice.length === 0 ? text : `${text}. ${advice.join(" ")}` };
   }
-  let text = "\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n";
+  const isOption = failure.code === "line" && failure.origin === "options";
+  const lines = [
+    "",
+    `*** FATAL ${isOption ? "COMMAND LINE" : "CONFIG FILE"} ERROR (Redis 7.0.15) ***`,
+  ];
   if (failure.code === "line") {
-    text += `Reading the configuration file, at line ${failure.lineNumber}\n`;
-    text += `>>> '${failure.line}'\n`;
+    const source = failure.origin === "file" ? "the configuration file" : "standard input";
+    lines.push(
+      isOption ? "Reading the options" : `Reading ${source}, at line ${failure.lineNumber}`,
+      `>>> '${failure.redacted ?? failure.line}'`,
+    );
   }
-  return { sink: "stderr", text: `${text}${configErrorText(failure.error)}\n` };
+  lines.push(configErrorText(failure.error), ...advice, "");
+  return { sink: "stderr", text: lines.join("\n") };
 }
 
 /** Why CONFIG SET has changed nothing. */

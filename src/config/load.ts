@@ -1,11 +1,21 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
 import { untilZero } from "../base/bytes.ts";
+import { cleanText, trimEnd } from "../base/saved-text.ts";
+import {
+  lineAdvice,
+  type Place,
+  pathAdvice,
+  placeText,
+  redacted,
+  redactedError,
+  slipAt,
+} from "./advice.ts";
 import type { Configuration } from "./configuration.ts";
 import { findDirective } from "./directives.ts";
-import type { ConfigError, LoadFailure, PlainCode } from "./errors.ts";
+import type { ConfigError, LoadFailure, Origin } from "./errors.ts";
 import { splitArguments, trimLine } from "./quoting.ts";
 
-/** Directives of older versions. They are ignored, but must have exactly one argument. */
+/** Directives of older versions. They have no effect, but must have exactly one argument. */
 const removedDirectives: ReadonlySet<string> = new Set([
   "list-max-ziplist-entries",
   "list-max-ziplist-value",
@@ -29,74 +39,108 @@ export interface LoadMode {
   readonly sentinel?: boolean;
 }
 
+/** A clean text with lines of the configuration. */
+interface Source {
+  readonly origin: Origin;
+  /** For messages: the path, if it is a file. */
+  readonly name: string;
+  readonly text: string;
+}
+
 /**
- * Loads the configuration at the start: the file, then standard input, then the command line. They are treated as one
- * text, in which later lines replace earlier ones. Returns undefined on success; after a failure the configuration must
- * not be used.
+ * Loads the configuration at the start: the file, then standard input, then the command line. Later lines replace
+ * earlier ones. Returns undefined on success; after a failure the configuration must not be used.
  */
 export function loadConfiguration(
   configuration: Configuration,
-  sources: LoadSources,
+  { path, standardInput, options }: LoadSources,
   mode: LoadMode = {},
 ): LoadFailure | undefined {
-  let text = "";
-  if (sources.path !== undefined) {
-    const file = readSource(configuration, sources.path);
-    if (typeof file !== "string") return file;
-    text = file;
+  const sources = path === undefined ? [] : readFiles(configuration, path, true);
+  if (!Array.isArray(sources)) return sources;
+  if (standardInput !== undefined) {
+    sources.push({ origin: "input", name: "standard input", text: cleanText(standardInput) });
   }
-  if (sources.standardInput !== undefined) text += asRead(sources.standardInput);
-  if (sources.options !== undefined) text += `\n${sources.options}`;
-  return new Loader(configuration, mode, 0).run(text);
-}
-
-function readSource(configuration: Configuration, path: string): string | LoadFailure {
-  const { environment } = configuration;
-  const paths = /[*?[]/.test(path) ? environment.expandPattern(path) : [path];
-  let text = "";
-  for (const each of paths) {
-    const file = environment.readFile(each);
-    if (!file.ok) return { code: "unreadable", path: each, reason: file.error };
-    text += asRead(file.value);
-  }
-  return text;
+  if (options !== undefined) sources.push({ origin: "options", name: "", text: options });
+  return new Loader(configuration, mode, path).run(sources);
 }
 
 /**
- * Returns the text as Redis reads it: in pieces of at most 1024 bytes, each of which ends at its first zero byte. The
- * line feed is lost with the rest of the piece, so the next line continues this one.
+ * Reads the files that match a pattern. If there are none, the pattern itself is taken as the path, because a directory
+ * may have `[` in its name. That file may be missing unless `isRequired`.
  */
-function asRead(text: string): string {
-  return text.includes("\0") ? text.replace(/[^\n]{0,1023}\n|[^\n]{1,1024}/g, untilZero) : text;
+function readFiles(
+  { environment }: Configuration,
+  pattern: string,
+  isRequired: boolean,
+): Source[] | LoadFailure {
+  const isPattern = /[*?[]/.test(pattern);
+  const matches = isPattern ? environment.expandPattern(pattern) : [];
+  const sources: Source[] = [];
+  for (const path of matches.length > 0 ? matches : [pattern]) {
+    const file = environment.readFile(path);
+    if (file.ok) sources.push({ origin: "file", name: path, text: cleanText(file.value) });
+    else if (isRequired || !isPattern || matches.length > 0 || file.error !== missingFile) {
+      return { code: "unreadable", path, reason: file.error, advice: pathAdvice(path, file.error) };
+    }
+  }
+  return sources;
 }
+
+const missingFile = "No such file or directory";
 
 class Loader {
   readonly #configuration: Configuration;
   readonly #mode: LoadMode;
-  readonly #depth: number;
+  readonly #mainPath: string | undefined;
+  /** The number of `include` lines that lead to the current line. */
+  #depth = 0;
+  readonly #userNames = new Set<string>();
+  readonly #includedUserNames = new Set<string>();
+  /** Whether a command of this name exists, for the names that `rename-command` has changed. */
+  readonly #renamed = new Map<string, boolean>();
 
-  constructor(configuration: Configuration, mode: LoadMode, depth: number) {
+  constructor(configuration: Configuration, mode: LoadMode, mainPath: string | undefined) {
     this.#configuration = configuration;
     this.#mode = mode;
-    this.#depth = depth;
+    this.#mainPath = mainPath;
   }
 
-  run(text: string): LoadFailure | undefined {
-    const lines = text.split("\n");
-    for (const [index, rawLine] of lines.entries()) {
-      const line = trimLine(rawLine);
-      if (line === "" || line.startsWith("#")) continue;
-      const failed = this.#line(line, index + 1);
-      if (failed === undefined) continue;
-      if (isLoadFailure(failed)) return failed;
-      return { code: "line", lineNumber: index + 1, line, error: failed };
+  run(sources: readonly Source[]): LoadFailure | undefined {
+    for (const source of sources) {
+      for (const [index, rawLine] of source.text.split("\n").entries()) {
+        // A power failure may leave zero bytes at the end of a file.
+        const line = trimLine(trimEnd(rawLine, "\0 \t\r"));
+        if (line === "" || (line.startsWith("#") && !line.includes("\0"))) continue;
+        const place = { origin: source.origin, file: source.name, lineNumber: index + 1, line };
+        const failed = this.#line(place);
+        if (failed !== undefined)
+          return isLoadFailure(failed) ? failed : this.#refuse(place, failed);
+        const slip = slipAt(place);
+        if (slip !== undefined) this.#warn(place, slip);
+      }
     }
     const error = this.#configuration.finishLoading();
     return error === undefined ? undefined : { code: "whole", error };
   }
 
-  #line(line: string, lineNumber: number): ConfigError | LoadFailure | undefined {
-    const words = splitArguments(line);
+  #refuse(place: Place, error: ConfigError): LoadFailure {
+    const { origin, file, lineNumber } = place;
+    const line = untilZero(place.line);
+    const advice = lineAdvice(place, error);
+    if (origin === "file" && file !== this.#mainPath) advice.push(`The line is in ${file}.`);
+    const shown = { redacted: redacted(line), error: redactedError(line, error) };
+    return { code: "line", origin, lineNumber, line, ...shown, advice };
+  }
+
+  #warn(place: Place, text: string): undefined {
+    this.#configuration.loadWarnings.push(`WARNING: ${placeText(place)} ${text}`);
+  }
+
+  #line(place: Place): ConfigError | LoadFailure | undefined {
+    // Redis ignores the rest of such a line and joins it with the next one, which may be the one with the password.
+    if (place.line.includes("\0")) return { code: "zero-byte" };
+    const words = splitArguments(place.line);
     if (words === undefined) return { code: "unbalanced-quotes" };
     if (words.length === 0) return undefined;
     const name = words[0]!.toLowerCase();
@@ -106,80 +150,86 @@ class Loader {
       const loaded = this.#configuration.load(entry, values);
       return loaded.ok ? undefined : loaded.error;
     }
-    if (removedDirectives.has(name) && values.length === 1) return undefined;
-    return this.#fileOnly(name, values, lineNumber, line);
+    if (removedDirectives.has(name) && values.length === 1) {
+      return this.#warn(place, `has no effect: '${name}' is obsolete.`);
+    }
+    return this.#fileOnly(name, values, place);
   }
 
   #fileOnly(
     name: string,
     values: readonly string[],
-    lineNumber: number,
-    line: string,
+    place: Place,
   ): ConfigError | LoadFailure | undefined {
-    const { fileOnly, environment } = this.#configuration;
-    if (name === "include" && values.length === 1) return this.#include(values[0]!);
+    const { fileOnly } = this.#configuration;
+    if (name === "include" && values.length === 1) return this.#include(values[0]!, place);
     if (name === "rename-command" && values.length === 2) {
       return this.#rename(values[0]!, values[1]!);
     }
-    if (name === "user" && values.length >= 1) {
-      const users = this.#depth === 0 ? fileOnly.users : fileOnly.includedUsers;
-      if (users.some(([user]) => user === values[0])) {
-        const reason = "Duplicate user found. A user can only be defined once in config files";
-        return { code: "user-declaration", argument: values[0]!, reason };
-      }
-      const fault = environment.userFault([name, ...values]);
-      if (fault !== undefined) return { code: "user-declaration", ...fault };
-      users.push(values);
-      return undefined;
-    }
+    if (name === "user" && values.length >= 1) return this.#user(values);
     if (name === "loadmodule" && values.length >= 1) {
       fileOnly.modules.push(values);
       return undefined;
     }
     if (name.includes(".")) {
       if (values.length === 0) return { code: "module-setting" };
-      fileOnly.moduleSettings.set(name, values.join(" "));
-      return undefined;
+      // `replicaof=127.0.0.1` has a dot, too.
+      if (!/^[a-z_][\w-]*(?:\.[a-z_][\w-]*)+$/.test(name)) return { code: "bad-directive" };
+      return this.#warn(
+        place,
+        `has no effect: '${name}' is a setting of a module, and none is loaded.`,
+      );
     }
     if (name === "sentinel") {
       // Without arguments, the line only selects the mode, which happens before any line is read.
       if (values.length === 0) return undefined;
       if (this.#mode.sentinel !== true) return { code: "sentinel-mode" };
-      fileOnly.sentinel.push({ words: values, lineNumber, line });
+      fileOnly.sentinel.push({ words: values, lineNumber: place.lineNumber, line: place.line });
       return undefined;
     }
     return { code: "bad-directive" };
   }
 
-  #include(path: string): ConfigError | LoadFailure | undefined {
+  #user(values: readonly string[]): ConfigError | undefined {
+    const { fileOnly, environment } = this.#configuration;
+    const name = values[0]!;
+    const names = this.#depth === 0 ? this.#userNames : this.#includedUserNames;
+    if (names.has(name)) {
+      const reason = "Duplicate user found. A user can only be defined once in config files";
+      return { code: "user-declaration", argument: name, reason };
+    }
+    const fault = environment.userFault(["user", ...values]);
+    if (fault !== undefined) return { code: "user-declaration", ...fault };
+    names.add(name);
+    (this.#depth === 0 ? fileOnly.users : fileOnly.includedUsers).push(values);
+    return undefined;
+  }
+
+  #include(path: string, place: Place): ConfigError | LoadFailure | undefined {
     if (this.#depth >= includeDepthMax) return { code: "include-depth" };
-    const text = readSource(this.#configuration, path);
-    if (typeof text !== "string") return text;
-    const failed = new Loader(this.#configuration, this.#mode, this.#depth + 1).run(text);
+    const sources = readFiles(this.#configuration, path, false);
+    if (!Array.isArray(sources)) {
+      const advice = [...(sources.advice ?? []), `It is included by ${placeText(place)}.`];
+      return { ...sources, advice };
+    }
+    if (sources.length === 0) this.#warn(place, `has no effect: no file matches '${path}'.`);
+    this.#depth++;
+    const failed = this.run(sources);
+    this.#depth--;
     this.#configuration.endInclude();
     return failed;
   }
 
   #rename(source: string, target: string): ConfigError | undefined {
-    const fault = this.#renameFault(source.toLowerCase(), target.toLowerCase());
-    if (fault !== undefined) return { code: fault };
-    this.#configuration.fileOnly.renames.push({ source, target });
-    return undefined;
-  }
-
-  #renameFault(source: string, target: string): PlainCode | undefined {
     const { fileOnly, environment } = this.#configuration;
-    const exists = (name: string) => {
-      let known = environment.isCommand(name);
-      for (const rename of fileOnly.renames) {
-        if (rename.source.toLowerCase() === name) known = false;
-        if (rename.target.toLowerCase() === name) known = true;
-      }
-      return known;
-    };
-    if (!exists(source)) return "rename-unknown";
+    const exists = (name: string): boolean =>
+      this.#renamed.get(name) ?? environment.isCommand(name);
+    const [from, to] = [source.toLowerCase(), target.toLowerCase()];
+    if (!exists(from)) return { code: "rename-unknown" };
     // The old name is free now, so a command may be renamed to itself.
-    if (target !== "" && target !== source && exists(target)) return "rename-taken";
+    if (to !== "" && to !== from && exists(to)) return { code: "rename-taken" };
+    this.#renamed.set(from, false).set(to, true);
+    fileOnly.renames.push({ source, target });
     return undefined;
   }
 }

@@ -2,6 +2,7 @@
  * The quoting rules of redis.conf, of inline commands and of `redis-cli` input. Text is Latin-1, one character per
  * byte, so that `\xHH` can stand for any byte.
  */
+import { trimEnd } from "../base/saved-text.ts";
 
 const escapes: Readonly<Record<string, string>> = {
   n: "\n",
@@ -23,7 +24,7 @@ const escapeNames: Readonly<Record<string, string>> = {
 
 /** Removes blanks at both ends. `trim` would also remove bytes that are part of a character, such as 0xA0 in UTF-8. */
 export function trimLine(line: string): string {
-  return line.replace(/^[ \t\r\n]+|[ \t\r\n]+$/g, "");
+  return trimEnd(line.replace(/^[ \t\r\n]+/, ""), " \t\r\n");
 }
 
 /**

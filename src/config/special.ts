@@ -46,7 +46,10 @@ export function savePoints(initial: readonly SavePoint[]): Directive<readonly Sa
         }
         points.push({ seconds: Number(seconds), changes: Number(BigInt.asIntN(32, changes)) });
       }
-      return success(loading && seen ? [...previous, ...points] : points);
+      if (!loading || !seen) return success(points);
+      // The list is that of an earlier line. A copy for each line would take quadratic time.
+      for (const point of points) (previous as SavePoint[]).push(point);
+      return success(previous);
     },
     format,
     read: (points) => points,

@@ -54,8 +54,6 @@ export function readText(path: string): Outcome<string, string> {
   try {
     return success(latin1Text(readFileSync(pathBytes(path))));
   } catch (reason) {
-    // The C library can open a directory but reads nothing from it, so Redis treats it as an empty file.
-    if ((reason as { readonly code?: string }).code === "EISDIR") return success("");
     return failure(systemErrorText(reason));
   }
 }

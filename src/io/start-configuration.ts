@@ -1,16 +1,16 @@
 /** The configuration that a server starts with: from files, standard input and the command line. */
-import { readFileSync } from "node:fs";
+import { readFileSync, readSync } from "node:fs";
 import { latin1Text } from "../base/bytes.ts";
 import { Logger } from "../base/log.ts";
 import { CommandTable } from "../commands/table.ts";
 import { parseCommandLine } from "../config/command-line.ts";
 import { Configuration } from "../config/configuration.ts";
-import type { ConfigEnvironment } from "../config/directive.ts";
+import type { ConfigEnvironment, Outcome } from "../config/directive.ts";
 import { type LoadFailure, loadFailureText } from "../config/errors.ts";
 import { loadConfiguration } from "../config/load.ts";
 import { startProblems } from "../node/unsupported-settings.ts";
 import { isDaemon, receiveInput, type StartInput } from "./daemon.ts";
-import { configEnvironment } from "./disk.ts";
+import { configEnvironment, systemErrorText } from "./disk.ts";
 import { type LogSystem, loadLogSystem } from "./log-system.ts";
 import { absolutePath, toLatin1, workingDirectory } from "./path.ts";
 import { logWriter } from "./process.ts";
@@ -39,12 +39,18 @@ export function loadStart(givenWords: readonly string[]): StartConfiguration | n
   const remembering = rememberFiles(environment, files);
   const configuration = new Configuration({ directory }, { environment: remembering.environment });
   const line = parseCommandLine(words);
-  const standardInput =
-    received?.standardInput ?? (line.readsStandardInput ? readStandardInput() : undefined);
+  let standardInput = received?.standardInput;
+  if (standardInput === undefined && line.readsStandardInput) {
+    const read = readStandardInput();
+    if (!read.ok) return refuse({ code: "unreadable", path: "-", reason: read.error });
+    standardInput = read.value;
+  }
+  const { loadWarnings } = configuration;
+  if (line.path === "") loadWarnings.push("WARNING: the path of the configuration file is empty.");
   // Made absolute now, because `dir` changes the directory while the file is read.
-  const configFile = line.path === undefined ? "" : absolutePath(line.path);
+  const configFile = line.path ? absolutePath(line.path) : "";
   const failure = loadConfiguration(configuration, {
-    path: line.path === undefined ? undefined : configFile,
+    path: configFile === "" ? undefined : configFile,
     standardInput,
     options: line.options,
   });
@@ -54,6 +60,10 @@ export function loadStart(givenWords: readonly string[]): StartConfiguration | n
   if (problems.length > 0) {
     const reason = problems.join("\n");
     return refuse({ code: "whole", error: { code: "refused", reason } });
+  }
+  // The mistake may be in the name of the log file.
+  if (configuration.get("logfile") !== "" && received === undefined) {
+    for (const warning of loadWarnings) process.stderr.write(Buffer.from(`${warning}\n`, "latin1"));
   }
   for (const { source, target } of configuration.fileOnly.renames) commands.rename(source, target);
   // The daemon reads the same relative paths, so it must start in the original directory.
@@ -107,11 +117,23 @@ function argumentBytes(words: readonly string[]): readonly string[] {
   }
 }
 
-/** Returns an empty text if standard input is closed. */
-function readStandardInput(): string {
-  try {
-    return latin1Text(readFileSync(0));
-  } catch {
-    return "";
+const inputRetryMs = 5;
+
+/** Returns all of standard input, which is empty if it is closed, or the reason why it cannot be read. */
+function readStandardInput(): Outcome<string, string> {
+  const buffer = Buffer.allocUnsafe(64 * 1024);
+  let value = "";
+  for (;;) {
+    try {
+      const length = readSync(0, buffer);
+      if (length === 0) return { ok: true, value };
+      value += latin1Text(buffer.subarray(0, length));
+    } catch (reason) {
+      const { code } = reason as { readonly code?: string };
+      if (code === "EBADF") return { ok: true, value };
+      if (code !== "EAGAIN") return { ok: false, error: systemErrorText(reason) };
+      // Another program has made the input non-blocking, and its writer is slow.
+      Bun.sleepSync(inputRetryMs);
+    }
   }
 }

@@ -9,6 +9,8 @@
  * The base file (`b`) has the data as it was at the last rewrite; the incremental files (`i`) have all later writes, in
  * this order. History files (`h`) are no longer needed and will be deleted. The text has one character per byte.
  */
+import { cleanText } from "../base/saved-text.ts";
+import { withSlip } from "../base/typing-slips.ts";
 import { quote, splitArguments, trimLine } from "../config/quoting.ts";
 
 export interface AofFileEntry {
@@ -40,20 +42,26 @@ export function manifestName(appendFilename: string): string {
   return `${appendFilename}.manifest`;
 }
 
-export function parseManifest(text: string): AofManifest | ManifestFault {
+/** Takes the file as it was saved: see `cleanText`. */
+export function parseManifest(saved: string): AofManifest | ManifestFault {
+  const text = cleanText(saved);
   if (text === "") return { line: 0, text, reason: "Found an empty AOF manifest" };
-  const lines = text.split("\n");
-  const unended = lines.pop() as string;
+  // Blank lines are allowed, but a file of nothing else has lost its content.
+  if (trimLine(text) === "") return { line: 1, text: "", reason: invalid };
   const manifest = new ManifestParser();
-  for (const [index, line] of lines.entries()) {
+  for (const [index, line] of text.split("\n").entries()) {
     const reason = manifest.take(line);
-    if (reason !== undefined) return { line: index + 1, text: trimLine(line), reason };
-  }
-  if (unended !== "" && !unended.startsWith("#")) {
-    const reason = "The AOF manifest file contains too long line";
-    return { line: lines.length + 1, text: unended.slice(0, lineBytesMax), reason };
+    if (reason === undefined) continue;
+    const shown = trimLine(line).slice(0, lineBytesMax);
+    return { line: index + 1, text: shown, reason: withSlip(reason, shown) };
   }
   return manifest;
+}
+
+/** Returns true if a file that starts with `head` is a manifest, and not a file with commands. */
+export function beginsAsManifest(head: string): boolean {
+  const lines = cleanText(head).split("\n").map(trimLine);
+  return lines.find((line) => line !== "" && !line.startsWith("#"))?.startsWith("file") === true;
 }
 
 const invalid = "Invalid AOF manifest file format";
@@ -66,7 +74,9 @@ class ManifestParser implements AofManifest {
 
   /** Returns what is wrong with the line, or undefined. */
   take(line: string): string | undefined {
-    if (line.startsWith("#")) return undefined;
+    // Zero bytes are in the place of text that is lost.
+    if (line.includes("\0")) return invalid;
+    if (/^[ \t]*(?:#|$)/.test(line)) return undefined;
     if (line.length >= lineBytesMax) return "The AOF manifest file contains too long line";
     const words = splitArguments(trimLine(line));
     // Later versions may add more pairs of words.

@@ -139,6 +139,12 @@ describe("the log line that explains a node's end", () => {
     );
   });
 
+  test("is the wrong option, with its advice", () => {
+    const lines = ["Reading the options", ">>> 'prot'", "Bad directive", "Did you mean '--port'?"];
+    const log = `\n*** FATAL COMMAND LINE ERROR (Redis 7.0.15) ***\n${lines.join("\n")}\n`;
+    expect(lineThatExplains(log)).toBe(lines.join(": "));
+  });
+
   test("is the last line that looks like an error, else the last line", () => {
     expect(lineThatExplains("1:M # Could not create lock\n1:M # bye\n")).toBe(
       "1:M # Could not create lock",

@@ -1,6 +1,7 @@
 import { globMatch } from "../../src/base/glob.ts";
 import { Configuration } from "../../src/config/configuration.ts";
 import { type ConfigEnvironment, failure, success } from "../../src/config/directive.ts";
+import { type LoadFailure, loadFailureText } from "../../src/config/errors.ts";
 
 /** A file system for tests: a few texts under "/etc", and the directories "/", "/data" and "/etc". */
 export function fakeEnvironment(files: Readonly<Record<string, string>> = {}): ConfigEnvironment {
@@ -30,4 +31,10 @@ export function fakeEnvironment(files: Readonly<Record<string, string>> = {}): C
 
 export function newConfiguration(files: Readonly<Record<string, string>> = {}): Configuration {
   return new Configuration({ directory: "/data" }, { environment: fakeEnvironment(files) });
+}
+
+/** Returns the text of a failure without what Atoll adds to that of Redis, and with the password that Redis shows. */
+export function redisFailureText(failure: LoadFailure): ReturnType<typeof loadFailureText> {
+  const plain = failure.code === "line" ? { ...failure, redacted: undefined } : failure;
+  return loadFailureText({ ...plain, advice: [] });
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { loadFailureText } from "../../src/config/errors.ts";
 import { loadConfiguration } from "../../src/config/load.ts";
-import { newConfiguration } from "./fake-environment.ts";
+import { newConfiguration, redisFailureText } from "./fake-environment.ts";
 
 /** Configurations that redis-server 7.0.15 refused, and what it wrote to standard error after the first line. */
 const refused: { config: string; fatal: string }[] = await Bun.file(
@@ -17,7 +17,7 @@ describe("fatal errors have Redis's exact text", () => {
       expect(failed).toBeDefined();
       // SHUTDOWN has one more option.
       const reason = fatal.replace("nosave, now, force", "nosave, now, force, failover");
-      expect(loadFailureText(failed!)).toEqual({ sink: "stderr", text: headline + reason });
+      expect(redisFailureText(failed!)).toEqual({ sink: "stderr", text: headline + reason });
     });
   }
 });
@@ -93,12 +93,14 @@ test("include accepts patterns, relative to the current directory", () => {
   expect(loaded("dir /etc\n").text("dir")).toBe("/etc");
 });
 
-test("an error in an included file has that file's line number", () => {
+test("an error in an included file has that file's name and line number", () => {
   const configuration = newConfiguration({ "/etc/c": "\n\ninclude /etc/d", "/etc/d": "port x" });
   expect(loadConfiguration(configuration, { path: "/etc/c" })).toEqual({
     code: "line",
+    origin: "file",
     lineNumber: 1,
     line: "port x",
+    advice: ["The line is in /etc/d."],
     error: { code: "not-an-integer" },
   });
 });
@@ -115,21 +117,22 @@ test("an unreadable file is logged, and a file that includes itself is an error"
   });
 });
 
-test("file, standard input and options are joined to one text, with one line per option", () => {
+test("file, standard input and options are read in this order, each with its own lines", () => {
   const configuration = newConfiguration({ "/etc/c": "port 1\ntimeout 3" });
-  const sources = { path: "/etc/c", standardInput: "4\nhz 20", options: "port 5 " };
+  const sources = { path: "/etc/c", standardInput: "port 4\nhz 20", options: "port 5 " };
   expect(loadConfiguration(configuration, sources)).toBeUndefined();
-  expect(configuration.get("timeout")).toBe(34);
+  expect(configuration.get("timeout")).toBe(3);
+  const failed = loadConfiguration(newConfiguration(), { standardInput: "\nhz x" })!;
+  expect(loadFailureText(failed).text).toContain("Reading standard input, at line 2\n");
   expect([configuration.get("port"), configuration.get("hz")]).toEqual([5, 20]);
 });
 
 test("lines that are allowed only in files are kept", () => {
   const { fileOnly } = loaded(
-    'user a on >x ~*\nloadmodule /m.so 1 2\nm.limit 3\nrename-command FLUSHALL ""\nrename-command get fetch\n',
+    'user a on >x ~*\nloadmodule /m.so 1 2\nrename-command FLUSHALL ""\nrename-command get fetch\n',
   );
   expect(fileOnly.users).toEqual([["a", "on", ">x", "~*"]]);
   expect(fileOnly.modules).toEqual([["/m.so", "1", "2"]]);
-  expect([...fileOnly.moduleSettings]).toEqual([["m.limit", "3"]]);
   expect(fileOnly.renames).toEqual([
     { source: "FLUSHALL", target: "" },
     { source: "get", target: "fetch" },

@@ -42,7 +42,8 @@ describe("the manifest of an append-only file", () => {
     ["file a seq 1 type b\nfile b seq 2 type b\n", "Found duplicate base file information"],
     ["file a seq 2 type i\nfile b seq 2 type i\n", "Found a non-monotonic sequence number"],
     [`file ${"a".repeat(1024)} seq 1 type i\n`, "The AOF manifest file contains too long line"],
-    ["file a seq 1 type i", "The AOF manifest file contains too long line"],
+    ["file a seq 1 type", "Invalid AOF manifest file format"],
+    ["file a seq 1 type i\0\0\0", "Invalid AOF manifest file format"],
   ];
   for (const [text, reason] of faults) {
     test(`is refused: ${JSON.stringify(text.slice(0, 40))}`, () => {

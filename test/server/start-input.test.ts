@@ -49,7 +49,7 @@ describe("program names", () => {
 
   test("an empty path is read as an empty file", async () => {
     const { code, text } = await run(["server", "", "--bad", "1"]);
-    expect(text).toContain("at line 2\n>>> 'bad \"1\"'\nBad directive");
+    expect(text).toContain("Reading the options\n>>> 'bad \"1\"'\nBad directive");
     expect(code).toBe(1);
   });
 

@@ -2,8 +2,10 @@
  * The directory of an `atoll up` cluster. `atoll-up.json` describes the cluster. Each node has a directory with its
  * port as the name, which contains `redis.conf`, `nodes.conf`, `atoll.log` and `atoll.pid`.
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { cleanText } from "../../base/saved-text.ts";
 import { quote, splitArguments } from "../../config/quoting.ts";
 import type { NodePlace } from "./node.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
@@ -140,7 +142,7 @@ export function updateDirectories(directory: string, layout: Layout): void {
   if (home === directory) return;
   for (const place of placesOf(directory, layout)) {
     const path = join(place.directory, CONFIG);
-    const lines = readFileSync(path, "latin1").split("\n");
+    const lines = cleanText(readFileSync(path, "latin1")).split("\n");
     const old = home === undefined ? undefined : latin1(nodeDirectory(home, place.port));
     const isDirectory = (line: string, value?: string): boolean => {
       const [name, found] = splitArguments(line) ?? [];

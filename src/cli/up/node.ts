@@ -203,8 +203,8 @@ export function lineThatExplains(text: string): string {
     .split("\n")
     .map((line) => line.trim())
     .filter((line) => /\w/.test(line));
-  const config = lines.findLastIndex((line) => line.startsWith("*** FATAL CONFIG FILE ERROR"));
-  if (config >= 0) return lines.slice(config + 1, config + 4).join(": ") || (lines[config] ?? "");
+  const config = lines.findLastIndex((line) => /^\*{3} FATAL CO\w+ \w+ ERROR/.test(line));
+  if (config >= 0) return lines.slice(config + 1, config + 6).join(": ") || (lines[config] ?? "");
   const errors = lines.filter((line) =>
     /error|fatal|cannot|can't|could not|fail|panic/i.test(line),
   );

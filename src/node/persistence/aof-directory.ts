@@ -1,5 +1,6 @@
 import { latin1Text } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log.ts";
+import { slipWarnings } from "../../base/typing-slips.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { reachedPoint, type StreamPoint } from "../../persistence/aof-marks.ts";
 import {
@@ -90,6 +91,7 @@ export class AofDirectory {
         manifest.reason,
       ];
     }
+    for (const line of slipWarnings(this.manifestPath, text)) this.modules.log.warning(line);
     this.manifest = manifest;
     return undefined;
   }
