@@ -207,6 +207,9 @@ export const copiesValidMs = 3 * copiesRepeatMs;
 /** Unsent replies to a client that has not logged in. Anybody could fill the memory otherwise (CVE-2025-21605 of Redis). */
 export const unauthenticatedOutputBytesMax = 1024;
 
+/** The client looks at this much of its standard input, at most, to find the encoding and the line ends. */
+export const inputHeadBytesMax = 1024 * 1024;
+
 // HTTP.
 
 /** No route reads a body. */

@@ -79,7 +79,7 @@ function isPlainTerminal(): boolean {
 
 /** Lines that are not edited here. Only a terminal gets a prompt. */
 function plainLines(output: Output): LineSource {
-  const lines = new PipedLines();
+  const lines = new PipedLines((text) => output.printError(text));
   const hasPrompt = isatty(0);
   return {
     next: (prompt) => {

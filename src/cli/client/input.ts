@@ -4,6 +4,7 @@
  */
 import { read } from "node:fs";
 import { latin1Text } from "../../base/bytes.ts";
+import { withoutMark } from "../../base/saved-text.ts";
 import { failWith } from "./output.ts";
 
 const READ_BYTES = 64 * 1024;
@@ -46,5 +47,5 @@ export async function readLine(): Promise<string> {
     if (char === "\n") break;
     line += char;
   }
-  return line;
+  return withoutMark(line).replace(/\r$/, "");
 }

@@ -3,6 +3,7 @@ import { latin1 } from "../../../base/bytes.ts";
 import { encodeCommand } from "../connection.ts";
 import { readSome } from "../input.ts";
 import type { Session } from "../session.ts";
+import { asPlainText } from "../text-input.ts";
 
 const MARK_LENGTH = 20;
 const TIMEOUT_POLL_MS = 100;
@@ -29,7 +30,7 @@ export async function pipeInput({ connection, options, output }: Session): Promi
     }
   };
   const sendInput = async (): Promise<void> => {
-    const next = () => readSome("Error reading from stdin");
+    const next = asPlainText(() => readSome("Error reading from stdin"));
     for (let bytes = await next(); bytes !== undefined; bytes = await next()) {
       connection.sendBytes(bytes);
       await connection.flushed();
