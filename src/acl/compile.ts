@@ -1,7 +1,7 @@
 /** Turns selectors into the bytes that the engine checks commands with: see `assembly/execution/permissions.ts`. */
 import { Permit, SelectorFlag, SelectorLayout } from "../../assembly/abi.ts";
-import { concat, latin1 } from "../base/bytes.ts";
-import { findCategory } from "../commands/flags.ts";
+import { memoize } from "../base/memoize.ts";
+import { type Category, findCategory } from "../commands/flags.ts";
 import type { KeySpec } from "../commands/key-specs.ts";
 import type { CommandRow } from "../commands/row.ts";
 import {
@@ -11,16 +11,44 @@ import {
   statCount,
   statIndex,
 } from "../commands/table.ts";
+import { isLaterName } from "./later-names.ts";
 import type { Selector } from "./selector.ts";
 
-export function compileSelectors(selectors: readonly Selector[]): Uint8Array {
-  return concat([...selectors.map(compileSelector), words(0)]);
+/** A rule in the engine: its `Permit` bits and its command, and a pattern or a first argument. */
+interface Rule {
+  readonly permits: number;
+  readonly text: string;
 }
 
-function compileSelector(selector: Selector): Uint8Array {
+const ruleHeadBytes = 8;
+const endBytes = 4;
+
+export function compileSelectors(selectors: readonly Selector[]): Uint8Array {
+  const parts = selectors.map(partsOf);
+  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, endBytes));
+  let at = 0;
+  // Not with a DataView: the runtime would move each small array out of its heap for it.
+  const writeWord = (value: number): void => {
+    for (let shift = 0; shift < 32; shift += 8) bytes[at++] = value >>> shift;
+  };
+  for (const { length, flags, bitmap, rules } of parts) {
+    writeWord(length);
+    writeWord(flags);
+    bytes.set(bitmap, at);
+    at += bitmap.length;
+    for (const { permits, text } of rules) {
+      writeWord(permits);
+      writeWord(text.length);
+      for (let i = 0; i < text.length; i++) bytes[at++] = text.charCodeAt(i);
+    }
+  }
+  return bytes;
+}
+
+function partsOf(selector: Selector) {
   const { keys, channels } = selector;
   const { bitmap, firstArguments } = allowedCommands(selector);
-  const rules: Uint8Array[] = [];
+  const rules: Rule[] = [];
   let flags = 0;
   if (keys === "all") flags |= SelectorFlag.AllKeys | SelectorFlag.ReadsAllKeys;
   else {
@@ -29,52 +57,52 @@ function compileSelector(selector: Selector): Uint8Array {
   }
   if (channels === "all") flags |= SelectorFlag.AllChannels;
   else for (const pattern of channels) rules.push(patternRule(Permit.Channel, pattern));
-  for (const { row, text } of firstArguments) {
-    rules.push(rule(Permit.FirstArgument | (statIndex(row) << 16), text));
+  for (const { index, text } of firstArguments) {
+    rules.push({ permits: Permit.FirstArgument | (index << 16), text });
   }
-  const tail = concat(rules);
-  return concat([words(SelectorLayout.Rules + tail.length, flags), bitmap, tail]);
+  const ruleBytes = rules.reduce((sum, { text }) => sum + ruleHeadBytes + text.length, 0);
+  return { length: SelectorLayout.Rules + ruleBytes, flags, bitmap, rules };
 }
+
+const bitmapBytes = SelectorLayout.Rules - SelectorLayout.Commands;
 
 /** Applies the rules about commands in their order. */
 function allowedCommands({ allCommands, commands }: Selector) {
-  const bitmap = new Uint8Array(SelectorLayout.Rules - SelectorLayout.Commands);
-  bitmap.fill(allCommands ? 0xff : 0);
-  let firstArguments: { row: CommandRow; text: string }[] = [];
+  const bitmap = new Uint8Array(bitmapBytes).fill(allCommands ? 0xff : 0);
+  let firstArguments: { index: number; text: string }[] = [];
   for (const [name, isAllowed] of commands) {
-    const rows = rowsNamed(name).flatMap((row) => [row, ...row.subcommands]);
-    for (const index of rows.map(statIndex)) {
-      const [byte, bit] = [bitmap[index >> 3] as number, 1 << (index & 7)];
-      bitmap[index >> 3] = isAllowed ? byte | bit : byte & ~bit;
-    }
-    if (rows.length > 0) firstArguments = firstArguments.filter(({ row }) => !rows.includes(row));
-    else {
+    const target = name.startsWith("@") ? findCategory(name.slice(1)) : originalRow(name);
+    if (target !== undefined) {
+      const mask = maskOf(target);
+      for (let at = 0; at < bitmapBytes; at++) {
+        const old = bitmap[at] as number;
+        const bits = mask[at] as number;
+        bitmap[at] = isAllowed ? old | bits : old & ~bits;
+      }
+      firstArguments = firstArguments.filter(
+        ({ index }) => ((mask[index >> 3] as number) & (1 << (index & 7))) === 0,
+      );
+    } else if (!isLaterName(name)) {
       const [command = "", text = ""] = name.split("|");
-      firstArguments.push({ row: originalRow(command) as CommandRow, text });
+      firstArguments.push({ index: statIndex(originalRow(command) as CommandRow), text });
     }
   }
   return { bitmap, firstArguments };
 }
 
-/** Returns the rows of `@read`, `get` or `config|get`, and none for a command with its first argument. */
-function rowsNamed(name: string): readonly CommandRow[] {
-  const category = name.startsWith("@") ? findCategory(name.slice(1)) : undefined;
-  if (category !== undefined) return rowsInCategory(category);
-  const row = originalRow(name);
-  return row === undefined ? [] : [row];
-}
+/** Returns the bitmap of a category or a command, with their subcommands. */
+const maskOf = memoize((target: Category | CommandRow): Uint8Array => {
+  const mask = new Uint8Array(bitmapBytes);
+  const rows = typeof target === "string" ? rowsInCategory(target) : [target];
+  for (const index of rows.flatMap((row) => [row, ...row.subcommands]).map(statIndex)) {
+    mask[index >> 3] = (mask[index >> 3] as number) | (1 << (index & 7));
+  }
+  return mask;
+});
 
-function patternRule(permits: number, pattern: string): Uint8Array {
-  const isPrefix = /^[^*?[\\]+\*$/.test(pattern);
-  return rule(isPrefix ? permits | Permit.Prefix : permits, pattern);
-}
-
-function rule(permits: number, text: string): Uint8Array {
-  return concat([words(permits, text.length), latin1(text)]);
-}
-
-function words(...values: number[]): Uint8Array {
-  return new Uint8Array(Uint32Array.from(values).buffer);
+function patternRule(permits: number, text: string): Rule {
+  const isPrefix = /^[^*?[\\]+\*$/.test(text);
+  return { permits: isPrefix ? permits | Permit.Prefix : permits, text };
 }
 
 /** Returns two bytes for each command, by `statIndex`: the `Permit` bits that its first key needs, and its other keys. */

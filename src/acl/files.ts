@@ -1,33 +1,38 @@
 /** Users in files: the ACL file (`aclfile`), and the `user` lines of redis.conf. Error texts are those of Redis 7.0. */
-import type { Outcome } from "../config/directive.ts";
+import { cleanText } from "../base/saved-text.ts";
+import { typingSlip, withSlip } from "../base/typing-slips.ts";
+import { failure, type Outcome, success } from "../config/directive.ts";
 import { asArgument, trimLine } from "../config/quoting.ts";
 import { type ChannelDefault, hasBlanks, ruleFaults } from "./selector.ts";
 import { describeUser, newUser, type RuleFault, type User, withRules } from "./user.ts";
 
 export type Users = Map<string, User>;
 
-/** Returns the users of an ACL file, or one text that names each line with an error. */
+/**
+ * Returns the users of an ACL file, or one text that names each line with an error. `warn` is called for lines that are
+ * valid, but probably not what their author meant.
+ */
 export function parseAclFile(
   path: string,
-  text: string,
+  saved: string,
   channelDefault: ChannelDefault,
+  warn: (text: string) => void = () => {},
 ): Outcome<Users, string> {
   const users: Users = new Map();
   const errors: string[] = [];
-  for (const [index, line] of text.split("\n").map(trimLine).entries()) {
-    if (line === "" || line.startsWith("#")) continue;
-    const place = `${path}:${index + 1}`;
-    const [keyword, name, ...words] = line.split(" ");
-    if (keyword !== "user" || name === undefined) {
-      errors.push(`${place} should start with user keyword followed by the username`);
-    } else if (hasBlanks(name)) {
-      errors.push(`'${place}: username '${name}' contains invalid characters`);
-    } else if (users.has(name)) {
-      errors.push(`WARNING: Duplicate user '${name}' found on line ${index + 1}`);
+  const lines = cleanText(saved, { hasQuotes: false }).split("\n").map(trimLine);
+  for (const [index, line] of lines.entries()) {
+    if (line === "" || (line.startsWith("#") && !line.includes("\0"))) continue;
+    const read = readLine(line, channelDefault);
+    // Quotes have no meaning here, so they hide nothing.
+    const unquoted = line.replace(/["']/g, "_");
+    if (!read.ok) errors.push(withSlip(read.error(`${path}:${index + 1}`), unquoted));
+    else if (users.has(read.value.name)) {
+      errors.push(`WARNING: Duplicate user '${read.value.name}' found on line ${index + 1}`);
     } else {
-      const user = withRules(newUser(channelDefault), words.map(trimLine), channelDefault);
-      if (user.ok) users.set(name, user.value);
-      else errors.push(`${place}: ${faultText(user.error)}`);
+      users.set(read.value.name, read.value.user);
+      const slip = read.value.hasTab ? tabSlip : typingSlip(unquoted);
+      if (slip !== undefined) warn(`WARNING: line ${index + 1} of ${path} ${slip}`);
     }
   }
   if (errors.length === 0) return { ok: true, value: users };
@@ -37,10 +42,45 @@ export function parseAclFile(
   return { ok: false, error: errors.join(". ") };
 }
 
+const tabSlip = "has a tab that is read as part of a password, because what follows it is no rule.";
+
+/** The error is a function of the line's place. `hasTab`: a word contains one. */
+type ReadLine = Outcome<{ name: string; user: User; hasTab: boolean }, (place: string) => string>;
+
+/**
+ * Any blanks separate words. Redis splits at each single space instead, so that a password may contain a tab and a name
+ * may be empty. Lines that need this are read that way.
+ */
+function readLine(line: string, channelDefault: ChannelDefault): ReadLine {
+  const asRedis = (): ReadLine => readWords(line.split(" ").map(trimLine), channelDefault);
+  const unnamed = line.startsWith("user  ") ? asRedis() : undefined;
+  if (unnamed?.ok) return unnamed;
+  const read = readWords(line.split(/[ \t]+/).map(trimLine), channelDefault);
+  const withTabs = !read.ok && line.includes("\t") ? asRedis() : undefined;
+  return withTabs?.ok ? withTabs : read;
+}
+
+function readWords(
+  [keyword, name, ...words]: readonly string[],
+  channelDefault: ChannelDefault,
+): ReadLine {
+  if (keyword !== "user" || name === undefined) {
+    return failure((place) => `${place} should start with user keyword followed by the username`);
+  }
+  if (hasBlanks(name)) {
+    return failure((place) => `'${place}: username '${name}' contains invalid characters`);
+  }
+  const user = withRules(newUser(channelDefault), words, channelDefault);
+  if (!user.ok) return failure((place) => `${place}: ${faultText(user.error)}`);
+  return success({ name, user: user.value, hasTab: words.some((word) => /^>.*\t/.test(word)) });
+}
+
 /** Only rules about commands are shown. Any other word might be a password. */
 function faultText({ rule, reason }: RuleFault): string {
+  // After a no-break space, the word continues with the next rules.
+  const [shown] = rule.split(/(?<=[<>])/);
   const isShown = reason === ruleFaults.unknownName;
-  return isShown ? `Error in applying operation '${rule}': ${reason}` : reason;
+  return isShown ? `Error in applying operation '${shown}': ${reason}` : reason;
 }
 
 /** Returns the lines of ACL LIST, which are those of an ACL file. */

@@ -5,6 +5,7 @@
 import { Permit } from "../../assembly/abi.ts";
 import { findCategory } from "../commands/flags.ts";
 import { originalRow } from "../commands/table.ts";
+import { isLaterName } from "./later-names.ts";
 
 /** Why a rule is refused, in the words of Redis. */
 export const ruleFaults = {
@@ -17,6 +18,9 @@ export const ruleFaults = {
   badHash:
     "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters",
   openParenthesis: "Unmatched parenthesis in selector definition",
+  databases:
+    "Atoll cannot restrict a user to some databases ('db=', 'resetdbs'). Without that rule, the user " +
+    "has the same rights in all of them",
 } as const;
 
 function afterAll(what: string, list: string): string {
@@ -44,6 +48,15 @@ export function emptySelector(channelDefault: ChannelDefault): Selector {
   return { allCommands: false, commands: new Map(), keys: new Map(), channels };
 }
 
+export function copySelector({ allCommands, commands, keys, channels }: Selector): Selector {
+  return {
+    allCommands,
+    commands: new Map(commands),
+    keys: keys === "all" ? keys : new Map(keys),
+    channels: channels === "all" ? channels : new Set(channels),
+  };
+}
+
 export function allowsEverything({ allCommands, commands, keys, channels }: Selector): boolean {
   return allCommands && commands.size === 0 && keys === "all" && channels === "all";
 }
@@ -65,7 +78,9 @@ export function applySelectorRule(selector: Selector, rule: string): string | un
   else if (/^[~%]/.test(rule)) return addKeys(selector, rule);
   else if (rule.startsWith("&")) return addChannels(selector, rule.slice(1));
   else if (/^[+-]/.test(rule)) return addCommands(selector, word.slice(1), rule[0] === "+");
-  else return ruleFaults.syntax;
+  else if (word === "resetdbs" || word.startsWith("db=")) return ruleFaults.databases;
+  // Valkey writes `alldbs` for each user. It is true of all users here.
+  else if (word !== "alldbs") return ruleFaults.syntax;
   return undefined;
 }
 
@@ -111,6 +126,7 @@ function addCommands(
 }
 
 function nameFault(name: string, isAllowed: boolean): string | undefined {
+  if (isLaterName(name)) return undefined;
   if (name.startsWith("@")) return findCategory(name.slice(1)) ? undefined : ruleFaults.unknownName;
   if (originalRow(name) !== undefined) return undefined;
   // What remains is a command with its first argument, such as `select|0`. That can only be allowed.

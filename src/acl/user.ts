@@ -8,6 +8,7 @@ import { quote, splitArguments } from "../config/quoting.ts";
 import {
   applySelectorRule,
   type ChannelDefault,
+  copySelector,
   emptySelector,
   ruleFaults,
   type Selector,
@@ -52,12 +53,23 @@ export function withRules(
 ): Outcome<User, RuleFault> {
   const rules = joinSelectors(words);
   if (!rules.ok) return rules;
-  const user = structuredClone(original);
+  const user = copyUser(original);
   for (const rule of rules.value) {
     const reason = applyRule(user, rule, channelDefault);
     if (reason !== undefined) return { ok: false, error: { rule, reason } };
   }
   return { ok: true, value: user };
+}
+
+/** Rules never change a selector in parentheses, so the copy shares those. */
+function copyUser(user: User): User {
+  const { passwords } = user;
+  const [root, ...others] = user.selectors;
+  return {
+    ...user,
+    passwords: passwords === "nopass" ? passwords : new Set(passwords),
+    selectors: [copySelector(root), ...others],
+  };
 }
 
 /** Makes one rule of all words from an opening to a closing parenthesis. */

@@ -2,6 +2,7 @@ import { ClientFlag, Denial, DenialContext, Region } from "../../../assembly/abi
 import { compileSelectors, keyPermits } from "../../acl/compile.ts";
 import type { Users } from "../../acl/files.ts";
 import { AclLog, type Denied } from "../../acl/log.ts";
+import { type PackedUser, packUser, unpackUser } from "../../acl/packed-user.ts";
 import { allowsEverything } from "../../acl/selector.ts";
 import { acceptsPassword, defaultUser, isOpen, mayListen, type User } from "../../acl/user.ts";
 import { latin1Text } from "../../base/bytes.ts";
@@ -27,8 +28,15 @@ export interface AccessHost {
 }
 
 interface Account {
-  readonly user: User;
+  /** Packed until it is needed by name, as for a login. */
+  user: User | PackedUser;
   readonly permissions: PermissionsHandle;
+}
+
+const garbagePerUser = 4;
+
+function userOf({ user }: Account): User {
+  return typeof user === "string" ? unpackUser(user) : user;
 }
 
 /**
@@ -37,6 +45,8 @@ interface Account {
  */
 export class AccessControl {
   readonly log = new AclLog();
+  /** The garbage that work on users has left so far, in units of what a closed connection leaves. */
+  garbage = 0;
   private accounts = new Map<string, Account>([
     ["default", { user: defaultUser(""), permissions: unrestricted }],
   ]);
@@ -47,16 +57,25 @@ export class AccessControl {
   // Users.
 
   user(name: string): User | undefined {
-    return this.accounts.get(name)?.user;
+    const account = this.accounts.get(name);
+    if (account === undefined) return undefined;
+    account.user = userOf(account);
+    return account.user;
   }
 
   get defaultUser(): User {
-    return this.account("default").user;
+    return this.user("default") as User;
+  }
+
+  /** Returns the names of all users, sorted. */
+  names(): string[] {
+    return [...this.accounts.keys()].sort();
   }
 
   /** Returns all users, sorted by name. */
   users(): Users {
-    return new Map([...this.accounts.keys()].sort().map((name) => [name, this.account(name).user]));
+    this.garbage += this.accounts.size * garbagePerUser;
+    return new Map(this.names().map((name) => [name, userOf(this.account(name))]));
   }
 
   /** Adds or replaces a user. Returns false, and changes nothing, when memory is short. */
@@ -116,13 +135,15 @@ export class AccessControl {
   }
 
   private compile(user: User): Account | undefined {
-    if (user.selectors.some(allowsEverything)) return { user, permissions: unrestricted };
+    this.garbage += garbagePerUser;
+    if (user.selectors.some(allowsEverything))
+      return { user: packUser(user), permissions: unrestricted };
     const { engine } = this.node;
     // Not at the start, which most servers would pay for without need.
     if (!this.hasKeyPermits) engine.permissions.setKeyPermits(keyPermits());
     this.hasKeyPermits = true;
     const permissions = engine.permissions.add(compileSelectors(user.selectors));
-    return permissions === undefined ? undefined : { user, permissions };
+    return permissions === undefined ? undefined : { user: packUser(user), permissions };
   }
 
   private release(accounts: Iterable<Account>): void {
@@ -162,9 +183,9 @@ export class AccessControl {
   }
 
   private updateClients(name: string): void {
-    const { user } = this.account(name);
     for (const client of this.node.clients) {
       if (client.user !== name) continue;
+      const user = this.user(name) as User;
       if (this.mayKeepSubscriptions(client, user)) this.assign(client, name, client.authenticated);
       else this.disconnect(client);
     }

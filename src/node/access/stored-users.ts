@@ -66,7 +66,9 @@ export function loadAclFile(node: Node): string | undefined {
   const path = configuration.get("aclfile");
   const file = configuration.environment.readFile(path);
   if (!file.ok) return `Error loading ACLs, opening file '${path}': ${file.error}`;
-  const users = parseAclFile(path, file.value, configuration.get("acl-pubsub-default"));
+  const users = parseAclFile(path, file.value, configuration.get("acl-pubsub-default"), (text) =>
+    node.log.warning(text),
+  );
   return users.ok ? install(node, users.value) : users.error;
 }
 

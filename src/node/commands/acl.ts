@@ -41,7 +41,7 @@ export const aclHandler: Handler = container({
   getuser: getUser,
   deluser: deleteUsers,
   list: ({ node }) => bulks(aclFileLines(node.access.users()).map(latin1)),
-  users: ({ node }) => bulks([...node.access.users().keys()].map(latin1)),
+  users: ({ node }) => bulks(node.access.names().map(latin1)),
   whoami: ({ client }) => (client.user === undefined ? nullValue : text(client.user)),
   cat: listCategory,
   genpass: generatePassword,

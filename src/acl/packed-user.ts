@@ -1,0 +1,53 @@
+/** A user as one string, which needs a fifth of the memory of its maps and sets. Most of many users are rarely needed. */
+import type { Selector } from "./selector.ts";
+import type { User } from "./user.ts";
+
+export type PackedUser = string;
+
+type PackedSelector = [
+  allCommands: boolean,
+  commands: [string, boolean][],
+  keys: [string, number][] | "all",
+  channels: string[] | "all",
+];
+
+type Fields = [
+  isEnabled: boolean,
+  passwords: string[] | "nopass",
+  payloadFlag: NonNullable<User["payloadFlag"]> | null,
+  selectors: PackedSelector[],
+];
+
+export function packUser({ isEnabled, passwords, payloadFlag, selectors }: User): PackedUser {
+  const fields: Fields = [
+    isEnabled,
+    passwords === "nopass" ? passwords : [...passwords],
+    payloadFlag ?? null,
+    selectors.map(({ allCommands, commands, keys, channels }) => [
+      allCommands,
+      [...commands],
+      keys === "all" ? keys : [...keys],
+      channels === "all" ? channels : [...channels],
+    ]),
+  ];
+  return JSON.stringify(fields);
+}
+
+export function unpackUser(packed: PackedUser): User {
+  const [isEnabled, passwords, payloadFlag, selectors] = JSON.parse(packed) as Fields;
+  return {
+    isEnabled,
+    passwords: passwords === "nopass" ? passwords : new Set(passwords),
+    ...(payloadFlag === null ? {} : { payloadFlag }),
+    selectors: selectors.map(unpackSelector) as User["selectors"],
+  };
+}
+
+function unpackSelector([allCommands, commands, keys, channels]: PackedSelector): Selector {
+  return {
+    allCommands,
+    commands: new Map(commands),
+    keys: keys === "all" ? keys : new Map(keys),
+    channels: channels === "all" ? channels : new Set(channels),
+  };
+}
