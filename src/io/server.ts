@@ -1,5 +1,6 @@
 import { Stat } from "../../assembly/abi.ts";
 import type { Logger } from "../base/log.ts";
+import { slipWarnings } from "../base/typing-slips.ts";
 import { redisVersion } from "../base/version.ts";
 import { NodeFlag } from "../cluster/bus/message.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -110,6 +111,7 @@ class Server {
     this.log.level = configuration.get("loglevel");
     this.supervision = Supervision.begin(configuration.get("supervised"), this.log);
     this.logStart();
+    for (const warning of configuration.loadWarnings) this.log.warning(warning);
     for (const warning of missingFeatureWarnings(configuration)) this.log.warning(warning);
     const random = crypto.getRandomValues(new Uint32Array(2));
     const clock = new SystemClock();
@@ -256,6 +258,9 @@ class Server {
     const store = new ClusterFile(absolutePath(configuration.get("cluster-config-file")), (bytes) =>
       node.diskWrites.add("nodes_conf", bytes),
     );
+    const text = configuration.environment.readFile(configuration.get("cluster-config-file"));
+    if (text.ok)
+      for (const line of slipWarnings("the cluster config file", text.value)) log.warning(line);
     const opened = store.open();
     if ("failure" in opened) {
       log.warning(opened.failure);
@@ -374,7 +379,11 @@ class Server {
   private runCron(): void {
     const { cron } = this.node;
     const garbage = new GarbageWatch(
-      () => this.listener.acceptedCount + (this.http?.garbage ?? 0) + (this.bus?.openedCount ?? 0),
+      () =>
+        this.listener.acceptedCount +
+        (this.http?.garbage ?? 0) +
+        (this.bus?.openedCount ?? 0) +
+        this.node.access.garbage,
     );
     const oomScore = new OomScore(this.node);
     const tick = (): void => {
