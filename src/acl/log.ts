@@ -1,6 +1,6 @@
 /** ACL LOG: the latest refused commands and failed logins. */
 
-export type DenialReason = "auth" | "command" | "key" | "channel";
+export type DenialReason = "auth" | "command" | "key" | "channel" | "tls-cert";
 
 export interface Denied {
   readonly reason: DenialReason;

@@ -8,8 +8,9 @@ import { persistenceDirectives } from "./directives/persistence.ts";
 import { replicationDirectives } from "./directives/replication.ts";
 import { securityDirectives } from "./directives/security.ts";
 import { typeDirectives } from "./directives/types.ts";
+import { directivesWithoutEffect } from "./directives/without-effect.ts";
 
-/** All directives of Redis 7.0.15 that have a value, and those of Atoll, by primary name. */
+/** All directives with a value of Redis up to 8.8, of Valkey up to 9.1 and of Atoll, by primary name. */
 export const directives = {
   ...networkDirectives,
   ...tlsDirectives,
@@ -22,6 +23,7 @@ export const directives = {
   ...clusterDirectives,
   ...typeDirectives,
   ...observationDirectives,
+  ...directivesWithoutEffect,
 };
 
 export type Directives = typeof directives;
@@ -31,7 +33,7 @@ export type StoredOf<Name extends DirectiveName> =
 export type ReadOf<Name extends DirectiveName> =
   Directives[Name] extends Directive<infer _Stored, infer Read> ? Read : never;
 
-/** One name of a directive in CONFIG: its primary name or its older alias. */
+/** One name of a directive in CONFIG: its primary name or its alias. */
 export interface DirectiveEntry {
   /** Spelt as in Redis, in lower case. */
   readonly shownName: string;

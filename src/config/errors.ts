@@ -38,9 +38,9 @@ const plainTexts = {
   percentiles: "Invalid latency-tracking-info-percentiles parameters",
   "percentiles-range":
     "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]",
-  "active-defrag":
-    "Active defragmentation cannot be enabled: it requires a Redis server compiled with a modified " +
-    "Jemalloc like the one shipped by default with the Redis source distribution",
+  "peer-names":
+    "tls-expected-peer-name needs at least one name in ASCII, and no whitespace but spaces",
+  "zone-characters": "availability-zone can't contain control characters",
   "dbfilename-path": "dbfilename can't be a path, just a filename",
   "dbfilename-length": "dbfilename can't be longer than 255 bytes",
   "appendfilename-empty": "appendfilename can't be empty",

@@ -50,22 +50,18 @@ export const portNumber = range(0n, 65535n);
 
 const yesNo = lazily(() => boolean());
 
-export function yesOrNo(
-  initial: boolean,
-  flags: DirectiveFlags & { readonly schema?: () => Schema<boolean> } = {},
-): Directive<boolean> {
-  const schema = flags.schema ?? yesNo;
+export function yesOrNo(initial: boolean, flags: DirectiveFlags = {}): Directive<boolean> {
   return {
     kind: "boolean",
     flags,
     unit: undefined,
     initial,
-    schema,
+    schema: yesNo,
     multiple: false,
     parse(words) {
       const word = words[0]!.toLowerCase();
       if (word !== "yes" && word !== "no") return failure({ code: "not-yes-or-no" });
-      return checked(schema(), word === "yes");
+      return success(word === "yes");
     },
     format: (value) => (value ? "yes" : "no"),
     read: (value) => value,
@@ -117,6 +113,21 @@ export function memory(
       return value === undefined ? failure({ code: "not-memory" }) : within(bounds, value);
     },
     rewrite: (value) => [{ text: formatMemory(value), forced: value !== BigInt(initial) }],
+  };
+}
+
+/** A number of bytes for which Redis reads no units, so CONFIG REWRITE writes none. */
+export function plainBytes(initial: number, flags: DirectiveFlags = {}): Directive<bigint, number> {
+  const { rewrite } = integer(initial, natural64, "bytes");
+  return { ...memory(initial, natural64, flags), rewrite };
+}
+
+/** A number of bytes, or -1 for no limit. */
+export function memoryOrUnlimited(initial: number): Directive<bigint, number> {
+  const bytes = memory(initial, range(-1n, int64Max));
+  return {
+    ...bytes,
+    parse: (words, context) => (words[0] === "-1" ? success(-1n) : bytes.parse(words, context)),
   };
 }
 
@@ -201,9 +212,10 @@ export function enumeration<const Choice extends string>(
     schema,
     multiple: false,
     parse(words) {
-      const result = checked(schema(), words[0]!.toLowerCase());
-      if (!result.ok) return result;
-      return success(options.synonyms?.[result.value] ?? result.value);
+      const word = words[0]!.toLowerCase();
+      const chosen = choices.find((known) => known.toLowerCase() === word);
+      if (chosen === undefined) return failure({ code: "not-one-of", choices });
+      return success(options.synonyms?.[chosen] ?? chosen);
     },
     format: (value) => value,
     read: (value) => value,

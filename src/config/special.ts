@@ -11,7 +11,7 @@ import {
   type Schema,
   success,
 } from "./directive.ts";
-import { formatEventClasses, parseEventClasses } from "./keyspace-events.ts";
+import { formatEventClasses, parseEventClasses, shortEventClasses } from "./keyspace-events.ts";
 import { formatMemory, parseLooseInteger, parseMemory } from "./numbers.ts";
 import { asArgument, quote } from "./quoting.ts";
 
@@ -300,7 +300,7 @@ function trimmedDecimal(value: number): string {
   return value.toFixed(6).replace(/\.?0+$/, "");
 }
 
-const exitFlags = ["default", "save", "nosave", "now", "force", "failover"] as const;
+const exitFlags = ["default", "save", "nosave", "now", "force", "safe", "failover"] as const;
 export type ExitFlag = Exclude<(typeof exitFlags)[number], "default">;
 
 /** Options of the SHUTDOWN that a signal causes. An empty list is shown as `default`. */
@@ -311,7 +311,7 @@ export function exitModifiers(): Directive<readonly ExitFlag[]> {
     flags: {},
     unit: undefined,
     initial: [],
-    schema: lazily(() => array(choice(["save", "nosave", "now", "force", "failover"]))),
+    schema: lazily(() => array(choice(["save", "nosave", "now", "force", "safe", "failover"]))),
     multiple: true,
     parse(words): Parsed<readonly ExitFlag[]> {
       const given = words.map((word) => word.toLowerCase());
@@ -356,7 +356,7 @@ export function eventClasses(): Directive<string> {
     },
     format: formatEventClasses,
     read: (letters) => letters,
-    rewrite: (letters) => [{ text: quote(formatEventClasses(letters)), forced: letters !== "" }],
+    rewrite: (letters) => [{ text: quote(shortEventClasses(letters)), forced: letters !== "" }],
     normalize: (letters) => letters,
   };
 }

@@ -27,7 +27,8 @@ export function createApp(modules: HttpModules): Hono<HttpEnv> {
     context.text("Not found. Use GET with /metrics, /healthz or /readyz.\n", 404),
   );
   app.onError((error, context) => {
-    node.log.warning(`Error in an HTTP request: ${error.stack ?? error.message}`);
+    const report = `Error in an HTTP request: ${error.stack ?? error.message}`;
+    for (const line of report.split("\n")) node.log.warning(line);
     return context.text("Internal error. See the server's log.\n", 500);
   });
   return app;

@@ -39,6 +39,8 @@ export interface ClientSocketEvents {
    */
   onReturned(bytes: Uint8Array, offset: number, length: number): void;
   onClose(): void;
+  /** Called when a TLS handshake has ended, before any input. The function returns the peer's certificate. */
+  onSecured?(certificate: () => Uint8Array | undefined): void;
   /** Called while reading is paused: the peer has stopped sending, but what has already arrived is still unread. */
   onPeerDone(): void;
   /**

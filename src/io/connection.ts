@@ -1,6 +1,7 @@
 import type { InputRegion } from "../engine/memory.ts";
 import type { Client, ClientLink } from "../node/clients/client.ts";
 import type { Node } from "../node/node.ts";
+import { logInByCertificate } from "./certificate-login.ts";
 import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 
 /** Unsent bytes are kept in blocks of at least this size, so that small replies to a slow peer share one. */
@@ -124,6 +125,11 @@ export class Connection implements ClientLink, ClientSocketEvents {
       : this.node.execution.directInput(this.client);
   }
 
+  onSecured(certificate: () => Uint8Array | undefined): void {
+    const { client } = this;
+    if (client !== undefined && !client.closed) logInByCertificate(this.node, client, certificate);
+  }
+
   onDirectInput(length: number): void {
     if (this.client !== undefined) this.node.execution.receiveDirect(this.client, length);
   }
@@ -165,7 +171,7 @@ export class Connection implements ClientLink, ClientSocketEvents {
   onClose(): void {
     const { client, node } = this;
     if (client !== undefined && !client.closed && !this.ending && node.log.shows("verbose")) {
-      const description = node.clients.describe(client);
+      const description = node.clients.describeForLog(client);
       node.log.verbose(`Client closed connection ${description}`);
     }
     this.socketClosed = true;

@@ -13,6 +13,7 @@ import type { SocketAddress } from "./epoll/system-calls.ts";
 import { codeOf, type Listening, listenOnAll, listenOnPath } from "./listen.ts";
 import { pathBytes } from "./path.ts";
 import { isDisconnected, throwLater } from "./socket.ts";
+import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
 const portDirectives = { TCP: "port", TLS: "tls-port" } as const;
@@ -102,6 +103,11 @@ export class Listener {
       );
       this.unix = this.polled(listening, "unix");
       this.unixPath = path;
+      const groupFault = setSocketGroup(file, configuration.get("unixsocketgroup"));
+      if (groupFault !== undefined) {
+        log.warning(groupFault);
+        return false;
+      }
       const permissions = configuration.get("unixsocketperm");
       if (permissions !== 0) chmodSync(file, permissions);
       return true;

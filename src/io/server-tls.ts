@@ -1,9 +1,10 @@
 /** The server's `tls-*` directives: loads the certificates, and decides which connections use them. */
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { directiveNames } from "../config/directives.ts";
 import { createTlsContext } from "../tls/context.ts";
+import { expectingNames } from "../tls/peer-names.ts";
 import {
   defaultVersions,
   type OpenSession,
@@ -23,6 +24,9 @@ export class ServerTls {
   readonly expiryMs = new Map<TlsRole["side"], number>();
   private contexts: Record<TlsRole["side"], TlsContext> | undefined;
   private nextBusWarningMs = 0;
+  /** For `tls-auto-reload-interval`: the state of the files that are loaded, and when it was last compared. */
+  private loadedFiles = "";
+  private comparedMs = 0;
 
   constructor(
     private readonly configuration: Configuration,
@@ -38,9 +42,10 @@ export class ServerTls {
     directive: "tls-cluster" | "tls-replication",
     side: TlsRole["side"],
   ): OpenSession | undefined {
-    return this.configuration.get(directive)
-      ? this.opener({ side, peerCheck: "yes", neverResumes: true })
-      : undefined;
+    if (!this.configuration.get(directive)) return undefined;
+    const open = this.opener({ side, peerCheck: "yes", neverResumes: true });
+    const names = this.configuration.get("tls-expected-peer-name").match(/[^ ]+/g);
+    return names === null ? open : expectingNames(open, names);
   }
 
   private opener(role: TlsRole): OpenSession {
@@ -65,10 +70,21 @@ export class ServerTls {
     );
   }
 
+  /** Called by the cron. Files that do not load, such as a new certificate with the old key, are tried again. */
+  reloadIfChanged(): void {
+    const intervalMs = this.configuration.get("tls-auto-reload-interval") * 1000;
+    if (intervalMs === 0 || this.contexts === undefined) return;
+    if (performance.now() < this.comparedMs + intervalMs) return;
+    this.comparedMs = performance.now();
+    if (filesState(this.configuration) !== this.loadedFiles) this.load();
+  }
+
   /** Reads the files if TLS is on. If that fails, logs the reason, keeps the old certificates, and returns false. */
   load(): boolean {
     const { configuration, log, contexts: old } = this;
     if (configuration.get("tls-port") === 0 && !hasTlsPeers(configuration)) return true;
+    // Taken first, so that a file that changes meanwhile is loaded again.
+    const files = filesState(configuration);
     let server: TlsContext | undefined;
     try {
       const settings = serverSettings(configuration);
@@ -86,6 +102,7 @@ export class ServerTls {
       log.warning(path === undefined ? message : toLatin1(message));
       return false;
     }
+    this.loadedFiles = files;
     old?.server.close();
     old?.client.close();
     log.notice(`TLS certificates loaded, using ${server.library}`);
@@ -109,6 +126,30 @@ export class ServerTls {
       this.log.warning(`Cannot read the dates of ${certFile}: ${(reason as Error).message}`);
     }
   }
+}
+
+const fileDirectives = [
+  "tls-cert-file",
+  "tls-key-file",
+  "tls-client-cert-file",
+  "tls-client-key-file",
+  "tls-dh-params-file",
+  "tls-ca-cert-file",
+  "tls-ca-cert-dir",
+] as const;
+
+/** Returns a text that changes when a file is written or replaced, also behind a symbolic link. */
+function filesState(configuration: Configuration): string {
+  const stateOf = (path: string): string => {
+    try {
+      const { ino, size, ctimeMs } = statSync(pathBytes(path));
+      return `${ino} ${size} ${ctimeMs}`;
+    } catch {
+      return "";
+    }
+  };
+  const paths = fileDirectives.map((name) => configuration.get(name)).filter((path) => path !== "");
+  return paths.map(stateOf).join();
 }
 
 function hasTlsPeers(configuration: Configuration): boolean {

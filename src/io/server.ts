@@ -36,6 +36,7 @@ import { type EventLoop, runtimeLoop } from "./event-loop.ts";
 import { GarbageWatch } from "./garbage-collection.ts";
 import { HttpPort } from "./http-port.ts";
 import { Listener } from "./listener.ts";
+import { configureLog } from "./log-settings.ts";
 import { loadLogSystem } from "./log-system.ts";
 import { OomScore } from "./oom-score.ts";
 import { limitMaxClients } from "./open-files.ts";
@@ -108,7 +109,7 @@ class Server {
     const logFile = configuration.get("logfile");
     this.logPath = logFile === "" ? "" : absolutePath(logFile);
     this.log = startLogger(this.logSystem, () => this.logPath);
-    this.log.level = configuration.get("loglevel");
+    configureLog(this.log, configuration);
     this.supervision = Supervision.begin(configuration.get("supervised"), this.log);
     this.logStart();
     for (const warning of configuration.loadWarnings) this.log.warning(warning);
@@ -391,6 +392,7 @@ class Server {
       this.compiler.check();
       garbage.check();
       oomScore.followRole();
+      this.tls.reloadIfChanged();
       this.http?.limitConnections();
       this.loop.after(cron.intervalMs, tick, cron.slackMs);
     };
@@ -416,6 +418,7 @@ class Server {
       save: flags.includes("nosave") ? "nosave" : flags.includes("save") ? "save" : "default",
       now: flags.includes("now"),
       force: flags.includes("force"),
+      safe: flags.includes("safe"),
       failover:
         flags.includes("failover") ||
         (signal === "SIGTERM" && this.configuration.get("cluster-failover-on-shutdown")),

@@ -31,7 +31,10 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
     this.fd = socket.fd;
     this.outbox = modules.outbox;
     this.stream = new TlsStream(modules.openSession, socket, {
-      onEstablished: modules.onEstablished,
+      onEstablished: () => {
+        modules.onEstablished();
+        this.events?.onSecured?.(() => this.stream.peerCertificate());
+      },
       onData: (bytes) => this.events?.onData(bytes),
       onDrain: () => this.events?.onDrain(),
       onFault: (reason) => modules.onFault(reason, this.stream.isEstablished),

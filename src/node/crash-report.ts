@@ -22,7 +22,7 @@ const parts: Readonly<Record<string, (node: Node, nowMs: number) => Iterable<str
     }
   },
   CLIENTS: ({ clients }) =>
-    [...clients].slice(0, clientsMax).map((client) => clients.describe(client)),
+    [...clients].slice(0, clientsMax).map((client) => clients.describeForLog(client)),
 };
 
 /** Yields the lines one by one, the most important first: the state is damaged, so any part may fail. */
@@ -49,13 +49,16 @@ function* currentCommand(node: Node): Generator<string> {
     yield "No client was being served.";
     return;
   }
-  yield clients.describe(execution.current);
+  yield clients.describeForLog(execution.current);
   const argv = engine.arguments(Logged.Arguments);
   const row = modules.commands.lookupLine(argv);
   // Which arguments of an unknown command are secret is not known.
   if (row === undefined) return;
   const shown = shorten({ argv: withoutSecrets(row, argv), count: engine.argumentCount });
-  yield* shown.map((argument, index) => `argv[${index}]: ${quote(latin1Text(argument))}`);
+  for (const [index, argument] of shown.entries()) {
+    const text = quote(latin1Text(argument));
+    yield `argv[${index}]: ${index === 0 ? text : node.log.userData(text)}`;
+  }
 }
 
 /** WebAssembly does not show the processor's registers. The words of the current call and client take their place. */

@@ -121,6 +121,8 @@ export interface ClusterHooks {
    * taken over, or has not in time.
    */
   stepDown(done: () => void): boolean;
+  /** True if this node is a primary with slots. */
+  readonly hasSlots: boolean;
   /** Saves the cluster's file before the process ends. */
   onShutdown(): void;
 }

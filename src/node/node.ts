@@ -352,7 +352,7 @@ export class Node implements ExecutionHost {
 
   /** Closes a client for exceeding its output limit. */
   closeForOutputLimit(client: Client): void {
-    const description = this.clients.describe(client);
+    const description = this.clients.describeForLog(client);
     this.log.warning(
       `Client ${description} scheduled to be closed ASAP for overcoming of output buffer limits.`,
     );

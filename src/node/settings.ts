@@ -1,8 +1,9 @@
 /** Passes the configuration to the engine and the node, at the start and after each CONFIG SET. */
 import { Notify } from "../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
-import type { DirectiveName } from "../config/directives.ts";
+import type { DirectiveName, ReadOf } from "../config/directives.ts";
 import type { Node } from "./node.ts";
+import { refuseUnsafeSettings } from "./unsupported-settings.ts";
 
 /** Engine settings that have the value of a directive; yes and no become 1 and 0. */
 const engineSettings = [
@@ -43,12 +44,15 @@ const commandLogs = [
   ["largeReplies", "commandlog-reply-larger-than", "commandlog-large-reply-max-len"],
 ] as const;
 
-const policies: Readonly<Record<string, MaxMemoryPolicy>> = {
+/** The engine does not record when a key was last changed, so "least recently modified" uses the last access. */
+const policies: Readonly<Record<ReadOf<"maxmemory-policy">, MaxMemoryPolicy>> = {
   noeviction: MaxMemoryPolicy.NoEviction,
   "allkeys-lru": MaxMemoryPolicy.AllKeysLru,
+  "allkeys-lrm": MaxMemoryPolicy.AllKeysLru,
   "allkeys-lfu": MaxMemoryPolicy.AllKeysLfu,
   "allkeys-random": MaxMemoryPolicy.AllKeysRandom,
   "volatile-lru": MaxMemoryPolicy.VolatileLru,
+  "volatile-lrm": MaxMemoryPolicy.VolatileLru,
   "volatile-lfu": MaxMemoryPolicy.VolatileLfu,
   "volatile-random": MaxMemoryPolicy.VolatileRandom,
   "volatile-ttl": MaxMemoryPolicy.VolatileTtl,
@@ -80,7 +84,7 @@ function applyHotKeys({ configuration, engine, hotKeys }: Node): void {
 }
 
 /**
- * Applies the configuration to the engine and to `node.tuning`, now and after each CONFIG SET. Directives of sockets,
+ * Applies the configuration to the engine and to `node.tuning`, now and after each CONFIG SET. Directives of the log, sockets,
  * replication and the cluster are applied in the files of those.
  */
 export function applySettings(node: Node): void {
@@ -93,6 +97,7 @@ export function applySettings(node: Node): void {
     });
   };
 
+  refuseUnsafeSettings(configuration);
   for (const [name, setting] of engineSettings) {
     listen([name], () => engine.setSetting(setting, Number(configuration.get(name))));
   }
@@ -101,8 +106,7 @@ export function applySettings(node: Node): void {
     node.memoryWatch.checkConfigured();
   });
   listen(["maxmemory-policy"], () => {
-    const policy = policies[configuration.get("maxmemory-policy")];
-    engine.setSetting(Setting.MaxMemoryPolicy, policy ?? MaxMemoryPolicy.NoEviction);
+    engine.setSetting(Setting.MaxMemoryPolicy, policies[configuration.get("maxmemory-policy")]);
   });
 
   listen(["rdb-load-unknown"], () => {
@@ -121,12 +125,19 @@ export function applySettings(node: Node): void {
       node[log].configure(configuration.get(threshold), configuration.get(length));
     });
   }
+  listen(["slowlog-entry-max-argc", "slowlog-entry-max-string-len"], () => {
+    node.slowlog.limits = {
+      argumentsMax: configuration.get("slowlog-entry-max-argc"),
+      argumentBytesMax: configuration.get("slowlog-entry-max-string-len"),
+    };
+  });
   listen(["hotkeys-top-k", "hotkeys-sampling-percentage", "hotkeys-window-seconds"], () =>
     applyHotKeys(node),
   );
   listen(["cluster-slot-stats-enabled"], () => {
     const isOn =
-      configuration.get("cluster-slot-stats-enabled") && configuration.get("cluster-enabled");
+      configuration.get("cluster-enabled") &&
+      configuration.get("cluster-slot-stats-enabled").some((measure) => measure !== "mem");
     node.slotUsage.setEnabled(isOn);
     engine.setSetting(Setting.SlotStats, isOn ? 1 : 0);
   });
@@ -154,9 +165,6 @@ export function applySettings(node: Node): void {
     if ((wanted & (Notify.Keyspace | Notify.Keyevent)) === 0) wanted = 0;
     node.tuning.notifyEvents = wanted;
     engine.setSetting(Setting.NotifyEvents, wanted);
-  });
-  listen(["loglevel"], () => {
-    node.log.level = configuration.get("loglevel");
   });
   listen(["requirepass"], () => node.access.setDefaultPassword(configuration.get("requirepass")));
 }

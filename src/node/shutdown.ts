@@ -12,6 +12,8 @@ export interface ShutdownRequest {
   readonly now: boolean;
   /** Ends the process even if saving fails. */
   readonly force: boolean;
+  /** Refuses to end a primary with slots, unless `force` is set (Valkey 9.0). */
+  readonly safe?: boolean;
   /** A primary of a cluster first lets a replica take over (Valkey 9.0). */
   readonly failover: boolean;
   /** Called just before the process would end. */
@@ -95,7 +97,6 @@ export class Shutdown {
       return { kind: "waiting" };
     }
     node.log.warning("User requested shutdown...");
-    this.system.reportStopping?.();
     if (request.failover && node.cluster?.stepDown(() => this.onSteppedDown(request)) === true) {
       this.afterStepDown = request;
       if (onAborted !== undefined) this.abortListeners.push(onAborted);
@@ -112,6 +113,15 @@ export class Shutdown {
 
   private stop(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
     const { node } = this;
+    if (request.safe === true && node.cluster?.hasSlots === true) {
+      const verdict = request.force ? "Exit anyway" : "Unsafe shutdown, can't exit";
+      node.log.warning(
+        `${verdict}: this primary has slots, so the cluster may go down without it.`,
+      );
+      if (!request.force) return { kind: "failed" };
+    }
+    // Only now, because systemd would end a server that has reported this.
+    this.system.reportStopping?.();
     const timeoutMs = node.configuration.get("shutdown-timeout") * 1000;
     const offset = node.replication.updateOffset();
     if (request.now || timeoutMs === 0 || this.isInSync(offset)) {

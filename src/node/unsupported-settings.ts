@@ -1,75 +1,140 @@
-/** Settings of features that Atoll does not have. `loadmodule` stops the start; all others are listed in one warning. */
+/**
+ * Settings that Atoll cannot follow. Those that protect data or access stop the start, and CONFIG SET refuses them. All
+ * others cause a warning. docs/configuration.md lists both.
+ */
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { type DirectiveName, directiveNames, directiveOf } from "../config/directives.ts";
+import { directivesWithoutEffect } from "../config/directives/without-effect.ts";
+import { type DirectiveName, directiveOf } from "../config/directives.ts";
+import { unsentClasses } from "../config/keyspace-events.ts";
 
 /** Directives that are accepted and stored, but have no effect with any value. */
-export const withoutEffect: ReadonlySet<DirectiveName> = new Set([
-  "active-defrag-cycle-max",
-  "active-defrag-cycle-min",
-  "active-defrag-ignore-bytes",
-  "active-defrag-max-scan-fields",
-  "active-defrag-threshold-lower",
-  "active-defrag-threshold-upper",
-  "activedefrag",
-  "aof-rewrite-incremental-fsync",
-  "aof_rewrite_cpulist",
-  "bgsave_cpulist",
-  "bio_cpulist",
-  "crash-memcheck-enabled",
-  "disable-thp",
-  "enable-module-command",
-  "ignore-warnings",
-  "io-threads",
-  "io-threads-do-reads",
-  "jemalloc-bg-thread",
-  "list-compress-depth",
-  "lua-enable-deprecated-api",
-  "propagation-error-behavior",
-  "rdb-save-incremental-fsync",
-  "repl-disable-tcp-nodelay",
-  "server_cpulist",
-  "socket-mark-id",
-  "syslog-enabled",
-  "syslog-facility",
-  "syslog-ident",
-  "tcp-backlog",
-  "watchdog-period",
-]);
+export const withoutEffect = Object.keys(directivesWithoutEffect) as readonly DirectiveName[];
 
 /** Directives that Atoll always treats as `yes`. */
-export const alwaysOn: ReadonlySet<DirectiveName> = new Set([
+export const alwaysOn: readonly DirectiveName[] = [
+  "extended-redis-compatibility",
   "lazyfree-lazy-server-del",
   "lazyfree-lazy-user-del",
   "sanitize-dump-payload",
   "use-exit-on-panic",
-]);
+];
+
+interface Check {
+  /** The directives that it depends on. */
+  readonly names: readonly DirectiveName[];
+  /** Returns a text for the user, or undefined if there is nothing to say. */
+  readonly text: (configuration: Configuration) => string | undefined;
+}
+
+const warnings: readonly Check[] = [
+  { names: [...withoutEffect, ...alwaysOn], text: ignoredDirectives },
+  {
+    names: ["locale-collate"],
+    text(configuration) {
+      const locale = configuration.get("locale-collate");
+      if (/^(|C|POSIX|C\.utf-?8)$/i.test(locale)) return undefined;
+      return `locale-collate ${locale} has no effect: SORT ALPHA and scripts compare strings by their bytes.`;
+    },
+  },
+  {
+    names: ["maxmemory-policy"],
+    text(configuration) {
+      const policy = configuration.get("maxmemory-policy");
+      if (!policy.endsWith("-lrm")) return undefined;
+      return `maxmemory-policy ${policy} works as ${policy.replace("lrm", "lru")}: reading a key also counts as using it.`;
+    },
+  },
+  {
+    names: ["repl-diskless-load"],
+    text(configuration) {
+      const given = configuration.text("repl-diskless-load");
+      if (given === configuration.get("repl-diskless-load")) return undefined;
+      return `repl-diskless-load ${given} works as swapdb: the old data stays until the new data has loaded.`;
+    },
+  },
+  {
+    names: ["notify-keyspace-events"],
+    text(configuration) {
+      const letters = configuration.get("notify-keyspace-events");
+      const unsent = [...unsentClasses].filter((letter) => letters.includes(letter));
+      if (unsent.length === 0) return undefined;
+      return `notify-keyspace-events: Atoll sends no events of the classes ${unsent.join(", ")}.`;
+    },
+  },
+  {
+    names: ["cluster-slot-stats-enabled"],
+    text(configuration) {
+      if (!configuration.text("cluster-slot-stats-enabled").includes("mem")) return undefined;
+      return "cluster-slot-stats-enabled: Atoll does not measure the memory of slots (mem).";
+    },
+  },
+];
+
+const refusals: readonly Check[] = [
+  {
+    names: ["import-mode"],
+    text(configuration) {
+      if (!configuration.get("import-mode")) return undefined;
+      return "'import-mode yes' is not available: keys would expire and be evicted during the import.";
+    },
+  },
+  {
+    names: ["cluster-bus-port-protected-mode", "tls-cluster"],
+    text(configuration) {
+      const isOpen = configuration.get("cluster-enabled") && !configuration.get("tls-cluster");
+      if (!isOpen || !configuration.get("cluster-bus-port-protected-mode")) return undefined;
+      return (
+        "cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so anyone who reaches the bus port " +
+        "could join the cluster. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' behind a firewall."
+      );
+    },
+  },
+];
+
+/** Returns a line that names the directives without effect whose values are not the defaults, if there are any. */
+function ignoredDirectives(configuration: Configuration): string | undefined {
+  const turnedOff = alwaysOn.filter((name) => configuration.text(name) !== "yes");
+  const ignored = [...withoutEffect, ...turnedOff].filter((name) => {
+    const { format, initial } = directiveOf(name);
+    return configuration.text(name) !== format(initial);
+  });
+  if (ignored.length === 0) return undefined;
+  return `Directives without effect in Atoll: ${ignored.join(", ")}.`;
+}
+
+function textsOf(checks: readonly Check[], configuration: Configuration): string[] {
+  return checks.flatMap(({ text }) => text(configuration) ?? []);
+}
 
 /** Returns the reasons why the server must not start with this configuration, one line each. */
 export function startProblems(configuration: Configuration): readonly string[] {
-  return configuration.fileOnly.modules.map(
+  const modules = configuration.fileOnly.modules.map(
     ([path]) => `'loadmodule ${path}': modules are not available yet.`,
   );
+  return [...modules, ...textsOf(refusals, configuration)];
 }
 
-/** Returns a line that names the directives without effect whose values are not the defaults, if there are any. */
+/** Makes CONFIG SET refuse what would stop the start. Call it before other listeners are added. */
+export function refuseUnsafeSettings(configuration: Configuration): void {
+  for (const { names, text } of refusals) configuration.onChange(names, () => text(configuration));
+}
+
+/** Returns lines for the log about settings that have no effect, or not all of it. */
 export function missingFeatureWarnings(configuration: Configuration): readonly string[] {
-  const ignored = directiveNames.filter((name) => {
-    const { format, initial } = directiveOf(name);
-    const text = configuration.text(name);
-    const isIgnored = withoutEffect.has(name) || (alwaysOn.has(name) && text !== "yes");
-    return isIgnored && text !== format(initial);
-  });
-  return ignored.length > 0 ? [`Directives without effect in Atoll: ${ignored.join(", ")}.`] : [];
+  return textsOf(warnings, configuration);
 }
 
-/** Logs the directives without effect again when CONFIG SET has changed one of them. */
+/** Logs such a line again when CONFIG SET has changed one of its directives. */
 export function watchIgnoredDirectives(
   configuration: Configuration,
   log: Pick<Logger, "warning">,
 ): void {
-  configuration.onChange([...withoutEffect, ...alwaysOn], () => {
-    for (const line of missingFeatureWarnings(configuration)) log.warning(line);
-    return undefined;
-  });
+  for (const { names, text } of warnings) {
+    configuration.onChange(names, () => {
+      const line = text(configuration);
+      if (line !== undefined) log.warning(line);
+      return undefined;
+    });
+  }
 }

@@ -158,6 +158,10 @@ class BuiltInSession implements TlsSession {
     return this.socket.write(Buffer.from(bytes.subarray(offset, offset + length)));
   }
 
+  peerCertificate(): Uint8Array | undefined {
+    return this.socket?.getPeerX509Certificate()?.raw;
+  }
+
   close(done: () => void): void {
     const { socket } = this;
     const finish = (): void => {

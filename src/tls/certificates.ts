@@ -17,6 +17,7 @@ export interface CertificateRequest {
   readonly usage: "authority" | readonly ("server" | "client")[];
   /** Host names and IP addresses. */
   readonly hosts?: readonly string[];
+  readonly uris?: readonly string[];
   /** Counted from now. */
   readonly validDays: number;
 }
@@ -37,6 +38,7 @@ const tags = {
   set: 0x31,
   keyId: 0x80,
   dnsName: 0x82,
+  uri: 0x86,
   ipAddress: 0x87,
   version: 0xa0,
   extensions: 0xa3,
@@ -89,7 +91,7 @@ export function createIdentity(request: CertificateRequest): Identity {
   return { ...subject, cert: new X509Certificate(sequence(body, algorithm, signature)).toString() };
 }
 
-function usageExtensions({ usage, hosts = [] }: CertificateRequest): Buffer[] {
+function usageExtensions({ usage, hosts = [], uris = [] }: CertificateRequest): Buffer[] {
   const yes = der(tags.boolean, [0xff]);
   if (usage === "authority") {
     const keyCertSign = der(tags.bits, [2, 0x04]);
@@ -103,6 +105,7 @@ function usageExtensions({ usage, hosts = [] }: CertificateRequest): Buffer[] {
     const address = ipBytes(host);
     return address === null ? der(tags.dnsName, Buffer.from(host)) : der(tags.ipAddress, address);
   });
+  names.push(...uris.map((uri) => der(tags.uri, Buffer.from(uri))));
   return [
     extension("keyUsage", digitalSignature, yes),
     extension("extendedKeyUsage", sequence(...usage.map(objectId))),

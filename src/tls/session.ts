@@ -39,7 +39,7 @@ export interface TlsRole {
   readonly peerCheck: PeerCheck;
   /** The peer has no use for session tickets, which are expensive to make. */
   readonly neverResumes?: boolean;
-  /** The name that a client asks for (SNI). As in Redis, names in certificates are not compared with anything. */
+  /** The name that a client asks for (SNI). As in Redis, it is not compared with the names in the certificate. */
   readonly serverName?: string | undefined;
 }
 
@@ -59,6 +59,8 @@ export interface TlsSession {
   receive(bytes: Uint8Array): void;
   /** Encrypts at most `tlsWriteBytesMax` bytes. Returns false if the next ones must wait for `onSessionDrain`. */
   send(bytes: Uint8Array, offset: number, length: number): boolean;
+  /** Returns the certificate that the peer has presented, in DER format. Call it only after `onEstablished`. */
+  peerCertificate(): Uint8Array | undefined;
   /** Tells the peer that nothing more follows, frees the session, and calls `done`. No event follows that. */
   close(done: () => void): void;
 }

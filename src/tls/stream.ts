@@ -45,6 +45,10 @@ export class TlsStream implements TlsSessionEvents {
     this.session.begin();
   }
 
+  peerCertificate(): Uint8Array | undefined {
+    return this.session.peerCertificate();
+  }
+
   get canWrite(): boolean {
     return (
       this.isEstablished &&

@@ -3,6 +3,7 @@ import { type DirectiveName, findDirective } from "../../src/config/directives.t
 import { setFailureText } from "../../src/config/errors.ts";
 import { loadConfiguration } from "../../src/config/load.ts";
 import { newConfiguration } from "./fake-environment.ts";
+import { validInLaterVersions, withLaterValues } from "./later-versions.ts";
 
 /**
  * Results of CONFIG SET on redis-server 7.0.15. Each row has the name, the value as JSON, the reason or OK, and the
@@ -24,8 +25,8 @@ test("CONFIG SET accepts and refuses the same as Redis 7.0.15, with the same err
   const configuration = newConfiguration();
   configuration.overwrite("enable-protected-configs", "yes");
   for (const [name, value, reply7, after] of tries) {
-    // SHUTDOWN has one more option.
-    const expected = reply7.replace("nosave, now, force", "nosave, now, force, failover");
+    if (validInLaterVersions.includes(`${name} ${JSON.parse(value)}`)) continue;
+    const expected = withLaterValues(reply7);
     const before = configuration.text(name);
     const text = reply(configuration.set([name, JSON.parse(value)]));
     const reason = text.startsWith(prefix(name)) ? text.slice(prefix(name).length) : text;

@@ -15,6 +15,7 @@ import { configEnvironment } from "../../src/io/disk.ts";
 import { requireTool, testWithTools } from "../support/oracle.ts";
 import { addedDirectives } from "./added-directives.ts";
 import { redisFailureText } from "./fake-environment.ts";
+import { withLaterValues } from "./later-versions.ts";
 
 const cases = Number(process.env["ATOLL_CONFIG_CASES"] ?? 40);
 const seed = Number(process.env["ATOLL_SEED"] ?? 14);
@@ -90,6 +91,7 @@ const fileOnly = [
 /** Directives that would stop the comparison, create files with random names, or are stricter than Redis on purpose. */
 const left = new Set([
   ...addedDirectives,
+  "activedefrag",
   "cluster-announce-ip",
   "replica-announce-ip",
   "dir",
@@ -138,7 +140,7 @@ function redisVerdict(file: string): string {
     { cwd: directory, timeout: 10_000 },
   );
   const errors = child.stderr.toString("latin1");
-  if (errors !== "") return errors;
+  if (errors !== "") return withLaterValues(errors);
   const log = /# (Fatal error, .*\n)/.exec(child.stdout.toString("latin1"))?.[1];
   return log === undefined ? "accepted" : `log: ${log}`;
 }

@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { loadFailureText } from "../../src/config/errors.ts";
 import { loadConfiguration } from "../../src/config/load.ts";
 import { newConfiguration, redisFailureText } from "./fake-environment.ts";
+import { validInLaterVersions, withLaterValues } from "./later-versions.ts";
 
 /** Configurations that redis-server 7.0.15 refused, and what it wrote to standard error after the first line. */
 const refused: { config: string; fatal: string }[] = await Bun.file(
@@ -12,11 +13,11 @@ const headline = "\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n";
 
 describe("fatal errors have Redis's exact text", () => {
   for (const { config, fatal } of refused) {
+    if (validInLaterVersions.includes(config.split("\n")[0] ?? "")) continue;
     test(JSON.stringify(config), () => {
       const failed = loadConfiguration(newConfiguration({ "/etc/c": config }), { path: "/etc/c" });
       expect(failed).toBeDefined();
-      // SHUTDOWN has one more option.
-      const reason = fatal.replace("nosave, now, force", "nosave, now, force, failover");
+      const reason = withLaterValues(fatal);
       expect(redisFailureText(failed!)).toEqual({ sink: "stderr", text: headline + reason });
     });
   }

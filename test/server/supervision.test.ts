@@ -1,52 +1,18 @@
 /** `supervised`: the reports to systemd. A unit of Type=notify ends a server that never reports that it is ready. */
-import { dlopen, FFIType, ptr } from "bun:ffi";
 import { expect, test } from "bun:test";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findSupervisor } from "../../src/io/supervision.ts";
+import { DatagramSocket } from "../support/datagram-socket.ts";
 import { atollCommand, spawnServer, startServer, until } from "../support/server.ts";
-
-const { i32, ptr: pointer, u64_fast } = FFIType;
-const [AF_UNIX, SOCK_DGRAM, MSG_DONTWAIT] = [1, 2, 0x40];
-
-/** The socket that systemd names in NOTIFY_SOCKET. */
-class NotifySocket {
-  private readonly system = dlopen("libc.so.6", {
-    socket: { args: [i32, i32, i32], returns: i32 },
-    bind: { args: [i32, pointer, i32], returns: i32 },
-    recv: { args: [i32, pointer, u64_fast, i32], returns: i32 },
-    close: { args: [i32], returns: i32 },
-  }).symbols;
-  private readonly descriptor = this.system.socket(AF_UNIX, SOCK_DGRAM, 0);
-  private text = "";
-
-  constructor(path: string) {
-    const address = Buffer.from(`\x01\0${path.replace(/^@/, "\0")}`);
-    expect(this.system.bind(this.descriptor, ptr(address), address.length)).toBe(0);
-  }
-
-  /** Returns everything that has arrived so far. */
-  received(): string {
-    const buffer = Buffer.alloc(512);
-    for (;;) {
-      const length = this.system.recv(this.descriptor, ptr(buffer), buffer.length, MSG_DONTWAIT);
-      if (length <= 0) return this.text;
-      this.text += buffer.toString("latin1", 0, length);
-    }
-  }
-
-  close(): void {
-    this.system.close(this.descriptor);
-  }
-}
 
 test.each(["a path", "an abstract name"])(
   "systemd is notified when the server is ready and when it stops (%s)",
   async (kind) => {
     const directory = mkdtempSync(join(tmpdir(), "atoll-notify-"));
     const path = kind === "a path" ? join(directory, "notify") : `@atoll-${process.pid}-notify`;
-    const socket = new NotifySocket(path);
+    const socket = new DatagramSocket(path);
     // `daemonize yes`, as in Debian's configuration file, must not move the process away from its supervisor.
     const args = [
       "--supervised",
@@ -110,7 +76,7 @@ const withoutCompiler = `
 
 test("a unit that forbids compiled code fails at once, not after its time limit", async () => {
   const directory = mkdtempSync(join(tmpdir(), "atoll-notify-"));
-  const socket = new NotifySocket(join(directory, "notify"));
+  const socket = new DatagramSocket(join(directory, "notify"));
   const words = ["server", "--port", "0", "--dir", directory, "--supervised", "systemd"];
   const child = Bun.spawn([process.execPath, "-e", withoutCompiler, ...atollCommand(), ...words], {
     env: { ...process.env, NOTIFY_SOCKET: join(directory, "notify") },

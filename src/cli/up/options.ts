@@ -84,7 +84,8 @@ export function passwordOf(serverArguments: readonly string[]): string | undefin
 /** Adds `masterauth` when there is a password and `masterauth` is not given, because replicas need it too. */
 export function withPrimaryPassword(serverArguments: readonly string[]): readonly string[] {
   const password = passwordOf(serverArguments);
-  if (password === undefined || serverArguments.includes("--masterauth")) return serverArguments;
+  const isGiven = serverArguments.some((word) => /^--(master|primary)auth$/.test(word));
+  if (password === undefined || isGiven) return serverArguments;
   return [...serverArguments, "--masterauth", password];
 }
 

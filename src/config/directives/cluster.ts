@@ -15,6 +15,7 @@ import {
   unsigned64,
   yesOrNo,
 } from "../kinds.ts";
+import { slotMeasures } from "../slot-statistics.ts";
 
 /** One less than the size of the bus field for the hostname. */
 const hostNameLengthMax = 255;
@@ -25,6 +26,7 @@ export const clusterDirectives = {
   "cluster-config-file": text("nodes.conf", { immutable: true }),
   "cluster-node-timeout": integer(15000, natural64, "milliseconds"),
   "cluster-port": integer(0, portNumber, "port", { immutable: true }),
+  "cluster-bus-port-protected-mode": yesOrNo(false),
   "cluster-replica-validity-factor": integer(10, natural, "count", {
     alias: "cluster-slave-validity-factor",
   }),
@@ -36,7 +38,7 @@ export const clusterDirectives = {
   "cluster-replica-no-failover": yesOrNo(false, { alias: "cluster-slave-no-failover" }),
   "cluster-allow-reads-when-down": yesOrNo(false),
   "cluster-allow-pubsubshard-when-down": yesOrNo(true),
-  "cluster-slot-stats-enabled": yesOrNo(false),
+  "cluster-slot-stats-enabled": slotMeasures(),
   "cluster-link-sendbuf-limit": memory(0, unsigned64),
   "cluster-announce-hostname": optionalText({
     schema: textWhere(

@@ -21,7 +21,10 @@ export const generalDirectives = {
   daemonize: yesOrNo(false, { immutable: true }),
   supervised: enumeration("no", ["upstart", "systemd", "auto", "no"], { immutable: true }),
   pidfile: optionalText({ immutable: true }),
-  loglevel: enumeration("notice", ["debug", "verbose", "notice", "warning"]),
+  loglevel: enumeration("notice", ["debug", "verbose", "notice", "warning", "nothing"]),
+  "log-format": enumeration("legacy", ["legacy", "logfmt", "json"]),
+  "log-timestamp-format": enumeration("legacy", ["legacy", "iso8601", "milliseconds"]),
+  "hide-user-data-from-log": yesOrNo(false),
   logfile: text("", { immutable: true }),
   "syslog-enabled": yesOrNo(false, { immutable: true }),
   "syslog-ident": text("redis", { immutable: true }),
@@ -31,7 +34,6 @@ export const generalDirectives = {
     { immutable: true },
   ),
   "crash-log-enabled": yesOrNo(true),
-  "crash-memcheck-enabled": yesOrNo(true),
   "use-exit-on-panic": yesOrNo(false, { hidden: true }),
   databases: integer(16, positive, "count", { immutable: true }),
   "always-show-logo": yesOrNo(false, { immutable: true }),
@@ -51,19 +53,14 @@ export const generalDirectives = {
     synonyms: { relative: "yes" },
   }),
   "oom-score-adj-values": oomScores([0, 200, 800]),
-  "disable-thp": yesOrNo(true, { immutable: true }),
-  "ignore-warnings": text(""),
-  "jemalloc-bg-thread": yesOrNo(true),
-  server_cpulist: optionalText({ immutable: true }),
-  bio_cpulist: optionalText({ immutable: true }),
-  aof_rewrite_cpulist: optionalText({ immutable: true }),
-  bgsave_cpulist: optionalText({ immutable: true }),
-  "watchdog-period": integer(0, natural, "milliseconds", { hidden: true }),
+  "availability-zone": text("", {
+    schema: textWhere([(zone) => /^[ -~\x80-\xff]*$/.test(zone), "zone-characters"]),
+  }),
+  "extended-redis-compatibility": yesOrNo(false),
 };
 
 /** Scripts, slow log, latency monitoring and related directives. */
 export const observationDirectives = {
-  "lua-enable-deprecated-api": yesOrNo(false, { immutable: true, hidden: true }),
   "busy-reply-threshold": integer(5000, range(0n, int64Max), "milliseconds", {
     alias: "lua-time-limit",
   }),
@@ -73,6 +70,8 @@ export const observationDirectives = {
   "slowlog-max-len": integer(128, range(0n, int64Max), "count", {
     alias: "commandlog-slow-execution-max-len",
   }),
+  "slowlog-entry-max-argc": integer(32, range(2n, int32Max), "count"),
+  "slowlog-entry-max-string-len": integer(128, range(1n, int64Max), "bytes"),
   "commandlog-request-larger-than": integer(1024 * 1024, range(-1n, int64Max), "bytes"),
   "commandlog-large-request-max-len": integer(128, range(0n, int64Max), "count"),
   "commandlog-reply-larger-than": integer(1024 * 1024, range(-1n, int64Max), "bytes"),

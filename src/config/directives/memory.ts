@@ -1,5 +1,3 @@
-import { boolean, refine } from "zod/mini";
-import { lazily } from "../directive.ts";
 import {
   enumeration,
   integer,
@@ -8,7 +6,6 @@ import {
   natural,
   natural64,
   positive,
-  positive64,
   range,
   unsigned64,
   yesOrNo,
@@ -26,9 +23,11 @@ export const memoryDirectives = {
     "volatile-lfu",
     "volatile-random",
     "volatile-ttl",
+    "volatile-lrm",
     "allkeys-lru",
     "allkeys-lfu",
     "allkeys-random",
+    "allkeys-lrm",
     "noeviction",
   ]),
   "maxmemory-samples": integer(5, positive, "count"),
@@ -37,6 +36,7 @@ export const memoryDirectives = {
   "lfu-log-factor": integer(10, natural, "count"),
   "lfu-decay-time": integer(1, natural, "minutes"),
   "active-expire-effort": integer(1, range(1n, 10n), "count"),
+  "import-mode": yesOrNo(false),
   activerehashing: yesOrNo(true),
   "client-query-buffer-limit": memory(1024 * mebibyte, range(BigInt(mebibyte), int64Max)),
   "client-output-buffer-limit": bufferLimits({
@@ -51,13 +51,4 @@ export const memoryDirectives = {
   "lazyfree-lazy-server-del": yesOrNo(false),
   "lazyfree-lazy-user-del": yesOrNo(false),
   "lazyfree-lazy-user-flush": yesOrNo(false),
-  activedefrag: yesOrNo(false, {
-    schema: lazily(() => boolean().check(refine((value) => !value, { error: "active-defrag" }))),
-  }),
-  "active-defrag-ignore-bytes": memory(100 * mebibyte, positive64),
-  "active-defrag-threshold-lower": integer(10, range(0n, 1000n), "percent"),
-  "active-defrag-threshold-upper": integer(100, range(0n, 1000n), "percent"),
-  "active-defrag-cycle-min": integer(1, range(1n, 99n), "percent"),
-  "active-defrag-cycle-max": integer(25, range(1n, 99n), "percent"),
-  "active-defrag-max-scan-fields": integer(1000, positive64, "count"),
 };

@@ -6,6 +6,7 @@ import {
   permissions,
   portNumber,
   range,
+  textWhere,
   yesOrNo,
 } from "../kinds.ts";
 import { uint32Max } from "../numbers.ts";
@@ -17,15 +18,12 @@ export const networkDirectives = {
   "bind-source-addr": optionalText(),
   "protected-mode": yesOrNo(true),
   port: integer(6379, portNumber, "port"),
-  "tcp-backlog": integer(511, natural, "count", { immutable: true }),
   unixsocket: optionalText({ immutable: true }),
   unixsocketperm: permissions(0, { immutable: true }),
+  unixsocketgroup: optionalText({ immutable: true }),
   timeout: integer(0, natural, "seconds"),
   "tcp-keepalive": integer(300, natural, "seconds"),
-  "socket-mark-id": integer(0, range(0n, uint32Max), "count", { immutable: true }),
   maxclients: integer(10000, range(1n, uint32Max), "count"),
-  "io-threads": integer(1, range(1n, 128n), "count", { immutable: true }),
-  "io-threads-do-reads": yesOrNo(false, { immutable: true }),
 };
 
 export const tlsDirectives = {
@@ -40,6 +38,11 @@ export const tlsDirectives = {
   "tls-ca-cert-file": optionalText({ volatile: true }),
   "tls-ca-cert-dir": optionalText({ volatile: true }),
   "tls-auth-clients": enumeration("yes", ["no", "yes", "optional"]),
+  "tls-auth-clients-user": enumeration("off", ["CN", "URI", "off"]),
+  "tls-expected-peer-name": optionalText({
+    schema: textWhere([(names) => /^( *[!-~][ -~]*)?$/.test(names), "peer-names"]),
+  }),
+  "tls-auto-reload-interval": integer(0, natural, "seconds"),
   "tls-replication": yesOrNo(false),
   "tls-cluster": yesOrNo(false),
   "tls-protocols": optionalText(),

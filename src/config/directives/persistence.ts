@@ -4,6 +4,7 @@ import {
   memory,
   natural,
   natural64,
+  plainBytes,
   range,
   text,
   textWhere,
@@ -33,7 +34,6 @@ export const persistenceDirectives = {
     schema: textWhere([isFileName, "dbfilename-path"], [isNotTooLong, "dbfilename-length"]),
   }),
   "rdb-del-sync-files": yesOrNo(false),
-  "rdb-save-incremental-fsync": yesOrNo(true),
   /** Only in Atoll: what to do with data in an RDB file that Atoll cannot store. */
   "rdb-load-unknown": enumeration("stop", ["stop", "skip"]),
   "rdb-key-save-delay": integer(0, range(int32Min, int32Max), "microseconds", { hidden: true }),
@@ -57,9 +57,8 @@ export const persistenceDirectives = {
   "auto-aof-rewrite-percentage": integer(100, natural, "percent"),
   "auto-aof-rewrite-min-size": memory(64 * 1024 * 1024, natural64),
   "aof-load-truncated": yesOrNo(true),
-  "aof-load-corrupt-tail-max-size": memory(0, natural64),
+  "aof-load-corrupt-tail-max-size": plainBytes(0),
   "aof-use-rdb-preamble": yesOrNo(true),
   "aof-timestamp-enabled": yesOrNo(false),
-  "aof-rewrite-incremental-fsync": yesOrNo(true),
   "aof-disable-auto-gc": yesOrNo(false),
 };

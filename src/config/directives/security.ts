@@ -8,5 +8,4 @@ export const securityDirectives = {
   "acl-pubsub-default": enumeration("resetchannels", ["allchannels", "resetchannels"]),
   "enable-protected-configs": enumeration("no", ["no", "yes", "local"], { immutable: true }),
   "enable-debug-command": enumeration("no", ["no", "yes", "local"], { immutable: true }),
-  "enable-module-command": enumeration("no", ["no", "yes", "local"], { immutable: true }),
 };

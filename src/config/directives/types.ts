@@ -1,8 +1,8 @@
-import { integer, memory, natural, natural64, range } from "../kinds.ts";
+import { integer, memory, natural64, range, text } from "../kinds.ts";
 import { int32Max, int32Min } from "../numbers.ts";
 import { eventClasses } from "../special.ts";
 
-/** Encodings of the data types, and keyspace notifications. */
+/** Encodings of the data types, sorting, and keyspace notifications. */
 export const typeDirectives = {
   "hash-max-listpack-entries": integer(512, natural64, "count", {
     alias: "hash-max-ziplist-entries",
@@ -11,7 +11,6 @@ export const typeDirectives = {
   "list-max-listpack-size": integer(-2, range(int32Min, int32Max), "count", {
     alias: "list-max-ziplist-size",
   }),
-  "list-compress-depth": integer(0, natural, "count"),
   "set-max-intset-entries": integer(512, natural64, "count"),
   "zset-max-listpack-entries": integer(128, natural64, "count", {
     alias: "zset-max-ziplist-entries",
@@ -20,5 +19,6 @@ export const typeDirectives = {
   "hll-sparse-max-bytes": memory(3000, natural64),
   "stream-node-max-bytes": memory(4096, natural64),
   "stream-node-max-entries": integer(100, natural64, "count"),
+  "locale-collate": text(""),
   "notify-keyspace-events": eventClasses(),
 };

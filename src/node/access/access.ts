@@ -164,6 +164,13 @@ export class AccessControl {
     return isRight;
   }
 
+  /** For a client whose certificate has this name. Returns false if the user is missing or disabled. */
+  logInWithoutPassword(client: Client, name: string): boolean {
+    const isEnabled = this.user(name)?.isEnabled === true;
+    if (isEnabled) this.assign(client, name, true);
+    return isEnabled;
+  }
+
   /** Exempts a client of the server itself from all rules: the link to the primary, or the reader of a file. */
   trust(client: Client): void {
     this.assign(client, undefined, true);

@@ -73,7 +73,7 @@ export class ClientEviction {
     for (const client of this.candidates()) {
       // A transaction must not end half-way. The client is checked again after its turn.
       if (node.execution.isCurrent(client)) return;
-      const description = node.clients.describe(client);
+      const description = node.clients.describeForLog(client);
       node.log.notice(`Evicting client: ${description}`);
       node.stats.evictedClients++;
       node.drop(client);

@@ -1,6 +1,7 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { unauthenticatedOutputBytesMax } from "../../base/limits.ts";
+import { redacted } from "../../base/log.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { BufferClass } from "../../config/special.ts";
@@ -155,6 +156,13 @@ export class ClientRegistry {
       `lib-ver=${client.libraryVersion}`,
     ];
     return fields.join(" ");
+  }
+
+  /** The same line without the names of client and user, if the log must not show them. */
+  describeForLog(client: Client): string {
+    const line = this.describe(client);
+    if (!this.modules.configuration.get("hide-user-data-from-log")) return line;
+    return line.replace(/ (name|user)=[^ ]*/g, ` $1=${redacted}`);
   }
 
   lastCommand(client: Client): string {

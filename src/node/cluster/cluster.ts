@@ -494,6 +494,10 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     return stepDown(this, this.modules.connect, done);
   }
 
+  get hasSlots(): boolean {
+    return this.core.queries.claim?.slots.some((bits) => bits !== 0) === true;
+  }
+
   onShutdown(): void {
     this.dispatch({ kind: "shutdown" });
     this.modules.bus.close();

@@ -87,6 +87,7 @@ const helloNeedsAuth = error(
 
 function greeting(call: HostCall): ReplyValue {
   const { node, client } = call;
+  const zone = node.configuration.get("availability-zone");
   return bulkMap([
     ["server", bulk("redis")],
     ["version", bulk(redisVersion)],
@@ -95,6 +96,7 @@ function greeting(call: HostCall): ReplyValue {
     ["mode", bulk(node.configuration.get("cluster-enabled") ? "cluster" : "standalone")],
     ["role", bulk(node.replication.isReplica ? "replica" : "master")],
     ["modules", emptyArray],
+    ...(zone === "" ? [] : [["availability_zone", bulk(latin1(zone))] as const]),
   ]);
 }
 

@@ -27,7 +27,7 @@ function replicaof(replication: NodeReplication, call: HostCall): HostReply {
     clientId: call.client.id,
     host: call.text(1),
     port: call.text(2),
-    clientInfo: node.clients.describe(call.client),
+    clientInfo: node.clients.describeForLog(call.client),
   });
   // Clients that were blocked have received an error.
   if (node.blocked.size + node.waits.size < waiting) call.countFailure();
@@ -46,7 +46,7 @@ function replconf(replication: NodeReplication, call: HostCall): HostReply {
 function psync(replication: NodeReplication, call: HostCall): HostReply {
   const request = { replid: call.text(1), offset: call.text(2) };
   if (call.count <= 3 || call.word(3) !== "failover") return sync(replication, call, request);
-  const failoverBy = call.node.clients.describe(call.client);
+  const failoverBy = call.node.clients.describeForLog(call.client);
   return sync(replication, call, { ...request, failoverBy });
 }
 

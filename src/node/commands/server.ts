@@ -102,12 +102,13 @@ function shutdown(call: HostCall): HostReply {
 
 const shutdownFailed = error("ERR Errors trying to SHUTDOWN. Check logs.");
 
-/** Parses `SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE]` or `SHUTDOWN ABORT`. Returns undefined for a syntax error. */
+/** Parses `SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER]` or `SHUTDOWN ABORT`. Returns undefined for a syntax error. */
 function parseShutdown(call: HostCall): ShutdownRequest | "abort" | undefined {
   let save: ShutdownRequest["save"] = "default";
   let now = false;
   let force = false;
   let abort = false;
+  let safe = false;
   let failover = false;
   for (let at = 1; at < call.count; at++) {
     const word = call.word(at);
@@ -116,9 +117,10 @@ function parseShutdown(call: HostCall): ShutdownRequest | "abort" | undefined {
     else if (word === "now") now = true;
     else if (word === "force") force = true;
     else if (word === "abort") abort = true;
+    else if (word === "safe") safe = true;
     else if (word === "failover") failover = true;
     else return undefined;
   }
-  if (!abort) return { save, now, force, failover };
+  if (!abort) return { save, now, force, safe, failover };
   return call.count === 2 ? "abort" : undefined;
 }

@@ -191,7 +191,7 @@ export class Parking {
   }
 
   private dropForInput(client: Client): void {
-    const description = this.node.clients.describe(client);
+    const description = this.node.clients.describeForLog(client);
     this.node.log.warning(`Closing client that reached max query buffer length: ${description}`);
     this.node.drop(client);
   }

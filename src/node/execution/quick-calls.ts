@@ -69,7 +69,8 @@ export class QuickCalls {
     const { engine, scripts } = this.node;
     const script = isScript ? scripts.last : undefined;
     if (script?.argv !== undefined) return { argv: script.argv, count: script.argumentCount };
-    return { argv: engine.arguments(slowlogArgumentsMax), count: engine.argumentCount };
+    const countMax = Math.max(slowlogArgumentsMax, this.node.slowlog.limits.argumentsMax);
+    return { argv: engine.arguments(countMax), count: engine.argumentCount };
   }
 
   private runById(client: Client, id: Command): boolean {

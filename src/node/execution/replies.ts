@@ -69,11 +69,13 @@ export class Replies {
       // A command that was refused has not replaced the name of the host's last one.
       client.hostCommand = "";
       const text = latin1Text(reply.subarray(1, reply.indexOf(0x0d)));
-      log.warning(`== CRITICAL == This master is sending an error to its replica: '${text}'`);
+      log.warning(
+        `== CRITICAL == This master is sending an error to its replica: '${log.userData(text)}'`,
+      );
     }
     log.warning(
       `Replica generated a reply to command '${clients.lastCommand(client)}', disconnecting it: ` +
-        clients.describe(client),
+        clients.describeForLog(client),
     );
     this.node.drop(client);
   }
@@ -115,7 +117,9 @@ export class Replies {
         if (runner !== undefined) node.access.onDenied(runner, details, name);
       },
       onRefused: (type, key) => {
-        node.log.verbose(`RESTORE of key ${quote(latin1Text(key))}: ${faultOf(type)}`);
+        node.log.verbose(
+          `RESTORE of key ${node.log.userData(quote(latin1Text(key)))}: ${faultOf(type)}`,
+        );
       },
       onCommand: (kind, database, argv) => {
         const runner = this.call.client;

@@ -169,15 +169,19 @@ export class AofLoader {
       this.fail([
         "The data would be incomplete. Run BGREWRITEAOF with the version and configuration that wrote the file.",
         name === undefined
-          ? `This server cannot run a command of the append only file ${file.name}: ${outcome.error}`
+          ? `This server cannot run a command of the append only file ${file.name}: ${log.userData(outcome.error)}`
           : `Unknown command '${name}' reading the append only file ${file.name}`,
       ]);
       return;
     }
     if (outcome.failures > 0) {
       log.warning(
-        `${outcome.failures} commands of the append only file ${file.name} failed. The first error: ${outcome.error}`,
+        `${outcome.failures} commands of the append only file ${file.name} failed. The first error: ${log.userData(outcome.error)}`,
       );
+      if (this.node.configuration.get("propagation-error-behavior") === "panic") {
+        this.fail(["The data would be incomplete, and 'propagation-error-behavior panic' is set."]);
+        return;
+      }
     }
     if (outcome.end !== "complete") {
       const fault = this.repair(file, outcome);

@@ -206,9 +206,13 @@ export class Upstream {
     const { log, stats, configuration } = this.node;
     stats.unexpectedErrors++;
     log.warning(
-      `== CRITICAL == This replica is sending an error to its master: '${text}' ` +
+      `== CRITICAL == This replica is sending an error to its master: '${log.userData(text)}' ` +
         `at or before the command '${this.stream.lastCommand}'`,
     );
+    const behavior = configuration.get("propagation-error-behavior");
+    if (behavior !== "ignore" && configuration.get("replica-read-only")) {
+      throw new Error(`This replica panicked: 'propagation-error-behavior ${behavior}' is set`);
+    }
     const isMeant = !configuration.get("replica-read-only") && !text.startsWith("OOM ");
     if (!isMeant) this.abortStream("one of its commands failed");
   }

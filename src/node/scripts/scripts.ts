@@ -278,7 +278,9 @@ export class Scripts implements ScriptHost {
       run.isBusy = true;
       // Input of other clients will take the place of the arguments.
       run.argumentCount = node.engine.argumentCount;
-      run.argv = node.engine.arguments(slowlogArgumentsMax);
+      run.argv = node.engine.arguments(
+        Math.max(slowlogArgumentsMax, node.configuration.get("slowlog-entry-max-argc")),
+      );
       this.passEarlierWrites(run.client);
       this.setBusy(run, true);
     }

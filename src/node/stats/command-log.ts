@@ -12,10 +12,22 @@ export interface LoggedCommand {
   readonly lengths?: readonly number[];
 }
 
+/** How much of a command an entry keeps. */
+export interface EntryLimits {
+  readonly argumentsMax: number;
+  readonly argumentBytesMax: number;
+}
+
+const usualLimits: EntryLimits = {
+  argumentsMax: Logged.Arguments,
+  argumentBytesMax: Logged.ArgumentBytes,
+};
+
 /** The latest commands that were slow, or had a large request, or a large reply: SLOWLOG and COMMANDLOG. */
 export class CommandLog {
   /** Microseconds or bytes from which a command is logged; Infinity: never. */
   threshold = Number.POSITIVE_INFINITY;
+  limits = usualLimits;
   private lengthMax = 0;
   /** Newest first. */
   private entries: ReplyValue[] = [];
@@ -36,7 +48,7 @@ export class CommandLog {
         integer(this.nextId++),
         integer(Math.floor(nowMs / 1000)),
         integer(Math.round(amount)),
-        bulks(shorten(command)),
+        bulks(shorten(command, this.limits)),
         bulk(client.link.remoteAddress),
         bulk(client.name),
       ]),
@@ -59,13 +71,16 @@ export class CommandLog {
 }
 
 /** Returns copies of the first bytes of the first arguments, with notes about the rest. */
-export function shorten({ argv, count, lengths }: LoggedCommand): Uint8Array[] {
-  const kept = count > Logged.Arguments ? argv.slice(0, Logged.Arguments - 1) : argv;
+export function shorten(
+  { argv, count, lengths }: LoggedCommand,
+  limits = usualLimits,
+): Uint8Array[] {
+  const kept = count > limits.argumentsMax ? argv.slice(0, limits.argumentsMax - 1) : argv;
   const texts: Uint8Array[] = kept.map((argument, index) => {
-    const start = argument.slice(0, Logged.ArgumentBytes);
+    const start = argument.slice(0, limits.argumentBytesMax);
     const more = (lengths?.[index] ?? argument.length) - start.length;
     return more === 0 ? start : concat([start, latin1(`... (${more} more bytes)`)]);
   });
-  if (kept !== argv) texts.push(latin1(`... (${count - kept.length} more arguments)`));
+  if (kept.length < count) texts.push(latin1(`... (${count - kept.length} more arguments)`));
   return texts;
 }

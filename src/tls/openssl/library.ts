@@ -48,6 +48,8 @@ const signatures = {
   SSL_do_handshake: { args: [pointer], returns: i32 },
   SSL_get_error: { args: [pointer, i32], returns: i32 },
   SSL_get_verify_result: { args: [pointer], returns: long },
+  SSL_get0_peer_certificate: { args: [pointer], returns: pointer },
+  i2d_X509: { args: [pointer, pointer], returns: i32 },
   SSL_read: { args: [pointer, pointer, i32], returns: i32 },
   SSL_write: { args: [pointer, pointer, i32], returns: i32 },
   SSL_shutdown: { args: [pointer], returns: i32 },

@@ -84,6 +84,18 @@ export class OpenSslSession implements TlsSession {
     return true;
   }
 
+  peerCertificate(): Uint8Array | undefined {
+    if (this.handle === null) return undefined;
+    const { functions } = this.openSsl;
+    const certificate = functions.SSL_get0_peer_certificate(this.handle);
+    const length = certificate === null ? 0 : functions.i2d_X509(certificate, null);
+    if (length <= 0) return undefined;
+    const der = new NativeBuffer(length);
+    // The function takes the address of a pointer, which it advances.
+    functions.i2d_X509(certificate, BigUint64Array.of(BigInt(der.address)));
+    return der.bytes;
+  }
+
   close(done: () => void): void {
     const { handle } = this;
     const { functions } = this.openSsl;

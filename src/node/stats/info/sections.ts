@@ -63,6 +63,7 @@ function server(node: Node, nowMs: number): string[] {
   const { system, clock } = modules;
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - node.startedMs) / 1000));
   const hz = configuration.get("hz");
+  const zone = configuration.get("availability-zone");
   const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
   return [
     `redis_version:${redisVersion}`,
@@ -91,6 +92,7 @@ function server(node: Node, nowMs: number): string[] {
     `config_file:${system.configFile}`,
     "io_threads_active:0",
     ...(shutdownMs === undefined ? [] : [`shutdown_in_milliseconds:${Math.floor(shutdownMs)}`]),
+    ...(zone === "" ? [] : [`availability_zone:${zone}`]),
     `atoll_version:${atollVersion}`,
   ];
 }

@@ -62,5 +62,6 @@ export function statistics(node: Node): string[] {
     `acl_access_denied_cmd:${node.access.log.counts.get("command") ?? 0}`,
     `acl_access_denied_key:${node.access.log.counts.get("key") ?? 0}`,
     `acl_access_denied_channel:${node.access.log.counts.get("channel") ?? 0}`,
+    `acl_access_denied_tls_cert:${node.access.log.counts.get("tls-cert") ?? 0}`,
   ];
 }

@@ -1,0 +1,63 @@
+/** The names in a peer's certificate, which the library has already found to be signed by a trusted authority. */
+import type { X509Certificate } from "node:crypto";
+import { ipBytes } from "../base/ip.ts";
+import type { OpenSession } from "./session.ts";
+
+/** Returns undefined if there is no certificate, or the runtime cannot read it. */
+function parse(der: Uint8Array | undefined): X509Certificate | undefined {
+  if (der === undefined) return undefined;
+  try {
+    // A static import would delay every start.
+    return new (process.getBuiltinModule("node:crypto").X509Certificate)(der);
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * Returns sessions that end right after the handshake, unless the certificate is for one of `names`. No data passes
+ * before the check. Unlike a check within the handshake, this also applies to a session that is resumed.
+ */
+export function expectingNames(open: OpenSession, names: readonly string[]): OpenSession {
+  return (events) => {
+    const session = open({
+      onEstablished() {
+        const certificate = parse(session.peerCertificate());
+        if (certificate && names.some((name) => isFor(certificate, name))) events.onEstablished();
+        else events.onSessionEnd("the peer's certificate has no name of tls-expected-peer-name");
+      },
+      onPlaintext: (bytes) => events.onPlaintext(bytes),
+      onCiphertext: (bytes, length) => events.onCiphertext(bytes, length),
+      onSessionDrain: () => events.onSessionDrain(),
+      onSessionEnd: (fault) => events.onSessionEnd(fault),
+    });
+    return session;
+  };
+}
+
+/** The common name counts only if the certificate has no DNS names. */
+function isFor(certificate: X509Certificate, name: string): boolean {
+  const match =
+    ipBytes(name) === null
+      ? certificate.checkHost(name, { subject: "default", partialWildcards: false })
+      : certificate.checkIP(name);
+  return match !== undefined;
+}
+
+/** Returns the first common name, or all URIs, as UTF-8 bytes, one per code unit. */
+export function certificateNames(der: Uint8Array | undefined, field: "CN" | "URI"): string[] {
+  const certificate = parse(der);
+  if (certificate === undefined) return [];
+  if (field === "URI") return uris(certificate);
+  const [name] = [certificate.toLegacyObject().subject?.CN ?? []].flat();
+  return name === undefined ? [] : [Buffer.from(name).toString("latin1")];
+}
+
+/** The runtime writes a name with special characters as a JSON string without commas, so no name can fake another. */
+function uris({ subjectAltName }: X509Certificate): string[] {
+  return (subjectAltName ?? "")
+    .split(", ")
+    .filter((entry) => entry.startsWith("URI:"))
+    .map((entry) => entry.slice("URI:".length))
+    .map((uri) => (uri.startsWith('"') ? (JSON.parse(uri) as string) : uri));
+}
