@@ -1,27 +1,43 @@
-/** Bytes from users as a part of a text with lines: INFO, and the pages of the HTTP port. */
+/**
+ * Makes bytes from users safe as a part of a text with lines: the log, INFO, and the pages of the HTTP port. They cannot
+ * start another line, or give commands to the terminal of a reader. Texts have one character per byte.
+ */
 import { latin1, utf8Text } from "./bytes.ts";
 
-/** The forms of RFC 3629 with several bytes, without the controls U+0080 to U+009F and the line ends U+2028 and U+2029. */
-const wideCharacters = [
-  "\xc2[\xa0-\xbf]",
-  "[\xc3-\xdf][\x80-\xbf]",
-  "\xe0[\xa0-\xbf][\x80-\xbf]",
-  "(?!\xe2\x80[\xa8\xa9])[\xe1-\xec\xee\xef][\x80-\xbf]{2}",
-  "\xed[\x80-\x9f][\x80-\xbf]",
-  "\xf0[\x90-\xbf][\x80-\xbf]{2}",
-  "[\xf1-\xf3][\x80-\xbf]{3}",
-  "\xf4[\x80-\x8f][\x80-\xbf]{2}",
+/** A character of two, three or four bytes in valid UTF-8 (RFC 3629, section 4). */
+const sequences = [
+  /[\xc2-\xdf][\x80-\xbf]/,
+  /(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]/,
+  /(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}/,
 ];
 const notPlain = /[^ -~]/;
-const wideOrOther = new RegExp(`(${wideCharacters.join("|")})|[^ -~]`, "g");
+const sequenceOrByte = new RegExp(`${sequences.map(({ source }) => source).join("|")}|[^ -~]`, "g");
 
-/** Replaces each byte of a control character, and each that is not valid UTF-8, by `_`. Both texts are Latin-1. */
-export function printable(bytes: string): string {
+/** The controls U+0080 to U+009F, the separators of lines and paragraphs, and what reverses the direction of text. */
+const unicodeControl = /^(?:\xc2[\x80-\x9f]|\xe2\x80[\xa8-\xae]|\xe2\x81[\xa6-\xa9])/;
+
+/** Replaces each byte of a control character, and each that is not valid UTF-8. */
+export function printable(bytes: string, replace = (_byte: string): string => "_"): string {
   if (!notPlain.test(bytes)) return bytes;
-  return bytes.replace(wideOrOther, (_, wide?: string) => wide ?? "_");
+  return bytes.replace(sequenceOrByte, (found) =>
+    found.length > 1 && !unicodeControl.test(found) ? found : [...found].map(replace).join(""),
+  );
 }
 
 /** Does the same and decodes the result, for functions of the runtime that encode their text in UTF-8. */
 export function printableUnicode(bytes: string): string {
   return notPlain.test(bytes) ? utf8Text(latin1(printable(bytes))) : bytes;
+}
+
+const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
+
+/** Shows the bytes that are not printable as `\n` or `\x1b`. */
+export function logText(text: string): string {
+  // Messages of the runtime are UTF-16. The lower byte of such a code unit might be a control character.
+  const bytes = text.replace(/[\u0100-\uffff]+/g, (wide) => Buffer.from(wide).toString("latin1"));
+  return printable(bytes, escapeByte);
+}
+
+function escapeByte(byte: string): string {
+  return shortEscapes[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
 }

@@ -3,9 +3,9 @@ import { latin1, latin1Text, utf8 } from "../../src/base/bytes.ts";
 import { printable, printableUnicode } from "../../src/base/printable.ts";
 import { Prng } from "../../src/base/prng.ts";
 
-const unprintable = /[\p{Cc}\p{Zl}\p{Zp}]/u;
+const unprintable = /[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u;
 
-test("characters stay, except controls and line ends", () => {
+test("characters stay, except controls, line ends and changes of direction", () => {
   const wrong: number[] = [];
   for (let point = 0; point <= 0x10ffff; point += point < 0x3000 ? 1 : 255) {
     const character = String.fromCodePoint(point).toWellFormed();
