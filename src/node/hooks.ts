@@ -103,6 +103,8 @@ export interface ClusterHooks {
   onReplicaAhead(): boolean;
   /** Called after FLUSHALL and FLUSHDB. */
   onFlushed(): void;
+  /** FUNCTION LOAD: what became of a library from the source of a slot migration. Undefined for other clients. */
+  receiveLibrary(client: Client, code: Uint8Array): "added" | "kept" | undefined;
   cron(steadyMs: number): void;
   /** How many milliseconds later than usual the next call of `cron` may come. */
   readonly slackMs: number;

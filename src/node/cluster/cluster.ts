@@ -425,6 +425,10 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     this.migrations.failAll("A database was flushed");
   }
 
+  receiveLibrary(client: Client, code: Uint8Array): "added" | "kept" | undefined {
+    return this.migrations.importOf(client)?.receiveLibrary(code);
+  }
+
   get linkCount(): number {
     return this.core.queries.connectionCount;
   }

@@ -16,6 +16,7 @@ import {
   simple,
 } from "../../base/reply.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "../host-call.ts";
+import { type HostReply, noReply } from "../host-reply.ts";
 import type { Library, LibraryFunction, RestorePolicy } from "../scripts/libraries.ts";
 import { scriptFlags } from "../scripts/script-flags.ts";
 import { busyError } from "../scripts/scripts.ts";
@@ -72,7 +73,7 @@ function isLimited(call: HostCall): boolean {
   return !call.hasFlag(ClientFlag.Primary) && !call.hasFlag(ClientFlag.Internal);
 }
 
-function load(call: HostCall): ReplyValue {
+function load(call: HostCall): HostReply {
   let replaces = false;
   for (let at = 2; at < call.count - 1; at++) {
     if (call.word(at) !== "replace")
@@ -80,6 +81,10 @@ function load(call: HostCall): ReplyValue {
     replaces = true;
   }
   const code = call.bytes(call.count - 1);
+  const received = call.node.cluster?.receiveLibrary(call.client, code);
+  if (received === "added") replicate(call);
+  // To the source, "+OK" means that it may begin.
+  if (received !== undefined) return noReply;
   const library = call.node.libraries.load(code, { replaces, isLimited: isLimited(call) });
   if (typeof library === "string") return error(latin1(`ERR ${library}`));
   replicate(call);

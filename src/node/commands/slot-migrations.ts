@@ -2,10 +2,12 @@
  * Atomic migration of slots: the commands of Valkey 9 (CLUSTER MIGRATESLOTS, GETSLOTMIGRATIONS, CANCELSLOTMIGRATIONS), and
  * SYNCSLOTS, by which the two nodes talk (`slot-export.ts`).
  */
-import { array, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { untilZero } from "../../base/bytes.ts";
+import { array, bulks, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostCall, syntaxError } from "../host-call.ts";
 import { type HostReply, noReply } from "../host-reply.ts";
+import { keepsLibraries } from "../migration/libraries.ts";
 import { jobReply, parseRanges } from "../migration/slot-job.ts";
 import type { SlotMove } from "../migration/slot-migrations.ts";
 
@@ -37,6 +39,8 @@ export const slotMigrationHandlers: Readonly<
         return served(cluster);
       case "copies":
         return copies(cluster, call);
+      case "capabilities":
+        return bulks([keepsLibraries]);
       case "mark":
         current?.acknowledge();
         return noReply;
@@ -51,11 +55,13 @@ export const slotMigrationHandlers: Readonly<
 
 /** SLOTSRANGE first last [first last ...] NODE id, once or several times. */
 function parseMoves(call: HostCall): SlotMove[] | string {
+  // Valkey compares these words as C strings, and its client sends them with their zero byte.
+  const keyword = (at: number): string => untilZero(call.word(at));
   const moves: SlotMove[] = [];
   for (let at = 2; at < call.count; ) {
-    if (call.word(at) !== "slotsrange") return "ERR syntax error";
+    if (keyword(at) !== "slotsrange") return "ERR syntax error";
     const words: string[] = [];
-    for (at++; at < call.count && call.word(at) !== "node"; at++) words.push(call.text(at));
+    for (at++; at < call.count && keyword(at) !== "node"; at++) words.push(call.text(at));
     const ranges = parseRanges(words);
     if (typeof ranges === "string") return ranges;
     if (at + 1 >= call.count) return "ERR syntax error";

@@ -11,6 +11,7 @@ import { type Reply, ReplyError } from "../../base/resp-decode.ts";
 import { LocalPeer } from "../cluster/local-peer.ts";
 import { type Peer, peerCredentials, RemotePeer } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
+import { copyLibraries, warnOfLibrary } from "./libraries.ts";
 import { hasEnded, type JobState, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 
@@ -52,11 +53,12 @@ export class KeyByKeyMigration {
       `Slot migration ${job.name}: the other node has no atomic migration, so keys are moved one by one`,
     );
     this.setState("streaming");
-    this.connect();
+    const peers = this.connect();
     const question = ["CONFIG", "GET", "cluster-databases"];
     const next = (reply: Reply): void => {
       this.databaseCount = Array.isArray(reply) ? Number(reply[1] ?? 1) : 1;
-      this.moveNext();
+      const warn = (reason: string): void => warnOfLibrary(log, job, reason);
+      copyLibraries(peers, warn, () => this.moveNext());
     };
     // If CONFIG is not allowed, there is most likely only one.
     this.call(this.source, question, next, /^(?!IOERR)/);
@@ -66,7 +68,7 @@ export class KeyByKeyMigration {
     return this.modules.cluster.node;
   }
 
-  private connect(): void {
+  private connect(): { readonly source: Peer; readonly target: Peer } {
     const open = (nodeId: string): Peer => {
       const { core } = this.modules.cluster;
       if (nodeId === core.queries.myId) return new LocalPeer(this.node);
@@ -75,6 +77,7 @@ export class KeyByKeyMigration {
     };
     this.source = open(this.job.sourceId);
     this.target = open(this.job.targetId);
+    return { source: this.source, target: this.target };
   }
 
   private disconnect(): void {

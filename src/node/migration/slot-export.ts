@@ -17,6 +17,7 @@ import { lacksSubcommand, peerCredentials } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
 import type { PrimarySocket } from "../replication/primary-stream.ts";
+import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import {
   hasEnded,
   isSourceOwner,
@@ -131,6 +132,9 @@ export class SlotExport {
     if (this.job.state === "connecting" && lacksSubcommand(refusal)) {
       this.socket.close();
       this.modules.onUnsupported();
+    } else if (refusal !== null && isNameTaken(refusal.message)) {
+      // A library of the same name may also be the same library.
+      if (!line.includes("Library")) warnOfLibrary(this.node.log, this.job, refusal.message);
     } else if (line.startsWith("-")) this.end("failed", `The target replied: ${line.slice(1)}`);
     else if (this.introductions > 0) this.introductions--;
     else if (line === "+OK") this.onAccepted();
@@ -140,11 +144,11 @@ export class SlotExport {
 
   // The data.
 
-  /** A target that has just joined the cluster also needs the functions that clients call on these keys. */
+  /** Without REPLACE, the target loads only the libraries that it lacks (`libraries.ts`). */
   private onAccepted(): void {
     this.modules.onAccepted();
     for (const { code } of this.node.libraries.libraries.values())
-      this.send("FUNCTION", "LOAD", "REPLACE", code);
+      this.send("FUNCTION", "LOAD", code);
     this.beginSnapshot();
   }
 

@@ -1,8 +1,9 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
-import { latin1 } from "../../base/bytes.ts";
+import { equal, latin1 } from "../../base/bytes.ts";
 import { importTakeOverMsMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
+import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import { hasEnded, isSourceOwner, ownerHasChanged, type SlotJob, slotsOf } from "./slot-job.ts";
 
 /** How often the disk and the replicas are asked whether they have the data. */
@@ -53,6 +54,17 @@ export class SlotImport {
 
   isOf(client: Client): boolean {
     return this.client === client;
+  }
+
+  /** FUNCTION LOAD from the source, with or without REPLACE. Returns undefined if the code cannot be loaded. */
+  receiveLibrary(code: Uint8Array): "added" | "kept" | undefined {
+    const { libraries, log } = this.cluster.node;
+    if (libraries.libraries.values().some((own) => equal(own.code, code))) return "kept";
+    const loaded = libraries.load(code, { replaces: false, isLimited: false });
+    if (typeof loaded !== "string") return "added";
+    if (!isNameTaken(loaded)) return undefined;
+    warnOfLibrary(log, this.job, loaded);
+    return "kept";
   }
 
   /** The source's commands are never refused, and their keys are not evicted. So the job must end when memory is full. */

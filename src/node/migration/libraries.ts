@@ -1,0 +1,58 @@
+/**
+ * Function libraries when slots move. Clients call functions on the keys that move, so the target gets the libraries that
+ * it lacks. It never loses one of its own: nothing says which of two versions is the newer one.
+ */
+import { latin1 } from "../../base/bytes.ts";
+import type { Logger } from "../../base/log.ts";
+import { type Reply, ReplyError } from "../../base/resp-decode.ts";
+import type { Peer } from "../cluster/peer.ts";
+import type { SlotJob } from "./slot-job.ts";
+
+/** In the reply to CLUSTER SYNCSLOTS CAPABILITIES. A source without it replaces the target's libraries. */
+export const keepsLibraries = "keeps-libraries";
+
+/** Returns true for the errors of FUNCTION LOAD about a name that a library or function has already. */
+export function isNameTaken(error: string): boolean {
+  return /^(?:ERR )?(?:Library|Function) \S+ already exists/.test(error);
+}
+
+export function warnOfLibrary(log: Logger, job: SlotJob, reason: string): void {
+  log.warning(
+    `Slot migration ${job.name}: the function libraries of the two nodes differ, and the target keeps its own: ${reason}`,
+  );
+}
+
+/** Loads the source's libraries that the target lacks. `warn` gets the reason for each one that still differs. */
+export function copyLibraries(
+  { source, target }: { readonly source: Peer; readonly target: Peer },
+  warn: (reason: string) => void,
+  done: () => void,
+): void {
+  const load = (codes: string[]): void => {
+    const code = codes.pop();
+    if (code === undefined) done();
+    else {
+      target.call(["FUNCTION", "LOAD", latin1(code)], (reply) => {
+        // Without a connection, the migration itself fails next.
+        if (reply instanceof ReplyError && !/^(?:IOERR|NOAUTH)/.test(reply.message))
+          warn(reply.message);
+        load(codes);
+      });
+    }
+  };
+  const list = ["FUNCTION", "LIST", "WITHCODE"];
+  source.call(list, (offered) =>
+    target.call(list, (own) => {
+      const known = new Set(codesIn(own));
+      load(codesIn(offered).filter((code) => !known.has(code)));
+    }),
+  );
+}
+
+/** A node that refuses FUNCTION LIST shows no libraries. */
+function codesIn(reply: Reply): string[] {
+  const libraries: readonly Reply[] = Array.isArray(reply) ? reply : [];
+  return libraries.flatMap((fields) =>
+    Array.isArray(fields) ? String(fields[fields.lastIndexOf("library_code") + 1]) : [],
+  );
+}
