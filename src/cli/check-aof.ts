@@ -11,7 +11,7 @@ import { toLatin1 } from "../io/path.ts";
 import { AofScanner, beginsWithRdb } from "../persistence/aof-scan.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../persistence/manifest.ts";
 import { checkRdbFile } from "./check-rdb.ts";
-import { CheckedFile, printLine } from "./checked-file.ts";
+import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 
 interface Request {
   readonly path: string;
@@ -37,16 +37,27 @@ interface Verdict {
   readonly text: string;
 }
 
+const about = `
+Checks an append-only file, or all files that a manifest lists. Stop the server before a repair.
+The exit code is 0 if they are valid or were made valid, otherwise 1.
+
+  --fix                              cut the last file off where it is damaged; asks first
+  --truncate-to-timestamp <seconds>  cut off what was written after this Unix time; needs a file
+                                     that was written with aof-timestamp-enabled yes`;
+
 const passed = (text: string): Verdict => ({ ok: true, text });
 const failed = (text: string): Verdict => ({ ok: false, text });
 
 /** Returns the exit code: 0 if the files are valid, or were made valid. */
 export async function checkAof(words: readonly string[], program: string): Promise<number> {
-  const request = parseRequest(words);
+  const name = program === "atoll" ? "atoll check-aof" : program;
+  const usage = `Usage: ${name} [--fix|--truncate-to-timestamp $timestamp] <file.manifest|file.aof>`;
+  const options = ["--fix", "--truncate-to-timestamp"];
+  const code = answerOptions(words, "redis-check-aof", `${usage}\n${about}`, options);
+  if (code !== undefined) return code;
+  const request = options.includes(words.at(-1) ?? "") ? undefined : parseRequest(words);
   if (request === undefined) {
-    const name = program === "atoll" ? "atoll check-aof" : program;
-    const options = "[--fix|--truncate-to-timestamp $timestamp]";
-    printLine(`Usage: ${name} ${options} <file.manifest|file.aof>`);
+    printLine(usage);
     return 1;
   }
   if (Number.isNaN(request.secondsMax)) {

@@ -5,14 +5,17 @@
 import { LoadStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
 import { latin1Text } from "../base/bytes.ts";
-import { redisVersion } from "../base/version.ts";
 import { Engine } from "../engine/engine.ts";
 import { instantiate } from "../engine/instantiate.ts";
 import { compileHostCode } from "../io/compiler-policy.ts";
 import { engineModule } from "../io/engine-module.ts";
 import { toLatin1 } from "../io/path.ts";
 import { loadFailure } from "../node/persistence/load-failure.ts";
-import { CheckedFile, printLine } from "./checked-file.ts";
+import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
+
+const about = `
+Loads an RDB file as the server would, and says where it is damaged. The file is not changed.
+The exit code is 0 if it is valid, otherwise 1.`;
 
 /** More databases than any server has. */
 const databases = 65_536;
@@ -24,14 +27,12 @@ const headerBytesMax = 4096;
 /** Returns the exit code: 0 if the file is valid. */
 export async function checkRdb(words: readonly string[], program: string): Promise<number> {
   const [word, ...others] = words;
+  const usage = `Usage: ${program === "atoll" ? "atoll check-rdb" : program} <rdb-file-name>`;
+  const code = answerOptions(words, "redis-check-rdb", `${usage}\n${about}`, []);
+  if (code !== undefined) return code;
   if (word === undefined || others.length > 0) {
-    const name = program === "atoll" ? "atoll check-rdb" : program;
-    process.stderr.write(`Usage: ${name} <rdb-file-name>\n`);
+    process.stderr.write(`${usage}\n`);
     return 1;
-  }
-  if (word === "-v" || word === "--version") {
-    printLine(`redis-check-rdb ${redisVersion}`);
-    return 0;
   }
   const path = toLatin1(word);
   const file = CheckedFile.open(path);

@@ -2,15 +2,18 @@
 import {
   closeSync,
   constants,
+  existsSync,
   fstatSync,
   fsyncSync,
   ftruncateSync,
   openSync,
   readSync,
 } from "node:fs";
-import { latin1 } from "../base/bytes.ts";
+import { redisVersion } from "../base/version.ts";
 import { errorCodeText, systemErrorText } from "../io/disk.ts";
 import { pathBytes } from "../io/path.ts";
+import { didYouMean } from "./spelling.ts";
+import { writeBytes, writeText } from "./visible.ts";
 
 const chunkBytes = 1024 * 1024;
 
@@ -75,6 +78,27 @@ export class CheckedFile {
   }
 }
 
+/** Answers --help, --version and unknown options, and returns the exit code. Returns undefined for all else. */
+export function answerOptions(
+  words: readonly string[],
+  program: string,
+  help: string,
+  known: readonly string[],
+): number | undefined {
+  const option = words.find(
+    (word) => /^--?[a-z]/i.test(word) && !known.includes(word) && !existsSync(word),
+  );
+  if (option === undefined) return undefined;
+  if (option === "-h" || option === "--help") writeText(1, `${help}\n`);
+  else if (option === "-v" || option === "--version") printLine(`${program} ${redisVersion}`);
+  else {
+    const advice = didYouMean(option, [...known, "--help", "--version"]);
+    writeText(2, `Unknown option '${option}'.${advice}\n${help.split("\n")[0]}\n`);
+    return 1;
+  }
+  return 0;
+}
+
 export function printLine(text: string): void {
-  process.stdout.write(latin1(`${text}\n`));
+  writeBytes(1, `${text}\n`);
 }

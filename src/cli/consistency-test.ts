@@ -6,7 +6,10 @@ import { keyHashSlot } from "../base/hash-slot.ts";
 import { ServerConnection } from "./client/connection.ts";
 import type { Reply } from "./client/reply.ts";
 import { parseAddress } from "./cluster/addresses.ts";
+import { clientVariable } from "./environment.ts";
+import { reportError } from "./own-options.ts";
 import { TlsOptions, tlsUsage } from "./tls-options.ts";
+import { writeBytes } from "./visible.ts";
 
 const usage = `Usage: atoll consistency-test <host>:<port> [-a <password>] [--tls ...]
 
@@ -24,17 +27,21 @@ const RETRY_MS = 100;
 
 export async function consistencyTest(words: readonly string[]): Promise<number> {
   const { tls, rest } = TlsOptions.extract(words);
-  const [address = "", option, password] = rest;
-  const { host, port } = parseAddress(address) ?? {};
-  const isValid =
-    host !== undefined &&
-    port !== undefined &&
-    (option === undefined || (option === "-a" && password));
-  if (!isValid) {
+  if (rest.includes("--help") || rest.at(-1) === "-h") {
     process.stdout.write(usage);
-    return address === "--help" ? 0 : 1;
+    return 0;
   }
-  await new ConsistencyTest(host, port, password, tls).run();
+  const at = rest.indexOf("-a");
+  const password = at < 0 ? undefined : rest[at + 1];
+  const [address = "", extra] = password === undefined ? rest : rest.toSpliced(at, 2);
+  const { host, port } = parseAddress(address) ?? {};
+  if (host === undefined || port === undefined || extra !== undefined) {
+    const wrong = host === undefined ? address : extra;
+    const problem =
+      wrong === "" ? "the address of a node is missing" : `unexpected argument "${wrong}"`;
+    return reportError("consistency-test", `${problem}\n${usage.split("\n")[0]}`);
+  }
+  await new ConsistencyTest(host, port, password ?? clientVariable("AUTH"), tls).run();
   return 0;
 }
 
@@ -99,7 +106,7 @@ class ConsistencyTest {
 
   private async noteError(error: unknown): Promise<void> {
     const text = (error as Error).message;
-    if (text !== this.lastError) process.stderr.write(`${text}\n`);
+    if (text !== this.lastError) writeBytes(2, `${text}\n`);
     this.lastError = text;
     await Bun.sleep(RETRY_MS);
   }

@@ -1,6 +1,7 @@
 /** A small Redis client for the command-line tools. */
 import { decodeReply, encodeCommand, type Reply, ReplyError } from "../base/resp-decode.ts";
 import { type Channel, socketHandler } from "../tls/runtime-socket.ts";
+import { systemText } from "./client/connection.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
 export interface RespClientOptions {
@@ -46,7 +47,12 @@ export class RespClient {
   static async connect(options: RespClientOptions): Promise<RespClient> {
     const client = new RespClient(options);
     await client.#open(options);
-    if (options.password !== undefined) await client.call("AUTH", options.password);
+    try {
+      if (options.password !== undefined) await client.call("AUTH", options.password);
+    } catch (error) {
+      client.close();
+      throw error;
+    }
     return client;
   }
 
@@ -100,9 +106,11 @@ export class RespClient {
 
   async #open(options: RespClientOptions): Promise<void> {
     const late = Promise.withResolvers<never>();
-    const timer = setTimeout(() => late.reject(new Error("no reply")), this.#timeoutMs);
+    let timer: ReturnType<typeof setTimeout> | undefined;
     try {
+      // The time for typing the key's password does not count.
       const openSession = options.tls?.load();
+      timer = setTimeout(() => late.reject(new Error("no reply")), this.#timeoutMs);
       const connecting = Bun.connect({
         hostname: options.host,
         port: options.port,
@@ -122,8 +130,7 @@ export class RespClient {
       });
       await Promise.race([connecting, late.promise]);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      this.#fail(new Error(`cannot connect to ${this.#address}: ${reason}`));
+      this.#fail(new Error(`cannot connect to ${this.#address}: ${systemText(error)}`));
       throw this.#closed;
     } finally {
       clearTimeout(timer);

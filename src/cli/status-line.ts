@@ -1,3 +1,5 @@
+import { visibleText } from "./visible.ts";
+
 /**
  * A status line that is updated in place on a terminal. When the output is not a terminal, each text is printed as a
  * new line.
@@ -33,7 +35,7 @@ export class StatusLine {
   /** Prints complete lines. The status line is removed until the next `set`. */
   print(text: string): void {
     this.clear();
-    this.#write(text);
+    this.#write(this.isTerminal ? visibleText(text) : text);
   }
 
   /** Leaves the status line as it is. What follows is below it. */

@@ -1,10 +1,11 @@
 /** The TLS options of redis-cli, which all tools share. */
 import { createTlsContext } from "../tls/context.ts";
 import type { OpenSession, TlsContext, TlsSettings } from "../tls/session.ts";
+import { keyPassword } from "./key-password.ts";
 
 export const tlsUsage = `  --tls              Use TLS. With it:
     --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
-    --cert <file>, --key <file>                the client's certificate and its key
+    --cert <file>, --key <file>                the client's certificate and its key; asks for the key's password
     --sni <host>                               the server name to ask for
     --insecure                                 accept any certificate
     --tls-ciphers <list>, --tls-ciphersuites <list>   for TLS 1.2 and for TLS 1.3`;
@@ -18,6 +19,12 @@ const settingOfOption = [
   ["--tls-ciphers", "ciphers"],
   ["--tls-ciphersuites", "ciphersuites"],
 ] as const;
+
+export const tlsOptionNames: readonly string[] = [
+  "--tls",
+  "--insecure",
+  ...settingOfOption.map(([option]) => option),
+];
 
 export class TlsOptions {
   isOn = false;
@@ -51,11 +58,12 @@ export class TlsOptions {
     return 1;
   }
 
-  /** Returns undefined without `--tls`. Reads the files at the first call, and throws if they are invalid. */
+  /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */
   load(): OpenSession | undefined {
     if (!this.isOn) return undefined;
     const { caFile, caDirectory, certFile, keyFile, serverName } = this.#settings;
     if (!certFile !== !keyFile) throw new Error("--cert and --key must be given together");
+    if (keyFile) this.#settings.keyPassword ??= keyPassword(keyFile);
     this.#context ??= createTlsContext({
       ...this.#settings,
       systemAuthorities: !caFile && !caDirectory,
