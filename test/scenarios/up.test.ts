@@ -147,7 +147,7 @@ describe("atoll up", () => {
   test(
     "creates a cluster, restarts a dead node without losing data, stops all nodes and starts the same cluster again",
     async () => {
-      const first = start("--port", String(port), "--node-timeout", "2000");
+      const first = start("--port", String(port), "--node-timeout", "2000", "--verbose");
       await first.prints(/^cluster ok \| 3 primaries, 3 replicas \| 16384 slots/m);
       for (const line of [
         `>>> Performing hash slots allocation on ${NODES} nodes...`,
@@ -158,7 +158,7 @@ describe("atoll up", () => {
         ">>> Check for open slots...",
         ">>> Check slots coverage...",
         "[OK] All 16384 slots covered.",
-        `redis-cli -c -p ${port}`,
+        `atoll cli -c -p ${port}`,
       ]) {
         expect(first.text).toContain(line);
       }
@@ -189,7 +189,7 @@ describe("atoll up", () => {
       const again = start();
       await again.prints(/^cluster ok \| 3 primaries, 3 replicas \| 16384 slots/m);
       expect(again.text).toContain("have loaded their files");
-      expect(again.text).toContain("[OK] All 16384 slots covered.");
+      expect(again.text).not.toMatch(/[0-9a-f]{40}/);
       expect((await clusterNodes(port)).map(({ id }) => id).sort()).toEqual(ids);
       expect(await follow("GET", "k1")).toBe("v1");
       expect(await again.stop("SIGTERM")).toBe(0);

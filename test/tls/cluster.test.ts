@@ -159,7 +159,7 @@ test("atoll up --tls creates its certificates and prints how to connect", async 
   const port = freePorts(3);
   try {
     const text = await atoll(["up", "--tls", "-d", "--nodes", 3, "--replicas", 0, "--port", port]);
-    const options = /Connect with +redis-cli (.*)/.exec(text)?.[1]?.split(" ") ?? [];
+    const options = /Connect with +\S+ cli (.*)/.exec(text)?.[1]?.split(" ") ?? [];
     expect(await atoll(["cli", ...options, "SET", "a", "1"])).toBe("OK\n");
     expect(await atoll(["ping", "-p", port])).not.toContain("PONG");
     expect(await atoll(["status"])).toContain("cluster ok");

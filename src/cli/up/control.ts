@@ -1,8 +1,10 @@
 /** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
 
 import { resolve } from "node:path";
-import { parseArgs } from "node:util";
-import { suggest } from "../suggestion.ts";
+import { clientVariable } from "../environment.ts";
+import { errorText, isBad, readOptions, reportError } from "../own-options.ts";
+import { directoryProblem, suggest } from "../suggestion.ts";
+import { writeText } from "../visible.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { type DirectoryLock, lockDirectory } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
@@ -17,7 +19,7 @@ const STATUS_HELP = `usage: atoll status [--dir PATH]
 
 Shows the nodes of the cluster in PATH (default ./${DIRECTORY}).
 The exit code is 0 when all nodes reply and the cluster is ok. The password is that of REDISCLI_AUTH
-in the environment.
+or VALKEYCLI_AUTH in the environment.
 `;
 
 const DOWN_HELP = `usage: atoll down [--dir PATH]
@@ -35,22 +37,22 @@ interface FoundCluster {
 export async function status(argv: readonly string[]): Promise<number> {
   const found = findCluster("status", argv, STATUS_HELP);
   if (typeof found === "number") return found;
-  const password = process.env["REDISCLI_AUTH"];
+  const password = clientVariable("AUTH");
   const nodes = await Promise.all(
     placesOf(found.directory, found.layout).map(async (place) => {
       const probe = new StatusProbe(place, PROBE_TIMEOUT_MS, password);
       const reading = await probe.read();
       probe.close();
-      return { place, reading, pid: NodeProcess.find(place)?.pid };
+      return { place, reading, pid: NodeProcess.find(place)?.pid, failure: probe.failure };
     }),
   );
-  for (const { place, reading, pid } of nodes) {
-    process.stdout.write(`${place.host}:${place.port}  ${describeNode(reading, pid)}\n`);
+  for (const { place, reading, pid, failure } of nodes) {
+    print(`${place.host}:${place.port}  ${describeNode(reading, pid, failure)}\n`);
   }
   const sum = sumStatus(nodes.map(({ reading }) => reading));
-  process.stdout.write(`${describeHealth(sum)} | ${describeLoad(sum)}\n`);
+  print(`${describeHealth(sum)} | ${describeLoad(sum)}\n`);
   if (nodes.some(({ pid }) => pid === undefined)) {
-    process.stdout.write(`${suggest("up", found.directory)} starts the nodes that are down.\n`);
+    print(`${suggest("up", found.directory)} starts the nodes that are down.\n`);
   }
   return sum.state === "ok" && sum.down === 0 ? 0 : 1;
 }
@@ -63,7 +65,7 @@ export async function down(argv: readonly string[]): Promise<number> {
   const lock = await acquireLock(directory);
   try {
     const nodes = placesOf(directory, layout).flatMap((place) => NodeProcess.find(place) ?? []);
-    const stop = new NodeStop(nodes, print, process.env["REDISCLI_AUTH"]);
+    const stop = new NodeStop(nodes, print, clientVariable("AUTH"));
     if (nodes.length === 0) print("No node is running.\n");
     return (await stop.run()) ? 0 : 1;
   } finally {
@@ -94,36 +96,26 @@ async function acquireLock(directory: string): Promise<DirectoryLock> {
  * code.
  */
 function findCluster(name: string, argv: readonly string[], help: string): FoundCluster | number {
-  let values: ReturnType<typeof parse>;
-  try {
-    values = parse(argv);
-  } catch (error) {
-    process.stderr.write(`atoll ${name}: ${error instanceof Error ? error.message : error}\n`);
-    return 1;
-  }
+  const values = readOptions(name, argv, {
+    dir: { type: "string", default: DIRECTORY },
+    help: { type: "boolean", short: "h" },
+  });
+  if (isBad(values)) return reportError(name, errorText(values));
   if (values.help) {
     print(help);
     return 0;
   }
+  const problem = directoryProblem(values.dir);
+  if (problem !== undefined) return reportError(name, problem);
   const directory = resolve(values.dir);
   const layout = findLayout(directory);
   if (layout !== undefined) return { directory, layout };
-  process.stderr.write(
-    `atoll ${name}: there is no atoll up cluster in ${directory}; set its directory with --dir\n`,
+  return reportError(
+    name,
+    `there is no atoll up cluster in ${directory}; set its directory with --dir`,
   );
-  return 1;
-}
-
-function parse(argv: readonly string[]) {
-  return parseArgs({
-    args: [...argv],
-    options: {
-      dir: { type: "string", default: DIRECTORY },
-      help: { type: "boolean", short: "h" },
-    },
-  }).values;
 }
 
 function print(text: string): void {
-  process.stdout.write(text);
+  writeText(1, text);
 }

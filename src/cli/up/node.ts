@@ -149,9 +149,8 @@ export class NodeProcess {
       if (condition === "ready") return;
       if (condition === "loading") deadline = Date.now() + withinMs;
       if (Date.now() > deadline) {
-        throw new Error(
-          `node ${this.name} does not reply after ${Math.round(withinMs / 1000)} s; see ${this.logPath}`,
-        );
+        const silence = `does not reply after ${Math.round(withinMs / 1000)} s; see ${this.logPath}`;
+        throw new Error(`node ${this.name} ${suspension(this.pid) ?? silence}`);
       }
       await Promise.race([Bun.sleep(READY_POLL_MS), this.exited]);
     }
@@ -187,6 +186,16 @@ function runningIn(directory: string): number | undefined {
     const own = statSync(directory);
     const running = statSync(`/proc/${pid}/cwd`);
     return own.ino === running.ino && own.dev === running.dev ? pid : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns what to do about a process that SIGSTOP holds (State in proc(5)), or undefined for any other. */
+export function suspension(pid: number): string | undefined {
+  try {
+    const isHeld = /^State:\s+T/m.test(readFileSync(`/proc/${pid}/status`, "latin1"));
+    return isHeld ? `is suspended; kill -CONT ${pid} lets it continue` : undefined;
   } catch {
     return undefined;
   }

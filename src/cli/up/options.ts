@@ -1,7 +1,7 @@
 /** Parses the arguments of `atoll up`. */
 import { isIP } from "node:net";
-import { parseArgs } from "node:util";
 import { planCluster } from "../create-plan.ts";
+import { type BadArguments, isBad, readOptions } from "../own-options.ts";
 
 export interface UpOptions {
   readonly nodes: number;
@@ -14,6 +14,8 @@ export interface UpOptions {
   readonly nodeTimeoutMs: number;
   /** Exit when the cluster is running, and leave the nodes running. */
   readonly detach: boolean;
+  /** Print each step, with the IDs of the nodes. */
+  readonly verbose?: true;
   /** Appended to the command line of every server. */
   readonly serverArguments: readonly string[];
   /** The layout options that were given. All others have their defaults. */
@@ -26,7 +28,7 @@ export type LayoutOption = "nodes" | "replicas" | "port" | "host";
 export type UpArguments =
   | { readonly kind: "options"; readonly options: UpOptions }
   | { readonly kind: "help" }
-  | { readonly kind: "error"; readonly reason: string };
+  | ({ readonly kind: "error" } & BadArguments);
 
 /** The difference between a node's client port and its bus port (CLUSTER_PORT_INCR in cluster.h). */
 export const BUS_PORT_OFFSET = 10_000;
@@ -54,6 +56,7 @@ Nodes that are still running are kept.
   --dir PATH           directory for the files of the nodes (default ./atoll-data)
   --node-timeout MS    cluster-node-timeout (default 5000)
   -d, --detach         exit when the cluster is running; the nodes continue in the background
+  --verbose            print each step, with the IDs of the nodes
   --help               show this text
 
 Options after "--" are passed to every server: atoll up -- --maxmemory 100mb
@@ -72,6 +75,7 @@ const OPTIONS = {
   dir: { type: "string" },
   "node-timeout": { type: "string" },
   detach: { type: "boolean", short: "d" },
+  verbose: { type: "boolean" },
   help: { type: "boolean", short: "h" },
 } as const;
 
@@ -94,14 +98,11 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
   const split = argv.indexOf("--");
   const own = split < 0 ? argv : argv.slice(0, split);
   const serverArguments = split < 0 ? [] : argv.slice(split + 1);
-  const unknown = unknownArgument(own);
-  if (unknown !== undefined) return unknown;
-  let values: ReturnType<typeof parseOwn>;
-  try {
-    values = parseOwn(own);
-  } catch (error) {
-    const [reason] = (error instanceof Error ? error.message : String(error)).split("\n");
-    return failure(reason ?? "bad arguments");
+  const values = readOptions("up", own, OPTIONS);
+  if (isBad(values)) {
+    const isForServer = values.reason.startsWith("unknown option --");
+    const otherwise = isForServer ? 'Options for the servers follow "--".' : "";
+    return { kind: "error", reason: values.reason, advice: values.advice || otherwise };
   }
   if (values.help) return { kind: "help" };
   try {
@@ -120,6 +121,7 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
         NODE_TIMEOUT_MS_MAX,
       ),
       detach: values.detach ?? false,
+      ...(values.verbose ? { verbose: true } : {}),
       serverArguments: withPrimaryPassword(serverArguments),
       given: new Set(
         (["nodes", "replicas", "port", "host"] as const).filter(
@@ -152,22 +154,7 @@ export function layoutProblem(
 class BadArgument extends Error {}
 
 function failure(reason: string): UpArguments {
-  return { kind: "error", reason };
-}
-
-function parseOwn(argv: readonly string[]) {
-  return parseArgs({ args: [...argv], options: OPTIONS, strict: true, allowPositionals: false })
-    .values;
-}
-
-/** Returns a short error for unknown options. That of parseArgs is too long. */
-function unknownArgument(argv: readonly string[]): UpArguments | undefined {
-  for (const arg of argv) {
-    if (!arg.startsWith("--")) continue;
-    const [name = ""] = arg.slice(2).split("=", 1);
-    if (!Object.hasOwn(OPTIONS, name)) return failure(`unknown option ${arg}; see atoll up --help`);
-  }
-  return undefined;
+  return { kind: "error", reason, advice: "" };
 }
 
 function parseCount(

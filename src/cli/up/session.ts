@@ -7,7 +7,7 @@ import { checkCluster, createCluster, type Member, waitForOk } from "../create-c
 import { planCluster } from "../create-plan.ts";
 import { RespClient } from "../resp-client.ts";
 import { StatusLine } from "../status-line.ts";
-import { suggest } from "../suggestion.ts";
+import { commandLine, currentDirectory, suggest } from "../suggestion.ts";
 import { type Layout, placesOf, saveRecord } from "./layout.ts";
 import { type NodePlace, NodeProcess } from "./node.ts";
 import { passwordOf, type UpOptions } from "./options.ts";
@@ -165,17 +165,24 @@ export class UpSession {
 
   async #formOrRejoin(): Promise<void> {
     const members = await this.#connect();
-    const print = (text: string): void => this.#line.print(text);
+    const print = (text: string): void => {
+      if (this.#options.verbose || /^\[(?:ERR|WARNING)\]/.test(text)) this.#line.print(text);
+    };
     try {
       if (this.#layout.formed) {
-        this.#line.print("The nodes have loaded their files; waiting for cluster_state:ok\n");
+        this.#line.print("The nodes have loaded their files; waiting until the cluster is ok...\n");
         const isOk = await waitForOk(members, OK_WITHIN_MS);
         await checkCluster(members, print);
-        if (!isOk) this.#line.print("[WARNING] The cluster is not ok yet; see the status below.\n");
+        const status = suggest("status", this.#options.directory);
+        if (!isOk) print(`[WARNING] The cluster is not ok yet; ${status} shows its nodes.\n`);
         return;
       }
       const planned = planCluster(this.#layout.nodes, this.#layout.replicas);
       if (!planned.ok) throw new Error(planned.reason);
+      const { primaries, replicas } = planned.plan;
+      this.#line.print(
+        `Creating a cluster of ${primaries.length} primaries and ${replicas.length} replicas...\n`,
+      );
       await createCluster(members, planned.plan, print, JOIN_WITHIN_MS);
       if (!(await waitForOk(members, OK_WITHIN_MS))) {
         throw new Error(`cluster_state is not ok within ${OK_WITHIN_MS / 1000} s`);
@@ -200,21 +207,22 @@ export class UpSession {
 
   #printHowToConnect(): void {
     const { host, port, nodes: count } = this.#layout;
-    const target = host === "127.0.0.1" ? `-p ${port}` : `-h ${host} -p ${port}`;
     const given = this.#options.directory;
-    const shown = relative(process.cwd(), this.#directory);
+    const shown = relative(currentDirectory() ?? this.#directory, this.#directory);
     const directory = shown === "" || shown.startsWith("..") ? this.#directory : `./${shown}`;
-    const tls = this.#layout.tls
-      ? ` ${clientArguments(directory).map(Bun.$.escape).join(" ")}`
-      : "";
+    const client = commandLine(
+      ...["cli", "-c", ...(host === "127.0.0.1" ? [] : ["-h", host]), "-p", String(port)],
+      ...(this.#layout.tls ? clientArguments(directory) : []),
+      ...(this.#password === undefined ? [] : ["--askpass"]),
+    );
     this.#line.print(
       [
         "",
-        `Connect with     redis-cli -c ${target}${tls}`,
+        `Connect with     ${client}`,
         `or any client    ${host}:${port} to ${host}:${port + count - 1}, in cluster mode`,
         `Files and logs   ${directory}/<port>/`,
         this.#options.detach
-          ? `The nodes continue in the background: ${suggest("status", given)} shows them, ${suggest("down", given)} stops them.`
+          ? `Show the nodes   ${suggest("status", given)}\nStop them        ${suggest("down", given)}`
           : `Ctrl-C stops all ${count} nodes; the same command starts them again.`,
         "",
         "",

@@ -1,6 +1,6 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 import { RespClient } from "../resp-client.ts";
-import type { NodePlace } from "./node.ts";
+import { type NodePlace, suspension } from "./node.ts";
 
 export interface NodeStatus {
   readonly role: "primary" | "replica";
@@ -98,15 +98,27 @@ export function describeHealth(status: ClusterStatus): string {
   );
 }
 
-/** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. */
-export function describeNode(node: NodeStatus | undefined, pid: number | undefined): string {
-  if (node === undefined) {
-    if (pid === undefined) return "down";
-    return `process ${pid} does not reply (if it needs a password, set REDISCLI_AUTH)`;
-  }
+/** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */
+export function describeNode(
+  node: NodeStatus | undefined,
+  pid: number | undefined,
+  failure = "",
+): string {
+  if (node === undefined)
+    return pid === undefined
+      ? "down"
+      : `process ${pid} ${suspension(pid) ?? describeFailure(failure)}`;
   const lag = node.isLinked ? "" : " (not in sync)";
   const process = pid === undefined ? "" : ` | process ${pid}`;
   return `${node.role}${lag} | ${node.keys} keys | ${megabytes(node.memoryBytes)}${process}`;
+}
+
+function describeFailure(failure: string): string {
+  if (failure.includes("NOAUTH")) return "needs a password; set REDISCLI_AUTH";
+  if (failure.includes("WRONGPASS")) return "refuses the password of REDISCLI_AUTH";
+  if (failure.includes("without any password")) return "has no password; unset REDISCLI_AUTH";
+  if (failure.includes("LOADING")) return "is loading its data";
+  return `does not reply${failure === "" ? "" : ` (${failure})`}`;
 }
 
 export function describeLoad(status: ClusterStatus): string {
@@ -137,6 +149,8 @@ export function commandRate(before: NodeStatus, after: NodeStatus, elapsedMs: nu
 
 /** Reads the status of one node. It keeps its connection open. */
 export class StatusProbe {
+  /** Why the last reading has failed. */
+  failure = "";
   readonly #place: NodePlace;
   readonly #timeoutMs: number;
   #client: RespClient | undefined;
@@ -173,7 +187,8 @@ export class StatusProbe {
         last === undefined ? 0 : commandRate(last.status, status, at - last.at);
       this.#last = { status, at };
       return { ...status, operationsPerSecond };
-    } catch {
+    } catch (error) {
+      this.failure = error instanceof Error ? error.message : String(error);
       this.close();
       return undefined;
     }

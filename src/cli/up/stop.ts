@@ -3,7 +3,7 @@
  * is left running. No node with unsaved data is killed.
  */
 import { RespClient } from "../resp-client.ts";
-import type { NodeProcess } from "./node.ts";
+import { type NodeProcess, suspension } from "./node.ts";
 
 type Print = (text: string) => void;
 
@@ -49,7 +49,9 @@ export class NodeStop {
   printWaiting(): void {
     const names = this.#nodes
       .filter((node) => node.exit === undefined && !this.#refused.has(node))
-      .map(({ name, pid }) => `${name} (process ${pid})`);
+      .map(
+        ({ name, pid }) => `${name} (${["process", pid, suspension(pid) ?? []].flat().join(" ")})`,
+      );
     if (names.length === 0) return;
     this.#print(`Waiting for data to be saved by ${names.join(", ")}\n`);
   }

@@ -4,7 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { suggest } from "../suggestion.ts";
+import { errorText } from "../own-options.ts";
+import { directoryProblem, suggest } from "../suggestion.ts";
+import { writeText } from "../visible.ts";
 import { clearUnfinished, placesOf, readLayout, updateDirectories, writeLayout } from "./layout.ts";
 import { lockDirectory } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
@@ -25,8 +27,10 @@ export async function up(
     modules.write(UP_HELP);
     return 0;
   }
-  if (parsed.kind === "error") return fail(modules, parsed.reason);
+  if (parsed.kind === "error") return fail(modules, errorText(parsed));
   const { options } = parsed;
+  const problem = directoryProblem(options.directory);
+  if (problem !== undefined) return fail(modules, problem);
   const lock = lockDirectory(resolve(options.directory));
   if (!lock.held) return fail(modules, lockedText(options.directory, lock.holder));
   try {
@@ -85,7 +89,7 @@ function processModules(): UpModules {
   return {
     serverCommand: [process.execPath, ...(isCompiled ? [] : [Bun.main]), "server"],
     write: (text) => void stdout.write(text),
-    writeError: (text) => void stderr.write(text),
+    writeError: (text) => writeText(2, text),
     columns: () => (stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined),
     onStop: (stop) => {
       for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
