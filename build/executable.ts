@@ -74,6 +74,8 @@ const SHARED_FLAGS = [
   "--sourcemap",
   "--no-compile-autoload-dotenv",
   "--no-compile-autoload-bunfig",
+  // Only with arguments of its own does the runtime start in a directory that was deleted.
+  "--compile-exec-argv=--no-install",
 ];
 
 function newestInput(): number {

@@ -7,7 +7,7 @@
 import "./io/engine-module.ts";
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
-import { isCalledAsTool, type toolNames } from "./base/tool-names.ts";
+import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
 import { atollVersion, redisVersion } from "./base/version.ts";
 import { engineModule } from "./io/engine-module.ts";
 import { serve } from "./io/server.ts";
@@ -24,27 +24,23 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   status: async (words) => (await import("./cli/up/control.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   ping: async (words) => (await import("./cli/ping.ts")).ping(words),
-  cli: async (words) => (await import("./cli/client/client.ts")).cli(words),
-  cluster: async (words) => {
-    const { clusterArguments } = await import("./cli/cluster/short-options.ts");
-    const args = clusterArguments(words);
-    const code = await (await import("./cli/client/client.ts")).cli(args);
-    // For redis-cli, to show the help is a failure.
-    return args[1] === "help" ? 0 : code;
-  },
-  benchmark: async (words) => (await import("./cli/benchmark/benchmark.ts")).benchmark(words),
+  cli: async (words, name) =>
+    (await import("./cli/client/client.ts")).cli(words, shown(name, "cli")),
+  cluster: async (words, name) => (await import("./cli/cluster/cluster.ts")).cluster(words, name),
+  benchmark: async (words, name) =>
+    (await import("./cli/benchmark/benchmark.ts")).benchmark(words, shown(name, "benchmark")),
   "consistency-test": async (words) =>
     (await import("./cli/consistency-test.ts")).consistencyTest(words),
   "create-cluster": async (words) => (await import("./cli/instances.ts")).createCluster(words),
   "check-aof": async (words, name) => (await import("./cli/check-aof.ts")).checkAof(words, name),
   "check-rdb": async (words, name) => (await import("./cli/check-rdb.ts")).checkRdb(words, name),
-  help: () => print(usage("atoll")),
+  help,
 };
 
 const subcommands: Readonly<Record<string, Subcommand>> = {
   server: runServer,
   ...tools,
-  // Files for the container image `redis` start their command with these: `command: redis-server --appendonly yes`.
+  // Files for the container images of Redis and Valkey start their command with these: `command: redis-server --appendonly yes`.
   "redis-server": runServer,
   "redis-cli": tools.cli,
   "redis-benchmark": tools.benchmark,
@@ -52,21 +48,16 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
   "redis-check-rdb": tools["check-rdb"],
 };
 
-/** Names of links to the executable, with the subcommand that each one runs. */
+/** Names of links to the executable, with the subcommand that each one runs. See also `redisName`. */
 const linkNames: Readonly<Record<string, string>> = {
   "redis-server": "server",
-  "atoll-server": "server",
   "redis-cli": "cli",
-  "atoll-cli": "cli",
   "redis-benchmark": "benchmark",
-  "atoll-benchmark": "benchmark",
   "create-cluster": "create-cluster",
   "redis-trib": "cluster",
   "redis-trib.rb": "cluster",
   "redis-check-aof": "check-aof",
-  "atoll-check-aof": "check-aof",
   "redis-check-rdb": "check-rdb",
-  "atoll-check-rdb": "check-rdb",
 };
 
 /** Programs of Redis that Atoll does not have yet, with the Debian package that contains them. */
@@ -87,10 +78,34 @@ function runServer(words: readonly string[], name: string): Outcome | Promise<Ou
   if (words.some((word) => /^--sentinel\s*$/i.test(word)))
     return reportMissingProgram("redis-sentinel");
   if (first === "-v" || first === "--version") return print(versionLine());
-  if (first === "-h" || first === "--help") return print(usage(name));
+  if (first === "--help" || (first === "-h" && words.length === 1)) {
+    return import("./cli/help.ts").then(({ serverUsage }) =>
+      print(serverUsage(shown(name, "server"))),
+    );
+  }
+  if (/^(?:-[hpacun]|--cluster)$/.test(first)) {
+    return import("./cli/help.ts").then(({ reportClientOption }) => reportClientOption(first));
+  }
   if (first === "--test-memory") return testMemory(words.slice(1));
   if (first === "--check-system") return print("[system check] No problem was found.\n");
   return serve({ words, name, engineModule: engineModule() });
+}
+
+/** `atoll help [subcommand]`. Only `cluster` has topics of its own: to `cli`, more words would be a command. */
+async function help(
+  [topic = "help", ...others]: readonly string[],
+  name: string,
+): Promise<Outcome> {
+  if (["help", "--help", "-h"].includes(topic))
+    return print((await import("./cli/help.ts")).overview);
+  const words = [...(topic === "cluster" ? others : []), "--help"];
+  const subcommand = subcommandNamed(topic);
+  return subcommand === undefined ? reportUnknownSubcommand(topic) : subcommand(words, name);
+}
+
+/** Returns what the user types to run a subcommand: the name of a link, or two words. */
+function shown(name: string, subcommand: string): string {
+  return name === "atoll" ? `atoll ${subcommand}` : name;
 }
 
 function print(text: string): number {
@@ -106,36 +121,6 @@ function versionLine(): string {
   );
 }
 
-function usage(name: string): string {
-  const server = name === "atoll" ? "atoll server" : name;
-  return `Usage: ${server} [/path/to/redis.conf] [options] [-]
-       ${server} - (read the configuration from standard input)
-       ${server} -v or --version
-       ${server} -h or --help
-       ${server} --test-memory <megabytes>
-${name === "atoll" ? upUsage : ""}
-Examples:
-       ${server} (run with the default configuration)
-       ${server} /etc/redis/7000.conf
-       ${server} --port 7000
-       ${server} --port 7000 --cluster-enabled yes
-       ${server} /etc/redis.conf --loglevel verbose -
-`;
-}
-
-const upUsage =
-  "       atoll up [--nodes 6] [--replicas 1] [--port 7000] [--dir <directory>] [--detach]\n" +
-  "                (starts a cluster on this machine; see 'atoll up --help')\n" +
-  "       atoll status | down [--dir <directory>] (shows or stops that cluster)\n" +
-  "       atoll cli [options] [command] (a client, as redis-cli; see 'atoll cli --help')\n" +
-  "       atoll cluster <command> (creates, checks and changes clusters; see 'atoll cluster help')\n" +
-  "       atoll create-cluster <command> (starts many nodes in this directory, for experiments)\n" +
-  "       atoll benchmark [options] (measures a server, as redis-benchmark; see 'atoll benchmark --help')\n" +
-  "       atoll consistency-test <host>:<port> (writes to a cluster and counts what it loses)\n" +
-  "       atoll ping [-h host] [-p port] [-a password] (checks whether a server replies)\n" +
-  "       atoll check-rdb <dump.rdb> (checks an RDB file)\n" +
-  "       atoll check-aof [--fix] <file.manifest|file.aof> (checks or repairs append-only files)\n";
-
 /** Returns the name by which the program was called. `bun` itself does not count. */
 function calledAs(): string {
   const name = basename(process.argv0);
@@ -147,30 +132,36 @@ function calledAs(): string {
  * slash or an extension.
  */
 function isMistyped(word: string): boolean {
-  return /^[a-z][a-z-]*$/i.test(word) && !existsSync(word);
+  return /^[a-z][a-z_-]*$/i.test(word) && !existsSync(word);
 }
 
-function reportUnknownSubcommand(word: string): number {
-  if (Object.hasOwn(missingPrograms, word)) return reportMissingProgram(word);
-  const names = Object.keys(subcommands).join(", ");
-  process.stderr.write(
-    `atoll: unknown subcommand '${word}'. Subcommands: ${names}. See 'atoll help'.\n`,
-  );
-  return 1;
+async function reportUnknownSubcommand(word: string): Promise<number> {
+  if (Object.hasOwn(missingPrograms, redisName(word))) return reportMissingProgram(redisName(word));
+  return (await import("./cli/help.ts")).reportUnknown(word, ["server", ...toolNames]);
+}
+
+/** Returns the name in Redis of a program of Valkey or Atoll: `redis-cli` for `valkey-cli`. */
+function redisName(name: string): string {
+  return name.replace(/^(?:atoll|valkey)-/, "redis-");
+}
+
+function subcommandNamed(word: string): Subcommand | undefined {
+  return Object.hasOwn(subcommands, redisName(word)) ? subcommands[redisName(word)] : undefined;
 }
 
 async function main(): Promise<void> {
   const name = calledAs();
   const words = process.argv.slice(2);
-  const program = name.replace(/^atoll-/, "redis-");
+  const program = redisName(name);
   if (Object.hasOwn(missingPrograms, program)) process.exit(reportMissingProgram(program));
-  const linked = linkNames[name];
+  const linked = Object.hasOwn(linkNames, program) ? linkNames[program] : undefined;
   const [first = ""] = words;
-  const known = linked === undefined && Object.hasOwn(subcommands, first);
-  const chosen = known ? subcommands[first] : subcommands[linked ?? "server"];
-  if (linked === undefined && !known && isMistyped(first))
-    process.exit(reportUnknownSubcommand(first));
-  const outcome = await chosen?.(known ? words.slice(1) : words, name);
+  const asksForHelp = first === "--help" || (first === "-h" && words.length === 1);
+  const named = linked === undefined ? subcommandNamed(asksForHelp ? "help" : first) : undefined;
+  if (linked === undefined && named === undefined && isMistyped(first))
+    process.exit(await reportUnknownSubcommand(first));
+  const chosen = named ?? subcommands[linked ?? "server"];
+  const outcome = await chosen?.(named ? words.slice(1) : words, linked ? name : "atoll");
   if (outcome !== undefined) process.exit(outcome);
 }
 

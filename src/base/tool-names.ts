@@ -16,7 +16,8 @@ export const toolNames = [
 
 /** Returns true when the program was not called as a server, so that it needs no engine. */
 export function isCalledAsTool(programName: string, firstWord: string | undefined): boolean {
-  const isTool = /(?:^|\/)(?:(?:redis|atoll)-(?:cli|benchmark|trib|trib\.rb)|create-cluster)$/;
+  const isTool =
+    /(?:^|\/)(?:(?:redis|valkey|atoll)-(?:cli|benchmark|trib|trib\.rb)|create-cluster)$/;
   if (isTool.test(programName) || isTool.test(firstWord ?? "")) return true;
   return toolNames.some((name) => name === firstWord);
 }

@@ -5,6 +5,9 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { cli } from "./client/client.ts";
+import { reportError } from "./own-options.ts";
+import { didYouMean } from "./spelling.ts";
+import { currentDirectory } from "./suggestion.ts";
 
 interface Settings {
   /** A folder with another `redis-server`, or "". */
@@ -54,18 +57,39 @@ const commands: Readonly<Record<string, readonly [run: Run, text: string]>> = {
 export async function createCluster(words: readonly string[]): Promise<number> {
   const [name = "", ...args] = words;
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
-  if (command !== undefined) {
-    const settings = readSettings();
-    if (settings !== undefined) return command[0](settings, args);
-    process.stderr.write(`The shell could not read ${CONFIG_FILE} to its end.\n`);
-    return 1;
+  // What follows `call` is for the client.
+  const own = name === "call" && args.length > 1 ? [] : words;
+  if (name === "" || name === "help" || own.includes("--help") || own.includes("-h"))
+    return printHelp();
+  const refuse = (problem: string): number =>
+    reportError("create-cluster", `${problem} See 'atoll create-cluster help'.`);
+  if (command === undefined) {
+    return refuse(`unknown command '${name}'.${didYouMean(name, Object.keys(commands))}`);
   }
-  const lines = Object.entries(commands).map(([each, [, text]]) => `${each.padEnd(11)} ${text}\n`);
-  process.stdout.write(
-    `Usage: atoll create-cluster <command>\n${lines.join("")}\n` +
-      `The file ${CONFIG_FILE} in this directory can set ${Object.keys(defaults).join(", ")}.\n`,
+  // `clean --dry-run` must not clean.
+  const unknown =
+    name === "call" ? undefined : args.find((word) => word.startsWith("-") && word !== "-f");
+  if (unknown !== undefined) return refuse(`unknown option ${unknown}.`);
+  if (currentDirectory() === undefined) {
+    return reportError("create-cluster", "the current directory was deleted; go to another one");
+  }
+  const settings = readSettings();
+  if (settings !== undefined) return command[0](settings, args);
+  process.stderr.write(`The shell could not read ${CONFIG_FILE} to its end.\n`);
+  return 1;
+}
+
+function printHelp(): number {
+  const lines = Object.entries(commands).map(
+    ([each, [, text]]) => `  ${each.padEnd(11)} ${text}\n`,
   );
-  return name === "" || name === "help" ? 0 : 1;
+  const settings = Object.entries(defaults).map(([name, value]) => `  ${name}=${value}\n`);
+  process.stdout.write(
+    "Usage: atoll create-cluster <command>\n\n" +
+      "Runs cluster nodes in this directory, for experiments. 'atoll up' is the simpler way.\n\n" +
+      `${lines.join("")}\nThe file ${CONFIG_FILE} in this directory can change these settings:\n${settings.join("")}`,
+  );
+  return 0;
 }
 
 /** Lets a shell read config.sh, because the file is a script. Returns undefined if that fails. */

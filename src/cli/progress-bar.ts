@@ -19,7 +19,7 @@ export class ProgressBar {
     private readonly unit: string,
   ) {
     const write = (text: string): void => {
-      output.print(latin1Text(utf8(text)));
+      output.printVerbatim(latin1Text(utf8(text)));
       output.flush();
     };
     this.#line = new StatusLine(write, () => process.stdout.columns || 80);

@@ -26,6 +26,11 @@ test("keys are taken one by one from what the terminal sends", () => {
   expect(keys.join("")).toBe("get <up><delete><home><previous-word><search><escape><backspace>");
 });
 
+test("a tab with more input behind it was pasted, and is text", () => {
+  const keys = ["\tx", "\t\t\r", "\t", "\t\t"].map((input) => decodeKey(input).key);
+  expect(keys).toEqual([{ text: "\t" }, { text: "\t\t" }, { name: "tab" }, { name: "tab" }]);
+});
+
 test("a line is edited by characters as they are seen", () => {
   const line = new LineBuffer("set ke\u0301y 世界");
   line.deleteBefore();
@@ -184,5 +189,16 @@ describe("on a terminal", () => {
     expect(history).toBe(
       "cluster create x:1\nselect 2\nmulti\ndiscard\nselect 2\nsubscribe channel\nexit\n",
     );
+  });
+
+  test("pasted tabs separate words and stay in values", async () => {
+    const { child, seen, type } = openTerminal("-p", String(server.port));
+    await seen("> ");
+    await type('echo\t"a\tb"\r', '"a\\tb"');
+    // The paste arrives in two parts.
+    await type('echo "c\t', 'echo "c ');
+    await type('d"\r', '"c\\td"');
+    child.terminal?.write("\x04");
+    expect(await child.exited).toBe(0);
   });
 });

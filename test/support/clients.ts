@@ -57,9 +57,9 @@ export function runAtollAs(
 }
 
 /** Runs the client on a terminal. Returns all that it has written there. */
-export async function runOnTerminal(args: readonly string[]): Promise<ClientRun> {
+export async function runOnTerminal(args: readonly string[], tool = "cli"): Promise<ClientRun> {
   let output = "";
-  const child = Bun.spawn([...atollCommand(), "cli", ...args], {
+  const child = Bun.spawn([...atollCommand(), tool, ...args], {
     env: { ...process.env, TERM: "dumb" },
     terminal: {
       cols: 100,

@@ -6,21 +6,25 @@ import { encodeCommand, ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
 import { readAll } from "../client/input.ts";
 import type { Reply } from "../client/reply.ts";
+import { didYouMean } from "../spelling.ts";
+import { writeBytes, writeText } from "../visible.ts";
 import { Load, type LoadTarget, type Servers } from "./load.ts";
 import { type BenchmarkOptions, parseBenchmarkOptions } from "./options.ts";
 import { csvTitles, liveLine, report } from "./report.ts";
 import { defaultTests, sampleData } from "./tests.ts";
 import { benchmarkUsage } from "./usage.ts";
 
-export async function benchmark(words: readonly string[]): Promise<number> {
-  if (words.includes("--help")) return print(benchmarkUsage);
+export async function benchmark(words: readonly string[], program: string): Promise<number> {
+  if (words.includes("--help") || words.join() === "-h") return print(benchmarkUsage(program));
   if (words[0] === "-v" || words[0] === "--version")
     return print(`redis-benchmark ${redisVersion}\n`);
   const options = parseBenchmarkOptions(words);
   if (typeof options === "string") {
-    print(`${options}\n\n${benchmarkUsage}`);
+    writeText(1, `${options}\nSee '${program} --help'.\n`);
     return 1;
   }
+  if (options.warning !== undefined) writeText(2, options.warning);
+  if (!checkTests(options)) return 1;
   for (const name of options.ignored) {
     process.stderr.write(
       name === "-e"
@@ -33,9 +37,21 @@ export async function benchmark(words: readonly string[]): Promise<number> {
     return 0;
   } catch (error) {
     if (error instanceof Exit) return error.code;
-    process.stderr.write(`${(error as Error).message}\n`);
+    writeBytes(2, `${(error as Error).message}\n`);
     return 1;
   }
+}
+
+/** Names the unknown tests of `-t`. Returns false if no other one is left. */
+function checkTests({ tests, command, idle }: BenchmarkOptions): boolean {
+  if (tests === undefined || command.length > 0 || idle) return true;
+  const known = new Set(defaultTests("", "", false).flatMap(({ names }) => names));
+  const unknown = tests.filter((name) => !known.has(name));
+  for (const name of unknown)
+    writeText(2, `There is no test '${name}'.${didYouMean(name, known)}\n`);
+  if (unknown.length < tests.length) return true;
+  writeText(2, `The tests: ${[...known].join(", ")}\n`);
+  return false;
 }
 
 function print(text: string): number {

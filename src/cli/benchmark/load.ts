@@ -2,6 +2,7 @@ import { latin1 } from "../../base/bytes.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import { encodeCommand, systemText } from "../client/connection.ts";
 import type { TlsOptions } from "../tls-options.ts";
+import { writeBytes } from "../visible.ts";
 import { LatencyHistogram } from "./histogram.ts";
 import type { BenchmarkOptions } from "./options.ts";
 import { ReplyCounter } from "./reply-counter.ts";
@@ -102,7 +103,7 @@ export class Load {
 
   private async refresh(error: string): Promise<void> {
     if (error.startsWith("CLUSTERDOWN")) {
-      process.stderr.write(`Error from server: ${error}\n`);
+      writeBytes(2, `Error from server: ${error}\n`);
       await Bun.sleep(CLUSTER_DOWN_WAIT_MS);
     }
     await this.servers.refresh().catch(({ message }: Error) => this.fail(message));
@@ -122,15 +123,16 @@ export class Load {
 
   /** Returns the next request, or undefined when all have been sent. */
   nextRequest(target: LoadTarget): Uint8Array | undefined {
-    const { requests, pipeline, keyRange } = this.options;
+    const { requests, pipeline, keyRange, random } = this.options;
     if (this.issued >= requests) return undefined;
     this.issued += pipeline;
     const { places } = this;
     if (keyRange !== undefined) {
-      for (const at of places.random) writeRandom(places.bytes, at, keyRange);
+      for (const at of places.random)
+        writeNumber(places.bytes, at, Math.floor(random() * keyRange));
     }
     if (places.tags.length > 0 && target.tags.length > 0) {
-      const tag = target.tags[Math.floor(Math.random() * target.tags.length)] as string;
+      const tag = target.tags[Math.floor(random() * target.tags.length)] as string;
       for (const at of places.tags) places.bytes.set(latin1(tag), at + 1);
     }
     return places.bytes;
@@ -304,9 +306,9 @@ function positions(bytes: Buffer, mark: Uint8Array): number[] {
   return found;
 }
 
-/** Writes a random number of 12 digits. */
-function writeRandom(bytes: Uint8Array, at: number, range: number): void {
-  let value = range === 0 ? 0 : Math.floor(Math.random() * range);
+/** Writes a number with 12 digits. */
+function writeNumber(bytes: Uint8Array, at: number, number: number): void {
+  let value = number;
   for (let digit = 11; digit >= 0; digit--) {
     bytes[at + digit] = 48 + (value % 10);
     value = Math.floor(value / 10);

@@ -1,6 +1,8 @@
 /** The command line of redis-benchmark 7.0. */
+import { Prng } from "../../base/prng.ts";
 import { parseUri } from "../client/uri.ts";
-import { TlsOptions } from "../tls-options.ts";
+import { didYouMean } from "../spelling.ts";
+import { TlsOptions, tlsOptionNames } from "../tls-options.ts";
 
 export interface BenchmarkOptions {
   host: string;
@@ -27,6 +29,9 @@ export interface BenchmarkOptions {
   cluster: boolean;
   /** Names from `-t`; undefined: all. */
   tests: readonly string[] | undefined;
+  /** Returns a number from 0 to below 1. */
+  random: () => number;
+  warning: string | undefined;
   /** Given options that have no effect here. */
   ignored: string[];
   /** The command to run instead of the default tests. */
@@ -51,6 +56,10 @@ const withValue: Readonly<Record<string, Setter>> = {
   "-r": (options, value) => (options.keyRange = Math.max(0, number(value))),
   "-t": (options, value) => (options.tests = value.toLowerCase().split(",")),
   "--dbnum": (options, value) => (options.database = number(value)),
+  "--seed": (options, value) => {
+    const prng = new Prng(number(value));
+    options.random = () => prng.uint32() / 2 ** 32;
+  },
   "--precision": (options) => options.ignored.push("--precision"),
   "--threads": (options) => options.ignored.push("--threads"),
   "-u": (options, value) => {
@@ -59,9 +68,10 @@ const withValue: Readonly<Record<string, Setter>> = {
     options.host = address.host ?? options.host;
     options.port = address.port ?? options.port;
     options.tls.isOn ||= address.tls === true;
-    options.user = address.user;
-    options.password = address.password;
-    options.database = address.database ?? 0;
+    options.user = address.user ?? options.user;
+    options.password = address.password ?? options.password;
+    options.database = address.database ?? options.database;
+    options.warning = address.warning;
   },
 };
 
@@ -76,6 +86,8 @@ const alone: Readonly<Record<string, (options: BenchmarkOptions) => void>> = {
   "--cluster": (options) => (options.cluster = true),
   "--enable-tracking": (options) => (options.tracking = true),
 };
+
+const names = [...Object.keys(withValue), ...Object.keys(alone), ...tlsOptionNames, "--help"];
 
 /** Returns a text that says what is wrong with the command line, if anything is. */
 export function parseBenchmarkOptions(words: readonly string[]): BenchmarkOptions | string {
@@ -102,12 +114,15 @@ export function parseBenchmarkOptions(words: readonly string[]): BenchmarkOption
     tracking: false,
     cluster: false,
     tests: undefined,
+    random: Math.random,
+    warning: undefined,
     ignored: [],
     command: [],
   };
   for (let at = 0; at < words.length; at++) {
     const word = words[at] as string;
     const value = words[at + 1];
+    if (word === "--") return { ...options, command: words.slice(at + 1) };
     if (!word.startsWith("-")) return { ...options, command: words.slice(at) };
     const setter = withValue[word];
     const tlsWords = options.tls.take(words, at, "utf8");
@@ -115,7 +130,8 @@ export function parseBenchmarkOptions(words: readonly string[]): BenchmarkOption
       if (tlsWords > 0) at += tlsWords - 1;
       else if (alone[word] !== undefined) alone[word](options);
       else if (setter !== undefined && value !== undefined) setter(options, words[++at] as string);
-      else return `Invalid option "${word}" or option argument missing`;
+      else
+        return `Invalid option "${word}" or option argument missing${didYouMean(word, names).replace(" ", "\n")}`;
     } catch (error) {
       return (error as Error).message;
     }

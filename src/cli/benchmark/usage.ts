@@ -1,7 +1,9 @@
 /** The text of `--help`. */
 import { tlsUsage } from "../tls-options.ts";
 
-export const benchmarkUsage = `Usage: redis-benchmark [OPTIONS] [COMMAND ARGS...]
+export const benchmarkUsage = (
+  program: string,
+): string => `Usage: ${program} [OPTIONS] [COMMAND ARGS...]
 
 Measures how many requests per second a server answers, and how quickly. Without a command, it runs the usual tests.
 
@@ -9,7 +11,7 @@ Connection:
   -h <host>          Host name or address of the server (default: 127.0.0.1)
   -p <port>          Port of the server (default: 6379)
   -s <socket>        Path of a unix socket, instead of host and port
-  -u <uri>           redis://[[user:]password@]host[:port][/database]
+  -u <uri>           redis://[[user:]password@]host[:port][/database]; also valkey://
   -a <password>      Password. --user <name>: user name for it
   --dbnum <number>   Database
   -3                 Use RESP3
@@ -21,6 +23,7 @@ Load:
   -n <requests>      Requests per test (default: 100000)
   -d <bytes>         Size of the values (default: 3)
   -r <number>        Random keys and members: replaces __rand_int__ by a number below this
+  --seed <number>    Use the same random numbers in each run
   -P <requests>      Send so many requests at once (default: 1)
   -k 0               Open a new connection for each request
   -t <tests>         Only these tests, separated by commas: ping,set,get,incr,lpush ...
@@ -34,6 +37,6 @@ Output:
   --csv              Values separated by commas
 
 Examples:
-  redis-benchmark -t set,get -n 1000000 -P 16
-  redis-benchmark -r 10000 -n 10000 lpush mylist __rand_int__
+  ${program} -t set,get -n 1000000 -P 16
+  ${program} -r 10000 -n 10000 lpush mylist __rand_int__
 `;

@@ -1,7 +1,8 @@
-/** `atoll cli`, also called `redis-cli`: a client for the command line. */
+/** `atoll cli`, also called `redis-cli` or `valkey-cli`: a client for the command line. */
 import { isatty } from "node:tty";
 import { latin1Text, utf8 } from "../../base/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
+import { clientVariable } from "../environment.ts";
 import { byteArguments } from "./arguments.ts";
 import { Exit } from "./exit.ts";
 import { readLine } from "./input.ts";
@@ -14,13 +15,13 @@ import { type LineSource, readAndRun } from "./read-eval.ts";
 import { Session } from "./session.ts";
 import { usage } from "./usage.ts";
 
-/** Returns the exit code. */
-export async function cli(words: readonly string[]): Promise<number> {
+/** Returns the exit code. `program` is the name for the help: `redis-cli`, `atoll cli`, `atoll cluster`. */
+export async function cli(words: readonly string[], program = "redis-cli"): Promise<number> {
   const output = new Output();
   try {
-    const texts = { help: usage, version: `redis-cli ${redisVersion}\n` };
-    const options = parseOptions(byteArguments(words), output, texts);
-    const password = process.env["REDISCLI_AUTH"];
+    const texts = { help: usage(program), version: `redis-cli ${redisVersion}\n` };
+    const options = parseOptions(byteArguments(words), output, texts, program === "atoll cluster");
+    const password = clientVariable("AUTH");
     if (password !== undefined) options.password ??= latin1Text(utf8(password));
     if (options.askPassword) {
       options.password = await readPassword("Please input password: ", output);

@@ -1,4 +1,5 @@
 /** A connection to a server, read reply by reply or as raw bytes. */
+import { lookup } from "node:dns/promises";
 import { latin1 } from "../../base/bytes.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import type { TlsOptions } from "../tls-options.ts";
@@ -10,6 +11,8 @@ export interface Target {
   /** The path of a unix socket, which then replaces host and port. */
   readonly socketPath?: string | undefined;
   readonly tls?: TlsOptions | undefined;
+  /** The version of IP to prefer for a host name. */
+  readonly family?: 4 | 6 | undefined;
   /** 0: no limit. */
   readonly timeoutMs?: number;
 }
@@ -57,7 +60,9 @@ export class ServerConnection {
   /** Rejects with an error whose message is the system's reason. */
   static async open(target: Target): Promise<ServerConnection> {
     const connection = new ServerConnection();
-    const { host, port, socketPath, tls, timeoutMs = 0 } = target;
+    const { port, socketPath, tls, family, timeoutMs = 0 } = target;
+    const found = family && (await lookup(target.host, { family }).catch(() => undefined));
+    const host = found?.address ?? target.host;
     const openSession = tls?.load();
     const opened = Promise.withResolvers<void>();
     const socket = socketHandler(() => openSession, {

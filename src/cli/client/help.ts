@@ -1,6 +1,8 @@
 /** `help`: the syntax of commands, from the server's COMMAND DOCS. */
 import { redisVersion } from "../../base/version.ts";
+import { didYouMean } from "../spelling.ts";
 import { type CommandHelp, loadCommandHelp } from "./command-help.ts";
+import type { Output } from "./output.ts";
 import type { Session } from "./session.ts";
 
 const genericHelp = `redis-cli ${redisVersion}
@@ -16,34 +18,39 @@ To set redis-cli preferences:
 Set your preferences in ~/.redisclirc
 `;
 
-/** Prints help for a command (its first words are enough) or for a group such as `@string`. */
-export async function printHelp(session: Session, topic: readonly string[]): Promise<void> {
+/** Prints help for a command (its first words are enough) or for a group such as `@string`. Returns false if there is none. */
+export async function printHelp(session: Session, topic: readonly string[]): Promise<boolean> {
   const { output } = session;
   if (topic.length === 0) {
     output.print(genericHelp);
-    return;
+    return true;
   }
   if (session.connection === undefined) await session.connect(true);
   const commands = await loadCommandHelp(session);
   const [first = ""] = topic;
   const group = first.startsWith("@") ? first.slice(1).toLowerCase() : undefined;
   const start = topic.join(" ").toUpperCase();
-  for (const command of commands) {
-    const matches =
-      group === undefined
-        ? command.name === start || command.name.startsWith(`${start} `)
-        : command.group.toLowerCase() === group;
-    if (matches) output.print(describe(command, group === undefined));
-  }
+  const found = commands.filter((command) =>
+    group === undefined
+      ? command.name === start || command.name.startsWith(`${start} `)
+      : command.group.toLowerCase() === group,
+  );
+  for (const command of found) output.printVerbatim(describe(output, command, group === undefined));
   output.print("\r\n");
+  if (found.length > 0) return true;
+  const topics = commands.flatMap((command) => [command.name, `@${command.group}`]);
+  output.printError(
+    `There is no help on '${topic.join(" ")}'.${didYouMean(start, new Set(topics))}\n`,
+  );
+  return false;
 }
 
-function describe(command: CommandHelp, withGroup: boolean): string {
+function describe(output: Output, command: CommandHelp, withGroup: boolean): string {
   const { name, syntax, summary, since, group } = command;
   const line = (label: string, text: string): string =>
-    text === "" ? "" : `  \x1b[33m${label}:\x1b[0m ${text}\r\n`;
+    text === "" ? "" : `  \x1b[33m${label}:\x1b[0m ${output.shown(text)}\r\n`;
   return (
-    `\r\n  \x1b[1m${name}\x1b[0m \x1b[90m${syntax}\x1b[0m\r\n` +
+    `\r\n  \x1b[1m${output.shown(name)}\x1b[0m \x1b[90m${output.shown(syntax)}\x1b[0m\r\n` +
     line("summary", summary) +
     line("since", since) +
     (withGroup ? line("group", group) : "")

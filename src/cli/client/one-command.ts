@@ -23,8 +23,7 @@ export async function issue(
   repeat: number,
 ): Promise<boolean> {
   if (/^(?:help|\?)$/i.test(args[0] ?? "")) {
-    await printHelp(session, args.slice(1));
-    return true;
+    return printHelp(session, args.slice(1));
   }
   // The reply is a file and a stream of commands, which only the mode of --replica can read.
   if (args.length === 1 && /^sync$/i.test(args[0]!)) {

@@ -1,4 +1,4 @@
-/** What each option of the command line does. Their names and meaning are those of redis-cli 7.0. */
+/** What each option of the command line does. Their names and meaning are those of redis-cli and valkey-cli. */
 import { splitArguments } from "../../config/quoting.ts";
 import { Exit } from "./exit.ts";
 import type { OutputFormat } from "./format.ts";
@@ -19,8 +19,7 @@ const inRdbMode =
   (mode: "rdb" | "functions-rdb"): Setter =>
   (options, value, output) => {
     if (options.mode?.endsWith("rdb") && options.mode !== mode) {
-      output.printError("Option --functions-rdb and --rdb are mutually exclusive.\n");
-      throw new Exit(1);
+      refuse(output, "Option --functions-rdb and --rdb are mutually exclusive.");
     }
     inMode(mode)(options, value, output);
   };
@@ -32,10 +31,37 @@ const inFormat =
     if (format === "json" || format === "quoted-json") options.resp3 ||= "preferred";
   };
 
-const refuseDebugger: Setter = (_, __, output) => {
-  output.printError("Atoll's client has no Lua debugger: --ldb needs the redis-cli of Redis.\n");
+export function refuse(output: Output, reason: string): never {
+  output.printError(`${reason}\n`);
   throw new Exit(1);
-};
+}
+
+const refuseDebugger: Setter = (_, __, output) =>
+  refuse(output, "Atoll's client has no Lua debugger: --ldb needs the redis-cli of Redis.");
+
+const refuseVectorSets: Setter = (_, __, output) =>
+  refuse(output, "Atoll has no vector sets: --vset-recall needs the redis-cli of Redis.");
+
+/** Returns the digits of a number from 0 on. */
+function digitsOf(option: string, value: string, output: Output): string {
+  return /^\d+$/.test(value) ? value : refuse(output, `${option} needs a number, not '${value}'.`);
+}
+
+const inFamily =
+  (family: 4 | 6): Setter =>
+  (options, _, output) => {
+    if ((options.family ?? family) !== family) {
+      refuse(output, "Options -4 and -6 are mutually exclusive.");
+    }
+    options.family = family;
+  };
+
+const withSamples =
+  (mode: "memkeys" | "keystats"): Setter =>
+  (options, value) => {
+    options.mode = mode;
+    options.memorySamples = String(integerOf(value));
+  };
 
 const setPassword: Setter = (options, value) => {
   options.password = value;
@@ -47,6 +73,11 @@ export const plainOptions: Readonly<Record<string, Setter>> = {
   },
   "-3": (options) => {
     options.resp3 = true;
+  },
+  "-4": inFamily(4),
+  "-6": inFamily(6),
+  "--mptcp": (_, __, output) => {
+    output.printError("Warning: --mptcp has no effect: the connection uses plain TCP.\n");
   },
   "-c": (options) => {
     options.followRedirects = true;
@@ -90,7 +121,12 @@ export const plainOptions: Readonly<Record<string, Setter>> = {
   "--pipe": inMode("pipe"),
   "--bigkeys": inMode("bigkeys"),
   "--memkeys": inMode("memkeys"),
+  "--keystats": inMode("keystats"),
   "--hotkeys": inMode("hotkeys"),
+  "--vset-recall": refuseVectorSets,
+  "--vset-recall-count": refuseVectorSets,
+  "--vset-recall-ef": refuseVectorSets,
+  "--vset-recall-ele": refuseVectorSets,
   "--ldb": refuseDebugger,
   "--ldb-sync-mode": refuseDebugger,
 };
@@ -108,7 +144,9 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
   "-t": (options, value) => {
     options.timeoutMs = Math.round(Number.parseFloat(value) * 1000) || 0;
   },
-  "-r": (options, value) => {
+  "-r": (options, value, output) => {
+    // As 0, a typing error would send nothing and report success.
+    if (!/^\s*[+-]?\d/.test(value)) refuse(output, `-r needs a number, not '${value}'.`);
     options.repeat = integerOf(value);
   },
   "-i": (options, value) => {
@@ -124,11 +162,9 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
   },
   "-u": (options, value, output) => {
     const address = parseUri(value);
-    if (typeof address === "string") {
-      output.printError(`${address}\n`);
-      throw new Exit(1);
-    }
-    const { tls = false, ...rest } = address;
+    if (typeof address === "string") refuse(output, address);
+    const { tls = false, warning, ...rest } = address;
+    if (warning !== undefined) output.printError(warning);
     options.tls.isOn ||= tls;
     Object.assign(options, rest);
   },
@@ -145,9 +181,20 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
   "--intrinsic-latency": inMode("intrinsic-latency"),
   "--rdb": inRdbMode("rdb"),
   "--functions-rdb": inRdbMode("functions-rdb"),
-  "--memkeys-samples": (options, value) => {
-    options.mode = "memkeys";
-    options.memorySamples = String(integerOf(value));
+  "--memkeys-samples": withSamples("memkeys"),
+  "--keystats-samples": withSamples("keystats"),
+  "--hotkeys-count": (options, value, output) => {
+    options.mode = "hotkeys";
+    options.topCount = Number(digitsOf("--hotkeys-count", value, output));
+  },
+  "--top": (options, value, output) => {
+    options.topCount = Number(digitsOf("--top", value, output));
+  },
+  "--cursor": (options, value, output) => {
+    options.scanCursor = digitsOf("--cursor", value, output);
+  },
+  "--name": (options, value) => {
+    options.clientName = value;
   },
   "--pipe-timeout": (options, value) => {
     options.pipeTimeoutSeconds = integerOf(value);
@@ -157,10 +204,8 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
   },
   "--quoted-pattern": (options, value, output) => {
     const words = splitArguments(value);
-    if (words?.length !== 1) {
-      output.printError("Invalid quoted string specified for --quoted-pattern.\n");
-      throw new Exit(1);
-    }
+    if (words?.length !== 1)
+      refuse(output, "Invalid quoted string specified for --quoted-pattern.");
     options.pattern = words[0];
   },
   "--type": (options, value) => {

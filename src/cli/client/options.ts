@@ -9,6 +9,7 @@ export type Mode =
   | "functions-rdb"
   | "hotkeys"
   | "intrinsic-latency"
+  | "keystats"
   | "latency"
   | "latency-dist"
   | "lru-test"
@@ -30,6 +31,9 @@ export interface Options {
   password: string | undefined;
   database: number;
   timeoutMs: number;
+  /** The version of IP to prefer for a host name. */
+  family: 4 | 6 | undefined;
+  clientName: string | undefined;
   readonly tls: TlsOptions;
   /** 2 or 3 when asked for; "preferred" for formats that are better with RESP3. */
   resp2: boolean;
@@ -57,10 +61,15 @@ export interface Options {
   pattern: string | undefined;
   keyType: string | undefined;
   scanCount: string | undefined;
+  scanCursor: string;
+  /** How many keys --hotkeys and --keystats list. */
+  topCount: number | undefined;
   memorySamples: string;
   pipeTimeoutSeconds: number;
   scriptPath: string | undefined;
   cluster: { name: string; args: readonly string[]; options: ClusterOptions } | undefined;
+  /** True for `atoll cluster`, whose texts need not be those of redis-cli. */
+  isOwnCommand: boolean;
   /** The command to send. */
   command: readonly string[];
 }
@@ -77,6 +86,8 @@ export function defaultOptions(forTerminal: boolean): Options {
     password: undefined,
     database: 0,
     timeoutMs: 0,
+    family: undefined,
+    clientName: undefined,
     tls: new TlsOptions(),
     resp2: false,
     resp3: false,
@@ -100,10 +111,13 @@ export function defaultOptions(forTerminal: boolean): Options {
     pattern: undefined,
     keyType: undefined,
     scanCount: undefined,
+    scanCursor: "0",
+    topCount: undefined,
     memorySamples: "0",
     pipeTimeoutSeconds: PIPE_TIMEOUT_SECONDS,
     scriptPath: undefined,
     cluster: undefined,
+    isOwnCommand: false,
     command: [],
   };
 }

@@ -5,8 +5,10 @@
 import { writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { latin1 } from "../../base/bytes.ts";
+import { visible } from "../visible.ts";
 import { systemText } from "./connection.ts";
 import { Exit } from "./exit.ts";
+import type { OutputFormat } from "./format.ts";
 
 const FLUSH_AT = 16 * 1024;
 /** The code that a shell shows for a program that SIGPIPE ended. */
@@ -21,14 +23,31 @@ export class Output {
     this.isTerminal = isatty(file);
   }
 
+  /** A terminal gets control characters as escapes. */
   print(text: string): void {
+    this.printVerbatim(this.shown(text));
+  }
+
+  /** On a terminal, the format is "raw" only if the user has asked for the bytes. */
+  printReply(text: string, format: OutputFormat): void {
+    const isSafe = !this.isTerminal || format === "raw";
+    this.printVerbatim(isSafe ? text : visible(text, format.endsWith("json") ? "\\u00" : "\\x"));
+  }
+
+  /** Returns the text as `print` shows it. */
+  shown(text: string): string {
+    return this.isTerminal ? visible(text) : text;
+  }
+
+  /** For our own colours and cursor movements, and for --raw. */
+  printVerbatim(text: string): void {
     this.#pending += text;
     if (this.#pending.length >= FLUSH_AT) this.flush();
   }
 
   printError(text: string): void {
     this.flush();
-    writeAll(2, latin1(text));
+    writeAll(2, latin1(isatty(2) ? visible(text) : text));
   }
 
   flush(): void {

@@ -1,6 +1,8 @@
 /** Reads the command line of the client. */
+import { didYouMean } from "../spelling.ts";
+import { tlsOptionNames } from "../tls-options.ts";
 import { Exit } from "./exit.ts";
-import { optionsWithValue, plainOptions } from "./option-table.ts";
+import { optionsWithValue, plainOptions, refuse } from "./option-table.ts";
 import { type ClusterOptions, defaultOptions, type Options } from "./options.ts";
 import type { Output } from "./output.ts";
 
@@ -30,15 +32,41 @@ export const clusterOptions: Readonly<Record<string, boolean>> = {
   "fix-with-unreachable-masters": false,
 };
 
+/** Valkey's names of the same options. Its help says `primaries-id`, but it takes only `primary-id`. */
+export const clusterAliases: ReadonlyMap<string, string> = new Map([
+  ["only-primaries", "only-masters"],
+  ["primary-id", "master-id"],
+  ["primaries-id", "master-id"],
+  ["replica", "slave"],
+  ["use-empty-primaries", "use-empty-masters"],
+  ["fix-with-unreachable-primaries", "fix-with-unreachable-masters"],
+]);
+
+const clusterNumbers = ["replicas", "slots", "timeout", "pipeline", "threshold"];
+
+/** The options that are not the cluster manager's own. */
+const clientOptionNames: readonly string[] = [
+  ...Object.keys(plainOptions),
+  ...Object.keys(optionsWithValue),
+  ...tlsOptionNames,
+  "--help",
+  "--version",
+];
+
 export interface Texts {
   readonly help: string;
   readonly version: string;
 }
 
 /** Reads the options. The first word that is none begins the command. */
-export function parseOptions(words: readonly string[], output: Output, texts: Texts): Options {
+export function parseOptions(
+  words: readonly string[],
+  output: Output,
+  texts: Texts,
+  isOwnCommand = false,
+): Options {
   const forTerminal = output.isTerminal || process.env["FAKETTY"] !== undefined;
-  const options = defaultOptions(forTerminal);
+  const options = { ...defaultOptions(forTerminal), isOwnCommand };
   const forCluster: ClusterOptions = new Map();
   let at = 0;
   while (at < words.length) {
@@ -50,14 +78,40 @@ export function parseOptions(words: readonly string[], output: Output, texts: Te
     const next = known ?? readClusterWord(words, at, options, forCluster, output, texts);
     if (next === undefined) {
       if (!word.startsWith("-")) break;
-      output.printError(`Unrecognized option or bad number of args for: '${word}'\n`);
-      throw new Exit(1);
+      refuse(output, unknownOption(word, options));
     }
     at = next;
   }
   options.command = words.slice(at);
   checkOptions(options, output);
   return options;
+}
+
+/** `atoll cluster` has its options without the prefix. */
+function shownOption(word: string, { isOwnCommand }: Options): string {
+  return isOwnCommand ? word.replace(/^--cluster-/, "--") : word;
+}
+
+/** Returns the error for a word that begins with a minus sign and was not taken. */
+function unknownOption(word: string, options: Options): string {
+  const ofCluster = [...Object.keys(clusterOptions), ...clusterAliases.keys(), "weight"];
+  const names = [
+    ...ofCluster.map((name) => `--cluster-${name}`),
+    ...clientOptionNames,
+    "--cluster",
+  ].map((name) => shownOption(name, options));
+  const shown = shownOption(word, options);
+  const prefixed = word.replace("--", "--cluster-");
+  const isKnown = names.includes(shown);
+  let advice = isKnown ? "" : didYouMean(shown, names);
+  if (names.includes(prefixed)) advice = ` Did you mean '${prefixed}'?`;
+  if (!isKnown && names.includes(shown.split("=")[0]!))
+    advice = " Put a blank before the value, not '='.";
+  if (!options.isOwnCommand) {
+    return `Unrecognized option or bad number of args for: '${word}'${advice.replace(" ", "\n")}`;
+  }
+  const problem = isKnown ? `${shown} needs a value` : `unknown option ${shown}`;
+  return `atoll cluster: ${problem}.${advice} See 'atoll cluster help ${options.cluster?.name ?? "<command>"}'.`;
 }
 
 /** Each reader returns the position after what it read, or undefined if the word is not its own. */
@@ -102,10 +156,14 @@ function readClusterWord(
   if (word === "--cluster-weight" && value !== undefined) {
     return readWeights(words, at + 1, forCluster, output);
   }
-  const name = word.startsWith("--cluster-") ? word.slice("--cluster-".length) : "";
+  const given = word.startsWith("--cluster-") ? word.slice("--cluster-".length) : "";
+  const name = clusterAliases.get(given) ?? given;
   if (Object.hasOwn(clusterOptions, name)) {
     const hasValue = clusterOptions[name] === true;
     if (hasValue && value === undefined) return undefined;
+    if (clusterNumbers.includes(name) && value && Number.isNaN(Number.parseFloat(value))) {
+      refuse(output, `${shownOption(word, options)} needs a number, not '${value}'.`);
+    }
     forCluster.set(name, hasValue ? (value ?? "") : "");
     return at + (hasValue ? 2 : 1);
   }
@@ -113,6 +171,10 @@ function readClusterWord(
   // Arguments may also follow the options. Only the first group counts.
   const end = endOfArguments(words, at);
   if (options.cluster.args.length === 0) options.cluster.args = words.slice(at, end);
+  else
+    output.printError(
+      `Warning: ignoring what follows the options: ${words.slice(at, end).join(" ")}\n`,
+    );
   return end;
 }
 
@@ -125,6 +187,8 @@ function endOfArguments(words: readonly string[], start: number, isCall = false)
 }
 
 function isOption(word: string): boolean {
+  // After `call`, these are more likely numbers: `incrby key -4`.
+  if (word === "-4" || word === "-6") return false;
   return (
     word.startsWith("--cluster-") ||
     Object.hasOwn(plainOptions, word) ||
@@ -154,15 +218,11 @@ function readWeights(
 }
 
 function checkOptions(options: Options, output: Output): void {
-  const refuse = (reason: string): never => {
-    output.printError(`${reason}\n`);
-    throw new Exit(1);
-  };
   if (options.socketPath !== undefined && options.followRedirects) {
-    refuse("Options -c and -s are mutually exclusive.");
+    refuse(output, "Options -c and -s are mutually exclusive.");
   }
   if (options.resp2 && options.resp3 === true) {
-    refuse("Options -2 and -3 are mutually exclusive.");
+    refuse(output, "Options -2 and -3 are mutually exclusive.");
   }
   if (options.password !== undefined && options.warnOfPassword) {
     output.printError(
@@ -170,7 +230,7 @@ function checkOptions(options: Options, output: Output): void {
     );
   }
   if (options.lastFromInput && options.inputTag !== undefined) {
-    refuse("Options -x and -X are mutually exclusive.");
+    refuse(output, "Options -x and -X are mutually exclusive.");
   }
 }
 

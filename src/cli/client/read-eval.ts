@@ -66,7 +66,7 @@ async function runLine(session: Session, lines: LineSource, line: string): Promi
   }
 }
 
-const programs = ["atoll", "redis-cli", "redis-trib.rb"];
+const programs = ["atoll", "redis-cli", "valkey-cli", "redis-trib.rb"];
 const clusterCommands = ["create", "check", "fix", "reshard", "rebalance", "add-node", "del-node"];
 
 /** Returns true for lines such as `redis-cli --cluster create ...`, which newcomers enter at the prompt. */
@@ -92,7 +92,7 @@ async function runOwnCommand(
     session.port = integerOf(words[2]!);
     await session.connect();
   } else if (name === "clear" && words.length === 1) {
-    output.print(CLEAR_SCREEN);
+    output.printVerbatim(CLEAR_SCREEN);
   } else {
     return false;
   }
@@ -113,7 +113,7 @@ export function setPreference(lines: LineSource, words: readonly string[]): stri
   return "";
 }
 
-const secretSettings = /^(?:masterauth|masteruser|requirepass|tls-.*-pass)$/;
+const secretSettings = /^(?:(?:master|primary)(?:auth|user)|requirepass|tls-.*-pass)$/;
 
 /** Returns true for commands that contain a password. They must not be in the history. */
 export function hasSecret(args: readonly string[]): boolean {

@@ -55,7 +55,7 @@ export class Session {
     return `${address}${database}${this.#isInMulti ? "(TX)" : ""}> `;
   }
 
-  /** Connects, with AUTH, SELECT and HELLO as the options ask. Returns false if something failed. */
+  /** Connects, with AUTH, SELECT, a name and HELLO as the options ask. Returns false if something failed. */
   async connect(isQuiet = false): Promise<boolean> {
     this.disconnect();
     const { options } = this;
@@ -75,6 +75,10 @@ export class Session {
       if (!(await this.#prepare("AUTH", ["AUTH", ...login]))) return false;
     }
     if (!(await this.#select())) return false;
+    if (options.clientName !== undefined) {
+      const naming = ["CLIENT", "SETNAME", options.clientName];
+      if (!(await this.#prepare("CLIENT SETNAME", naming))) return false;
+    }
     if (!this.#wantsResp3) return true;
     return (await this.#prepare("HELLO 3", ["HELLO", "3"])) || this.#wantsResp3 === "preferred";
   }
@@ -131,7 +135,8 @@ export class Session {
   }
 
   #target(): Target {
-    const target = { host: this.host, port: this.port, tls: this.options.tls };
+    const { tls, family } = this.options;
+    const target = { host: this.host, port: this.port, tls, family };
     // Without a limit, the system tries an address that leads nowhere for two minutes.
     const ownLimitMs = this.#redirect === undefined ? 0 : REDIRECTED_WITHIN_MS;
     const timeoutMs = this.options.timeoutMs || ownLimitMs;
@@ -188,7 +193,8 @@ export class Session {
       for (;;) {
         const reply = await this.connection!.reply();
         if (reply.type !== "push" || this.#stream !== undefined) return reply;
-        if (this.options.showPushes) this.output.print(this.#formatPush(reply));
+        const { showPushes, format } = this.options;
+        if (showPushes) this.output.printReply(this.#formatPush(reply), format);
       }
     } catch {
       if (this.isInteractive || name === "shutdown") return undefined;
@@ -216,7 +222,7 @@ export class Session {
       ? { element: options.delimiters.element, reply: "" }
       : options.delimiters;
     const format = isPlainText(args) ? "raw" : options.format;
-    output.print(formatReply(reply, format, delimiters));
+    output.printReply(formatReply(reply, format, delimiters), options.format);
     output.flush();
   }
 

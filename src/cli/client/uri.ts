@@ -1,35 +1,71 @@
-/** Server addresses of the form `redis://[[user:]password@][host[:port]][/database]`. */
+/** Server addresses of the form `redis://[[user:]password@][host[:port]][/database][?name=value&...]`. */
 
 export interface ServerAddress {
-  readonly tls?: true;
-  readonly user?: string;
-  readonly password?: string;
-  readonly host?: string;
-  readonly port?: number;
-  readonly database?: number;
+  tls?: true;
+  user?: string;
+  password?: string;
+  host?: string;
+  port?: number;
+  database?: number;
+  timeoutMs?: number;
+  /** A line that names the parameters without effect. */
+  warning?: string;
 }
+
+const PORT_MAX = 65_535;
 
 /** Returns what the URI has, or a text that says what is wrong with it. */
 export function parseUri(uri: string): ServerAddress | string {
-  const match = /^(rediss?):\/\/(?:([^@]*)@)?([^/]*)(?:\/(.*))?$/is.exec(uri);
+  const form = /^(?:redis|valkey)(s?):\/\/(?:([^@]*)@)?([^/?#]*)\/?([^?#]*)\??([^#]*)/is;
+  const match = form.exec(uri);
   if (match === null) return "Invalid URI scheme";
-  const [, scheme = "", login, address = "", database = ""] = match;
+  const [, secure, login, place = "", database = "", query = ""] = match;
   if (login !== undefined && /%.?$/s.test(login)) return "Incomplete URI encoding";
   if (login !== undefined && /%(?![0-9a-f]{2})/i.test(login)) {
     return "Illegal character in URI encoding";
   }
-  const [, user, password] = /^(?:([^:]*):)?(.*)$/s.exec(login ?? "") ?? [];
-  const [, host = "", port] = /^(.*?)(?::(\d*))?$/s.exec(address) ?? [];
-  return {
-    ...(scheme.toLowerCase() === "rediss" ? { tls: true } : {}),
-    ...(user === undefined ? {} : { user: decode(user) }),
-    ...(password === undefined || login === undefined ? {} : { password: decode(password) }),
-    ...(address === "" ? {} : { host }),
-    ...(port === undefined ? {} : { port: Number(port) }),
-    ...(database === "" ? {} : { database: Number.parseInt(database, 10) || 0 }),
-  };
+  if (place.includes("@")) return "Invalid URI: write an '@' in the password as %40";
+  const [, host = "", port = ""] = /^(\[.*\]|[^:]*|.*?)(?::([^:]*))?$/s.exec(place) ?? [];
+  if (!/^\d*$/.test(port) || Number(port) > PORT_MAX) return "Invalid port in the URI";
+  const address: ServerAddress = {};
+  const problem = readQuery(query, address);
+  if (problem !== undefined) return problem;
+  if (secure !== "") address.tls = true;
+  if (login !== undefined) {
+    const [, user, password = ""] = /^(?:([^:]*):)?(.*)$/s.exec(login) ?? [];
+    if (user) address.user = decode(user);
+    address.password = decode(password);
+  }
+  if (host !== "") address.host = host.replace(/^\[(.*)\]$/s, "$1");
+  if (port !== "") address.port = Number(port);
+  if (database !== "") address.database = Number.parseInt(database, 10) || 0;
+  return address;
+}
+
+/** Libraries have many parameters of their own, so unknown ones are no error. Returns what is wrong with a known one. */
+function readQuery(query: string, address: ServerAddress): string | undefined {
+  const ignored: string[] = [];
+  for (const parameter of query.split("&").filter((each) => each !== "")) {
+    const [name = "", ...rest] = parameter.split("=");
+    const value = decode(rest.join("="));
+    const [, amount, unit] = /^(\d+(?:\.\d+)?)(m?s)?$/.exec(value) ?? [];
+    if (name === "password") address.password = value;
+    else if (name === "user" || name === "username") address.user = value;
+    else if (name === "db" || name === "database") {
+      if (!/^\d+$/.test(value)) return "Invalid database in the URI";
+      address.database = Number(value);
+    } else if (name === "timeout" && amount !== undefined) {
+      address.timeoutMs = Math.round(Number(amount) * (unit === "ms" ? 1 : 1000));
+    } else ignored.push(name);
+  }
+  if (ignored.length > 0) {
+    address.warning = `Warning: parameters of the URI without effect: ${ignored.join(", ")}\n`;
+  }
+  return undefined;
 }
 
 function decode(text: string): string {
-  return text.replace(/%(..)/g, (_, digits) => String.fromCharCode(Number.parseInt(digits, 16)));
+  return text.replace(/%([0-9a-f]{2})/gi, (_, digits) =>
+    String.fromCharCode(Number.parseInt(digits, 16)),
+  );
 }

@@ -2,9 +2,9 @@
 import { redisVersion } from "../../base/version.ts";
 import { tlsUsage } from "../tls-options.ts";
 
-export const usage = `redis-cli ${redisVersion} (Atoll)
+export const usage = (program: string): string => `redis-cli ${redisVersion} (Atoll)
 
-Usage: redis-cli [OPTIONS] [command [argument ...]]
+Usage: ${program} [OPTIONS] [command [argument ...]]
 
 Without a command, it reads commands from the terminal or from standard input.
 
@@ -13,12 +13,15 @@ Connection:
   -p <port>          Port of the server (default: 6379)
   -s <socket>        Path of a unix socket, instead of host and port
   -t <seconds>       Time limit for connecting (default: 0, no limit)
-  -u <uri>           redis://[[user:]password@]host[:port][/database]
-  -a, --pass <text>  Password. The environment variable REDISCLI_AUTH is safer
+  -u <uri>           redis://[[user:]password@]host[:port][/database][?timeout=<seconds>]
+                     Also valkey://; with TLS rediss:// or valkeys://
+  -4, -6             Prefer the IPv4 or the IPv6 address of a host name
+  -a, --pass <text>  Password. The environment variable REDISCLI_AUTH or VALKEYCLI_AUTH is safer
   --user <name>      User name for the password
   --askpass          Ask for the password
   --no-auth-warning  Do not warn of passwords in the command line
   -n <number>        Database
+  --name <text>      Name of the connection, as in CLIENT LIST
   -2, -3             Use RESP2 or RESP3
   -c                 Follow the redirections of a cluster
 ${tlsUsage}
@@ -45,7 +48,10 @@ Keys and data:
                      --type <type> and --count <number> choose them
   --bigkeys          Find the keys with the most elements
   --memkeys          Find the keys with the most memory; --memkeys-samples <number>
-  --hotkeys          Find the keys that are used most (needs an LFU maxmemory-policy)
+  --keystats         Both, with the distribution of sizes; --keystats-samples <number>,
+                     --top <number of keys>, --cursor <where an interrupted run has ended>
+  --hotkeys          Find the keys that are used most (needs an LFU maxmemory-policy);
+                     --hotkeys-count <number of keys>
   --pipe             Send standard input, which is in the Redis protocol
   --pipe-timeout <s> Longest time without a reply after all was sent (default: 30)
   --rdb <file>       Get an RDB file from the server ("-": to standard output)
@@ -67,8 +73,8 @@ Cluster:
   --verbose, --help, --version
 
 Examples:
-  redis-cli -x set photo < photo.jpg
-  redis-cli -r 100 -i 1 info stats
-  redis-cli --scan --pattern 'user:*'
-  redis-cli --eval script.lua key1 key2 , argument1
+  ${program} -x set photo < photo.jpg
+  ${program} -r 100 -i 1 info stats
+  ${program} --scan --pattern 'user:*'
+  ${program} --eval script.lua key1 key2 , argument1
 `;

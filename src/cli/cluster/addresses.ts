@@ -34,7 +34,9 @@ export async function meet(
 ): Promise<boolean> {
   let host = member.host;
   if (isIP(host) === 0) {
-    const found = await lookup(host).catch(() => undefined);
+    const found = await lookup(host, { family: manager.options.family ?? 0 })
+      .catch(() => lookup(host))
+      .catch(() => undefined);
     host = found?.address ?? manager.fail(`Invalid IP address or hostname specified: ${host}\n`);
   }
   const usual = member.port + 10_000;

@@ -1,4 +1,5 @@
 /** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
+import { keepsLibraries } from "../../node/migration/libraries.ts";
 import { infoNumber } from "../client/modes/info.ts";
 import type { Reply } from "../client/reply.ts";
 import { forEachDatabase } from "./databases.ts";
@@ -16,6 +17,8 @@ export interface AtomicMove {
 }
 
 const POLL_MS = 100;
+/** Errors of a login (a password that is wrong, missing or not needed), and of missing rights. */
+const DENIED = /auth|WRONGPASS|NOPERM/i;
 
 /** Returns undefined if the two nodes can only move key by key. */
 export async function commonFamily(
@@ -36,6 +39,16 @@ async function familyOf(manager: ClusterManager, node: ManagedNode): Promise<Fam
   return Number(major) * 100 + Number(minor) >= 804 ? "redis" : undefined;
 }
 
+/** Returns true if a move in one step would overwrite the target's function libraries with the source's. */
+export async function replacesLibraries(
+  manager: ClusterManager,
+  { family, source }: AtomicMove,
+): Promise<boolean> {
+  if (family !== "atoll") return family === "redis";
+  const reply = await manager.tryCall(source, "CLUSTER", "SYNCSLOTS", "CAPABILITIES");
+  return !reply?.items.some(({ text }) => text === keepsLibraries);
+}
+
 /**
  * Returns when the target owns the slots. Ctrl-C cancels the move: nothing has changed then. "denied": one node cannot
  * log in to the other, or lacks rights there.
@@ -54,18 +67,13 @@ export async function moveAtOnce(
   process.once("SIGINT", cancel);
   try {
     const job = await (move.family === "redis" ? startImport : startExport)(manager, move);
-    if (job === undefined) return "failed";
+    if (typeof job === "string") return failure(manager, source, job);
     const keysBefore = await countKeys(manager, target);
     const keysToMove = manager.progress === undefined ? 0 : await countKeysOf(manager, move);
     for (;;) {
       const { state, reason } = await job.status();
       if (state === "done") break;
-      if (state === "failed") {
-        const from = `*** Moving slots from ${source.address} has failed: ${reason}\n`;
-        const isDenied = /\b(?:NOAUTH|WRONGPASS|NOPERM)\b/.test(reason);
-        manager.log(isDenied ? "warning" : "error", from);
-        return isDenied ? "denied" : "failed";
-      }
+      if (state === "failed") return failure(manager, source, reason);
       if (isCancelled) await job.cancel();
       else if (keysToMove > 0) {
         const moved = (await countKeys(manager, target)) - keysBefore;
@@ -83,6 +91,17 @@ export async function moveAtOnce(
   return "moved";
 }
 
+function failure(
+  manager: ClusterManager,
+  source: ManagedNode,
+  reason: string,
+): "failed" | "denied" {
+  const isDenied = DENIED.test(reason);
+  const text = `*** Moving slots from ${source.address} has failed: ${reason}\n`;
+  manager.log(isDenied ? "warning" : "error", text);
+  return isDenied ? "denied" : "failed";
+}
+
 interface Job {
   readonly status: () => Promise<{
     readonly state: "running" | "done" | "failed";
@@ -91,16 +110,17 @@ interface Job {
   readonly cancel: () => Promise<unknown>;
 }
 
-/** CLUSTER MIGRATESLOTS of Valkey 9. It is sent to the source, and does not return a name. */
-async function startExport(manager: ClusterManager, move: AtomicMove): Promise<Job | undefined> {
+/** CLUSTER MIGRATESLOTS of Valkey 9. It is sent to the source, and does not return a name. Returns the job or an error. */
+async function startExport(manager: ClusterManager, move: AtomicMove): Promise<Job | string> {
   const { source, target, slots } = move;
   const jobs = async (): Promise<Map<string, string>[]> =>
     recordsIn(await manager.call(source, "CLUSTER", "GETSLOTMIGRATIONS"));
-  const earlier = new Set((await jobs()).map((job) => job.get("name")));
+  const known = await manager.tryCall(source, "CLUSTER", "GETSLOTMIGRATIONS");
+  if (known?.type === "error") return known.text;
+  const earlier = new Set(recordsIn(known).map((job) => job.get("name")));
   const args = ["SLOTSRANGE", ...rangeWords(slots), "NODE", target.id];
-  if ((await manager.call(source, "CLUSTER", "MIGRATESLOTS", ...args)) === undefined) {
-    return undefined;
-  }
+  const started = await manager.tryCall(source, "CLUSTER", "MIGRATESLOTS", ...args);
+  if (started?.type !== "status") return started?.text ?? "no reply";
   return {
     status: async () => {
       const job = (await jobs()).find((each) => !earlier.has(each.get("name")));
@@ -110,14 +130,14 @@ async function startExport(manager: ClusterManager, move: AtomicMove): Promise<J
   };
 }
 
-/** CLUSTER MIGRATION of Redis 8.4. It is sent to the target. */
-async function startImport(manager: ClusterManager, move: AtomicMove): Promise<Job | undefined> {
+/** CLUSTER MIGRATION of Redis 8.4. It is sent to the target. Returns the job or an error. */
+async function startImport(manager: ClusterManager, move: AtomicMove): Promise<Job | string> {
   const { source, target, slots } = move;
-  const started = await manager.call(
+  const started = await manager.tryCall(
     target,
     ...["CLUSTER", "MIGRATION", "IMPORT", ...rangeWords(slots)],
   );
-  if (started === undefined) return undefined;
+  if (started === undefined || started.type === "error") return started?.text ?? "no reply";
   const id = started.text;
   const ask = async (node: ManagedNode) => {
     const reply = await manager.tryCall(node, "CLUSTER", "MIGRATION", "STATUS", "ID", id);

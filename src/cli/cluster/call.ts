@@ -19,7 +19,8 @@ export async function call(manager: ClusterManager, args: readonly string[]): Pr
     const reply = await node.connection?.call(...command).catch(() => undefined);
     manager.replies.set(node.address, reply);
     const text = reply === undefined ? "Failed!" : formatRaw(reply, options.delimiters.element);
-    output.print(`${node.address}: ${text}\n`);
+    output.print(`${node.address}: `);
+    output.printReply(`${text}\n`, options.format);
   }
   return true;
 }

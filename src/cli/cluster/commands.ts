@@ -3,9 +3,12 @@
 import { Exit } from "../client/exit.ts";
 import type { Options } from "../client/options.ts";
 import { Output } from "../client/output.ts";
+import { clientVariable } from "../environment.ts";
+import { didYouMean } from "../spelling.ts";
 import { backup } from "./backup.ts";
 import { call, setTimeoutOfAll } from "./call.ts";
 import { create } from "./create.ts";
+import { type CommandFacts, idleOptions, usageLine } from "./help.ts";
 import { importKeys } from "./import.ts";
 import { check, fix, info } from "./info.ts";
 import { jsonResult } from "./json-result.ts";
@@ -14,30 +17,44 @@ import { addNode, deleteNode } from "./members.ts";
 import { rebalance } from "./rebalance.ts";
 import { reshard } from "./reshard.ts";
 
-interface ClusterCommand {
+interface ClusterCommand extends CommandFacts {
   readonly run: (manager: ClusterManager, args: readonly string[]) => Promise<boolean>;
   /** The number of arguments; negative: at least so many. */
   readonly arity: number;
-  readonly args: string;
-  readonly options: readonly string[];
 }
 
 const anyNode = "<host:port> or <host> <port> - separated by either colon or space";
 
-const commands: Readonly<Record<string, ClusterCommand>> = {
+export const commands: Readonly<Record<string, ClusterCommand>> = {
   create: {
     run: create,
     arity: -2,
     args: "host1:port1 ... hostN:portN",
     options: ["replicas <arg>"],
+    moreOptions: ["yes"],
+    about: "Make a cluster of empty nodes.",
   },
-  check: { run: check, arity: -1, args: anyNode, options: ["search-multiple-owners"] },
-  info: { run: info, arity: -1, args: anyNode, options: [] },
+  check: {
+    run: check,
+    arity: -1,
+    args: anyNode,
+    options: ["search-multiple-owners"],
+    about: "Check that the nodes agree, and that each slot has one owner.",
+  },
+  info: {
+    run: info,
+    arity: -1,
+    args: anyNode,
+    options: [],
+    about: "Show the keys, slots and replicas of each primary.",
+  },
   fix: {
     run: fix,
     arity: -1,
     args: anyNode,
     options: ["search-multiple-owners", "fix-with-unreachable-masters"],
+    moreOptions: ["timeout <arg>", "pipeline <arg>", "replace"],
+    about: "Complete interrupted moves, and give an owner to slots without one.",
   },
   reshard: {
     run: reshard,
@@ -52,6 +69,8 @@ const commands: Readonly<Record<string, ClusterCommand>> = {
       "pipeline <arg>",
       "replace",
     ],
+    moreOptions: ["use-atomic-slot-migration"],
+    about: "Move a number of slots, with their keys, to one primary.",
   },
   rebalance: {
     run: rebalance,
@@ -66,21 +85,37 @@ const commands: Readonly<Record<string, ClusterCommand>> = {
       "threshold <arg>",
       "replace",
     ],
+    moreOptions: ["use-atomic-slot-migration"],
+    about: "Move slots until each primary has its share.",
   },
   "add-node": {
     run: addNode,
     arity: 2,
     args: "new_host:new_port existing_host:existing_port",
     options: ["slave", "master-id <arg>"],
+    about: "Add an empty node: a primary without slots, or a replica.",
   },
-  "del-node": { run: deleteNode, arity: 2, args: "host:port node_id", options: [] },
+  "del-node": {
+    run: deleteNode,
+    arity: 2,
+    args: "host:port node_id",
+    options: [],
+    about: "Remove a node that has no slots.",
+  },
   call: {
     run: call,
     arity: -2,
     args: "host:port command arg arg .. arg",
     options: ["only-masters", "only-replicas"],
+    about: "Send a command to all nodes. Options come before the address.",
   },
-  "set-timeout": { run: setTimeoutOfAll, arity: 2, args: "host:port milliseconds", options: [] },
+  "set-timeout": {
+    run: setTimeoutOfAll,
+    arity: 2,
+    args: "host:port milliseconds",
+    options: [],
+    about: "Set cluster-node-timeout on all nodes, and in their files.",
+  },
   import: {
     run: importKeys,
     arity: 1,
@@ -93,9 +128,23 @@ const commands: Readonly<Record<string, ClusterCommand>> = {
       "copy",
       "replace",
     ],
+    moreOptions: ["timeout <arg>"],
+    about: "Move the keys of a single server into the cluster.",
   },
-  backup: { run: backup, arity: 2, args: "host:port backup_directory", options: [] },
-  help: { run: help, arity: 0, args: "", options: [] },
+  backup: {
+    run: backup,
+    arity: 2,
+    args: "host:port backup_directory",
+    options: [],
+    about: "Save an RDB file of each primary, and a list of all nodes.",
+  },
+  help: {
+    run: help,
+    arity: 0,
+    args: "",
+    options: [],
+    about: "Show the commands, or the options of one.",
+  },
 };
 
 /** Returns the exit code. */
@@ -103,15 +152,21 @@ export async function runClusterCommand(options: Options, output: Output): Promi
   const { name, args, options: clusterOptions } = options.cluster!;
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
   if (command === undefined) {
-    output.printError("Unknown --cluster subcommand\n");
+    const advice = didYouMean(name, Object.keys(commands)).replace(" ", "\n");
+    output.printError(`Unknown --cluster subcommand${advice}\n`);
     return 1;
   }
   const { arity, run } = command;
   if (arity < 0 ? args.length < -arity : arity > 0 && args.length !== arity) {
-    output.printError("[ERR] Wrong number of arguments for specified --cluster sub command\n");
+    output.printError(
+      options.isOwnCommand
+        ? `atoll cluster ${name}: wrong number of arguments.\n${usageLine(name, command)}`
+        : "[ERR] Wrong number of arguments for specified --cluster sub command\n",
+    );
     return 1;
   }
-  if (process.env["REDISCLI_CLUSTER_YES"] === "1") clusterOptions.set("yes", "");
+  if (options.isOwnCommand) output.printError(idleOptions(name, command, clusterOptions));
+  if (clientVariable("CLUSTER_YES") === "1") clusterOptions.set("yes", "");
   if (options.format !== "json" || name === "help") {
     return (await run(new ClusterManager(options, clusterOptions, output), args)) ? 0 : 1;
   }
@@ -121,7 +176,7 @@ export async function runClusterCommand(options: Options, output: Output): Promi
     throw error;
   });
   manager.output.flush();
-  output.print(jsonResult(manager, isOk));
+  output.printReply(jsonResult(manager, isOk), "json");
   return isOk ? 0 : 1;
 }
 

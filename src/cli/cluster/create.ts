@@ -4,6 +4,7 @@ import { PRIMARIES_MIN, slotShares } from "../create-plan.ts";
 import { meet, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { waitForJoin, waitUntilServed } from "./join.ts";
+import { wouldLoseLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { describeNode, ManagedNode } from "./node.ts";
 import { alternateHosts, assignReplicas, describeScore, improve, rate } from "./placement.ts";
@@ -19,6 +20,10 @@ export async function create(manager: ClusterManager, args: readonly string[]): 
   const withSlots = manager.nodes.filter(({ slots }) => slots.size > 0);
   if (!plan(manager)) return false;
   manager.output.print(manager.nodes.map(describePlanned).join(""));
+  for (const node of manager.nodes) {
+    const primary = manager.nodeById(node.primaryId ?? "");
+    if (primary !== undefined && (await wouldLoseLibraries(manager, node, primary))) return false;
+  }
   if (!(await manager.confirm("Can I set the above configuration?"))) return true;
   for (const node of withSlots) if (!(await removeSlots(manager, node))) return false;
   return apply(manager);

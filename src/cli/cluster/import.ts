@@ -6,6 +6,7 @@ import type { Reply } from "../client/reply.ts";
 import { ProgressBar } from "../progress-bar.ts";
 import { addressIn, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
+import { reportAllDifferences } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { loginFor, MIGRATE_TIMEOUT_MS } from "./move-slot.ts";
 import { ManagedNode } from "./node.ts";
@@ -38,6 +39,7 @@ export async function importKeys(
   }
   const size = await callSource(manager, source, "DBSIZE");
   if (size === undefined) return false;
+  for (const primary of manager.primaries) await reportAllDifferences(manager, source, primary);
   manager.log("warning", `*** Importing ${size.text} keys from DB 0\n`);
   if (manager.output.isTerminal) {
     manager.progress = new ProgressBar(manager.output, "Importing", Number(size.text), "keys");
@@ -49,9 +51,10 @@ export async function importKeys(
 }
 
 async function connectSource(manager: ClusterManager, source: ManagedNode): Promise<boolean> {
-  const { clusterOptions } = manager;
+  const { clusterOptions, options } = manager;
+  const { host, port } = source;
   try {
-    source.connection = await ServerConnection.open(source);
+    source.connection = await ServerConnection.open({ host, port, family: options.family });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     manager.printError(`Could not connect to Redis at ${source.address}: ${reason}.\n`);

@@ -37,7 +37,7 @@ export class ClusterManager {
   isFixing = false;
   /** On a terminal, during long work. */
   progress: ProgressBar | undefined;
-  readonly #hasColours = process.env["TERM"]?.includes("xterm") ?? false;
+  readonly #knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
   #answers: PipedLines | undefined;
 
   constructor(
@@ -45,6 +45,12 @@ export class ClusterManager {
     readonly clusterOptions: ClusterOptions,
     readonly output: Output,
   ) {}
+
+  /** False where programs may read the lines that redis-cli prints for each slot, and with --verbose. */
+  get isBrief(): boolean {
+    const { verbose, isOwnCommand } = this.options;
+    return !verbose && (isOwnCommand || this.output.isTerminal);
+  }
 
   get unreachablePrimaries(): number {
     return this.unreachable.filter(({ flags }) => flags.includes("master")).length;
@@ -61,8 +67,18 @@ export class ClusterManager {
   log(level: Level, text: string): void {
     this.progress?.clear();
     this.messages.push({ level, text });
-    this.output.print(this.#hasColours ? `\x1b[${colours[level]}${text}\x1b[0m` : text);
-    this.output.flush();
+    const { output } = this;
+    // redis-cli also sends colours into files and pipes.
+    const hasColours = this.#knowsColours && (output.isTerminal || !this.options.isOwnCommand);
+    if (hasColours) output.printVerbatim(`\x1b[${colours[level]}${output.shown(text)}\x1b[0m`);
+    else output.print(text);
+    output.flush();
+  }
+
+  /** Prints a warning that several steps of a command may find. */
+  warnOnce(warning: string): void {
+    const text = `[WARNING] ${warning}\n`;
+    if (!this.messages.some((message) => message.text === text)) this.log("warning", text);
   }
 
   /** Prints a problem of the cluster. Some commands refuse to work on a cluster with problems. */
@@ -98,8 +114,8 @@ export class ClusterManager {
 
   /** Connects and logs in. Returns the reason of a failure; the connection is undefined if there is none. */
   async open(node: ManagedNode): Promise<string | undefined> {
-    const { user, password, timeoutMs } = this.options;
-    const target = { host: node.host, port: node.port, tls: this.options.tls };
+    const { user, password, timeoutMs, tls, family } = this.options;
+    const target = { host: node.host, port: node.port, tls, family };
     // The node of the command line may be far away. The others may have addresses that lead nowhere.
     const isFirst = this.nodes.length === 0;
     const limitMs = timeoutMs === 0 && !isFirst ? CONNECT_WITHIN_MS : timeoutMs;

@@ -3,6 +3,7 @@ import { addressIn, meet } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { hasKnownId, isEmpty, removeSlots } from "./create.ts";
 import { untilAllConnected, untilNodesAgree, waitForJoin } from "./join.ts";
+import { reportAllDifferences, wouldLoseLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { ManagedNode } from "./node.ts";
 
@@ -23,6 +24,7 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
     return false;
   }
   if (!(await isEmpty(manager, node)) || hasKnownId(manager, node)) return false;
+  if (primary !== undefined && (await wouldLoseLibraries(manager, node, primary))) return false;
   if (node.slots.size > 0 && !(await removeSlots(manager, node))) return false;
   const first = manager.nodes[0]!;
   manager.nodes.push(node);
@@ -91,6 +93,8 @@ async function copyFunctions(
     return false;
   }
   if (list.items.length > 0) {
+    await reportAllDifferences(manager, source, target);
+    await reportAllDifferences(manager, target, source);
     manager.log(
       "error",
       ">>> New node already contains functions and can not be added to the cluster. Use FUNCTION FLUSH " +

@@ -1,6 +1,7 @@
 /** Moves a slot with its keys from one node to another, while both continue to serve clients. */
 import type { Reply } from "../client/reply.ts";
 import { forEachDatabase } from "./databases.ts";
+import { copyLibraries, reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 import { closeSlot, setSlot } from "./slots.ts";
@@ -19,6 +20,8 @@ export interface MoveOptions {
   readonly onlyKeys?: boolean;
   /** Prints a line with a dot for each key. */
   readonly isShown?: boolean;
+  /** The caller has called `copyLibraries`. */
+  readonly hasLibraries?: boolean;
 }
 
 export async function moveSlot(
@@ -26,9 +29,12 @@ export async function moveSlot(
   source: ManagedNode,
   target: ManagedNode,
   slot: number,
-  { onlyKeys = false, isShown = true }: MoveOptions = {},
+  { onlyKeys = false, isShown = true, hasLibraries = false }: MoveOptions = {},
 ): Promise<boolean> {
   const { output } = manager;
+  // A node with stray keys may also have libraries that the others have deleted.
+  if (onlyKeys) await reportLibraries(manager, source, target);
+  else if (!hasLibraries) await copyLibraries(manager, source, target);
   if (isShown) output.print(`Moving slot ${slot} from ${source.address} to ${target.address}: `);
   output.flush();
   if (!onlyKeys) {
@@ -107,7 +113,8 @@ async function moveKeys(
   isShown: boolean,
 ): Promise<true | undefined> {
   const { source } = way;
-  const count = String(Math.trunc(manager.number("pipeline", KEYS_PER_MIGRATE)));
+  // With a count of 0, the slot would seem empty, and change its owner without its keys.
+  const count = String(Math.max(1, Math.trunc(manager.number("pipeline", KEYS_PER_MIGRATE))));
   for (;;) {
     const found = await manager.call(source, "CLUSTER", "GETKEYSINSLOT", String(slot), count);
     if (found === undefined) return undefined;

@@ -3,10 +3,14 @@
  * redis-cli does.
  */
 import { ProgressBar } from "../progress-bar.ts";
-import { commonFamily, moveAtOnce } from "./atomic-move.ts";
+import { commonFamily, moveAtOnce, replacesLibraries } from "./atomic-move.ts";
+import { copyLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlot } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";
+
+/** In brief output, more slots than this share one line. */
+const LISTED_SLOTS_MAX = 10;
 
 export interface SlotMove {
   readonly source: ManagedNode;
@@ -49,28 +53,42 @@ async function moveAll(
   const family = (await commonFamily(manager, source, target)) ?? (isForced ? "valkey" : undefined);
   const hasLines = isShown && progress === undefined;
   const hasMarks = !isShown && progress === undefined;
+  const announce = (): void => {
+    output.print(`Moving slots ${slotsText(slots)} from ${source.address} to ${target.address}: `);
+    output.flush();
+  };
+  const areLibrariesSame = await copyLibraries(manager, source, target);
   if (family !== undefined) {
-    if (hasLines) {
-      const text = `slots ${slotsText(slots)} from ${source.address} to ${target.address}`;
-      output.print(`Moving ${text}: `);
-      output.flush();
+    const move = { family, source, target, slots };
+    if (!areLibrariesSame && (await replacesLibraries(manager, move))) {
+      manager.log(
+        isForced ? "error" : "warning",
+        `*** In one step, ${source.address} would replace function libraries of ${target.address}.\n`,
+      );
+    } else {
+      if (hasLines) announce();
+      const outcome = await moveAtOnce(manager, move);
+      if (outcome === "failed") return false;
+      if (outcome === "moved") {
+        if (hasLines) output.print("OK\n");
+        if (hasMarks) output.print("#".repeat(slots.length));
+        progress?.advance(slots.length);
+        return true;
+      }
     }
-    const outcome = await moveAtOnce(manager, { family, source, target, slots });
-    if (outcome === "moved") {
-      if (hasLines) output.print("OK\n");
-      if (hasMarks) output.print("#".repeat(slots.length));
-      progress?.advance(slots.length);
-      return true;
-    }
-    if (outcome === "failed" || isForced) return false;
+    if (isForced) return false;
     // MIGRATE logs in as the operator, not as `masteruser`.
     manager.log("info", ">>> Moving the keys one by one instead\n");
   }
+  const hasOneLine = hasLines && manager.isBrief && slots.length > LISTED_SLOTS_MAX;
+  if (hasOneLine) announce();
   for (const slot of slots) {
-    if (!(await moveSlot(manager, source, target, slot, { isShown: hasLines }))) return false;
+    const options = { isShown: hasLines && !hasOneLine, hasLibraries: true };
+    if (!(await moveSlot(manager, source, target, slot, options))) return false;
     if (hasMarks) output.print("#");
     progress?.advance(1);
     output.flush();
   }
+  if (hasOneLine) output.print("OK\n");
   return true;
 }

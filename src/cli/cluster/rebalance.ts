@@ -4,6 +4,7 @@ import { SLOT_COUNT } from "../create-plan.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";
+import { reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlots } from "./move-slots.ts";
 import type { ManagedNode } from "./node.ts";
@@ -112,6 +113,7 @@ async function moveSurplus(manager: ClusterManager, shares: readonly Share[]): P
     const source = shares[from]!;
     const count = Math.min(Math.abs(target.surplus), Math.abs(source.surplus));
     if (count > 0) {
+      await reportLibraries(manager, source.node, target.node);
       output.print(`Moving ${count} slots from ${source.node.address} to ${target.node.address}\n`);
       const moves = chooseSlots([source.node], count);
       const isSimulated = clusterOptions.has("simulate");

@@ -3,9 +3,10 @@ import { SLOT_COUNT } from "../create-plan.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";
+import { reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlots, type SlotMove } from "./move-slots.ts";
-import { describeNode, type ManagedNode } from "./node.ts";
+import { describeNode, type ManagedNode, slotsText } from "./node.ts";
 
 export async function reshard(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const { clusterOptions, output } = manager;
@@ -30,8 +31,11 @@ export async function reshard(manager: ClusterManager, args: readonly string[]):
     `\nReady to move ${count} slots.\n  Source nodes:\n` +
       sources.map((node) => describeNode(node, "    ")).join("") +
       `  Destination node:\n${describeNode(target, "    ")}  Resharding plan:\n` +
-      moves.map(({ source, slot }) => `    Moving slot ${slot} from ${source.id}\n`).join(""),
+      describePlan(moves, manager.isBrief),
   );
+  for (const source of new Set(moves.map((move) => move.source))) {
+    await reportLibraries(manager, source, target);
+  }
   if (!clusterOptions.has("yes")) {
     const question = "Do you want to proceed with the proposed reshard plan (yes/no)? ";
     if ((await manager.ask(question)) !== "yes") return false;
@@ -39,6 +43,17 @@ export async function reshard(manager: ClusterManager, args: readonly string[]):
   if (!(await moveSlots(manager, moves, target, true))) return false;
   await untilNodesAgree(manager);
   return true;
+}
+
+function describePlan(moves: readonly SlotMove[], isBrief: boolean): string {
+  if (!isBrief) {
+    return moves.map(({ source, slot }) => `    Moving slot ${slot} from ${source.id}\n`).join("");
+  }
+  const lines = [...Map.groupBy(moves, ({ source }) => source)].map(([source, own]) => {
+    const slots = slotsText(own.map(({ slot }) => slot));
+    return `    ${slots} (${own.length} slots) from ${source.id} ${source.address}\n`;
+  });
+  return lines.join("");
 }
 
 async function slotCount(manager: ClusterManager): Promise<number> {

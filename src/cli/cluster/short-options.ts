@@ -1,12 +1,14 @@
 /** The options of `atoll cluster` and of Redis 4's `redis-trib.rb`: `--replicas` stands for `--cluster-replicas`. */
-import { clusterOptions } from "../client/parse-options.ts";
+import { optionsWithValue } from "../client/option-table.ts";
+import { clusterAliases, clusterOptions } from "../client/parse-options.ts";
 import { TlsOptions } from "../tls-options.ts";
 
 /** Returns the arguments of `redis-cli` for those after `atoll cluster`. */
 export function clusterArguments(words: readonly string[]): string[] {
   const [name = "help", ...others] = words;
-  const asksForHelp = (word: string | undefined): boolean => word === "--help" || word === "-h";
-  if (asksForHelp(name) || (name !== "call" && asksForHelp(others.at(-1)))) {
+  // The words after `call` and its address are for the nodes. `-h` is also the option for a host.
+  const own = name === "call" && others.length > 1 ? [] : words;
+  if (name === "help" || name === "-h" || own.includes("--help") || own.at(-1) === "-h") {
     return ["--cluster", "help"];
   }
   const args = ["--cluster", name];
@@ -15,12 +17,16 @@ export function clusterArguments(words: readonly string[]): string[] {
     const word = others[at]!;
     // What follows the address is a command for the nodes.
     if (name === "call" && !word.startsWith("-")) return [...args, ...others.slice(at)];
-    const option = word.startsWith("--") ? word.slice(2) : "";
+    const given = word.startsWith("--") ? word.slice(2) : "";
+    const option = clusterAliases.get(given) ?? given;
     const tlsWords = new TlsOptions().take(others, at, "utf8");
     if (tlsWords > 0) {
       // They must not stand between `call` and its address.
       args.unshift(...others.slice(at, at + tlsWords));
       at += tlsWords - 1;
+    } else if (name === "call" && takesValue(word) && at + 1 < others.length) {
+      // The value is not the address.
+      args.unshift(word === "--password" ? "--pass" : word, others[++at]!);
     } else if (option === "weight") {
       while (others[at + 1]?.includes("=")) weights.push(others[++at]!);
     } else if (Object.hasOwn(clusterOptions, option)) {
@@ -31,4 +37,8 @@ export function clusterArguments(words: readonly string[]): string[] {
     }
   }
   return weights.length === 0 ? args : [...args, "--cluster-weight", ...weights];
+}
+
+function takesValue(word: string): boolean {
+  return word === "--password" || Object.hasOwn(optionsWithValue, word);
 }

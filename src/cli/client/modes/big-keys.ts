@@ -20,7 +20,7 @@ interface TypeTotals {
 }
 
 /** In the order of redis-cli's summary. */
-const knownTypes: readonly (readonly [name: string, sizeCommand: string, unit: string])[] = [
+export const knownTypes: readonly (readonly [name: string, sizeCommand: string, unit: string])[] = [
   ["list", "LLEN", "items"],
   ["hash", "HLEN", "fields"],
   ["string", "STRLEN", "bytes"],

@@ -42,7 +42,7 @@ export async function findHotKeys(session: Session): Promise<number> {
         output.print(`[${progress}] Sampled ${sampled} keys so far\n`);
       }
       const found = { key: quote(keys[index]!), counter: counterOf(session, reply, keys[index]!) };
-      if (!insert(hottest, found)) continue;
+      if (!insert(hottest, found, options.topCount ?? SHOWN_MAX)) continue;
       output.print(
         `[${progress}] Hot key '${found.key}' found so far with counter ${found.counter}\n`,
       );
@@ -75,10 +75,10 @@ function counterOf({ output }: Session, { type, text }: Reply, key: string): num
 }
 
 /** Returns false if the key is not among the hottest. Of equal ones, the first stays. */
-function insert(hottest: HotKey[], found: HotKey): boolean {
+function insert(hottest: HotKey[], found: HotKey, countMax: number): boolean {
   const hotterCount = hottest.filter(({ counter }) => counter >= found.counter).length;
-  if (found.counter === 0 || hotterCount >= SHOWN_MAX) return false;
+  if (found.counter === 0 || hotterCount >= countMax) return false;
   hottest.splice(hotterCount, 0, found);
-  hottest.length = Math.min(hottest.length, SHOWN_MAX);
+  hottest.length = Math.min(hottest.length, countMax);
   return true;
 }

@@ -45,8 +45,8 @@ export async function showLatencySpectrum(session: Session): Promise<number> {
     counts[buckets.findIndex(([maxUs]) => latencyUs <= maxUs)]!++;
     total++;
     if (performance.now() - startedAt > intervalMs) {
-      if (lines % LINES_PER_LEGEND === 0) output.print(legend + scale(palette));
-      output.print(spectrum(counts, total, palette));
+      if (lines % LINES_PER_LEGEND === 0) output.printVerbatim(legend + scale(palette));
+      output.printVerbatim(spectrum(counts, total, palette));
       output.flush();
       lines++;
       counts.fill(0);

@@ -27,7 +27,7 @@ export async function measureLatency(session: Session): Promise<number> {
     const sentAt = Date.now();
     await callPersistently(session, "PING");
     add(samples, Date.now() - sentAt);
-    if (isStandard) output.print(CLEAR_LINE);
+    if (isStandard) output.printVerbatim(CLEAR_LINE);
     if (isStandard || history) output.print(describe(samples, format));
     const elapsedMs = Date.now() - startedAt;
     if (!isStandard && !history && elapsedMs > (intervalMs || SINGLE_RESULT_MS)) {

@@ -11,13 +11,13 @@ export async function callPersistently(session: Session, ...args: string[]): Pro
   for (let tries = 0; ; ) {
     const reply = await session.connection?.call(...args).catch(() => undefined);
     if (reply !== undefined) {
-      if (tries > 0) output.print(CLEAR_LINE);
+      if (tries > 0) output.printVerbatim(CLEAR_LINE);
       if (reply.type !== "error") return reply;
       output.printError(`ERROR: ${reply.text}\n`);
       throw new Exit(1);
     }
     tries++;
-    output.print(`${CLEAR_LINE}Reconnecting... ${tries}\r`);
+    output.printVerbatim(`${CLEAR_LINE}Reconnecting... ${tries}\r`);
     output.flush();
     await session.connect(true);
     await Bun.sleep(RETRY_MS);

@@ -9,6 +9,7 @@ const modes: Readonly<Record<Mode, () => Promise<Run>>> = {
   "functions-rdb": async () => (await import("./rdb.ts")).fetchRdb,
   hotkeys: async () => (await import("./hot-keys.ts")).findHotKeys,
   "intrinsic-latency": async () => (await import("./intrinsic.ts")).measureIntrinsicLatency,
+  keystats: async () => (await import("./key-statistics.ts")).showKeyStatistics,
   latency: async () => (await import("./latency.ts")).measureLatency,
   "latency-dist": async () => (await import("./latency-spectrum.ts")).showLatencySpectrum,
   "lru-test": async () => (await import("./lru-test.ts")).testLru,

@@ -8,7 +8,7 @@ const KEYS_PER_SCAN = "500";
 /** Up to this many keys the default is fast enough, and its small steps show the progress. */
 const FEW_KEYS = 10_000;
 
-/** Yields the keys of each SCAN reply, until the end or until Ctrl-C. */
+/** Yields the keys of each SCAN reply, until the end or until Ctrl-C. `options.scanCursor` is where the next keys begin. */
 export async function* scanKeys(
   session: Session,
   keyCount = Number.POSITIVE_INFINITY,
@@ -23,16 +23,17 @@ export async function* scanKeys(
     ...(scanCount === undefined ? [] : ["COUNT", scanCount]),
     ...(keyType === undefined ? [] : ["TYPE", keyType]),
   ];
-  let cursor = "0";
   do {
-    const reply = await connection?.call("SCAN", cursor, ...filters).catch(() => undefined);
+    const reply = await connection
+      ?.call("SCAN", options.scanCursor, ...filters)
+      .catch(() => undefined);
     if (reply === undefined || reply.type === "error") {
       output.printError(reply === undefined ? "\nI/O error\n" : `SCAN error: ${reply.text}\n`);
       throw new Exit(1);
     }
-    cursor = reply.items[0]?.text ?? "0";
+    options.scanCursor = reply.items[0]?.text ?? "0";
     yield reply.items[1]?.items.map(({ text }) => text) ?? [];
-  } while (cursor !== "0");
+  } while (options.scanCursor !== "0");
 }
 
 export async function listKeys(session: Session): Promise<number> {
@@ -40,7 +41,7 @@ export async function listKeys(session: Session): Promise<number> {
   const stop = untilInterrupted();
   for await (const keys of scanKeys(session)) {
     const shown = options.format === "standard" ? keys.map(quote) : keys;
-    output.print(shown.map((key) => `${key}\n`).join(""));
+    output.printReply(shown.map((key) => `${key}\n`).join(""), options.format);
     if (stop.isRequested) break;
     if (options.intervalMs > 0) {
       output.flush();

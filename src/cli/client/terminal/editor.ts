@@ -1,5 +1,6 @@
 /** Reads lines from a terminal, with editing, history, completion and hints. */
 import { latin1Text, utf8 } from "../../../base/bytes.ts";
+import { splitArguments } from "../../../config/quoting.ts";
 import type { Output } from "../output.ts";
 import type { Key, KeyName, KeyReader } from "./keys.ts";
 import { LineBuffer } from "./line-buffer.ts";
@@ -41,7 +42,9 @@ export class Editor {
       this.#draw();
       let key = await this.keys.next();
       while (key !== undefined) {
-        if ("name" in key && key.name === "tab") key = await this.#complete();
+        if ("name" in key && key.name === "tab") {
+          key = this.#takesTab() ? { text: "\t" } : await this.#complete();
+        }
         if ("name" in key && key.name === "search") key = await this.#search();
         if ("name" in key && key.name === "enter") return this.#accept();
         if (this.#isEnd(key)) return undefined;
@@ -55,6 +58,11 @@ export class Editor {
       this.output.print("\n");
       this.output.flush();
     }
+  }
+
+  /** In a password and between quotes, there is nothing to complete. */
+  #takesTab(): boolean {
+    return this.help === maskedInput || splitArguments(this.#buffer.textBeforeCursor) === undefined;
   }
 
   #accept(): string {
@@ -76,7 +84,7 @@ export class Editor {
   readonly #actions: Readonly<Partial<Record<KeyName, () => void>>> = {
     backspace: () => this.#buffer.deleteBefore(),
     clear: () => {
-      this.output.print(CLEAR_SCREEN);
+      this.output.printVerbatim(CLEAR_SCREEN);
       this.#view.reset();
     },
     delete: () => this.#buffer.deleteAfter(),
@@ -112,7 +120,7 @@ export class Editor {
     const choices = [...found, original];
     for (let at = 0; ; at = (at + 1) % choices.length) {
       this.#buffer.replace(choices[at]!);
-      if (at === choices.length - 1) this.output.print(BELL);
+      if (at === choices.length - 1) this.output.printVerbatim(BELL);
       this.#draw();
       const key = (await this.keys.next()) ?? { name: "interrupt" };
       if ("name" in key && key.name === "tab" && found.length > 0) continue;
@@ -145,7 +153,7 @@ export class Editor {
           ? -1
           : history.findLastIndex((line, index) => index <= from && line.includes(wanted));
       if (next >= 0) at = next;
-      else this.output.print(BELL);
+      else this.output.printVerbatim(BELL);
     }
   }
 
@@ -159,7 +167,7 @@ export class Editor {
       hint: hint ?? (this.help === maskedInput ? "" : this.help.hintFor(text)),
     };
     const columns = process.stdout.columns || DEFAULT_COLUMNS;
-    this.output.print(latin1Text(utf8(this.#view.draw(line, columns))));
+    this.output.printVerbatim(latin1Text(utf8(this.#view.draw(line, columns))));
     this.output.flush();
   }
 }

@@ -1,6 +1,7 @@
 /** The lines entered before, kept in ~/.rediscli_history as redis-cli does. */
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { clientVariable } from "../../environment.ts";
 
 const LINES_MAX = 100;
 
@@ -46,8 +47,8 @@ export function readLines(path: string | undefined): string[] {
 }
 
 /** Returns the path in the environment variable, or that of the file in the home directory. */
-export function dotFile(variable: string, name: string): string | undefined {
-  const chosen = process.env[variable];
+export function dotFile(variable: "HISTFILE" | "RCFILE", name: string): string | undefined {
+  const chosen = clientVariable(variable);
   if (chosen === "/dev/null") return undefined;
   if (chosen !== undefined && chosen !== "") return chosen;
   const home = process.env["HOME"];

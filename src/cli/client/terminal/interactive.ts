@@ -12,7 +12,7 @@ import { completionsOf, hintFor } from "./suggestions.ts";
 
 export async function interact(session: Session): Promise<number> {
   const lines = new TypedLines(session);
-  for (const line of readLines(dotFile("REDISCLI_RCFILE", ".redisclirc"))) {
+  for (const line of readLines(dotFile("RCFILE", ".redisclirc"))) {
     const words = splitArguments(line);
     if (words === undefined || words.length === 0) continue;
     const problem = setPreference(lines, words);
@@ -23,7 +23,7 @@ export async function interact(session: Session): Promise<number> {
 
 class TypedLines implements LineSource {
   readonly #keys = new KeyReader();
-  readonly #history = new History(dotFile("REDISCLI_HISTFILE", ".rediscli_history"));
+  readonly #history = new History(dotFile("HISTFILE", ".rediscli_history"));
   /** Atoll's own commands until there is a connection. */
   #commands: readonly CommandHelp[] = [];
   #areFromServer = false;

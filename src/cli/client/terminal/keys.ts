@@ -83,7 +83,8 @@ export function decodeKey(input: string): { readonly key: Key; readonly length: 
     const name = code === "" ? "escape" : (escapeKeys[code] ?? "unknown");
     return { key: { name }, length: 1 + code.length };
   }
-  const [text] = /^\P{Cc}+/u.exec(input) ?? [];
+  // Who presses the tab key waits for the completion. A tab with more behind it was pasted.
+  const [text] = /^(?:\P{Cc}+|\t+(?=[\P{Cc}\r\n]))/u.exec(input) ?? [];
   if (text !== undefined) return { key: { text }, length: text.length };
   return { key: { name: controlKeys[input[0] ?? ""] ?? "unknown" }, length: 1 };
 }

@@ -16,13 +16,16 @@ export class LineView {
   #row = 0;
 
   /** Returns the output that replaces what was shown before. */
-  draw({ prompt, text, textBeforeCursor, hint }: ShownLine, columns: number): string {
+  draw(line: ShownLine, columns: number): string {
+    // A tab has no fixed width, and the history and the server's hints may have any control character.
+    const shown = (part: keyof ShownLine): string => line[part].replace(/\p{Cc}/gu, " ");
+    const [prompt, text, hint] = [shown("prompt"), shown("text"), shown("hint")];
     const width = Bun.stringWidth(prompt + text);
     const room = columns - width;
     const shownHint = room > 0 && hint !== "" ? HINT_START + hint.slice(0, room) + HINT_END : "";
     // After a character in the last column, terminals do not go to the next row by themselves.
     const wrap = width > 0 && width % columns === 0 ? "\n\r" : "";
-    const cursor = Bun.stringWidth(prompt + textBeforeCursor);
+    const cursor = Bun.stringWidth(prompt + shown("textBeforeCursor"));
     const row = Math.floor(cursor / columns);
     const up = Math.floor(width / columns) - row;
     const column = cursor % columns;

@@ -1,0 +1,84 @@
+/** `atoll help`, the help of the server, and errors for a first argument that is wrong. */
+import { closestName } from "./spelling.ts";
+import { writeText } from "./visible.ts";
+
+export const overview = `Usage: atoll <subcommand> [arguments]
+
+Atoll is a server that is compatible with Redis Cluster.
+
+A cluster on this machine:
+  up                start it: six nodes on the ports 7000 to 7005, with files in ./atoll-data
+  status            show its nodes
+  down              save its data and stop it
+
+Servers and clusters anywhere:
+  server            run one server, as redis-server does; also what runs without a subcommand
+  cli               send commands, as redis-cli does
+  cluster           create, check and change a cluster of running nodes
+  ping              check whether a server replies
+
+Files:
+  check-rdb         check an RDB file
+  check-aof         check or repair append-only files
+
+Experiments:
+  benchmark         measure a server, as redis-benchmark does
+  consistency-test  write to a cluster and count what it loses
+  create-cluster    start many nodes in this directory, as the script of Redis does
+
+'atoll help <subcommand>' shows its options, and 'atoll --version' the version.
+Through a link with the name of a program of Redis or Valkey, such as redis-cli, Atoll is that program.
+`;
+
+export function serverUsage(server: string): string {
+  return `Usage: ${server} [/path/to/redis.conf] [options] [-]
+       ${server} - (read the configuration from standard input)
+       ${server} -v or --version
+       ${server} -h or --help
+       ${server} --test-memory <megabytes>
+
+Each directive of redis.conf is also an option. Options win over the file.
+
+Examples:
+       ${server} (run with the default configuration)
+       ${server} /etc/redis/7000.conf
+       ${server} --port 7000
+       ${server} --port 7000 --cluster-enabled yes
+       ${server} /etc/redis.conf --loglevel verbose -
+`;
+}
+
+/** What other programs call the same thing. */
+const synonyms: ReadonlyMap<string, string> = new Map([
+  ["start", "up"],
+  ["stop", "down"],
+  ["ps", "status"],
+  ["client", "cli"],
+  ["version", "--version"],
+  ...["create", "check", "fix", "reshard", "rebalance", "add-node", "del-node", "backup"].map(
+    (name) => [name, `cluster ${name}`] as const,
+  ),
+  ...["get", "set", "info"].map((name) => [name, `cli ${name}`] as const),
+]);
+
+/** Returns the exit code. */
+export function reportUnknown(word: string, names: readonly string[]): number {
+  const meant = synonyms.get(word) ?? closestName(word, names);
+  const advice = meant === undefined ? "" : `Did you mean 'atoll ${meant}'?\n`;
+  const list = names.join(", ");
+  writeText(
+    2,
+    `atoll: unknown subcommand '${word}'. Subcommands: ${list}. See 'atoll help'.\n${advice}`,
+  );
+  return 1;
+}
+
+/** Returns the exit code. */
+export function reportClientOption(option: string): number {
+  writeText(
+    2,
+    `atoll: ${option} is an option of the client, but this would start a server. The client is ` +
+      "'atoll cli', or a link named redis-cli or valkey-cli. A server takes options such as --port 7000.\n",
+  );
+  return 1;
+}
