@@ -78,7 +78,8 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
   });
 
   test("the difference is shown before the question, and by a simulation", async () => {
-    const asked = await reshard(atoll, 1);
+    const asked = await reshard(atoll, 12, "--verbose");
+    expect(asked.output.match(/^ {4}Moving slot \d+ from/gm)).toHaveLength(12);
     expect(asked.output).toMatch(/'prices' differs.*\nDo you want to proceed/);
     const weight = ["--weight", `${atoll.id}=2`];
     const { output } = await manage("rebalance", source.address, ...weight, "--simulate", "--json");
@@ -91,12 +92,19 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
     ["redis", 5001],
   ])("CLUSTER MIGRATESLOTS to %s, as valkey-cli sends it", async (kind, slot) => {
     const target = targetOf(kind);
+    const { running } = kind === "atoll" ? target : source;
+    const logged = running.log.length;
     await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE\0", slot, slot, "NODE\0", target.id);
     expect(await outcome(source)).toContain("state,success");
     await expectKept(target);
-    const { running } = kind === "atoll" ? target : source;
-    await running.untilLogged(/the target keeps its own: .*Library 'prices' already/);
-    expect(running.log).not.toContain("'same'");
+    await until(() => /succeeded|ended: success/.test(running.log.slice(logged)));
+    // Once each, and not for the library that is the same.
+    expect(
+      running.log
+        .slice(logged)
+        .match(/(?:Library|Function) \S+ already/g)
+        ?.sort(),
+    ).toEqual(["Function renamed already", "Library 'prices' already"]);
   });
 
   test("a source of an earlier release asks in vain for a replacement", async () => {

@@ -47,6 +47,12 @@ function digitsOf(option: string, value: string, output: Output): string {
   return /^\d+$/.test(value) ? value : refuse(output, `${option} needs a number, not '${value}'.`);
 }
 
+/** As 0, a typing error would send nothing, or go to the wrong database. An empty word is a script's unset variable. */
+function numberOf(option: string, value: string, output: Output): number {
+  const isNumber = /^\s*(?:[+-]?\d|$)/.test(value);
+  return isNumber ? integerOf(value) : refuse(output, `${option} needs a number, not '${value}'.`);
+}
+
 const inFamily =
   (family: 4 | 6): Setter =>
   (options, _, output) => {
@@ -135,8 +141,8 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
   "-h": (options, value) => {
     options.host = value;
   },
-  "-p": (options, value) => {
-    options.port = integerOf(value);
+  "-p": (options, value, output) => {
+    options.port = numberOf("-p", value, output);
   },
   "-s": (options, value) => {
     options.socketPath = value;
@@ -145,15 +151,13 @@ export const optionsWithValue: Readonly<Record<string, Setter>> = {
     options.timeoutMs = Math.round(Number.parseFloat(value) * 1000) || 0;
   },
   "-r": (options, value, output) => {
-    // As 0, a typing error would send nothing and report success.
-    if (!/^\s*[+-]?\d/.test(value)) refuse(output, `-r needs a number, not '${value}'.`);
-    options.repeat = integerOf(value);
+    options.repeat = numberOf("-r", value, output);
   },
   "-i": (options, value) => {
     options.intervalMs = Number.parseFloat(value) * 1000 || 0;
   },
-  "-n": (options, value) => {
-    options.database = integerOf(value);
+  "-n": (options, value, output) => {
+    options.database = numberOf("-n", value, output);
   },
   "-a": setPassword,
   "--pass": setPassword,

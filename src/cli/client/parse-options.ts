@@ -104,7 +104,7 @@ function unknownOption(word: string, options: Options): string {
   const prefixed = word.replace("--", "--cluster-");
   const isKnown = names.includes(shown);
   let advice = isKnown ? "" : didYouMean(shown, names);
-  if (names.includes(prefixed)) advice = ` Did you mean '${prefixed}'?`;
+  if (!isKnown && names.includes(prefixed)) advice = ` Did you mean '${prefixed}'?`;
   if (!isKnown && names.includes(shown.split("=")[0]!))
     advice = " Put a blank before the value, not '='.";
   if (!options.isOwnCommand) {

@@ -16,6 +16,7 @@ const colours = { info: "29;1m", warning: "33;1m", error: "31;1m", success: "32;
 
 /** For nodes that the cluster names. Without a limit, the system gives up after two minutes. */
 const CONNECT_WITHIN_MS = 5000;
+const LISTED_SLOTS_MAX = 10;
 
 export type Level = keyof typeof colours;
 
@@ -46,10 +47,10 @@ export class ClusterManager {
     readonly output: Output,
   ) {}
 
-  /** False where programs may read the lines that redis-cli prints for each slot, and with --verbose. */
-  get isBrief(): boolean {
+  /** Returns true if each slot gets a line: if they are few, or if a program may read the output of redis-cli. */
+  listsEachOf(slotCount: number): boolean {
     const { verbose, isOwnCommand } = this.options;
-    return !verbose && (isOwnCommand || this.output.isTerminal);
+    return verbose || slotCount <= LISTED_SLOTS_MAX || !(isOwnCommand || this.output.isTerminal);
   }
 
   get unreachablePrimaries(): number {

@@ -9,9 +9,6 @@ import type { ClusterManager } from "./manager.ts";
 import { moveSlot } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";
 
-/** In brief output, more slots than this share one line. */
-const LISTED_SLOTS_MAX = 10;
-
 export interface SlotMove {
   readonly source: ManagedNode;
   readonly slot: number;
@@ -80,7 +77,7 @@ async function moveAll(
     // MIGRATE logs in as the operator, not as `masteruser`.
     manager.log("info", ">>> Moving the keys one by one instead\n");
   }
-  const hasOneLine = hasLines && manager.isBrief && slots.length > LISTED_SLOTS_MAX;
+  const hasOneLine = hasLines && !manager.listsEachOf(slots.length);
   if (hasOneLine) announce();
   for (const slot of slots) {
     const options = { isShown: hasLines && !hasOneLine, hasLibraries: true };

@@ -31,7 +31,7 @@ export async function reshard(manager: ClusterManager, args: readonly string[]):
     `\nReady to move ${count} slots.\n  Source nodes:\n` +
       sources.map((node) => describeNode(node, "    ")).join("") +
       `  Destination node:\n${describeNode(target, "    ")}  Resharding plan:\n` +
-      describePlan(moves, manager.isBrief),
+      describePlan(manager, moves),
   );
   for (const source of new Set(moves.map((move) => move.source))) {
     await reportLibraries(manager, source, target);
@@ -45,8 +45,8 @@ export async function reshard(manager: ClusterManager, args: readonly string[]):
   return true;
 }
 
-function describePlan(moves: readonly SlotMove[], isBrief: boolean): string {
-  if (!isBrief) {
+function describePlan(manager: ClusterManager, moves: readonly SlotMove[]): string {
+  if (manager.listsEachOf(moves.length)) {
     return moves.map(({ source, slot }) => `    Moving slot ${slot} from ${source.id}\n`).join("");
   }
   const lines = [...Map.groupBy(moves, ({ source }) => source)].map(([source, own]) => {
