@@ -2,7 +2,7 @@
  * Paths in the configuration are bytes, one per code unit, in the encoding of the file system. `pathBytes` converts
  * them for the runtime's file functions.
  */
-import { closeSync, constants, openSync, readlinkSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readlinkSync } from "node:fs";
 import { resolve } from "node:path";
 import { latin1, untilZero, utf8 } from "../base/bytes.ts";
 
@@ -32,6 +32,12 @@ export function workingDirectory(): string {
   } catch {
     return toLatin1(process.cwd());
   }
+}
+
+/** Linux marks the path of a deleted directory, but that may also be the name of one that exists. */
+export function isInDeletedDirectory(): boolean {
+  const path = workingDirectory();
+  return path.endsWith(" (deleted)") && !existsSync(pathBytes(path));
 }
 
 /** Throws if the system refuses. */

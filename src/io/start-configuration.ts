@@ -12,7 +12,7 @@ import { startProblems } from "../node/unsupported-settings.ts";
 import { isDaemon, receiveInput, type StartInput } from "./daemon.ts";
 import { configEnvironment, systemErrorText } from "./disk.ts";
 import { type LogSystem, loadLogSystem } from "./log-system.ts";
-import { absolutePath, toLatin1, workingDirectory } from "./path.ts";
+import { absolutePath, isInDeletedDirectory, toLatin1, workingDirectory } from "./path.ts";
 import { logWriter } from "./process.ts";
 
 /** A loaded configuration with related results. */
@@ -56,7 +56,10 @@ export function loadStart(givenWords: readonly string[]): StartConfiguration | n
   });
   remembering.end();
   if (failure !== undefined) return refuse(failure);
-  const problems = startProblems(configuration);
+  const problems = [...startProblems(configuration)];
+  if (configuration.get("save").length > 0 && isInDeletedDirectory()) {
+    problems.push("The current directory was deleted, so nothing could be saved. Set 'dir'.");
+  }
   if (problems.length > 0) {
     const reason = problems.join("\n");
     return refuse({ code: "whole", error: { code: "refused", reason } });

@@ -106,6 +106,8 @@ test.each([
   ["cli --cluster create a:1 b:1 --replicas 1", "Did you mean '--cluster-replicas'?"],
   ["cli --bigkyes", "Did you mean '--bigkeys'?"],
   ["cli --user=ann ping", "Put a blank before the value"],
+  ["cli -p 1 -n x ping", "-n needs a number"],
+  ["cli -p x ping", "-p needs a number"],
   ["cli -r x ping", "-r needs a number"],
   ["cli -p 1 help hgetal", "Did you mean 'HGETALL'?"],
   ["cli --vset-recall key", "no vector sets"],
@@ -171,7 +173,7 @@ test("in a deleted directory, all works that does not need it", async () => {
   try {
     expect(run(`cli -p ${server.port} save`)).toEqual({ code: 0, text: "OK\n" });
     await until(() => existsSync(join(server.directory, "dump.rdb")));
-    for (const line of ["up", "status", "create-cluster clean"]) {
+    for (const line of ["up", "status", "create-cluster clean", `server --port ${server.port}`]) {
       expect(run(line)).toEqual({
         code: 1,
         text: expect.stringContaining("directory was deleted"),
