@@ -39,24 +39,9 @@ describe("help", () => {
     expect((await atoll("--help")).output).toBe(output);
   });
 
-  test.each([
-    "server",
-    "up",
-    "status",
-    "down",
-    "ping",
-    "cli",
-    "cluster",
-    "benchmark",
-    "consistency-test",
-    "create-cluster",
-    "check-aof",
-    "check-rdb",
-    "cluster reshard",
-    "cluster call",
-  ])("for %s", async (name) => {
+  test.each([...names, "cluster reshard", "cluster call"])("for %s", async (name) => {
     const runs = await Promise.all([`help ${name}`, `${name} --help`, `${name} -h`].map(atoll));
-    expect(runs[0]!.output).toMatch(new RegExp(`^usage: atoll ${name} `, "im"));
+    expect(runs[0]!.output).toMatch(new RegExp(`^usage: atoll ${name}\\s`, "im"));
     for (const run of runs) expect(run).toEqual({ code: 0, output: runs[0]!.output, errors: "" });
   });
 
