@@ -9,10 +9,10 @@ import {
   openSync,
   readSync,
 } from "node:fs";
+import { didYouMean } from "../base/spelling.ts";
 import { redisVersion } from "../base/version.ts";
 import { errorCodeText, systemErrorText } from "../io/disk.ts";
 import { pathBytes } from "../io/path.ts";
-import { didYouMean } from "./spelling.ts";
 import { writeBytes, writeText } from "./visible.ts";
 
 const chunkBytes = 1024 * 1024;

@@ -4,9 +4,9 @@
  */
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { basename } from "node:path";
+import { didYouMean } from "../base/spelling.ts";
 import { cli } from "./client/client.ts";
 import { reportError } from "./own-options.ts";
-import { didYouMean } from "./spelling.ts";
 import { currentDirectory } from "./suggestion.ts";
 
 interface Settings {

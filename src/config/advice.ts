@@ -1,5 +1,5 @@
 /** Explains mistakes in the lines of a configuration: where they are, their likely cause, and what was meant. */
-import { closestName } from "../base/closest-name.ts";
+import { closestName } from "../base/spelling.ts";
 import { characterSlip, typingSlip } from "../base/typing-slips.ts";
 import { directiveEntries, findDirective } from "./directives.ts";
 import type { ConfigError, Origin } from "./errors.ts";
@@ -65,8 +65,11 @@ function nameAdvice({ origin, line }: Place, { code }: ConfigError): string | un
 }
 
 function meantName(written: string): string | undefined {
-  if (findDirective(written) !== undefined || fileOnlyNames.has(written)) return written;
-  return closestName(written.replaceAll("_", "-"), [...directiveEntries.keys(), ...fileOnlyNames]);
+  const dashed = written.replaceAll("_", "-");
+  const known = [written, dashed].find(
+    (name) => findDirective(name) !== undefined || fileOnlyNames.has(name),
+  );
+  return known ?? closestName(dashed, [...directiveEntries.keys(), ...fileOnlyNames]);
 }
 
 /** Returns the line without its passwords, or undefined if it has none. */

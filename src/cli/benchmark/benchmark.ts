@@ -1,12 +1,12 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
 import { latin1 } from "../../base/bytes.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
+import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { encodeCommand, ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
 import { readAll } from "../client/input.ts";
 import type { Reply } from "../client/reply.ts";
-import { didYouMean } from "../spelling.ts";
 import { writeBytes, writeText } from "../visible.ts";
 import { Load, type LoadTarget, type Servers } from "./load.ts";
 import { type BenchmarkOptions, parseBenchmarkOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 /** The command line of redis-benchmark 7.0. */
 import { Prng } from "../../base/prng.ts";
+import { didYouMean } from "../../base/spelling.ts";
 import { parseUri } from "../client/uri.ts";
-import { didYouMean } from "../spelling.ts";
 import { TlsOptions, tlsOptionNames } from "../tls-options.ts";
 
 export interface BenchmarkOptions {

@@ -1,6 +1,7 @@
 /** `help`: the syntax of commands, from the server's COMMAND DOCS. */
+
+import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
-import { didYouMean } from "../spelling.ts";
 import { type CommandHelp, loadCommandHelp } from "./command-help.ts";
 import type { Output } from "./output.ts";
 import type { Session } from "./session.ts";

@@ -1,5 +1,5 @@
 /** Reads the command line of the client. */
-import { didYouMean } from "../spelling.ts";
+import { didYouMean } from "../../base/spelling.ts";
 import { tlsOptionNames } from "../tls-options.ts";
 import { Exit } from "./exit.ts";
 import { optionsWithValue, plainOptions, refuse } from "./option-table.ts";

@@ -1,6 +1,7 @@
 /** `atoll cluster`, also called `redis-trib.rb`: help and typing errors. The client runs the commands. */
+
+import { didYouMean } from "../../base/spelling.ts";
 import { cli } from "../client/client.ts";
-import { didYouMean } from "../spelling.ts";
 import { writeText } from "../visible.ts";
 import { commands } from "./commands.ts";
 import { commandHelp, overview } from "./help.ts";

@@ -1,10 +1,10 @@
 /** `--cluster <command>` and `atoll cluster <command>`: the cluster manager of redis-cli 7.0. */
 
+import { didYouMean } from "../../base/spelling.ts";
 import { Exit } from "../client/exit.ts";
 import type { Options } from "../client/options.ts";
 import { Output } from "../client/output.ts";
 import { clientVariable } from "../environment.ts";
-import { didYouMean } from "../spelling.ts";
 import { backup } from "./backup.ts";
 import { call, setTimeoutOfAll } from "./call.ts";
 import { create } from "./create.ts";
