@@ -459,6 +459,8 @@ export enum LoadMode {
   KeepExpired = 2,
   /** The old data stay in use until `loadAdopt`. */
   Aside = 4,
+  /** Each value is decoded, measured and freed. The databases stay as they are. */
+  Check = 8,
 }
 
 /** What a snapshot writes. */

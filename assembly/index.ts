@@ -79,6 +79,7 @@ export {
   loadedBytes,
   loadedExpiredKeys,
   loadedKeys,
+  loadedValueBytes,
   loadReserve,
 } from "./rdb/load";
 export { loadAux, loadFault, loadFunctions } from "./rdb/load-report";

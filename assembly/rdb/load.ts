@@ -6,7 +6,7 @@
 import { LoadMode, LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { isReplica, publishFrame, Settings, setNow } from "../base/frame";
-import { alloc, canAllocate, free, resize } from "../base/memory";
+import { alloc, canAllocate, free, resize, usedMemory } from "../base/memory";
 import { adoptAside, asideDatabase, createAside, dropAside } from "../keyspace/aside";
 import {
   countDatabases,
@@ -85,6 +85,7 @@ let mode: u32 = 0;
 let consumed: f64 = 0;
 let keys: u32 = 0;
 let expiredKeys: u32 = 0;
+let valueBytes: f64 = 0;
 let database: usize = 0;
 // Attributes of the next key, from the records before it.
 let expireAt: i64 = -1;
@@ -107,6 +108,7 @@ export function loadBegin(nowMs: f64, loadMode: u32): void {
   consumed = 0;
   keys = 0;
   expiredKeys = 0;
+  valueBytes = 0;
   database = 0;
   forgetReport();
   LeftOut.forget();
@@ -290,6 +292,7 @@ function selectDatabase(index: u64): bool {
     LoadFault.detail = index;
     return refuse(LoadStatus.NoDatabase);
   }
+  if ((mode & LoadMode.Check) != 0) return true;
   const isAside = (mode & LoadMode.Aside) != 0;
   const exists = isAside ? asideDatabase(<u32>index) != 0 : databaseExists(<u32>index);
   // Another one may be needed when the old data set is replaced.
@@ -384,6 +387,10 @@ function putEntry(key: usize, length: u32, e: usize): bool {
     forgetKeyFacts();
     return true;
   }
+  if ((mode & LoadMode.Check) != 0) {
+    measureEntry(e);
+    return true;
+  }
   const expired = hasExpiry && expireAt < loadNow;
   const kept = isReplica || (mode & LoadMode.KeepExpired) != 0;
   if (expired && !kept && Journal.reserve(length)) {
@@ -394,6 +401,14 @@ function putEntry(key: usize, length: u32, e: usize): bool {
   } else stored = insert(changetype<Database>(database), key, length, e);
   if (stored) forgetKeyFacts();
   return stored;
+}
+
+function measureEntry(e: usize): void {
+  const usedBefore = usedMemory();
+  freeEntry(e);
+  valueBytes += <f64>(usedBefore - usedMemory());
+  keys++;
+  forgetKeyFacts();
 }
 
 function insert(target: Database, key: usize, length: u32, e: usize): bool {
@@ -476,6 +491,11 @@ export function loadedKeys(): u32 {
 /** Returns how many keys were skipped because they had expired. */
 export function loadedExpiredKeys(): u32 {
   return expiredKeys;
+}
+
+/** With `LoadMode.Check`: returns the memory that the keys and values would need. */
+export function loadedValueBytes(): f64 {
+  return valueBytes;
 }
 
 /**

@@ -129,6 +129,13 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
   if (mode === "normal" && (primary.isFailed || primary.link === null)) {
     return refuse("Master is down or failed, please use CLUSTER FAILOVER FORCE");
   }
+  // FORCE and TAKEOVER are the decision of an operator who has no better copy.
+  const { shortfall } = context.facts;
+  if (mode === "normal" && shortfall !== undefined) {
+    return refuse(
+      `This replica lacks data: ${shortfall}. CLUSTER FAILOVER FORCE promotes it as it is`,
+    );
+  }
   resetManualFailover(context);
   manual.endMs = nowMs + manualFailoverTimeoutMs;
   // A new command does not wait until an earlier attempt has ended.

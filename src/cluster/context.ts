@@ -164,6 +164,7 @@ export class ClusterContext {
   };
   private savedEpochs = "";
   private savedSlotCount = 0;
+  private promisedData = "";
   private nextLinkId: LinkId = 1;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
@@ -227,15 +228,18 @@ export class ClusterContext {
   /**
    * Epochs, votes and the history of our replicas must never be forgotten once other nodes rely on them, so the save is
    * vital when any of them has changed. It is durable when we have got slots: nobody would tell us again, and clients would be
-   * sent to and fro. Everything else can be learned again from the other nodes.
+   * sent to and fro. So it is when a replica lacks data: the cause may be a full disk. Everything else can be learned again from the other nodes.
    */
   private saveEffect(): ClusterEffect {
     const config = toConfig(this);
     const { currentEpoch, lastVoteEpoch, heldData = "current", sharedHistory } = config;
     const epochs = config.nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`);
-    const promises = [currentEpoch, lastVoteEpoch, heldData, sharedHistory, ...epochs].join();
+    if (this.facts.shortfall === undefined) this.promisedData = heldData;
+    const { promisedData } = this;
+    const promises = [currentEpoch, lastVoteEpoch, promisedData, sharedHistory, ...epochs].join();
     const { slotCount } = this.myself;
-    let need: SaveNeed = slotCount > this.savedSlotCount ? "durable" : "written";
+    const isDurable = slotCount > this.savedSlotCount || heldData !== promisedData;
+    let need: SaveNeed = isDurable ? "durable" : "written";
     if (this.due.durable || promises !== this.savedEpochs) need = "vital";
     this.savedSlotCount = slotCount;
     this.savedEpochs = promises;

@@ -14,7 +14,7 @@ import type { ClusterEvent } from "./events.ts";
 import { onReplicaAhead } from "./hand-over.ts";
 import { onLinkOpened } from "./handshake.ts";
 import { countVoters, onStalled, updateHealth } from "./health.ts";
-import { noteSynchronized } from "./held-data.ts";
+import { noteLoadedSlots, noteSynchronized } from "./held-data.ts";
 import { applyIdentity } from "./identity.ts";
 import { dueWorkRoundsMax } from "./limits.ts";
 import { onInboundOpened, onLinkClosed, onSendBufferExceeded } from "./links.ts";
@@ -127,7 +127,13 @@ export class ClusterCore {
         this.onConfigured(event.options);
         return;
       case "dataLoaded":
+        noteLoadedSlots(context, event.slotsWithKeys);
         onDataLoaded(context, event.slotsWithKeys);
+        return;
+      case "dataRestored":
+        context.state.sharedHistory = "";
+        context.due.save = true;
+        context.due.durable = true;
         return;
       case "historyShared":
         if (context.state.sharedHistory !== event.replid) context.due.save = true;

@@ -23,6 +23,8 @@ export interface ReplicationFacts {
   readonly linkUp: boolean;
   /** The data set is being loaded from disk. */
   readonly loading: boolean;
+  /** Why this replica knows that it lacks data of its primary, even if the link is up. */
+  readonly shortfall?: string | undefined;
 }
 
 /** The CLUSTER subcommands that change state. Texts are the client's arguments, unchanged. */
@@ -114,6 +116,8 @@ export type ClusterEvent =
    * mark those of other nodes as importing.
    */
   | { readonly kind: "dataLoaded"; readonly slotsWithKeys: readonly number[] }
+  /** An operator has replaced the data files: what our replicas had before does not count. */
+  | { readonly kind: "dataRestored" }
   /** This primary has told a replica the ID of its replication history. */
   | { readonly kind: "historyShared"; readonly replid: string }
   /** After a restart without our last writes: a replica that still has them asks for synchronization. */
@@ -144,6 +148,7 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.offset === right.offset &&
     left.lastContactMs === right.lastContactMs &&
     left.linkUp === right.linkUp &&
-    left.loading === right.loading
+    left.loading === right.loading &&
+    left.shortfall === right.shortfall
   );
 }

@@ -3,7 +3,8 @@
  * changes its primary keeps its old data and its old offset until the first synchronization with the new primary is
  * complete. Until then its offset counts as 0, and if its data belongs to another shard, it must not be elected. (Redis
  * may elect it, because its larger offset from another shard beats the replicas that have the right data.) The same
- * applies to a replica that was away while its primary got more slots.
+ * applies to a replica that was away while its primary got more slots, and to one that could not load or follow the data
+ * of its primary.
  */
 import type { ClusterContext } from "./context.ts";
 import type { HeldData } from "./nodes-conf.ts";
@@ -40,9 +41,20 @@ export function noteNewSlots(context: ClusterContext): void {
   setHeldData(context, "foreign");
 }
 
-/** Marks the data as current once the link to the primary is up. */
+/** Marks the data as current once the link to the primary is up, and nothing is missing. */
 export function noteSynchronized(context: ClusterContext): void {
-  if (context.myself.isReplica && context.facts.linkUp) setHeldData(context, "current");
+  const { myself, facts } = context;
+  if (!myself.isReplica) return;
+  if (facts.shortfall !== undefined) setHeldData(context, "foreign");
+  else if (facts.linkUp) setHeldData(context, "current");
+}
+
+/** A replica that synchronizes without a file may crash before its next save, and start with that of its former shard. */
+export function noteLoadedSlots(context: ClusterContext, slotsWithKeys: readonly number[]): void {
+  const { state, myself } = context;
+  if (!myself.isReplica || slotsWithKeys.length === 0) return;
+  if (slotsWithKeys.some((slot) => state.owners[slot] === myself.primary)) return;
+  setHeldData(context, "foreign");
 }
 
 export function setHeldData(context: ClusterContext, heldData: HeldData): void {

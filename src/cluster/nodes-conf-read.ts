@@ -16,7 +16,7 @@ import { splitArguments } from "../config/quoting.ts";
 import { NodeFlag, SLOT_COUNT } from "./bus/message.ts";
 import { busPortIncrement } from "./limits.ts";
 import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";
-import { type ClusterConfig, type HeldData, isHeldData } from "./nodes-conf.ts";
+import { type ClusterConfig, fileVariable, type HeldData, isHeldData } from "./nodes-conf.ts";
 import { addSlot, emptySlots, hasSlot } from "./slot-bitmap.ts";
 
 /** `line` is the number, from 1, of the line with the error. */
@@ -52,6 +52,7 @@ class ConfigParser {
   private sharedHistory = "";
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
+  private readonly files: Partial<ClusterConfig> = {};
 
   take(line: string): string {
     const fields = splitArguments(line);
@@ -86,7 +87,7 @@ class ConfigParser {
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
-    return config;
+    return { ...config, ...this.files };
   }
 
   private takeNode(fields: readonly string[]): string {
@@ -171,6 +172,7 @@ class ConfigParser {
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
+      Object.assign(this.files, fileVariable(name, text));
       if (name === "witnesses") this.witnesses = text.split(",");
       if (name !== "currentepoch" && name !== "lastvoteepoch") continue;
       const epoch = leadingInteger(text);

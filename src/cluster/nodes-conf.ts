@@ -9,7 +9,7 @@ import { type NodeRecord, nodeLine } from "./node-line.ts";
 
 /**
  * Whose data set a replica holds (`held-data.ts`). `current`: that of its primary. `older`: that of its shard, from
- * before this node became the primary. `foreign`: that of another shard, or none.
+ * before this node became the primary. `foreign`: that of another shard, a part of its own, or none.
  */
 export type HeldData = (typeof heldDataNames)[number];
 const heldDataNames = ["current", "older", "foreign"] as const;
@@ -33,6 +33,24 @@ export interface ClusterConfig {
   wonEpoch?: number;
   /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
   copiedSlots?: readonly (readonly [number, number])[];
+  /** The data files at an orderly stop, and the digest of restored ones. The core does not use them (`start-files.ts`). */
+  stoppedWith?: StoppedFiles | undefined;
+  restoredFrom?: string | undefined;
+}
+
+/** The digests of the RDB file and of the append-only file ("": none), and a time at which both were complete. */
+export interface StoppedFiles {
+  readonly rdb: string;
+  readonly aof: string;
+  readonly timeMs: number;
+}
+
+/** Returns what a variable of the `vars` line says about the data files. `name` is in lower case. */
+export function fileVariable(name: string | undefined, text: string): Partial<ClusterConfig> {
+  if (name === "restoredfrom" && /^[0-9a-f]+$/.test(text)) return { restoredFrom: text };
+  const [, rdb = "", aof = "", time] = /^([0-9a-f]*),([0-9a-f]*),(\d{1,15})$/.exec(text) ?? [];
+  if (name !== "stoppedwith" || time === undefined) return {};
+  return { stoppedWith: { rdb, aof, timeMs: Number(time) } };
 }
 
 /** Returns the contents of the whole file. */
@@ -50,6 +68,11 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }
+  if (config.stoppedWith !== undefined) {
+    const { rdb, aof, timeMs } = config.stoppedWith;
+    text += ` stoppedWith ${rdb},${aof},${timeMs}`;
+  }
+  if (config.restoredFrom !== undefined) text += ` restoredFrom ${config.restoredFrom}`;
   const witnesses = config.nodes.filter((node) => (node.flags & NodeFlag.witness) !== 0);
   if (witnesses.length > 0) text += ` witnesses ${witnesses.map(({ id }) => id).join(",")}`;
   text += "\n";

@@ -97,6 +97,11 @@ export class ClusterQueries {
     return this.context.handOver.hasOldFile;
   }
 
+  /** True if this node had slots when it started, and has served no client since. */
+  get isReturning(): boolean {
+    return this.context.handOver.isPossible;
+  }
+
   /** True while a replica should take over because it has writes that we have lost. */
   get isHandingOver(): boolean {
     return isHandingOver(this.context);

@@ -230,6 +230,7 @@ export interface EngineExports {
   loadedKeys(): number;
   /** Returns how many keys were left out because they had expired. */
   loadedExpiredKeys(): number;
+  loadedValueBytes(): number;
   /** Returns the number of bytes decoded so far; after `Done`, the length of the file. */
   loadedBytes(): number;
   /**

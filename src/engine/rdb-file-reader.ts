@@ -11,6 +11,8 @@ export interface RdbReadOptions {
   readonly keepExpired?: boolean;
   /** The old data set stays in use until `adopt`. */
   readonly aside?: boolean;
+  /** Nothing is stored: the load only shows whether the file can be read, and its `valueBytes`. */
+  readonly check?: boolean;
 }
 
 export interface RdbFault {
@@ -51,6 +53,7 @@ export class RdbFileReader {
     const mode =
       (options.merge ? LoadMode.Merge : 0) |
       (options.keepExpired ? LoadMode.KeepExpired : 0) |
+      (options.check ? LoadMode.Check : 0) |
       (options.aside ? LoadMode.Aside : 0);
     this.modules.wasm.loadBegin(nowMs, mode);
   }
@@ -138,6 +141,11 @@ export class RdbFileReader {
   /** Number of keys that were left out because they had expired. */
   get expiredKeys(): number {
     return this.modules.wasm.loadedExpiredKeys();
+  }
+
+  /** With `check`: the memory that the keys and values read so far would need. */
+  get valueBytes(): number {
+    return this.modules.wasm.loadedValueBytes();
   }
 
   /** Number of bytes decoded so far; after `Done`, the length of the file. */

@@ -5,6 +5,9 @@ import type { HttpModules } from "./context.ts";
 export function whyNotReady({ node, cluster }: HttpModules): string | undefined {
   if (node.hasGate(Gate.Loading)) return "loading the data set";
   if (node.shutdown?.isWaiting) return "shutting down";
+  const { shortfall } = node.replication;
+  // Everybody may ask, so the name of a key is left to INFO and the log.
+  if (shortfall !== undefined) return `lacks data: ${shortfall.replace(/key ".*", /, "")}`;
   if (cluster !== undefined && cluster.state !== "ok") return "the cluster is down";
   const isLinkDown = node.replication.infoLines().includes("master_link_status:down");
   return isLinkDown ? "not in sync with the primary" : undefined;

@@ -7,6 +7,7 @@ import { type Connect, Targets } from "../node/migration/target.ts";
 import type { Node } from "../node/node.ts";
 import { AofReplay } from "../node/persistence/aof-replay.ts";
 import { AppendOnly } from "../node/persistence/append-only.ts";
+import type { DataFiles } from "../node/persistence/data-files.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
 import { DatasetLoader } from "../node/persistence/loader.ts";
 import { Pace } from "../node/persistence/pace.ts";
@@ -14,6 +15,7 @@ import { Persistence } from "../node/persistence/persistence.ts";
 import { Snapshots } from "../node/persistence/snapshots.ts";
 import { NodeReplication } from "../node/replication/replication.ts";
 import { diskAppendFiles } from "./append-files.ts";
+import { DiskDataFiles } from "./data-files.ts";
 import { PrimaryConnection } from "./primary-link.ts";
 import type { ServerTls } from "./server-tls.ts";
 import { DiskSnapshotFiles } from "./snapshot-files.ts";
@@ -24,6 +26,7 @@ export interface DataServices {
   readonly persistence: Persistence;
   readonly appendOnly: AppendOnly;
   readonly snapshots: Snapshots;
+  readonly dataFiles: DataFiles;
   /** Opens a connection to another server. */
   readonly connect: Connect;
 }
@@ -68,7 +71,8 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
     loader,
     random: new Prng(Number.parseInt(system.randomHex(8), 16)),
   });
-  const persistence = new Persistence(node, { files, snapshots, loader, replication });
+  const dataFiles = new DiskDataFiles(node.configuration, log);
+  const persistence = new Persistence(node, { files, dataFiles, snapshots, loader, replication });
   const appendOnly = new AppendOnly(node, {
     openReplay: (source, start, events) => AofReplay.open(node, source, start, events),
     appendFiles: diskAppendFiles,
@@ -87,17 +91,17 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
   addHandlers(node, migrateHandlers(new Targets({ system, monotonicMs, connect, onCount })));
   addHandlers(node, replicationHandlers(replication));
   addHandlers(node, persistenceHandlers(persistence, appendOnly));
-  return { replication, persistence, appendOnly, snapshots, connect };
+  return { replication, persistence, appendOnly, snapshots, dataFiles, connect };
 }
 
 /**
  * Loads the data set at the start: from the append-only file if there is one and `appendonly` is on, otherwise from the
  * RDB file. `done` receives lines for the log if that fails, or the replication history of the data. `hasFile` is false if
- * there was none.
+ * there was none. An RDB file that an operator has given a cluster node takes the place of its append-only file.
  */
 export function loadDataset(
   node: Node,
-  { persistence, appendOnly }: DataServices,
+  { persistence, appendOnly, dataFiles }: DataServices,
   done: (
     fault: readonly string[] | undefined,
     history: SavedHistory | null,
@@ -105,10 +109,21 @@ export function loadDataset(
   ) => void,
 ): void {
   const isOn = node.configuration.get("appendonly");
-  if (isOn && appendOnly.load((fault) => done(fault, null, true))) return;
+  const finish: typeof done = (fault, history, hasFile) => {
+    if (fault === undefined) node.cluster?.onFilesLoaded();
+    done(fault, history, hasFile);
+  };
+  const isRestoredRdb = node.cluster?.inspectFiles() === "rdb";
+  const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
+  if (isOn && !outdatesLog && appendOnly.load((fault) => finish(fault, null, true))) return;
   persistence.load((fault, history) => {
     const { hasFile } = persistence;
-    if (fault !== undefined || !isOn) done(fault?.lines, history, hasFile);
-    else done(appendOnly.create(hasFile ? persistence.path : undefined), history, hasFile);
+    if (fault !== undefined || !isOn) {
+      finish(fault?.lines, history, hasFile);
+      return;
+    }
+    const failure = outdatesLog ? dataFiles.retireAppendOnly() : undefined;
+    if (failure !== undefined) finish([failure], history, hasFile);
+    else finish(appendOnly.create(hasFile ? persistence.path : undefined), history, hasFile);
   });
 }

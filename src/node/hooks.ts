@@ -8,6 +8,7 @@ import type { ReplyValue } from "../base/reply.ts";
 import type { LinkDescription } from "../cluster/queries.ts";
 import type { ReplicaLag } from "../replication/replica-link.ts";
 import type { Client } from "./clients/client.ts";
+import type { DataKind } from "./persistence/data-files.ts";
 import type { SnapshotFile } from "./persistence/files.ts";
 import type { LoadProgress } from "./persistence/loader.ts";
 
@@ -18,6 +19,8 @@ export interface ReplicationHooks {
   readonly isReplica: boolean;
   /** True while this replica's link to its primary is up; has no meaning on a primary. */
   readonly linkUp: boolean;
+  /** Why this replica knows that it lacks data of its primary. */
+  readonly shortfall: string | undefined;
   /** The replication offset after everything written so far, including what is still in the engine's journal. */
   readonly writtenOffset: number;
   /** The same without the journal. */
@@ -90,9 +93,15 @@ export interface ClusterHooks {
   publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
   /** The replication ID that our replicas were told last, before this process started; "": none. */
   readonly historyBeforeStart: string;
+  /** Called before the data is loaded. Returns the kind of files that an operator has put there since an orderly stop. */
+  inspectFiles(): DataKind | undefined;
+  /** Called when they are loaded, before replication begins. */
+  onFilesLoaded(): void;
+  /** True if the files were restored: no replica is ahead of them, and none continues from them. */
+  readonly beginsHistory: boolean;
   /** nodes.conf was old when this process started, and the data may be, too. */
   readonly hadOldFile: boolean;
-  /** Called when a synchronization is complete. At the next tick the link may be down again, as if there had been none. */
+  /** Called when a synchronization is complete or has failed. At the next tick the link may be down again, as if there had been none. */
   onReplicationChanged(): void;
   /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string): void;
@@ -101,6 +110,8 @@ export interface ClusterHooks {
    * instead.
    */
   onReplicaAhead(): boolean;
+  /** True while a replica should take over, because this primary has lost writes. */
+  readonly isHandingOver: boolean;
   /** Called after FLUSHALL and FLUSHDB. */
   onFlushed(): void;
   /** FUNCTION LOAD: what became of a library from the source of a slot migration. Undefined for other clients. */
@@ -161,6 +172,8 @@ export interface PersistenceHooks {
   abortSave(): void;
   /** Replaces the RDB file with the one received from the primary. `done` receives the reason if that fails. */
   replaceFile(file: SnapshotFile, done: (failure: string | undefined) => void): void;
+  /** Keeps a copy of the data files, which are about to be replaced. `why` is a sentence for the log. */
+  keepFiles(why: string): void;
   /** DEBUG RELOAD: writes the RDB file and reads it back before it returns. */
   reload(request: ReloadRequest): ReloadRefusal | undefined;
 }

@@ -183,6 +183,16 @@ export class ReplicationCore {
     return this.replicaSide.transfer?.history?.replid === this.context.history.replid;
   }
 
+  /** While a data set is being received: the point of its history. Null: it is not known. */
+  get incomingHistory(): ReplicationHistory | null {
+    return this.replicaSide.transfer?.history ?? null;
+  }
+
+  /** Why this replica knows that it lacks data of its primary (`shortfall.ts`). */
+  get shortfall(): string | undefined {
+    return this.replicaSide.shortfall.reason ?? undefined;
+  }
+
   /** True if we have restarted from a file whose history went on to `position`, perhaps under the ID `lastReplid`. */
   isBehind(replid: string, position: number, lastReplid: string): boolean {
     return !this.isReplica && this.context.history.isBehind(replid, position, lastReplid);
@@ -258,11 +268,12 @@ export class ReplicationCore {
 
   /**
    * Returns the history to write into an RDB file made now (rdbPopulateSaveInfo). Null when no node could continue from
-   * it: on a primary without a backlog, or a replica without a history.
+   * it: on a primary without a backlog, or a replica without a history or without some of its keys.
    */
   historyToSave(): ReplicationHistory | null {
     const { history } = this.context;
-    const valid = this.isReplica ? this.replicaSide.resumable : history.backlog !== null;
+    const { resumable, shortfall } = this.replicaSide;
+    const valid = this.isReplica ? resumable && !shortfall.hasGaps : history.backlog !== null;
     return valid ? { replid: history.replid, offset: history.offset } : null;
   }
 
@@ -340,6 +351,9 @@ export class ReplicationCore {
       case "changeReplid":
         this.context.history.renew();
         return;
+      case "dataLost":
+        replica.onDataLost(event.reason);
+        return;
       case "primaryConnected":
         replica.onConnected(event.linkId);
         return;
@@ -350,7 +364,7 @@ export class ReplicationCore {
         replica.onData(event.linkId, event.bytes);
         return;
       case "rdbLoaded":
-        replica.onRdbLoaded(event.linkId);
+        replica.onRdbLoaded(event.linkId, event.leftOutKeys ?? 0);
         return;
       case "rdbFailed":
         replica.onRdbFailed(event.linkId, event.reason);
@@ -415,6 +429,7 @@ export class ReplicationCore {
     if (replid.toLowerCase() !== context.history.replid) {
       return "ERR PSYNC FAILOVER replid must match my replid.";
     }
+    if (this.shortfall !== undefined) return `ERR This replica lacks data: ${this.shortfall}`;
     replicaSide.unsetPrimary();
     context.log("notice", `MASTER MODE enabled (failover request from '${client}')`);
     return null;

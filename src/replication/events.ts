@@ -173,6 +173,8 @@ export type ReplicationEvent =
   | { readonly kind: "unsetPrimary" }
   /** DEBUG CHANGE-REPL-ID: creates a new replication ID and clears the second one. */
   | { readonly kind: "changeReplid" }
+  /** This replica's data is not what its history says: it was deleted, or loaded only in part. */
+  | { readonly kind: "dataLost"; readonly reason: string }
 
   /** Our append-only file is on disk up to this offset. Null: there is none. Sent when it changes. */
   | { readonly kind: "fsynced"; readonly offset: number | null }
@@ -183,9 +185,9 @@ export type ReplicationEvent =
   | { readonly kind: "primaryClosed"; readonly linkId: number; readonly reason: string }
   /** Bytes from the primary. Once `linkUp` is true, `streamReceived` may be used instead. */
   | { readonly kind: "primaryData"; readonly linkId: number; readonly bytes: Uint8Array }
-  /** Sent after `rdbEnd`, when the new data set is loaded and in use. */
-  | { readonly kind: "rdbLoaded"; readonly linkId: number }
-  /** May be sent at any time after `rdbBegin`: the RDB file cannot be used, and the old data set is kept. */
+  /** Sent after `rdbEnd`, when the new data set is loaded and in use, perhaps without some keys. */
+  | { readonly kind: "rdbLoaded"; readonly linkId: number; readonly leftOutKeys?: number }
+  /** May be sent at any time after `rdbBegin`: the RDB file cannot be used. The old data set is kept, unless `dataLost` was sent. */
   | { readonly kind: "rdbFailed"; readonly linkId: number; readonly reason: string }
   /**
    * The stream contains `REPLCONF GETACK *`. Sent after `appendExecuted` for the bytes before the command and before

@@ -87,8 +87,17 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
     const seconds = down === null ? -1 : secondsSince(down, nowMs);
     lines.push(`master_link_down_since_seconds:${seconds}`);
   }
+  const { reason, failures, retryAtMs } = replica.shortfall;
+  if (reason !== null) {
+    lines.push(
+      `replica_lacks_data:${reason}`,
+      `master_sync_failures:${failures}`,
+      `master_sync_retry_in_seconds:${Math.ceil(Math.max(0, retryAtMs - nowMs) / 1000)}`,
+    );
+  }
   lines.push(
-    `slave_priority:${options.replicaPriority}`,
+    // Sentinel never promotes a replica with the priority 0.
+    `slave_priority:${reason === null ? options.replicaPriority : 0}`,
     `slave_read_only:${options.replicaReadOnly ? 1 : 0}`,
     `replica_announced:${options.replicaAnnounced ? 1 : 0}`,
   );

@@ -27,3 +27,10 @@ export const OFFSET_START_MAX = 2 ** 52;
 
 /** The period of replicationCron, in milliseconds. */
 export const CRON_PERIOD_MS = 1000;
+
+/** After failed synchronizations in a row, a replica waits 2, 4, 8 ... times the first value, up to the second, in milliseconds. */
+export const RETRY_MS_MIN = 1000;
+export const RETRY_MS_MAX = 60_000;
+
+/** The longest text about the data that a replica lacks, in bytes. */
+export const SHORTFALL_TEXT_MAX = 1024;

@@ -5,6 +5,7 @@ import { DatasetTransfer } from "./dataset-transfer.ts";
 import type { ReplicationHistory } from "./events.ts";
 import { Handshake, isReplid } from "./handshake.ts";
 import { REPLID_LENGTH } from "./limits.ts";
+import { Shortfall } from "./shortfall.ts";
 
 /** Redis's REPL_STATE_*. The states within the handshake are in `Handshake`. */
 export type ReplicaState =
@@ -32,7 +33,7 @@ interface PrimaryAddress {
  * The link to our primary: replication.c of Redis 7.0 from "REPLICA_SIDE" on.
  *
  *   connect -> connecting -> handshake -> transfer -> connected
- *      ^___________|____________|___________|____________|   (any failure; retried once a second)
+ *      ^___________|____________|___________|____________|   (any failure; retried once a second, or as `Shortfall` says)
  *
  * If `resumable`, we ask to continue from the history that we have: our own if we were a primary, or that of our last
  * primary. Its ID and offset are in `context.history`, because a replica appends exactly the bytes that it has applied.
@@ -53,6 +54,7 @@ export class ReplicaSide {
   /** The data set being received or loaded. Null in all states except `transfer`. */
   transfer: DatasetTransfer | null = null;
   linkId = 0;
+  readonly shortfall = new Shortfall();
   /** Up to here our append-only file is on disk. Null: there is none. */
   private fsyncedOffset: number | null = null;
   /** The offset at which the primary last asked for ours, if that was not on disk yet. A client may be in WAITAOF. */
@@ -91,6 +93,7 @@ export class ReplicaSide {
     const wasPrimary = this.primary === null;
     this.leaveLink();
     this.wasTransferCut = false;
+    this.shortfall.endWait();
     this.primary = { host, port, nodeId };
     if (wasPrimary) {
       this.resumable = true;
@@ -142,6 +145,10 @@ export class ReplicaSide {
   unsetPrimary(): void {
     if (this.primary === null) return;
     this.leaveLink();
+    const { reason } = this.shortfall;
+    if (reason !== null)
+      this.context.log("warning", `Becoming a master that lacks data: ${reason}`);
+    this.shortfall.clear();
     this.primary = null;
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
@@ -231,7 +238,7 @@ export class ReplicaSide {
     }
   }
 
-  onRdbLoaded(linkId: number): void {
+  onRdbLoaded(linkId: number, leftOutKeys: number): void {
     const { transfer } = this;
     if (linkId !== this.linkId || !transfer?.loading) return;
     const { history, options } = this.context;
@@ -246,6 +253,8 @@ export class ReplicaSide {
     if (this.fsyncedOffset !== null) this.fsyncedOffset = 0;
     this.fsyncAwaited = null;
     this.context.log("notice", "MASTER <-> REPLICA sync: Finished with success");
+    this.shortfall.onLoaded(leftOutKeys);
+    if (leftOutKeys > 0) this.logShortfall(0);
     this.beginStream(false);
     if (transfer.linkLost) {
       this.loseStream();
@@ -265,6 +274,30 @@ export class ReplicaSide {
     this.context.log("warning", `Failed trying to load the MASTER synchronization DB: ${reason}`);
     this.transfer = null;
     this.failLink();
+    this.backOff(`the data of the master could not be loaded: ${reason}`);
+  }
+
+  onDataLost(reason: string): void {
+    this.leaveHistory();
+    if (!this.isReplica) return;
+    this.shortfall.note(reason);
+    this.logShortfall(0);
+  }
+
+  /** Our data differs from the history. If we were promoted now, the other replicas must not continue from it. */
+  private leaveHistory(): void {
+    this.resumable = false;
+    this.context.history.renew();
+  }
+
+  private backOff(reason: string): void {
+    this.logShortfall(this.shortfall.fail(reason, this.context.nowMs));
+  }
+
+  private logShortfall(waitMs: number): void {
+    const next = waitMs > 0 ? `. Next attempt in ${waitMs / 1000} seconds` : "";
+    const text = `This replica lacks data and will not take over: ${this.shortfall.reason}${next}`;
+    this.context.log("warning", text);
   }
 
   onAckRequested(linkId: number): void {
@@ -285,13 +318,10 @@ export class ReplicaSide {
   onStreamBroken(linkId: number, reason: string, resumable: boolean): void {
     if (linkId !== this.linkId || this.state !== "connected") return;
     this.context.log("warning", `Cannot continue the replication stream of the MASTER: ${reason}`);
-    if (!resumable) {
-      this.resumable = false;
-      // If we were promoted now, the other replicas must not continue from our data, which differs from theirs.
-      this.context.history.renew();
-    }
+    if (!resumable) this.leaveHistory();
     this.loseStream();
     this.context.emit({ kind: "closePrimary", linkId });
+    this.backOff(`the stream of the master could not be followed: ${reason}`);
   }
 
   /** Stores the time: any byte shows that the primary is alive. */
@@ -401,6 +431,7 @@ export class ReplicaSide {
 
   private beginStream(resumed: boolean): void {
     this.state = "connected";
+    this.shortfall.onLinkUp(this.context.nowMs);
     this.downSinceMs = null;
     this.lastIoMs = this.context.nowMs;
     this.readOffset = this.context.history.offset;
@@ -422,6 +453,7 @@ export class ReplicaSide {
   /** Connects when the primary's address is known. In a cluster it may be unknown; the host is "" then. */
   private connectIfKnown(): void {
     if (this.state !== "connect" || this.primary?.host === "") return;
+    if (this.context.nowMs < this.shortfall.retryAtMs) return;
     this.context.log("notice", `Connecting to MASTER ${this.primaryText()}`);
     this.connect();
   }

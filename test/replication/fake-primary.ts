@@ -1,8 +1,17 @@
 /** A primary that sends any stream that a test needs, as fast as its replica reads. */
 import { createServer, type Server, type Socket } from "node:net";
 
-/** An RDB file without keys. Its checksum of zeros means that there is none. */
-const emptyImage = Buffer.concat([Buffer.from("REDIS0010"), Buffer.from([0xff]), Buffer.alloc(8)]);
+/** Returns an RDB file with these records. Its checksum of zeros means that there is none. */
+export function imageOf(records: string): Buffer {
+  return Buffer.from(`REDIS0010${records}\xff${"\0".repeat(8)}`, "latin1");
+}
+
+/** Returns the record of a string. Key and value have less than 16 KiB. */
+export function stringRecord(key: string, value: string): string {
+  const encode = (text: string): string =>
+    String.fromCharCode(0x40 | (text.length >> 8), text.length & 0xff) + text;
+  return `\0${encode(key)}${encode(value)}`;
+}
 
 export class FakePrimary {
   readonly replid = "0123456789".repeat(4);
@@ -13,7 +22,7 @@ export class FakePrimary {
   /** Reply to PSYNC with +CONTINUE from now on. */
   resumes = false;
   /** The RDB file for a full synchronization. */
-  image: Buffer = emptyImage;
+  image: Buffer = imageOf("");
   /** How much of it is sent. */
   imageSent = Number.POSITIVE_INFINITY;
   /** Bytes that are sent directly after the RDB file. */

@@ -123,7 +123,7 @@ test("commands that arrive while the file is loaded are applied after it", async
   }
 }, 60_000);
 
-test("an RDB file that cannot be loaded is removed", async () => {
+test("an RDB file that cannot be loaded does not stop the next start", async () => {
   home = mkdtempSync(join(tmpdir(), "atoll-received-"));
   const primary = await FakePrimary.start();
   // A key of an unknown type.
@@ -131,7 +131,7 @@ test("an RDB file that cannot be loaded is removed", async () => {
   try {
     const replica = await peers.start("atoll", [], home);
     await replica.client.must("REPLICAOF", "127.0.0.1", primary.port);
-    await replica.server.untilLogged("does not load");
+    await replica.server.untilLogged("could not be loaded");
     primary.stop();
     await replica.server.signal("SIGKILL");
   } finally {

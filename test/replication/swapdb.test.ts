@@ -51,6 +51,7 @@ test("a transfer that fails keeps the old data; a later state of it can be read 
     ["REPLICAOF", "no", "one"],
     ["CONFIG", "SET", "appendonly", "yes"],
     ["BGSAVE"],
+    ["FUNCTION", "RESTORE", "payload"],
   ]) {
     expect(String(await client.call(...(command as [string])))).toContain("LOADING");
   }

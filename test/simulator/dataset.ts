@@ -94,6 +94,8 @@ export class Dataset implements Host {
   upstream: Upstream | null = null;
   /** How long a busy replica needs to execute what it receives. */
   lagMs = 0;
+  /** Why no data set of a primary can be loaded. */
+  loadFault: string | undefined;
   /** Null until the data is loaded. */
   private core: ReplicationCore | null = null;
   /** What a restart finds on the disk. Null: no file. */
@@ -151,7 +153,8 @@ export class Dataset implements Host {
     const { clockMs } = this.owner;
     if (core === null) return { offset: 0, lastContactMs: 0, linkUp: false, loading: true };
     const lastContactMs = core.isReplica ? Math.max(0, clockMs - core.dataAgeMs(clockMs)) : 0;
-    return { offset: core.offset, lastContactMs, linkUp: core.linkUp, loading: false };
+    const { offset, linkUp, shortfall } = core;
+    return { offset, lastContactMs, linkUp, loading: false, shortfall };
   }
 
   // --- the process ---
@@ -235,6 +238,12 @@ export class Dataset implements Host {
   clear(): void {
     this.values.clear();
     this.handle({ kind: "changeReplid" });
+  }
+
+  /** A command of the primary fails here. */
+  breakStream(): void {
+    const linkId = this.link?.id ?? 0;
+    this.handle({ kind: "streamBroken", linkId, reason: "unknown command", resumable: false });
   }
 
   /** Adds bytes to the stream that change nothing. */
@@ -469,6 +478,10 @@ export class Dataset implements Host {
     const { world, transferId } = this;
     world.after(world.prng.below(loadMaxMs), () => {
       if (this.transferId !== transferId) return;
+      if (this.loadFault !== undefined) {
+        this.handle({ kind: "rdbFailed", linkId, reason: this.loadFault });
+        return;
+      }
       this.log?.restart();
       this.values.clear();
       this.executeAll(this.received);

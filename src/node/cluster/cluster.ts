@@ -20,6 +20,7 @@ import type { ClusterHooks } from "../hooks.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import type { Connect } from "../migration/target.ts";
 import type { Node } from "../node.ts";
+import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";
 import { LayoutReplies } from "./layout-replies.ts";
@@ -35,6 +36,7 @@ import type {
 } from "./ports.ts";
 import { SlotDeletions } from "./slot-deletions.ts";
 import { publishSlots, redirectBlocked } from "./slots.ts";
+import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
 
 export interface ClusterModules {
@@ -42,6 +44,7 @@ export interface ClusterModules {
   readonly store: ClusterStore;
   readonly replication: ClusterReplication;
   readonly snapshots: Snapshots;
+  readonly dataFiles: DataFiles;
   readonly connect: Connect;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
@@ -80,7 +83,8 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   private lastSaveFailed = false;
   private copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
   private readonly busPort: number;
-  readonly historyBeforeStart: string;
+  private readonly startFiles: StartFiles;
+  historyBeforeStart: string;
 
   constructor(
     readonly node: Node,
@@ -96,6 +100,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     this.busPort = directives.busPort;
     this.historyBeforeStart = config?.sharedHistory ?? "";
     this.copiedSlots = config?.copiedSlots ?? [];
+    this.startFiles = new StartFiles(node, modules.dataFiles, config);
     this.core = new ClusterCore(
       { directives, config, nowMs: clock.steadyMs() },
       { prng: new Prng(seed), makeNodeId: () => system.randomHex(40) },
@@ -128,6 +133,27 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     const { engine, configuration } = this.node;
     const allowed = configuration.get("cluster-allow-reads-when-down");
     engine.setSetting(Setting.ClusterAllowReadsWhenDown, allowed ? 1 : 0);
+  }
+
+  inspectFiles(): DataKind | undefined {
+    return this.startFiles.inspect();
+  }
+
+  onFilesLoaded(): void {
+    const { startFiles, core } = this;
+    const hadRecord = startFiles.records.stoppedWith !== undefined;
+    startFiles.onLoaded(core.queries);
+    if (startFiles.isRestored) {
+      this.historyBeforeStart = "";
+      this.dispatch({ kind: "dataRestored" });
+    } else if (hadRecord) {
+      // This can wait: no replica gets ahead of the files before the next save, that of `historyShared`.
+      this.unsavedConfig = core.queries.config();
+    }
+  }
+
+  get beginsHistory(): boolean {
+    return this.startFiles.beginsHistory;
   }
 
   /** Called after the data set was loaded from disk: reports which slots contain keys. */
@@ -194,8 +220,8 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   private readFacts(): ReplicationFacts {
     const { replication } = this.modules;
     const offset = replication.updateOffset();
-    const { lastContactMs, linkUp, loading } = replication;
-    return { offset, lastContactMs, linkUp, loading };
+    const { lastContactMs, linkUp, loading, shortfall } = replication;
+    return { offset, lastContactMs, linkUp, loading, shortfall };
   }
 
   private reportReplication(nowMs: number): void {
@@ -300,6 +326,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
         node.setGate(Gate.ClusterDown, effect.state === "fail");
         return;
       case "replicate":
+        if (this.core.queries.isReturning) this.startFiles.onReplaced();
         // The new link may be up before the next report, which then sees no change.
         this.hasAskedShardId = false;
         this.migrations.failAll("This node has become a replica");
@@ -360,8 +387,8 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
    */
   private save(config: ClusterConfig, need: SaveNeed = "written"): void {
     const { log } = this.node;
-    const { copiedSlots } = this;
-    const failure = this.modules.store.save({ ...config, copiedSlots }, need !== "written");
+    const whole = { ...config, copiedSlots: this.copiedSlots, ...this.startFiles.records };
+    const failure = this.modules.store.save(whole, need !== "written");
     if (failure === undefined) {
       if (this.lastSaveFailed) log.notice("The cluster configuration can be saved again.");
       this.lastSaveFailed = false;
@@ -418,6 +445,11 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
 
   onReplicaAhead(): boolean {
     this.dispatch({ kind: "replicaAhead" });
+    if (this.isHandingOver) this.startFiles.onHandOver();
+    return this.isHandingOver;
+  }
+
+  get isHandingOver(): boolean {
     return this.core.queries.isHandingOver;
   }
 
@@ -503,6 +535,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   }
 
   onShutdown(): void {
+    this.startFiles.onStopped();
     this.dispatch({ kind: "shutdown" });
     this.modules.bus.close();
     this.modules.store.close();

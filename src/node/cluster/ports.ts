@@ -62,6 +62,8 @@ export interface ClusterReplication {
   /** True if the data is the primary's and its stream is being followed; false on a primary. */
   readonly linkUp: boolean;
   readonly loading: boolean;
+  /** Why this replica knows that it lacks data of its primary. */
+  readonly shortfall: string | undefined;
   /**
    * Starts to follow a primary. The node at the address must have this ID: an empty node that has replaced it does not
    * have its data.

@@ -1,5 +1,6 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
+import { Gate } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
 import {
@@ -193,6 +194,10 @@ function restore(call: HostCall): ReplyValue {
     return error(
       "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.",
     );
+  }
+  // On a writable replica, the reader may be busy with the data of the primary.
+  if (call.node.hasGate(Gate.AsyncLoading)) {
+    return error("LOADING Redis is loading the dataset in memory");
   }
   const { engine, libraries } = call.node;
   const payload = call.bytes(2);

@@ -62,6 +62,10 @@ function sync(
     const isRefused = cluster.onReplicaAhead();
     if (isRefused) return error("NOMASTERLINK This master has lost writes that you have");
   }
+  // A new replica would get what is left of the data, and could be elected with it.
+  if (request !== null && cluster?.isHandingOver) {
+    return error("NOMASTERLINK This master has lost writes that another replica has");
+  }
   const { link, id } = call.client;
   const peerIp = link.remoteAddress.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
   const pendingOutput = link.pendingBytes > 0;

@@ -106,6 +106,7 @@ export class AofRewriter {
 
   private mayStart(): boolean {
     const { snapshots, loader, directory } = this.modules;
+    if (loader.hasLostData) return false;
     // A rewrite that was stopped may still change the manifest, and with it the names of the next files.
     return !snapshots.running && !loader.loading && !directory.isSaving;
   }

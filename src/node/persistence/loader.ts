@@ -22,6 +22,8 @@ export type LoadOutcome =
       readonly aux: ReadonlyMap<string, string>;
       /** Length of the RDB data. In an append-only file that begins with it, commands follow from here. */
       readonly bytes: number;
+      /** With the option `check`: the memory that keys and values would need. */
+      readonly valueBytes: number;
     }
   | LoadFailure;
 
@@ -73,6 +75,11 @@ export class DatasetLoader {
   /** The last three digits of the file's signature. */
   private version = "";
   private options: LoadOptions = {};
+  /** Keys of the last load that were left out because their types are not available. */
+  leftOutKeys = 0;
+  /** True after a load that has cost a replica its data. Its files are the only copy then, and must not be replaced. */
+  hasLostData = false;
+
   constructor(
     private readonly modules: {
       readonly engine: Engine;
@@ -93,6 +100,11 @@ export class DatasetLoader {
 
   get loading(): boolean {
     return this.active;
+  }
+
+  /** True while a file is read that does not touch the data set. */
+  get leavesData(): boolean {
+    return this.active && (this.options.aside === true || this.options.check === true);
   }
 
   get progress(): LoadProgress {
@@ -129,6 +141,7 @@ export class DatasetLoader {
     const { engine, onJournal, pace } = this.modules;
     const keysBefore = engine.rdbReader.keys;
     this.status = engine.rdbReader.push(chunk);
+    if (this.options.check === true) return this.status === LoadStatus.More;
     pace?.afterLoading(engine.rdbReader.keys - keysBefore);
     if (engine.journalLength > 0) onJournal();
     if (this.aux === undefined) this.logFileFacts();
@@ -154,6 +167,10 @@ export class DatasetLoader {
     this.active = false;
     if (status !== LoadStatus.Done) return loadFailure(status, { ...facts, fault });
     if (functions === undefined) return loadFailure(LoadStatus.OutOfMemory, { ...facts, fault });
+    const { valueBytes } = engine.rdbReader;
+    const outcome = { ok: true, keys, expired, aux, bytes: facts.offset, valueBytes } as const;
+    if (this.options.check === true) return outcome;
+    this.leftOutKeys = leftOut.unknownValues;
     if (this.options.keepLibraries === true) {
       const detail = this.modules.libraries.restore(
         functions,
@@ -168,7 +185,7 @@ export class DatasetLoader {
     for (const line of leftOutWarnings(leftOut)) log.warning(line);
     const empty = leftOut.emptyKeys > 0 ? `, empty keys skipped: ${leftOut.emptyKeys}` : "";
     log.notice(`Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}${empty}.`);
-    return { ok: true, keys, expired, aux, bytes: facts.offset };
+    return outcome;
   }
 
   /** Stops the current load. */
@@ -191,6 +208,7 @@ export class DatasetLoader {
     options: LoadOptions & { readonly firstSliceMs?: number } = {},
   ): void {
     this.resetProgress(source.length);
+    this.options = options;
     const { generation } = this;
     const slice = (): void => {
       if (generation !== this.generation) {
@@ -227,7 +245,8 @@ export class DatasetLoader {
   private readSlice(source: SnapshotSource, sliceMs: number): boolean {
     const { clock, pace } = this.modules;
     const until = clock.monotonicMs() + sliceMs;
-    const stepBytes = pace?.loadBytes(loadStepBytes) ?? loadStepBytes;
+    const paced = this.options.check === true ? undefined : pace?.loadBytes(loadStepBytes);
+    const stepBytes = paced ?? loadStepBytes;
     do {
       const chunk = source.read(this.loadedBytes, stepBytes);
       if (chunk.length === 0 || !this.push(chunk)) return false;

@@ -1,9 +1,15 @@
 import { SnapshotForm, Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { loadLogPeriodMs, saveRetryDelayMs, startLoadSliceMs } from "../../base/limits.ts";
+import {
+  loadChunkBytes,
+  loadLogPeriodMs,
+  saveRetryDelayMs,
+  startLoadSliceMs,
+} from "../../base/limits.ts";
 import type { PersistenceFacts, PersistenceHooks, ReloadRefusal, ReloadRequest } from "../hooks.ts";
 import type { Node } from "../node.ts";
 import type { ShutdownRequest } from "../shutdown.ts";
+import type { DataFiles } from "./data-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import { type SavedHistory, snapshotHeader } from "./header.ts";
 import type { LoadFailure } from "./load-failure.ts";
@@ -60,6 +66,7 @@ export class Persistence implements PersistenceHooks {
     private readonly node: Node,
     private readonly modules: {
       readonly files: SnapshotFiles;
+      readonly dataFiles: DataFiles;
       readonly snapshots: Snapshots;
       readonly loader: DatasetLoader;
       readonly replication: SavedReplication;
@@ -112,11 +119,21 @@ export class Persistence implements PersistenceHooks {
     return this.isBusy ? "save" : undefined;
   }
 
+  /** Returns true, and logs why, if the file is all that a replica has left of its data. */
+  private keepsOldFile(): boolean {
+    const { hasLostData } = this.modules.loader;
+    if (hasLostData) {
+      this.node.log.warning(`Not saving: this replica has lost its data, and keeps ${this.path}.`);
+    }
+    return hasLostData;
+  }
+
   /** SAVE: blocks until the file is written. */
   saveNow(): SaveRefusal | undefined {
     // The engine takes one snapshot at a time. SAVE may block, so that of a rewrite is completed first.
     if (this.obstacle === "rewrite") this.modules.snapshots.completeNow();
     if (this.isBusy) return "busy";
+    if (this.keepsOldFile()) return "failed";
     this.saves++;
     return this.writeAndLog() ? undefined : "failed";
   }
@@ -128,6 +145,7 @@ export class Persistence implements PersistenceHooks {
   saveInBackground(): SaveRefusal | undefined {
     const { node, modules } = this;
     if (this.obstacle !== undefined) return "busy";
+    if (this.keepsOldFile()) return "failed";
     this.saves++;
     this.lastAttemptMs = node.modules.clock.steadyMs();
     const file = modules.files.create("bgsave");
@@ -174,7 +192,8 @@ export class Persistence implements PersistenceHooks {
     const hasSavePoints = configuration.get("save").length > 0;
     const wanted = request.save === "save" || (request.save === "default" && hasSavePoints);
     // A partially loaded data set must never replace the complete one in the file.
-    if (!wanted || this.isLoading) return undefined;
+    const isPartial = node.hasGate(Gate.Loading) && !modules.loader.leavesData;
+    if (!wanted || isPartial || this.keepsOldFile()) return undefined;
     node.log.notice("Saving the final RDB snapshot before exiting.");
     return this.writeNow();
   }
@@ -187,6 +206,7 @@ export class Persistence implements PersistenceHooks {
   cron(nowMs: number): void {
     if (this.isLoading) this.logProgress(this.node.modules.clock.nowMs());
     if (this.saving || this.replacingFile || this.isLoading) return;
+    if (this.modules.loader.hasLostData) return;
     if (this.emptySaveDue) this.saveEmptyData();
     if (!this.lastSaveOk && nowMs - this.lastAttemptMs <= saveRetryDelayMs) return;
     if (this.scheduled && this.obstacle === undefined) {
@@ -287,7 +307,16 @@ export class Persistence implements PersistenceHooks {
     this.file?.discard();
   }
 
+  keepFiles(why: string): void {
+    this.modules.dataFiles.keep(why);
+  }
+
   replaceFile(file: SnapshotFile, done: (failure: string | undefined) => void): void {
+    // Clients get -LOADING errors until `done`. For a small file they should get none.
+    if (file.length <= loadChunkBytes) {
+      done(file.commitNow(this.path));
+      return;
+    }
     this.replacingFile = true;
     file.commit(this.path, (failure) => {
       this.replacingFile = false;

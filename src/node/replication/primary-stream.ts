@@ -234,6 +234,11 @@ export class PrimaryStream {
     else if (!this.hasWaitingInput) this.events.onIdle();
   }
 
+  /** While a command of the stream runs on the host: the errors of earlier ones that `onError` has yet to get. */
+  get unreportedErrors(): readonly string[] {
+    return errorsIn(this.node.engine.replyView());
+  }
+
   /** Reports what has been executed so far, even in the middle of a chunk. */
   reportExecuted(): void {
     const { client, node } = this;
@@ -281,6 +286,11 @@ export class PrimaryStream {
   }
 }
 
+function errorsIn(replies: Uint8Array): readonly string[] {
+  const lines = latin1Text(replies).split("\r\n");
+  return lines.filter((line) => line.startsWith("-")).map((line) => line.slice(1));
+}
+
 /** The link of the stream's client: a primary gets no replies. */
 class StreamLink implements ClientLink {
   readonly unixSocket = false;
@@ -308,8 +318,7 @@ class StreamLink implements ClientLink {
    * Receives only errors, because the engine drops all other replies. They are reported, and not sent to the primary.
    */
   send(bytes: Uint8Array, from: number, length: number): void {
-    const text = latin1Text(bytes.subarray(from, from + length));
-    if (text.startsWith("-")) this.events.onError(text.slice(1, text.indexOf("\r\n")));
+    for (const text of errorsIn(bytes.subarray(from, from + length))) this.events.onError(text);
   }
 
   offer(): number {

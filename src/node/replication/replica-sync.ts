@@ -1,20 +1,31 @@
 import { Gate } from "../../../assembly/settings.ts";
 import type { Node } from "../node.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
+import type { LoadFailure } from "../persistence/load-failure.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "../persistence/loader.ts";
+import type { Snapshots } from "../persistence/snapshots.ts";
+import { humanBytes } from "../stats/info/format.ts";
+import { bytesAtMost, capacityBytes, copyOldData, isMuchMore } from "./old-data.ts";
+
+type Loaded = Extract<LoadOutcome, { ok: true }>;
 
 export interface ReplicaSyncEvents {
   /** Called when the data set is loaded and available. The stream continues in `database`. */
-  onLoaded(linkId: number, database: number): void;
+  onLoaded(linkId: number, database: number, leftOutKeys: number): void;
   onFailed(linkId: number, reason: string): void;
   /** Called when the old data was deleted but the new data could not be loaded completely. */
-  onDataLost(): void;
+  onDataLost(reason: string): void;
+  /** Called before the files of the old data are replaced, by a data set with so many keys. */
+  onReplacing(hadKeys: boolean, keys: number): void;
 }
 
 /**
- * Receives an RDB file from our primary. It is written to a temporary file while the old data is still served. Once it
- * is complete it replaces the RDB file, so that a restart finds it. Then the databases are emptied and the file is
- * loaded; meanwhile clients get -LOADING errors. Redis does the same with `repl-diskless-load disabled`.
+ * Receives an RDB file from our primary, and keeps the old data until the new data is known to load:
+ *
+ *   1. It is written to a temporary file, and then decoded without storing anything. The old data is still served.
+ *   2. If it may not fit into memory, the old data is written to a file, from which it returns after a failure.
+ *   3. The databases are emptied and the file is loaded; meanwhile clients get -LOADING errors.
+ *   4. The file replaces the RDB file, so that a restart finds it.
  *
  * With `on-empty-db` and no data, it is loaded while it arrives. With `swapdb` it is loaded beside the old data, which
  * stays if that fails. If the old data is an earlier state of the same history, clients may read it meanwhile.
@@ -28,13 +39,18 @@ export class ReplicaSync {
   private directly: "into the databases" | "aside" | undefined;
   /** The last data set did not fit into memory beside the old one. */
   private lacksMemory = false;
-  private oldDataFlushed = false;
+  /** What was deleted for the load that is running; undefined before that. */
+  private flushed: "data" | "nothing" | undefined;
+  private oldData: SnapshotFile | undefined;
+  /** True while `oldData` is being written. */
+  private isCopying = false;
 
   constructor(
     private readonly node: Node,
     private readonly modules: {
       readonly files: SnapshotFiles;
       readonly loader: DatasetLoader;
+      readonly snapshots: Snapshots;
       readonly events: ReplicaSyncEvents;
       /** Returns true if the data that arrives is a later state of the data that we have. */
       readonly isSameHistory: () => boolean;
@@ -70,10 +86,9 @@ export class ReplicaSync {
   private beginDirect(length: number | null): void {
     this.logStep("Loading DB in memory");
     this.keepsFile = false;
-    this.node.persistence.abortSave();
-    this.node.appendOnly.restart();
+    this.stopSaving();
     this.directly = "into the databases";
-    this.oldDataFlushed = true;
+    this.flushed = "nothing";
     this.node.setGate(Gate.Loading, true);
     this.modules.loader.begin(length ?? 0);
   }
@@ -94,9 +109,7 @@ export class ReplicaSync {
       return;
     }
     const failure = this.file?.write(bytes);
-    if (failure === undefined) return;
-    this.abort();
-    this.modules.events.onFailed(this.linkId, failure);
+    if (failure !== undefined) this.fail(failure);
   }
 
   end(): void {
@@ -105,51 +118,156 @@ export class ReplicaSync {
       this.directly = undefined;
       const outcome = modules.loader.finish();
       if (directly === "aside") this.finishAside(outcome);
-      else this.finish(outcome);
+      else {
+        if (outcome.ok) this.beforeReplacing(false, outcome.keys);
+        this.finish(outcome);
+      }
       return;
     }
     if (file === undefined) return;
-    node.persistence.abortSave();
-    if (!this.keepsFile) {
-      this.file = undefined;
-      // As in Redis, an older file disappears, too: its data is outdated now.
-      modules.files.remove(node.configuration.get("dbfilename"));
-      this.load(file.reread());
+    if (node.engine.isEmpty) {
+      this.load(file, false);
       return;
     }
-    node.persistence.replaceFile(file, (failure) => {
+    this.logStep("Checking the new data before the old data is deleted");
+    const prepare = (): void => node.setGate(Gate.AsyncLoading, true);
+    const done = (outcome: LoadOutcome): void => this.onChecked(file, outcome);
+    modules.loader.load(sourceOf(file), prepare, done, { check: true });
+  }
+
+  private onChecked(file: SnapshotFile, outcome: LoadOutcome): void {
+    const { node } = this;
+    const capacity = capacityBytes(node);
+    node.setGate(Gate.AsyncLoading, false);
+    if (!outcome.ok) {
+      // A large value may fit when the old data is gone.
+      if (outcome.reason === "memory") this.copyAndLoad(file);
+      else this.fail(outcome.detail);
+      return;
+    }
+    const { valueBytes, keys } = outcome;
+    const mostBytes = bytesAtMost(valueBytes, keys);
+    if (valueBytes > capacity) {
+      this.fail(
+        `out of memory: it needs ${humanBytes(valueBytes)}, and this node can hold ${humanBytes(capacity)}`,
+      );
+    } else if (mostBytes > capacity || isMuchMore(node, valueBytes)) this.copyAndLoad(file);
+    else this.load(file, mostBytes + node.engine.usedMemory <= capacity);
+  }
+
+  private copyAndLoad(file: SnapshotFile): void {
+    const { node, modules } = this;
+    this.logStep("Writing the old data to a temporary file, because the new data may not fit");
+    this.stopSaving();
+    modules.snapshots.fail("the data is being replaced");
+    this.isCopying = true;
+    this.oldData = copyOldData(node, modules, (failure) => {
       if (this.file !== file) return;
-      this.file = undefined;
-      const path = node.configuration.get("dbfilename");
-      const source = failure ?? modules.files.open(path) ?? "the file does not exist";
-      if (typeof source !== "string") this.load(source);
-      else modules.events.onFailed(this.linkId, `cannot replace ${path}: ${source}`);
+      this.isCopying = false;
+      if (failure !== undefined) {
+        node.log.warning(`The old data cannot be written, and is deleted all the same: ${failure}`);
+        this.discardCopy();
+      }
+      this.load(file, false);
     });
   }
 
-  private load(source: SnapshotSource): void {
+  private stopSaving(): void {
+    this.node.persistence.abortSave();
+    this.node.appendOnly.restart();
+  }
+
+  /** `fitsBeside`: there is memory for both data sets, so the old one may be freed lazily. */
+  private load(file: SnapshotFile, fitsBeside: boolean): void {
     const { node, modules } = this;
     const prepare = (): void => {
       this.logStep("Flushing old data");
-      this.oldDataFlushed = true;
-      node.appendOnly.restart();
-      node.engine.flush(-1, node.configuration.get("replica-lazy-flush"));
+      this.flushed = node.engine.isEmpty ? "nothing" : "data";
+      this.stopSaving();
+      node.engine.flush(-1, fitsBeside && node.configuration.get("replica-lazy-flush"));
       node.setGate(Gate.Loading, true);
       this.logStep("Loading DB in memory");
     };
-    modules.loader.load(source, prepare, (outcome) => this.finish(outcome));
+    modules.loader.load(sourceOf(file), prepare, (outcome) => {
+      if (outcome.ok) this.replaceFile(file, outcome);
+      else this.returnToOldData(outcome);
+    });
   }
 
+  private replaceFile(file: SnapshotFile, outcome: Loaded): void {
+    const { node, modules } = this;
+    const path = node.configuration.get("dbfilename");
+    if (!this.keepsFile) {
+      // As in Redis, an older file disappears, too: its data is outdated now.
+      modules.files.remove(path);
+      this.finish(outcome);
+      return;
+    }
+    this.beforeReplacing(this.flushed === "data", outcome.keys);
+    node.persistence.replaceFile(file, (failure) => {
+      if (this.file !== file) return;
+      this.file = undefined;
+      if (failure !== undefined) node.log.warning(`Cannot replace ${path}: ${failure}`);
+      this.finish(outcome);
+    });
+  }
+
+  private returnToOldData(failure: LoadFailure): void {
+    const { node, oldData } = this;
+    if (oldData === undefined) {
+      this.finish(failure);
+      return;
+    }
+    this.logStep("Loading the old data again");
+    const prepare = (): void => node.engine.flush(-1, false);
+    this.modules.loader.load(sourceOf(oldData), prepare, (outcome) => {
+      if (outcome.ok) this.flushed = undefined;
+      this.finish(failure);
+    });
+  }
+
+  /** Ends the synchronization at any point. */
   abort(): void {
+    const { node, modules, directly, flushed } = this;
     this.file?.discard();
     this.file = undefined;
-    this.modules.loader.abort();
-    if (this.directly !== undefined) {
-      this.node.log.warning("Internal error in RDB reading -> the file ended too early");
-    }
-    if (this.directly === "aside") this.endAside(false);
     this.directly = undefined;
-    if (this.oldDataFlushed) this.discardData();
+    this.flushed = undefined;
+    if (this.isCopying) modules.snapshots.abort();
+    this.isCopying = false;
+    this.discardCopy();
+    modules.loader.abort();
+    if (directly !== undefined) {
+      node.log.warning("Internal error in RDB reading -> the file ended too early");
+    }
+    if (directly === "aside") this.dropAside();
+    node.setGate(Gate.AsyncLoading, false);
+    node.setGate(Gate.Loading, false);
+    if (flushed === undefined) return;
+    node.engine.flush(-1, false);
+    modules.loader.hasLostData ||= flushed === "data";
+    modules.events.onDataLost("it has no data, because a load of its master's data did not end");
+  }
+
+  /** Whatever this node has is the data from now on. */
+  onPromoted(): void {
+    this.beforeReplacing(false, 0);
+    this.modules.loader.hasLostData = false;
+  }
+
+  private beforeReplacing(hasKeys: boolean, newKeys: number): void {
+    const { loader, events } = this.modules;
+    events.onReplacing(hasKeys || loader.hasLostData, newKeys);
+  }
+
+  private discardCopy(): void {
+    this.oldData?.discard();
+    this.oldData = undefined;
+  }
+
+  private dropAside(): void {
+    this.node.engine.rdbReader.drop();
+    this.node.cron.beginLazyFree();
   }
 
   private finishAside(outcome: LoadOutcome): void {
@@ -157,59 +275,44 @@ export class ReplicaSync {
     this.lacksMemory = !outcome.ok && outcome.reason === "memory";
     if (outcome.ok) {
       this.logStep("Swapping active DB with loaded DB");
-      node.persistence.abortSave();
-      node.appendOnly.restart();
-      this.endAside(true);
-      this.finish(outcome);
-      return;
-    }
-    this.endAside(false);
+      this.stopSaving();
+      this.beforeReplacing(!node.engine.isEmpty, outcome.keys);
+      node.engine.rdbReader.adopt(true);
+      node.cron.beginLazyFree();
+    } else this.dropAside();
     if (this.lacksMemory) {
       node.log.warning(
         "There is no memory for two data sets. The next one will replace the old one.",
       );
     }
-    this.modules.events.onFailed(this.linkId, outcome.detail);
-  }
-
-  private endAside(isComplete: boolean): void {
-    const { engine } = this.node;
-    if (isComplete) engine.rdbReader.adopt(true);
-    else engine.rdbReader.drop();
-    this.node.setGate(Gate.AsyncLoading, false);
-    this.node.setGate(Gate.Loading, false);
-    this.node.cron.beginLazyFree();
+    this.finish(outcome);
   }
 
   private finish(outcome: LoadOutcome): void {
-    const { events } = this.modules;
-    if (outcome.ok) {
-      this.oldDataFlushed = false;
-      this.node.setGate(Gate.Loading, false);
-      const databases = this.node.engine.databaseCount;
-      events.onLoaded(this.linkId, historyOf(outcome.aux, databases)?.database ?? 0);
+    const { loader, events } = this.modules;
+    if (!outcome.ok) {
+      this.fail(outcome.detail);
       return;
     }
-    this.discardData();
-    if (this.keepsFile && outcome.reason !== "memory") this.removeFile();
-    events.onFailed(this.linkId, outcome.detail);
+    this.flushed = undefined;
+    loader.hasLostData = false;
+    this.abort();
+    const history = historyOf(outcome.aux, this.node.engine.databaseCount);
+    events.onLoaded(this.linkId, history?.database ?? 0, loader.leftOutKeys);
   }
 
-  /** Removes the RDB file: the next start would fail to load it. */
-  private removeFile(): void {
-    const path = this.node.configuration.get("dbfilename");
-    this.node.log.warning(`Removing ${path}: the RDB file obtained from the master does not load`);
-    this.modules.files.remove(path);
+  private fail(reason: string): void {
+    this.abort();
+    this.modules.events.onFailed(this.linkId, reason);
   }
 
   private logStep(step: string): void {
     this.node.log.notice(`MASTER <-> REPLICA sync: ${step}`);
   }
+}
 
-  private discardData(): void {
-    this.oldDataFlushed = false;
-    this.node.engine.flush(-1, false);
-    this.node.setGate(Gate.Loading, false);
-    this.modules.events.onDataLost();
-  }
+/** Returns a source that leaves the file open when it is closed. */
+function sourceOf(file: SnapshotFile): SnapshotSource {
+  const source = file.reread();
+  return { length: source.length, read: (at, max) => source.read(at, max), close: () => undefined };
 }

@@ -11,6 +11,7 @@ import type {
   SyncRequest,
 } from "../../replication/events.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
+import { leftOutText } from "../../replication/shortfall.ts";
 import type { Client } from "../clients/client.ts";
 import type { ReplicationCounters, ReplicationHooks, SnapshotPurpose } from "../hooks.ts";
 import type { HostCall } from "../host-call.ts";
@@ -104,6 +105,7 @@ export class NodeReplication implements ReplicationHooks {
       onExecuted: () => this.flushSoon(),
       files,
       loader,
+      snapshots: modules.snapshots,
     });
     this.watchConfiguration();
     applyRole(this.node, this.core);
@@ -118,8 +120,15 @@ export class NodeReplication implements ReplicationHooks {
     this.dataLoaded = true;
     this.startedEmpty = !hasFile;
     this.node.takeJournal();
-    this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
+    if (this.node.cluster?.beginsHistory && !this.isReplica) {
+      this.core.endLoading(null, { replid: "", offset: 0 });
+    } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
     this.upstream.database = restored?.database ?? 0;
+    this.upstream.offsetAtStart = reached?.offset ?? 0;
+    const { leftOutKeys } = this.modules.loader;
+    if (this.isReplica && leftOutKeys > 0) {
+      this.handle({ kind: "dataLost", reason: leftOutText(leftOutKeys) });
+    }
     this.applyState();
     this.handle({ kind: "tick" });
   }
@@ -212,6 +221,10 @@ export class NodeReplication implements ReplicationHooks {
 
   get linkUp(): boolean {
     return this.core.linkUp;
+  }
+
+  get shortfall(): string | undefined {
+    return this.core.shortfall;
   }
 
   get replicationId(): string {
@@ -375,12 +388,13 @@ export class NodeReplication implements ReplicationHooks {
 
   private handle(event: ReplicationEvent): void {
     this.node.takeJournal();
-    const wasLinkUp = this.core.linkUp;
+    const { linkUp, shortfall } = this.core;
     const effects = this.core.handle(event, this.node.modules.clock.steadyMs());
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
       this.applyState();
-      if (!wasLinkUp && this.core.linkUp) this.node.cluster?.onReplicationChanged();
+      const isChanged = (!linkUp && this.core.linkUp) || shortfall !== this.core.shortfall;
+      if (isChanged) this.node.cluster?.onReplicationChanged();
     });
     if (this.outputs.hasStreaming) this.flushSoon();
   }
@@ -431,6 +445,7 @@ export class NodeReplication implements ReplicationHooks {
         node.engine.journalForgetDatabase();
         return;
       case "roleChanged":
+        if (effect.role === "primary") this.upstream.onPromoted();
         applyRole(this.node, this.core);
         return;
       case "connectPrimary":

@@ -4,8 +4,10 @@ import type { Client } from "../clients/client.ts";
 import type { Node } from "../node.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
+import type { Snapshots } from "../persistence/snapshots.ts";
 import { type PrimarySocket, type PrimarySocketEvents, PrimaryStream } from "./primary-stream.ts";
 import { ReplicaSync } from "./replica-sync.ts";
+import { isDataError, withoutData } from "./stream-errors.ts";
 import { UnsavedWrites } from "./unsaved-writes.ts";
 
 /** Starts to connect. Events follow only after this has returned. */
@@ -35,6 +37,8 @@ interface Link {
   readonly socket: PrimarySocket;
   /** Why the connection has closed; undefined while it is open. */
   closeReason: string | undefined;
+  /** True once the stream cannot continue. The core is told at the end of the turn. */
+  isBroken: boolean;
 }
 
 /**
@@ -44,6 +48,8 @@ interface Link {
 export class Upstream {
   /** Bytes received from primaries. */
   receivedBytes = 0;
+  /** How far the append-only file went that was loaded at the start; 0 once its data is replaced. */
+  offsetAtStart = 0;
   private readonly stream: PrimaryStream;
   private readonly sync: ReplicaSync;
   private readonly unsaved: UnsavedWrites;
@@ -59,9 +65,10 @@ export class Upstream {
       readonly onExecuted: () => void;
       readonly files: SnapshotFiles;
       readonly loader: DatasetLoader;
+      readonly snapshots: Snapshots;
     },
   ) {
-    const { dispatch, files, loader } = modules;
+    const { dispatch, files, loader, snapshots } = modules;
     this.unsaved = new UnsavedWrites(node);
     this.stream = new PrimaryStream(node, {
       onApplied: (bytes) => {
@@ -81,13 +88,15 @@ export class Upstream {
       isSameHistory: () => modules.core().syncsSameHistory,
       files,
       loader,
+      snapshots,
       events: {
-        onLoaded: (linkId, database) => {
+        onLoaded: (linkId, database, leftOutKeys) => {
           this.stream.database = database;
-          dispatch({ kind: "rdbLoaded", linkId });
+          dispatch({ kind: "rdbLoaded", linkId, leftOutKeys });
         },
         onFailed: (linkId, reason) => dispatch({ kind: "rdbFailed", linkId, reason }),
-        onDataLost: () => dispatch({ kind: "changeReplid" }),
+        onReplacing: (hadKeys, keys) => this.onReplacing(hadKeys, keys),
+        onDataLost: (reason) => dispatch({ kind: "dataLost", reason }),
       },
     });
   }
@@ -105,10 +114,18 @@ export class Upstream {
     return this.stream.isStreamClient(client);
   }
 
-  /** Handles REPLCONF GETACK in the stream. The reply contains the offset before this command, as in Redis. */
+  onPromoted(): void {
+    this.sync.onPromoted();
+  }
+
+  /**
+   * Handles REPLCONF GETACK in the stream. The reply contains the offset before this command, as in Redis. There is none
+   * after a command that has failed: WAIT must not count this replica.
+   */
   acknowledge(): void {
+    if (!this.stream.unreportedErrors.every((text) => this.mayBeMeant(text))) return;
     this.stream.reportExecuted();
-    if (this.link !== undefined) {
+    if (this.link?.isBroken === false) {
       this.modules.dispatch({ kind: "ackRequested", linkId: this.link.linkId });
     }
   }
@@ -164,7 +181,7 @@ export class Upstream {
       onData: (bytes) => this.onData(linkId, bytes),
       onClose: (reason) => this.onClose(linkId, reason),
     });
-    this.link = { linkId, socket, closeReason: undefined };
+    this.link = { linkId, socket, closeReason: undefined, isBroken: false };
   }
 
   private dropLink(): void {
@@ -191,7 +208,8 @@ export class Upstream {
   /** Ends the link, for any reason. */
   private endLink(reason: string): void {
     const { link } = this;
-    if (link === undefined) return;
+    // To the core it would be a link that was lost, and that can continue after the command that has failed.
+    if (link === undefined || link.isBroken) return;
     this.stream.reportExecuted();
     this.dropLink();
     this.modules.dispatch({ kind: "primaryClosed", linkId: link.linkId, reason });
@@ -199,8 +217,7 @@ export class Upstream {
 
   /**
    * Handles a failed command of the stream. It succeeded on the primary, so the data sets differ now, and a full resync
-   * is needed. A writable replica may differ on purpose because of its clients' writes, so it continues unless memory
-   * is short.
+   * is needed.
    */
   private onError(text: string): void {
     const { log, stats, configuration } = this.node;
@@ -213,14 +230,37 @@ export class Upstream {
     if (behavior !== "ignore" && configuration.get("replica-read-only")) {
       throw new Error(`This replica panicked: 'propagation-error-behavior ${behavior}' is set`);
     }
-    const isMeant = !configuration.get("replica-read-only") && !text.startsWith("OOM ");
-    if (!isMeant) this.abortStream("one of its commands failed");
+    if (!this.mayBeMeant(text))
+      this.abortStream(`one of its commands failed: ${withoutData(text)}`);
+  }
+
+  /** A writable replica may differ on purpose, because of its clients' writes. In a cluster they are redirected. */
+  private mayBeMeant(errorText: string): boolean {
+    const { configuration, cluster } = this.node;
+    const hasOwnWrites = !configuration.get("replica-read-only") && cluster === undefined;
+    return hasOwnWrites && isDataError(errorText);
+  }
+
+  /**
+   * Keeps our files if the new data does not seem to be a later state of ours. The primary may have been restored, or
+   * have lost its data: a replica cannot tell.
+   */
+  private onReplacing(hadKeys: boolean, keys: number): void {
+    const core = this.modules.core();
+    const incoming = core.incomingHistory;
+    const isOther = incoming !== null && incoming.replid !== core.replid;
+    const goesBack = isOther && incoming.offset < Math.max(core.offset, this.offsetAtStart);
+    this.offsetAtStart = 0;
+    if (!hadKeys || (!goesBack && keys > 0)) return;
+    this.node.persistence.keepFiles("The new data may be older than that of this node, or empty");
   }
 
   /** Ends the stream, which cannot continue. `resumable` means that everything received so far was applied. */
   private abortStream(reason: string, resumable = false): void {
-    const linkId = this.link?.linkId;
-    if (linkId === undefined) return;
+    const { link } = this;
+    if (link === undefined || link.isBroken) return;
+    link.isBroken = true;
+    const { linkId } = link;
     // The stream's client or the core is in the middle of a call now.
     this.node.execution.onTurnEnd(() => {
       this.modules.dispatch({ kind: "streamBroken", linkId, reason, resumable });

@@ -1,0 +1,121 @@
+/**
+ * Tells a restore from a loss. After both, a primary starts with older data than its replicas have. After a loss a
+ * replica should take over (`src/cluster/hand-over.ts`); after a restore the replicas must take the older data.
+ *
+ * At an orderly stop, nodes.conf gets digests of the data files (`stoppedWith`). Files that differ at the next start, or
+ * were written since, are an operator's. Their place in the replication history counts for nothing: they begin a new one.
+ * nodes.conf remembers that (`restoredFrom`) for as long as the node would start from these files.
+ *
+ * Without an orderly stop a node cannot tell. It lets the replica take over, and keeps a copy of its files.
+ */
+import type { ClusterConfig } from "../../cluster/nodes-conf.ts";
+import type { ClusterQueries } from "../../cluster/queries.ts";
+import type { Node } from "../node.ts";
+import type { DataFiles, DataKind } from "../persistence/data-files.ts";
+
+type FileRecords = Pick<ClusterConfig, "stoppedWith" | "restoredFrom">;
+
+export class StartFiles {
+  /** The variables for nodes.conf. */
+  records: FileRecords;
+  /** The files that were put there since the orderly stop. */
+  private restored: DataKind | undefined;
+  private wasStopped = false;
+  /** True once a copy was made, or when none is needed. */
+  private isSettled = false;
+  private isLoaded = false;
+
+  constructor(
+    private readonly node: Node,
+    private readonly files: DataFiles,
+    config: ClusterConfig | null,
+  ) {
+    this.records = { stoppedWith: config?.stoppedWith, restoredFrom: config?.restoredFrom };
+  }
+
+  get isRestored(): boolean {
+    return this.restored !== undefined;
+  }
+
+  /** True if the files cannot be compared with what other nodes have. */
+  get beginsHistory(): boolean {
+    return this.records.restoredFrom !== undefined;
+  }
+
+  /** Called before the load. Returns the kind of files that an operator has put there. */
+  inspect(): DataKind | undefined {
+    const { node, files } = this;
+    const { stoppedWith } = this.records;
+    if (stoppedWith === undefined) return undefined;
+    this.wasStopped = true;
+    const rdb = files.describe("rdb");
+    const aof = node.configuration.get("appendonly") ? files.describe("aof") : undefined;
+    const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
+    if (aof !== undefined && aof.digest !== stoppedWith.aof) this.restored = "aof";
+    else if (isOtherRdb) this.restored = "rdb";
+    else if (((aof ?? rdb)?.modifiedMs ?? 0) > stoppedWith.timeMs) {
+      // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
+      this.restored = aof === undefined ? "rdb" : "aof";
+    }
+    if (this.restored === "aof" && isOtherRdb) {
+      node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
+    }
+    return this.restored;
+  }
+
+  /** Called after the load, which may have created or cut files. */
+  onLoaded({ isPrimary, isReturning }: ClusterQueries): void {
+    const { node, isRestored } = this;
+    const { restoredFrom } = this.records;
+    this.isLoaded = true;
+    this.isSettled = node.engine.isEmpty;
+    this.records = {};
+    if (isRestored || restoredFrom !== undefined) {
+      const kind = node.configuration.get("appendonly") ? "aof" : "rdb";
+      const digest = this.files.describe(kind)?.digest;
+      if (isRestored || digest === restoredFrom) this.records = { restoredFrom: digest };
+    }
+    if (!isPrimary && (isReturning || isRestored)) this.onReplaced();
+    if (!isPrimary || !isRestored) return;
+    node.log.warning(
+      "The data files were replaced after the last shutdown. This counts as a restore: the replicas get this data.",
+    );
+  }
+
+  /** Called when this node is a replica before it has served the data of its files. */
+  onReplaced(): void {
+    if (this.isRestored) {
+      this.keep(
+        "The data files were replaced after the last shutdown, but another node is the master",
+      );
+    } else if (!this.wasStopped) {
+      this.keep(
+        "Another node has taken over. Without a shutdown, it is not known whether the data files were restored",
+      );
+    }
+  }
+
+  /** Called when a replica should take over. */
+  onHandOver(): void {
+    this.keep(
+      "A replica has later data than the files, and it is not known whether they were restored",
+    );
+  }
+
+  private keep(why: string): void {
+    if (!this.isLoaded || this.isSettled) return;
+    this.isSettled = true;
+    this.files.keep(why);
+  }
+
+  /** Called when the files are written for the last time. A stop during the load has not touched them. */
+  onStopped(): void {
+    if (!this.isLoaded) return;
+    const [rdb, aof] = [this.files.describe("rdb"), this.files.describe("aof")];
+    // The clock of a file server may be ahead of ours.
+    const nowMs = Math.floor(this.node.modules.clock.nowMs());
+    const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
+    const stoppedWith = { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs };
+    this.records = { ...this.records, stoppedWith };
+  }
+}

@@ -1,0 +1,22 @@
+/** The RDB file, or the append-only file with its manifest. */
+export type DataKind = "rdb" | "aof";
+
+export interface DataPrint {
+  /** Hexadecimal digits that tell one content from another. nodes.conf has them, so their rule must not change. */
+  readonly digest: string;
+  /** When the last file was modified, in milliseconds since 1970. */
+  readonly modifiedMs: number;
+}
+
+/** The files of the data set as wholes; `src/io/data-files.ts` implements this. */
+export interface DataFiles {
+  /** Returns undefined if there are no such files, or if they cannot be read. */
+  describe(kind: DataKind): DataPrint | undefined;
+  /**
+   * Keeps the files as `<name>.replaced`, instead of an earlier copy, and logs where they are and `why`. Does nothing
+   * if they were kept already.
+   */
+  keep(why: string): void;
+  /** Moves the append-only file to `<name>.before-restore`. Returns the reason if that fails. */
+  retireAppendOnly(): string | undefined;
+}

@@ -1,0 +1,26 @@
+/** Tells why a command that succeeded on the primary may have failed on a writable replica. */
+
+/**
+ * Errors about the value of a key or about a library. All others concern the command itself, such as a name or an option
+ * of a later version, or the server.
+ */
+const dataErrors = [
+  /^(WRONGTYPE|BUSYKEY|BUSYGROUP|NOGROUP|INVALIDOBJ) /,
+  /^ERR (no such key|index out of range|string exceeds maximum allowed size)/,
+  /^ERR (hash )?value is not (an integer|a valid float|a float)/,
+  /^ERR (increment (or decrement )?would|resulting score is not a number)/,
+  /^ERR The (ID specified in X\w+|entries_added specified in XSETID) is (equal or )?smaller/,
+  /^ERR The (stream has exhausted|XGROUP subcommand requires the key to exist)/,
+  /^ERR (Library|Function) .*(already exists|not found)/,
+];
+
+/** Returns true if writes of the replica's own clients can cause this error. */
+export function isDataError(text: string): boolean {
+  return dataErrors.some((pattern) => pattern.test(text));
+}
+
+/** Returns an error without the keys and arguments that it quotes. */
+export function withoutData(text: string): string {
+  const unknown = /^ERR unknown (sub)?command '[^']*'/.exec(text);
+  return unknown?.[0] ?? text.replace(/ '.*/s, " ...");
+}
