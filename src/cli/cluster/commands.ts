@@ -138,6 +138,14 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     options: [],
     about: "Save an RDB file of each primary, and a list of all nodes.",
   },
+  restore: {
+    // It needs the engine, which the other commands need not load.
+    run: async (manager, args) => (await import("./restore.ts")).restore(manager, args),
+    arity: 2,
+    args: "host:port backup_directory",
+    options: [],
+    about: "Replace the keys and functions of the cluster by those of a backup.",
+  },
   help: {
     run: help,
     arity: 0,
@@ -186,6 +194,8 @@ const COLUMN = 15;
 async function help({ output }: ClusterManager): Promise<boolean> {
   output.print("Cluster Manager Commands:\n");
   for (const [name, { args, options }] of Object.entries(commands)) {
+    // This text is that of redis-cli, which cannot restore.
+    if (name === "restore") continue;
     output.print(`  ${name.padEnd(COLUMN)}${args}\n`);
     for (const option of options) output.print(`${" ".repeat(COLUMN)}  --cluster-${option}\n`);
   }
