@@ -144,6 +144,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     arity: 2,
     args: "host:port backup_directory",
     options: [],
+    moreOptions: ["yes"],
     about: "Replace the keys and functions of the cluster by those of a backup.",
   },
   help: {
