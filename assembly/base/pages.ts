@@ -294,6 +294,9 @@ function lessDirty(dirty: u32, taken: u32): u32 {
   return dirty > taken ? dirty - taken : 0;
 }
 
+/** Pages in the largest page that a kernel has: 64 KiB. */
+const SYSTEM_PAGE_PAGES: u32 = 16;
+
 /** Length in bytes of the range that `takePurgeable` returned last. */
 let purgeBytes: usize = 0;
 
@@ -302,15 +305,13 @@ export function purgeLength(): usize {
 }
 
 /**
- * Returns the address of free pages, between `pages` and `most` in a row, whose memory can be returned to the system;
- * 0 when there are none. They count as returned from then on, so the caller must return them before anything is
- * allocated. The engine never relies on the content of free runs.
+ * Returns the address of free pages whose memory can be returned to the system; 0 when there are none. Looks for at least
+ * `pages` in a row, and takes about `most` of them. They count as returned from then on, so the caller must return them
+ * before anything is allocated. The engine never relies on the content of free runs.
  */
 export function takePurgeable(pages: u32, most: u32): usize {
   if (spareDirty > 0) {
-    const taken = min(spareDirty, most);
-    spareDirty -= taken;
-    purgeBytes = (<usize>taken) << PAGE_SHIFT;
+    spareDirty = takeDirty(spareDirty, sparePages << 4, pages, most);
     return ((<usize>wasmPagesMax) << 16) + ((<usize>spareDirty) << PAGE_SHIFT);
   }
   for (let bin = BIN_COUNT; bin > binOf(pages); ) {
@@ -319,15 +320,23 @@ export function takePurgeable(pages: u32, most: u32): usize {
     for (let examined = 0; page != 0 && examined < 1024; examined++) {
       const meta = PageMeta.of(page);
       if (meta.dirty >= pages) {
-        const taken = min<u32>(meta.dirty, most);
-        meta.dirty -= taken;
-        purgeBytes = (<usize>taken) << PAGE_SHIFT;
+        meta.dirty = takeDirty(meta.dirty, meta.length, pages, most);
         return (<usize>(page + meta.dirty)) << PAGE_SHIFT;
       }
       page = meta.next;
     }
   }
   return 0;
+}
+
+/**
+ * Takes the last of the `dirty` pages of a free run of `length` pages, and returns how many remain: none, or at least
+ * `least`. The host can return only whole pages of the system, so the range overlaps the one that was taken before it.
+ */
+function takeDirty(dirty: u32, length: u32, least: u32, most: u32): u32 {
+  const remaining = dirty < most + least ? 0 : dirty - most;
+  purgeBytes = (<usize>(min(dirty + SYSTEM_PAGE_PAGES, length) - remaining)) << PAGE_SHIFT;
+  return remaining;
 }
 
 /** Returns whether the bins list exactly `runs` free runs, each in the right bin. */
