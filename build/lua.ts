@@ -21,7 +21,6 @@ const features = [
   "nontrapping-float-to-int",
   "reference-types",
   "sign-ext",
-  "simd",
 ].map((name) => `--enable-${name}`);
 
 /** Lua's data begins at 1024. Below lie the words of `LuaWord`, then the bridge's data. */

@@ -87,6 +87,15 @@ function checkHost() {
   if (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch)) {
     throw new Error(`Linux on x64 or arm64 is needed; this is ${process.platform} ${process.arch}`);
   }
+  // On such a processor Bun ends with SIGILL, and prints nothing.
+  if (
+    process.arch === "x64" &&
+    /^flags(?!.* sse4_2)/m.test(readFileSync("/proc/cpuinfo", "utf8"))
+  ) {
+    throw new Error(
+      "a processor with SSE4.2 is needed; give a virtual machine the CPU type 'host'",
+    );
+  }
   try {
     accessSync(root, constants.W_OK);
   } catch {

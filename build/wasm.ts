@@ -1,15 +1,18 @@
 /**
- * Compiles the engine. There are three modules from the same source:
+ * Compiles the engine. There are four modules from the same source:
  *   engine.wasm         for the executable: only `assembly/index.ts`
+ *   engine-scalar.wasm  the same without SIMD instructions, for processors on which the runtime has none
  *   engine-release.wasm the same code with the test exports of `assembly/verify.ts`
- *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions
+ *   engine-verify.wasm  the same as engine-release, with invariant checks and assertions. It is scalar, so that the
+ *                       engine's tests run both kinds of code.
  * Their only import is the clock. `engine-release` is also searched for parts of AssemblyScript's managed runtime. That
  * needs its text format, which takes two seconds more, so the first build does not do it.
  *
- * A fourth module, lua.wasm, runs scripts: see `lua.ts`.
+ * Another module, lua.wasm, runs scripts. It is scalar on every processor: see `lua.ts`.
  */
 import { mkdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
+import { hasSimd } from "../src/engine/simd.ts";
 import { linkLua } from "./lua.ts";
 import { root, runTool } from "./tools.ts";
 
@@ -22,17 +25,31 @@ export const quiet: Say = () => {};
 
 const progressEveryMs = 5_000;
 
-type Flavour = "engine" | "engine-release" | "engine-verify";
+type Flavour = "engine" | "engine-scalar" | "engine-release" | "engine-verify";
 type WasmModule = Flavour | "lua";
 
 /** The modules in the executable. */
-export const serverModules: readonly WasmModule[] = ["engine", "lua"];
+export const serverModules: readonly WasmModule[] = ["engine", "engine-scalar", "lua"];
+
+const titles: Readonly<Partial<Record<WasmModule, string>>> = {
+  "engine-scalar": "the engine for processors without AVX",
+  lua: "the bridge to Lua",
+};
+
+/** Returns the path of a module. Where the runtime has no SIMD, `engine-release` is scalar too, in a file of its own. */
+export function modulePath(name: WasmModule): string {
+  const suffix = name === "engine-release" && !hasSimd() ? "-scalar" : "";
+  return join(outputDirectory, `${name}${suffix}.wasm`);
+}
+
+/** Returns the path of the engine that a server uses with this runtime. */
+export function serverEnginePath(): string {
+  return modulePath(hasSimd() ? "engine" : "engine-scalar");
+}
 
 const sharedFlags = [
   "--runtime",
   "stub",
-  "--enable",
-  "simd",
   "--enable",
   "bulk-memory",
   "--initialMemory",
@@ -46,11 +63,14 @@ function flagsOf(flavour: Flavour): string[] {
   const verify = join(root, "assembly", "verify.ts");
   // Higher levels take two to six times as long, and the runtime's own compiler produces slower code from their output.
   const release = ["-O1", "--noAssert"];
+  const simd = ["--enable", "simd"];
   switch (flavour) {
     case "engine":
+      return [index, ...release, ...simd];
+    case "engine-scalar":
       return [index, ...release];
     case "engine-release":
-      return [index, verify, ...release];
+      return [index, verify, ...release, ...(hasSimd() ? simd : [])];
     case "engine-verify":
       return [index, verify, "-O1", "--use", "ATOLL_VERIFY=1"];
   }
@@ -59,23 +79,24 @@ function flagsOf(flavour: Flavour): string[] {
 /** Compiles one module. Throws an error with the compiler's messages. */
 async function buildWasm(name: WasmModule, say = quiet): Promise<void> {
   mkdirSync(outputDirectory, { recursive: true });
-  const wasm = join(outputDirectory, `${name}.wasm`);
+  const wasm = modulePath(name);
   // The file has a temporary name until it is complete, because a test may be reading the old one.
   const fresh = join(outputDirectory, `${name}.${process.pid}.tmp.wasm`);
   const startedAt = new Date();
-  const seconds = () => ((Date.now() - startedAt.getTime()) / 1000).toFixed(1);
-  say(`compiling ${name === "lua" ? "the bridge to Lua" : "the engine"} (AssemblyScript)...`);
-  const progress = setInterval(() => say(`still compiling, ${seconds()} s`), progressEveryMs);
+  say(`compiling ${titles[name] ?? "the engine"} (AssemblyScript)...`);
   try {
     await (name === "lua" ? linkLua(fresh) : compileEngine(name, fresh));
     // Sets the time of the start, so that sources edited during the build count as newer.
     utimesSync(fresh, startedAt, startedAt);
     renameSync(fresh, wasm);
   } finally {
-    clearInterval(progress);
     for (const path of [fresh, `${fresh}.wat`]) rmSync(path, { force: true });
   }
-  say(`${wasm.slice(root.length + 1)} in ${seconds()} s`);
+  say(`${wasm.slice(root.length + 1)} in ${secondsSince(startedAt)} s`);
+}
+
+function secondsSince(start: Date): string {
+  return ((Date.now() - start.getTime()) / 1000).toFixed(1);
 }
 
 async function compileEngine(flavour: Flavour, output: string): Promise<void> {
@@ -84,7 +105,8 @@ async function compileEngine(flavour: Flavour, output: string): Promise<void> {
   if (text !== undefined) flags.push("-t", text);
   const errors = await runTool("assemblyscript", "asc.js", ...flags);
   if (errors.includes("WARNING")) process.stderr.write(errors);
-  checkImports(flavour, readFileSync(output));
+  // Without SIMD, the runtime cannot read `engine`. Its twin has the same imports.
+  if (flavour !== "engine" || hasSimd()) checkImports(flavour, readFileSync(output));
   if (text !== undefined) checkRuntime(flavour, readFileSync(text, "utf8"));
 }
 
@@ -106,12 +128,20 @@ function checkRuntime(flavour: Flavour, text: string): void {
 
 /** Builds the modules that are older than their newest source file. */
 export async function buildStale(names: readonly WasmModule[], say = quiet): Promise<void> {
-  await Promise.all(
-    names.map(async (name) => {
-      const builtAt = modifiedAt(join(outputDirectory, `${name}.wasm`));
-      if (builtAt < newestSource(name)) await buildWasm(name, say);
-    }),
-  );
+  const stale = names.filter((name) => modifiedAt(modulePath(name)) < newestSource(name));
+  await withProgress(Promise.all(stale.map((name) => buildWasm(name, say))), say);
+}
+
+/** Waits for `work`, and says regularly that it continues. */
+async function withProgress(work: Promise<unknown>, say: Say): Promise<void> {
+  const startedAt = new Date();
+  const report = (): void => say(`still compiling, ${secondsSince(startedAt)} s`);
+  const progress = setInterval(report, progressEveryMs);
+  try {
+    await work;
+  } finally {
+    clearInterval(progress);
+  }
 }
 
 /** Returns milliseconds since 1970, or 0 when the file does not exist. */

@@ -6,6 +6,7 @@
  *
  * Each kind of table has its own use for bytes 12, 13 and 15.
  */
+import { Vector } from "./vector";
 
 /** Size of a bucket in bytes. */
 export const BUCKET: u32 = 64;
@@ -19,13 +20,12 @@ export const OVERFLOW_MAX: u32 = 255;
 /** Each function returns places of the bucket at this address, one bit for each. */
 export class Bucket {
   @inline static taken(bucket: usize): u32 {
-    return <u32>i8x16.bitmask(v128.load(bucket)) & TAG_MASK;
+    return Vector.highBits(bucket) & TAG_MASK;
   }
   @inline static vacant(bucket: usize): u32 {
     return Bucket.taken(bucket) ^ TAG_MASK;
   }
-  /** `tags` has the wanted tag in each lane. */
-  @inline static matching(bucket: usize, tags: v128): u32 {
-    return <u32>i8x16.bitmask(i8x16.eq(v128.load(bucket), tags)) & TAG_MASK;
+  @inline static matching(bucket: usize, tag: u8): u32 {
+    return Vector.equalBytes(bucket, tag) & TAG_MASK;
   }
 }

@@ -205,7 +205,7 @@ export function prefetchBucket(ptr: usize, hash: u32): usize {
 
 /** Reads the entry that a search in the bucket examines first, so that it is in the cache. */
 export function prefetchEntry(bucket: usize, hash: u32): u32 {
-  const wanted = i8x16.splat(<i8>KeyHash.tag(hash));
+  const wanted = <u8>KeyHash.tag(hash);
   const matches = Bucket.matching(bucket, wanted);
   if (matches == 0) return 0;
   return load<u32>(load<usize>(bucket + 16 + ((<usize>ctz(matches)) << 2)));
@@ -226,7 +226,7 @@ export function find(database: Database, slot: u32, key: usize, length: u32): us
     buckets = moved ? move.fresh : move.old;
     bucketCount = moved ? move.freshCount : move.oldCount;
   }
-  const wanted = i8x16.splat(<i8>KeyHash.tag(hash));
+  const wanted = <u8>KeyHash.tag(hash);
   let index = KeyHash.home(hash, bucketCount);
   for (let probes: u32 = 0; probes < bucketCount; probes++) {
     const bucket = buckets + <usize>index * BUCKET;

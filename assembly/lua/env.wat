@@ -30,15 +30,19 @@
   (func (export "setEngineWord") (param $at i32) (param $value i32)
     (i32.store $engine (local.get $at) (local.get $value)))
 
-  ;; `memory.copy` is a call into the runtime, so short texts are moved as one vector. Its 16 bytes must exist: a
+  ;; `memory.copy` is a call into the runtime, so short texts are moved as two words. Their 16 bytes must exist: a
   ;; text of the engine may lie at the end of the last page.
   (func (export "copyFromEngine") (param $to i32) (param $from i32) (param $length i32)
     (if (i32.and
           (i32.le_u (local.get $length) (i32.const 16))
           (i32.le_u (i32.and (local.get $from) (i32.const 0xffff)) (i32.const 0xfff0)))
-      (then (v128.store $lua (local.get $to) (v128.load $engine (local.get $from))))
+      (then
+        (i64.store $lua (local.get $to) (i64.load $engine (local.get $from)))
+        (i64.store $lua offset=8 (local.get $to) (i64.load $engine offset=8 (local.get $from))))
       (else (memory.copy $lua $engine (local.get $to) (local.get $from) (local.get $length)))))
   (func (export "copyToEngine") (param $to i32) (param $from i32) (param $length i32)
     (if (i32.le_u (local.get $length) (i32.const 16))
-      (then (v128.store $engine (local.get $to) (v128.load $lua (local.get $from))))
+      (then
+        (i64.store $engine (local.get $to) (i64.load $lua (local.get $from)))
+        (i64.store $engine offset=8 (local.get $to) (i64.load $lua offset=8 (local.get $from))))
       (else (memory.copy $engine $lua (local.get $to) (local.get $from) (local.get $length))))))

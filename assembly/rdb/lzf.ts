@@ -10,6 +10,7 @@
  * where each hash was seen.
  */
 import { copyBytes } from "../base/bytes";
+import { Vector } from "../base/vector";
 
 const HASH_BITS: u32 = 16;
 const OFFSET_MAX: usize = 1 << 13;
@@ -157,7 +158,7 @@ export function lzfDecompress(input: usize, inLength: i32, output: usize, outLen
       const count = control + 1;
       if (inEnd - from < count || outEnd - to < count) return 0;
       // One copy of a fixed size is fastest. The next items overwrite what is too much.
-      if (count <= 16 && min(inEnd - from, outEnd - to) >= 16) v128.store(to, v128.load(from));
+      if (count <= 16 && min(inEnd - from, outEnd - to) >= 16) Vector.copy(to, from);
       else copyBytes(to, from, <u32>count);
       from += count;
       to += count;
@@ -172,7 +173,7 @@ export function lzfDecompress(input: usize, inLength: i32, output: usize, outLen
     const back = (((control & 31) << 8) | <usize>load<u8>(from++)) + 1;
     if (to - output < back || outEnd - to < length) return 0;
     if (back >= length) {
-      if (length <= 16 && outEnd - to >= 16) v128.store(to, v128.load(to - back));
+      if (length <= 16 && outEnd - to >= 16) Vector.copy(to, to - back);
       else copyBytes(to, to - back, <u32>length);
       to += length;
     } else {

@@ -14,6 +14,7 @@
  */
 import { bytesEqual, copyBytes } from "../base/bytes";
 import { ensureLongReplySpace, replyAt, setReplyAt } from "../base/frame";
+import { Vector } from "../base/vector";
 import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
 import { replyBulk, replyBulkInt } from "../protocol/reply";
 import { Name } from "./hash/field-names";
@@ -194,7 +195,7 @@ export function replyElements(p: usize, count: u32, end: usize): void {
       at += 5;
     }
     // Copies 16 bytes even for shorter elements: the extra bytes are overwritten next.
-    if (length <= 16 && p + 17 <= end) v128.store(at, v128.load(p, 1));
+    if (length <= 16 && p + 17 <= end) Vector.copy(at, p + 1);
     else copyBytes(at, p + 1, length);
     at += length;
     store<u16>(at, 0x0a0d);

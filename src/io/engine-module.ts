@@ -4,7 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import wasmPath from "../../build/out/engine.wasm" with { type: "file" };
+import scalarPath from "../../build/out/engine-scalar.wasm" with { type: "file" };
 import { isCalledAsTool } from "../base/tool-names.ts";
+import { hasSimd } from "../engine/simd.ts";
 
 const isTool = isCalledAsTool(process.argv0, process.argv[2]);
 const started = isTool ? undefined : compile();
@@ -14,5 +16,5 @@ export function engineModule(): Promise<WebAssembly.Module> {
 }
 
 function compile(): Promise<WebAssembly.Module> {
-  return WebAssembly.compile(readFileSync(wasmPath));
+  return WebAssembly.compile(readFileSync(hasSimd() ? wasmPath : scalarPath));
 }

@@ -3,8 +3,7 @@
  * file is newer. Every call returns new instances.
  */
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
-import { buildStale, outputDirectory } from "../../build/wasm.ts";
+import { buildStale, modulePath } from "../../build/wasm.ts";
 import { memoize } from "../../src/base/memoize.ts";
 
 /** Results of 64 bits are bigint, all others are numbers; booleans are 0 and 1. */
@@ -54,7 +53,7 @@ export const SCRATCH_BYTES = 16 * 1024 * 1024;
 /** Instances share their module, so that the runtime optimizes its code only once. */
 const moduleOf = memoize(async (name: Build["name"]) => {
   await buildStale(["engine-release", "engine-verify"]);
-  return WebAssembly.compile(await readFile(join(outputDirectory, `${name}.wasm`)));
+  return WebAssembly.compile(await readFile(modulePath(name)));
 });
 
 /** Returns new instances of `engine-release` and `engine-verify`. Without `wallMs`, no time passes in a call. */

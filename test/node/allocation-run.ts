@@ -4,7 +4,7 @@
  * Between CANARY BEGINS and CANARY the script allocates on purpose.
  */
 import { readFileSync, writeSync } from "node:fs";
-import { join } from "node:path";
+import { serverEnginePath } from "../../build/wasm.ts";
 import { Logger } from "../../src/base/log.ts";
 import { CommandTable } from "../../src/commands/table.ts";
 import { Configuration } from "../../src/config/configuration.ts";
@@ -22,9 +22,7 @@ import { applySettings } from "../../src/node/settings.ts";
 
 const commandCount = Number(process.argv[2]);
 const cronCalls = Number(process.argv[3]);
-const wasm = new WebAssembly.Module(
-  readFileSync(join(import.meta.dir, "../../build/out/engine.wasm")),
-);
+const wasm = new WebAssembly.Module(readFileSync(serverEnginePath()));
 const environment = configEnvironment(() => true);
 const dueActions: (() => void)[] = [];
 const node = new Node({

@@ -1,6 +1,6 @@
 /** A server without sockets, in simulated time. Its other parts are those of the real one. */
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { serverEnginePath } from "../../build/wasm.ts";
 import { Logger } from "../../src/base/log.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import { CommandTable } from "../../src/commands/table.ts";
@@ -17,9 +17,7 @@ import { applySettings } from "../../src/node/settings.ts";
 import { encodeCommand, parseReply, type Reply } from "../support/resp-client.ts";
 import { root } from "./volatile-disk.ts";
 
-const engineModule = new WebAssembly.Module(
-  readFileSync(join(import.meta.dir, "../../build/out/engine.wasm")),
-);
+const engineModule = new WebAssembly.Module(readFileSync(serverEnginePath()));
 const environment = configEnvironment(() => true);
 const commands = new CommandTable();
 const { localTime } = loadLogSystem();

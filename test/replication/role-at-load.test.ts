@@ -1,7 +1,7 @@
 /** Tests a node that learns its role while it loads its file: which history it may continue. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { serverEnginePath } from "../../build/wasm.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { Engine } from "../../src/engine/engine.ts";
 import { instantiate } from "../../src/engine/instantiate.ts";
@@ -18,9 +18,7 @@ const image = Buffer.concat([
   snapshotHeader({ nowMs: 0, usedMemory: 0, history, functions: new Uint8Array() }),
   Buffer.from("\xfe\0\xfc\x01\0\0\0\0\0\0\0\0\x01k\x01v\xff\0\0\0\0\0\0\0\0", "latin1"),
 ]);
-const wasm = new WebAssembly.Module(
-  readFileSync(join(import.meta.dir, "../../build/out/engine.wasm")),
-);
+const wasm = new WebAssembly.Module(readFileSync(serverEnginePath()));
 const primary = { host: "127.0.0.1", port: 1 };
 
 function start(): { replication: NodeReplication; load: () => void } {

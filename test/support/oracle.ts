@@ -5,7 +5,7 @@
  */
 import { describe, expect, test } from "bun:test";
 
-export type Tool = "redis-server" | "redis-cli" | "redis-benchmark" | "qemu-aarch64-static";
+export type Tool = "redis-server" | "redis-cli" | "redis-benchmark" | `qemu-${string}-static`;
 
 /** Redis's own programs must have this version, because replies are compared byte for byte. */
 export const ORACLE_VERSION = "7.0.";
@@ -48,7 +48,7 @@ export function missingReason(tools: readonly Tool[]): string | undefined {
   for (const tool of tools) {
     const path = toolPath(tool);
     if (path === undefined) return `no ${tool} here`;
-    if (tool !== "qemu-aarch64-static" && !reportsVersion(path)) {
+    if (!tool.startsWith("qemu-") && !reportsVersion(path)) {
       return `${tool} is not version ${ORACLE_VERSION}x`;
     }
   }

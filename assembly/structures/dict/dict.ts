@@ -40,7 +40,7 @@ export function dictFind(d: usize, key: usize, length: u32): usize {
   const cell = SegmentCell.of(d, Dict.position);
   const count = SegmentCell.count(cell);
   const buckets = SegmentCell.buckets(cell);
-  const wanted = i8x16.splat(<i8>Dict.tag);
+  const wanted = <u8>Dict.tag;
   let index = SegmentCell.home(Dict.position, SegmentCell.depth(cell), count);
   for (let probes: u32 = 0; probes < count; probes++) {
     const bucket = buckets + <usize>index * BUCKET;

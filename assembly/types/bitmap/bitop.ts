@@ -3,6 +3,7 @@ import { Notify, ValueType } from "../../abi";
 import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
 import { alloc, canAllocate } from "../../base/memory";
+import { Vector } from "../../base/vector";
 import { Database, find } from "../../keyspace/database";
 import { RAW_HEADER } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -115,7 +116,7 @@ function copyFirst(target: usize, longest: u32, inverted: bool): void {
   if (!inverted) return;
   const end = target + longest;
   let at = target;
-  for (; at + 16 <= end; at += 16) v128.store(at, v128.not(v128.load(at)));
+  for (; at + 16 <= end; at += 16) Vector.not(at);
   for (; at < end; at++) store<u8>(at, ~load<u8>(at));
 }
 
@@ -126,7 +127,7 @@ function combine(target: usize, longest: u32, operation: Operation): void {
   let at = target;
   if (operation == Operation.And) {
     for (; at + 16 <= end; at += 16) {
-      v128.store(at, v128.and(v128.load(at), v128.load(from)));
+      Vector.and(at, from);
       from += 16;
     }
     for (; at < end; at++) {
@@ -136,7 +137,7 @@ function combine(target: usize, longest: u32, operation: Operation): void {
     memory.fill(end, 0, longest - StringView.length);
   } else if (operation == Operation.Or) {
     for (; at + 16 <= end; at += 16) {
-      v128.store(at, v128.or(v128.load(at), v128.load(from)));
+      Vector.or(at, from);
       from += 16;
     }
     for (; at < end; at++) {
@@ -145,7 +146,7 @@ function combine(target: usize, longest: u32, operation: Operation): void {
     }
   } else {
     for (; at + 16 <= end; at += 16) {
-      v128.store(at, v128.xor(v128.load(at), v128.load(from)));
+      Vector.xor(at, from);
       from += 16;
     }
     for (; at < end; at++) {
