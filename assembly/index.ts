@@ -1,4 +1,5 @@
 /** The engine's exports. `src/engine/exports.ts` documents them. */
+export { setCeiling } from "./base/ceiling";
 export { clientArrivedBytes, clientConsumed, clientNew } from "./base/client";
 export {
   clearEvents,
@@ -11,7 +12,7 @@ export {
   scratchPtr,
   setSetting,
 } from "./base/frame";
-export { purgeLength, takePurgeable } from "./base/pages";
+export { isMemoryLimited, limitMemory, purgeLength, takePurgeable } from "./base/pages";
 export { commandStatsPtr, errorStatsPtr, resetErrorStats, statsPtr } from "./base/stats";
 export { addCommand, addSubcommand, clearCommands } from "./command-table";
 export { slotStatesPtr } from "./execution/checks";
@@ -67,7 +68,7 @@ export {
 export { journalOfSlots } from "./keyspace/journal-slots";
 export { trackingSweep, trackingSwitch, trackingTrim } from "./keyspace/tracking";
 export { keySlot } from "./protocol/crc16";
-export { inputReserve } from "./protocol/query";
+export { inputLackedMemory, inputReserve } from "./protocol/query";
 export { crc64 } from "./rdb/crc64";
 export { moveBegin, moveEnd, moveExpiry, moveHasValkeyForm, moveNext } from "./rdb/key-transfer";
 export { loadLeftOut } from "./rdb/left-out";

@@ -47,20 +47,12 @@ export function serverEnginePath(): string {
   return modulePath(hasSimd() ? "engine" : "engine-scalar");
 }
 
-const sharedFlags = [
-  "--runtime",
-  "stub",
-  "--enable",
-  "bulk-memory",
-  "--initialMemory",
-  "1024",
-  "--maximumMemory",
-  "65536",
-];
+const sharedFlags = ["--runtime", "stub", "--enable", "bulk-memory", "--maximumMemory", "65536"];
 
 function flagsOf(flavour: Flavour): string[] {
   const index = join(root, "assembly", "index.ts");
-  const verify = join(root, "assembly", "verify.ts");
+  // In a server, the host chooses the size of the memory.
+  const verify = [join(root, "assembly", "verify.ts"), "--initialMemory", "1024"];
   // Higher levels take two to six times as long, and the runtime's own compiler produces slower code from their output.
   const release = ["-O1", "--noAssert"];
   const simd = ["--enable", "simd"];
@@ -70,9 +62,9 @@ function flagsOf(flavour: Flavour): string[] {
     case "engine-scalar":
       return [index, ...release];
     case "engine-release":
-      return [index, verify, ...release, ...(hasSimd() ? simd : [])];
+      return [index, ...verify, ...release, ...(hasSimd() ? simd : [])];
     case "engine-verify":
-      return [index, verify, "-O1", "--use", "ATOLL_VERIFY=1"];
+      return [index, ...verify, "-O1", "--use", "ATOLL_VERIFY=1"];
   }
 }
 

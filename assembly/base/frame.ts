@@ -3,9 +3,10 @@
  * the frame; `publishFrame` fills them before control returns to the host.
  */
 import { Client, Frame, Region } from "../abi";
-import { Setting } from "../settings";
+import { Gate, Setting } from "../settings";
+import { exemptFromBudget } from "./ceiling";
 import { alloc, canAllocate, free, resize } from "./memory";
-import { noteSpareUsed, spareBytes, spareRegion } from "./pages";
+import { releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
 
 const framePointer: usize = memory.data(80, 16);
 const settingsPointer: usize = memory.data(64 * 8, 16);
@@ -120,6 +121,7 @@ export function setSetting(setting: u32, value: f64): void {
   else if (setting == Setting.SampledPercent) sampledPercent = <u32>value;
   else if (setting == Setting.LargeReplyBytes) largeReplyBytes = threshold(value);
   else if (setting == Setting.LargeRequestBytes) largeRequestBytes = threshold(value);
+  exemptFromBudget(isReplica || (gates & (Gate.Loading | Gate.AsyncLoading)) != 0);
   // A request that is longer than the shared input region needs a query buffer.
   if (Settings.isOn(Setting.SlotStats) || largeRequestBytes <= <u32>Region.Input)
     reportedHeldBytes = 0;
@@ -197,7 +199,7 @@ function fitsSpare(bytes: u64): bool {
 function moveToSpare(): void {
   const length = replyAt - replyBase;
   const mark = replyMark - replyBase;
-  const spare = spareRegion();
+  const spare = takeSpare();
   memory.copy(spare, replyBase, length);
   ordinaryBase = replyBase;
   ordinaryEnd = replyEnd;
@@ -208,8 +210,7 @@ function moveToSpare(): void {
 }
 
 function leaveSpare(): void {
-  // Replies that were dropped may have used any part of the region, so all of it may be dirty.
-  noteSpareUsed(spareBytes());
+  releaseSpare();
   replyBase = ordinaryBase;
   replyEnd = ordinaryEnd;
   ordinaryBase = 0;

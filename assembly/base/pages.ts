@@ -13,9 +13,15 @@ const WASM_PAGES_MAX: u32 = 65535;
 /** WASM pages at the end that are reserved for replies: 256 MiB of addresses. */
 const SPARE_PAGES: u32 = 4096;
 const MAX_PAGES: u32 = (WASM_PAGES_MAX - SPARE_PAGES) << 4;
-/** How many WASM pages the allocator may use. Tests lower it to reach the limit quickly. */
+/** How many WASM pages the allocator may use without a budget. */
+let addressPagesMax: u32 = MAX_PAGES >> 4;
+/** How many it may use now. The spare region follows them. */
 let wasmPagesMax: u32 = MAX_PAGES >> 4;
 let sparePages: u32 = SPARE_PAGES;
+/** WASM pages of the allocator and the spare region together. */
+let spareEnd: u32 = WASM_PAGES_MAX;
+/** With more pages in use, data may exceed its ceiling. */
+let ceilingPages: u32 = u32.MAX_VALUE;
 
 /** Kinds of pages. Only the first and the last page of a run and every page of a slab are marked. */
 export const FREE_HEAD: u8 = 1;
@@ -68,10 +74,62 @@ export let firstPage: u32 = 0;
 /** Pages in free runs. */
 export let freePages: u32 = 0;
 
-/** For tests: limits the allocator to `pages` of 64 KiB. A sixteenth more is reserved for replies. */
+/**
+ * Limits the allocator to `pages` of 64 KiB. A sixteenth more is reserved for replies. Before `initMemory`, this also sets
+ * the size of the page table, so the limit must not be raised later.
+ */
 export function limitMemory(pages: u32): void {
-  wasmPagesMax = min(pages, MAX_PAGES >> 4);
+  addressPagesMax = min(pages, MAX_PAGES >> 4);
+  wasmPagesMax = addressPagesMax;
   sparePages = wasmPagesMax >> 4;
+  spareEnd = wasmPagesMax + sparePages;
+}
+
+/** Returns whether `limitMemory` has taken addresses away. */
+export function isMemoryLimited(): bool {
+  return addressPagesMax < MAX_PAGES >> 4;
+}
+
+/** The budget in bytes that `applyBudget` has yet to set; negative: there is no change. */
+let nextBudget: f64 = -1;
+/** Pages that a budget leaves free at least, for input and replies: 8 MiB. */
+const WORKING_PAGES: u32 = 2048;
+
+/**
+ * Limits the allocator to `bytes`, or to what it holds already with room to work. From `ceilingBytes` on, memory counts
+ * as nearly full. 0 means no limit for both.
+ */
+export function budgetMemory(bytes: f64, ceilingBytes: f64): void {
+  ceilingPages = ceilingBytes == 0 ? u32.MAX_VALUE : pagesIn(ceilingBytes);
+  nextBudget = bytes;
+  applyBudget();
+}
+
+function pagesIn(bytes: f64): u32 {
+  return <u32>min<f64>(bytes / <f64>PAGE_SIZE, <f64>MAX_PAGES);
+}
+
+/** The spare region moves with the limit, so this waits while a reply is there. */
+function applyBudget(): void {
+  if (nextBudget < 0 || isSpareInUse) return;
+  const wanted = nextBudget == 0 ? MAX_PAGES : pagesIn(nextBudget);
+  nextBudget = -1;
+  const used = usedPages();
+  const needed = max(topPage + 1, firstPage + used + max(used >> 3, WORKING_PAGES));
+  const pages = min((max(firstPage + wanted, needed) + 15) >> 4, addressPagesMax);
+  if (pages != wasmPagesMax) spareDirty = 0;
+  wasmPagesMax = pages;
+  limitPage = min(limitPage, pages << 4);
+  sparePages = min(min(spareEnd - pages, SPARE_PAGES), (pages - (firstPage >> 4)) >> 2);
+}
+
+function usedPages(): u32 {
+  return topPage - firstPage - freePages;
+}
+
+/** Returns how many bytes the allocator could use without a budget. */
+export function addressBytesMax(): f64 {
+  return <f64>((addressPagesMax << 4) - firstPage) * <f64>PAGE_SIZE;
 }
 
 /** Returns how many bytes the allocator may use in total. */
@@ -84,19 +142,19 @@ export function memoryLeft(): f64 {
   return <f64>((wasmPagesMax << 4) - topPage + freePages) * <f64>PAGE_SIZE;
 }
 
-/** Returns whether less than an eighth of the memory is left. */
+/** Returns whether less than an eighth of the memory is left, or data may have reached its ceiling. */
 export function memoryNearlyFull(): bool {
   const left = (wasmPagesMax << 4) - topPage + freePages;
-  return left < ((wasmPagesMax << 4) - firstPage) >> 3;
+  return left < ((wasmPagesMax << 4) - firstPage) >> 3 || usedPages() >= ceilingPages;
 }
 
 /** Places the page table after the static data. Returns false when memory cannot hold it. */
 export function initMemory(): bool {
   metaBase = (__heap_base + PAGE_SIZE - 1) & ~(PAGE_SIZE - 1);
-  const dataStart = metaBase + <usize>MAX_PAGES * 32;
+  const dataStart = metaBase + <usize>(addressPagesMax << 4) * 32;
   topPage = <u32>((dataStart + PAGE_SIZE - 1) >> PAGE_SHIFT);
   firstPage = topPage;
-  limitPage = (<u32>memory.size()) << 4;
+  limitPage = min(<u32>memory.size(), wasmPagesMax) << 4;
   return ensureTop(512);
 }
 
@@ -139,9 +197,19 @@ export function spareRegion(): usize {
 
 /** Pages at the start of the spare region that may still hold system memory. */
 let spareDirty: u32 = 0;
+let isSpareInUse: bool = false;
 
-export function noteSpareUsed(bytes: usize): void {
-  spareDirty = max(spareDirty, <u32>((bytes + PAGE_SIZE - 1) >> PAGE_SHIFT));
+/** As `spareRegion`, for a reply that stays there until `releaseSpare`. */
+export function takeSpare(): usize {
+  isSpareInUse = true;
+  return spareRegion();
+}
+
+export function releaseSpare(): void {
+  // Replies that were dropped may have used any part of the region, so all of it may be dirty.
+  spareDirty = sparePages << 4;
+  isSpareInUse = false;
+  applyBudget();
 }
 
 function binOf(pages: u32): u32 {

@@ -1,12 +1,13 @@
 /**
  * Memory that clients hold for commands that have not run yet: query buffers, large arguments, queues of MULTI. Bytes
- * that have arrived are counted, and all clients together may hold a quarter of the memory. When a request exceeds
- * that, the client that holds most is closed. So no client can block the others by sending half a command.
+ * that have arrived are counted, and all clients together may hold a quarter of the memory, or half of a budget
+ * that is lower. When a request exceeds that, the client that holds most is closed. So no client can block the others
+ * by sending half a command.
  */
 import { ClientFlag, Stat, Yield } from "../abi";
 import { ClientState } from "./client";
 import { ensureMemory, free, reserveForInput, resize, usableSize } from "./memory";
-import { memoryMax } from "./pages";
+import { addressBytesMax, memoryMax } from "./pages";
 import { Stats } from "./stats";
 
 /** A raw string begins with its length; see keyspace/entry.ts. */
@@ -50,7 +51,7 @@ function unlink(client: ClientState): void {
 /** Returns whether `bytes` more of an unfinished command may arrive. May close other clients for it. */
 export function admitInput(client: ClientState, bytes: u32): bool {
   if ((client.flags & ClientFlag.Primary) != 0) return true;
-  const most = memoryMax() / 4;
+  const most = min(addressBytesMax() / 4, memoryMax() / 2);
   while (Stats.get(Stat.ClientMemory) + <f64>bytes > most) {
     if (!closeLargestClient(client)) return false;
   }

@@ -1,10 +1,11 @@
 /**
- * Eviction (evict.c): deletes keys when the used memory exceeds `maxmemory` or the engine's own limit. As in Redis, the
- * policy decides which keys are the best candidates. A few keys are sampled at a time, and a pool keeps the best
- * candidates of all samples so far.
+ * Eviction (evict.c): deletes keys when the used memory exceeds `maxmemory`, the machine's ceiling or the engine's own
+ * limit. As in Redis, the policy decides which keys are the best candidates. A few keys are sampled at a time, and a pool
+ * keeps the best candidates of all samples so far.
  */
 import { ClientFlag, EvictionResult, Notify, Stat } from "../abi";
 import { copyBytes } from "../base/bytes";
+import { exceedsCeiling, isAsLoaded } from "../base/ceiling";
 import { client, clientFlags, gates, isReplica, now, Settings } from "../base/frame";
 import { alloc, canAllocate, free, inputReservedBytes, usedMemory } from "../base/memory";
 import { memoryLeft, memoryMax, memoryNearlyFull } from "../base/pages";
@@ -71,9 +72,17 @@ function overLimit(): bool {
   // Values that are kept only for the snapshot, and its output that waits to be written, do not count: they are freed
   // soon.
   const used = <f64>usedMemory() - <f64>SnapshotOutput.bytes - SnapshotMarks.keptBytes;
-  if (memoryNearlyFull() && used > dataMax()) return true;
+  if (memoryNearlyFull()) {
+    if (used > dataMax()) return true;
+    // A file that is larger than the ceiling loses no key before the first write.
+    if (exceedsCeiling(used) && (!isAsLoaded() || !hasEvictionPolicy())) return true;
+  }
   const limit = Settings.value(Setting.MaxMemory);
   return limit != 0 && used + Settings.value(Setting.HostMemory) > limit;
+}
+
+function hasEvictionPolicy(): bool {
+  return <u32>Settings.value(Setting.MaxMemoryPolicy) != <u32>MaxMemoryPolicy.NoEviction;
 }
 
 /** Returns how many keys one call may evict (evictionTimeLimitUs, converted to keys). */
@@ -99,10 +108,8 @@ function mayEvict(): bool {
  */
 export function freeForAllocation(tries: u32): bool {
   if (freeSomeGarbage()) return true;
+  if (!hasEvictionPolicy() || tries > SHORTAGE_TRIES || !mayEvict()) return false;
   const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
-  if (policy == <u32>MaxMemoryPolicy.NoEviction || tries > SHORTAGE_TRIES || !mayEvict()) {
-    return false;
-  }
   // Keys must not be evicted in the middle of a transaction.
   if (client != 0 && (clientFlags & ClientFlag.Executing) != 0) return false;
   for (let keys: u32 = 0; keys < SHORTAGE_KEYS; keys++) {

@@ -28,12 +28,21 @@ export const LINE_MAX: u32 = 65536;
 /** How many bytes a client may send before it has authenticated. */
 const UNAUTHENTICATED_QUERY: f64 = 1048576;
 
+/** The latest `inputReserve` has failed for the client's own limit. */
+let exceededLimit: bool = false;
+
+/** After `inputReserve` has returned 0: returns true if memory was short, false if the client has exceeded its limit. */
+export function inputLackedMemory(): bool {
+  return !exceededLimit;
+}
+
 /**
  * Returns the address where the host writes the next `length` bytes of input. Returns 0 when the client may not send
  * so much: the connection must close.
  */
 export function inputReserve(ptr: usize, length: u32): usize {
   const client = ClientState.at(ptr);
+  exceededLimit = false;
   if ((client.flags & ClientFlag.Closing) != 0) return 0;
   if (client.query == 0) return length <= <u32>Region.Input ? inputPointer : 0;
   if (!admitInput(client, length)) return 0;
@@ -118,7 +127,8 @@ function mayHold(client: ClientState, bytes: u64): bool {
 
 function growQuery(client: ClientState, length: u32): bool {
   const wanted = <u64>client.queryLength + <u64>length;
-  if (!mayHold(client, wanted)) return false;
+  exceededLimit = !mayHold(client, wanted);
+  if (exceededLimit) return false;
   if (wanted <= <u64>client.queryCapacity) return true;
   const size = <usize>max<u64>(wanted, min<u64>(wanted * 2, wanted + (16 << 20)));
   if (!ensureInputMemory(client, size)) return false;

@@ -33,6 +33,14 @@ export const metricPeriodMs = 100;
 /** Longer process titles are cut to this many bytes. */
 export const processTitleBytesMax = 4096;
 
+/** Of the machine's memory, the runtime and the host's buffers get this much before the engine gets its budget. */
+export const hostBytesKept = 32 * 1024 * 1024;
+/** The least memory with which the engine works. */
+export const engineBytesMin = 16 * 1024 * 1024;
+/** The rest of a command that does not fit into memory is discarded until it pauses this long, for at most 30 s. */
+export const lingerCheckMs = 500;
+export const lingerChecksMax = 60;
+
 /** Milliseconds of active expiry per turn of the event loop. Clients are served between two slices. */
 export const expireSliceMs = 1;
 

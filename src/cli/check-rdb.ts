@@ -5,11 +5,11 @@
 import { LoadStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
 import { latin1Text } from "../base/bytes.ts";
-import { Engine } from "../engine/engine.ts";
-import { instantiate } from "../engine/instantiate.ts";
+import type { Engine } from "../engine/engine.ts";
 import { compileHostCode } from "../io/compiler-policy.ts";
 import { engineModule } from "../io/engine-module.ts";
 import { toLatin1 } from "../io/path.ts";
+import { startEngine } from "../io/start-engine.ts";
 import { loadFailure } from "../node/persistence/load-failure.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 
@@ -50,10 +50,12 @@ export async function checkRdb(words: readonly string[], program: string): Promi
 export async function checkRdbFile(file: CheckedFile): Promise<number | undefined> {
   compileHostCode();
   printLine(`[offset 0] Checking RDB file ${file.name}`);
-  const engine = new Engine(
-    { databases, seed: [0, 0] },
-    { wasm: instantiate(await engineModule()) },
-  );
+  const started = startEngine(await engineModule(), { databases, seed: [0, 0] });
+  if (typeof started === "string") {
+    process.stderr.write(`${started}\n`);
+    process.exit(1);
+  }
+  const { engine } = started;
   engine.setSetting(Setting.RdbChecksum, 1);
   const reader = engine.rdbReader;
   reader.begin(Date.now());

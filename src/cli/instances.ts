@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { didYouMean } from "../base/spelling.ts";
+import { sharingMemory } from "../io/machine-memory.ts";
 import { cli } from "./client/client.ts";
 import { reportError } from "./own-options.ts";
 import { currentDirectory } from "./suggestion.ts";
@@ -135,7 +136,9 @@ async function start(settings: Settings): Promise<number> {
     };
     const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]);
     const more = ADDITIONAL_OPTIONS.split(/\s+/).filter((word) => word !== "");
-    return Bun.spawn([...program, ...args, ...more], { stdin: "ignore", stdout: "ignore" }).exited;
+    const env = sharingMemory(ports(settings).length);
+    return Bun.spawn([...program, ...args, ...more], { env, stdin: "ignore", stdout: "ignore" })
+      .exited;
   });
   const codes = await Promise.all(starts);
   for (const [index, port] of ports(settings).entries()) {

@@ -77,6 +77,9 @@ export class Engine {
   readonly permissions: Permissions;
   readonly scripts: ScriptCalls;
   readonly debug: DebugCalls;
+  /** False if a limit of the process has left the engine less than its 4 GiB of addresses. */
+  readonly hasAllAddresses: boolean;
+  private budgetBytes = 0;
 
   /** `seed`: 64 random bits, the key of the hash function. Throws `RangeError` when memory is too small. */
   constructor(
@@ -89,6 +92,7 @@ export class Engine {
       throw new RangeError("not enough memory for the engine");
     }
     this.databaseCount = options.databases;
+    this.hasAllAddresses = this.wasm.isMemoryLimited() === 0;
     this.memory = new EngineMemory(this.wasm.memory);
     this.frame = this.wasm.framePtr() >>> 2;
     this.slotStates = this.wasm.slotStatesPtr() >>> 0;
@@ -155,6 +159,17 @@ export class Engine {
     this.wasm.setSetting(setting, value);
   }
 
+  /** Data may use `dataBytes`, and everything in the engine `budgetBytes`; 0: no limit. */
+  setCeiling(dataBytes: number, budgetBytes: number): void {
+    this.budgetBytes = budgetBytes;
+    this.wasm.setCeiling(dataBytes, budgetBytes);
+  }
+
+  /** The part of the budget that the engine does not use. */
+  get unusedBudgetBytes(): number {
+    return this.budgetBytes === 0 ? Number.POSITIVE_INFINITY : this.budgetBytes - this.usedMemory;
+  }
+
   // Clients and input.
 
   /** Returns 0 when memory cannot grow. */
@@ -195,6 +210,11 @@ export class Engine {
     if (target === 0) return -1;
     this.memory.write(target, chunk);
     return this.wasm.execute(client, chunk.length, nowMs);
+  }
+
+  /** After `execute` has returned -1: true if memory was short. */
+  get inputLackedMemory(): boolean {
+    return this.wasm.inputLackedMemory() === 1;
   }
 
   /**

@@ -10,6 +10,13 @@ export interface EngineExports {
    * small.
    */
   init(seedLow: number, seedHigh: number, databaseCount: number): number;
+  /** Before `init`: limits the memory to `pages` of 64 KiB, and a sixteenth more for replies. */
+  limitMemory(pages: number): void;
+  isMemoryLimited(): number;
+  /** See `assembly/base/ceiling.ts`. */
+  setCeiling(dataBytes: number, budgetBytes: number): void;
+  /** After `inputReserve` has returned 0: 1 if memory was short, 0 if the client has exceeded its own limit. */
+  inputLackedMemory(): number;
   framePtr(): number;
   /**
    * Returns the address of the input region, which is used for clients that have no query buffer and no incomplete
@@ -235,7 +242,7 @@ export interface EngineExports {
   loadedBytes(): number;
   /**
    * Returns the address of a run of free 4 KiB pages that the operating system may take back; 0 if there is none. The
-   * run has at least `pages` and at most `most` pages.
+   * run has at least `pages` pages, and not many more than `most`.
    */
   takePurgeable(pages: number, most: number): number;
   /** Returns the length of that run in bytes. */

@@ -1,6 +1,7 @@
 /** Writes the crash report to the log before an exception or SIGABRT ends the process. */
 import { crashReport } from "../node/crash-report.ts";
 import type { Node } from "../node/node.ts";
+import { shortageNote } from "./start-engine.ts";
 
 /** The runtime's default of 10 would end within the engine. */
 const stackFramesMax = 50;
@@ -11,6 +12,8 @@ export function logCrashes(node: Node): void {
   Error.prepareStackTrace = (error, frames) => [error, ...frames].join("\n    at ");
   const report = (reason: unknown): void => {
     for (const line of crashReport(node, reason)) node.log.warning(line);
+    const shortage = shortageNote(reason);
+    if (shortage !== undefined) node.log.warning(shortage);
   };
   // These run before the program's own last handler, which ends the process.
   process.prependListener("uncaughtException", report);

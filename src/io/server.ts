@@ -5,8 +5,6 @@ import { redisVersion } from "../base/version.ts";
 import { NodeFlag } from "../cluster/bus/message.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { expandTitleTemplate } from "../config/title-template.ts";
-import { Engine } from "../engine/engine.ts";
-import { instantiate } from "../engine/instantiate.ts";
 import { loadUsersAtStart } from "../node/access/stored-users.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
@@ -38,12 +36,14 @@ import { HttpPort } from "./http-port.ts";
 import { Listener } from "./listener.ts";
 import { configureLog } from "./log-settings.ts";
 import { loadLogSystem } from "./log-system.ts";
+import { machineMemory } from "./machine-memory.ts";
 import { OomScore } from "./oom-score.ts";
 import { limitMaxClients } from "./open-files.ts";
 import { absolutePath, toLatin1 } from "./path.ts";
 import { handleSignals, nodeSystem, removeFile, setProcessTitle, writePidFile } from "./process.ts";
 import { ServerTls } from "./server-tls.ts";
 import { loadStart, type StartConfiguration, startLogger } from "./start-configuration.ts";
+import { compilerWarning, startEngine } from "./start-engine.ts";
 import { findSupervisor, Supervision } from "./supervision.ts";
 import { mayCompile } from "./system-library.ts";
 
@@ -116,13 +116,16 @@ class Server {
     for (const warning of missingFeatureWarnings(configuration)) this.log.warning(warning);
     const random = crypto.getRandomValues(new Uint32Array(2));
     const clock = new SystemClock();
-    const engine = new Engine(
-      {
-        databases: databaseCount(configuration),
-        seed: [random[0] as number, random[1] as number],
-      },
-      { wasm: instantiate(engineModule, () => clock.wallMs(clock.monotonicMs())) },
+    const started = startEngine(
+      engineModule,
+      { databases: databaseCount(configuration), seed: [random[0] as number, random[1] as number] },
+      () => clock.wallMs(clock.monotonicMs()),
     );
+    if (typeof started === "string") {
+      this.log.warning(started);
+      process.exit(1);
+    }
+    const { engine, addresses } = started;
     const polledLoop = PolledLoop.open();
     this.polledLoop = polledLoop;
     this.loop = polledLoop ?? runtimeLoop;
@@ -136,6 +139,7 @@ class Server {
       serveDuringScript: () => this.http?.serveDuringScript(),
     });
     this.node = new Node({ engine, configuration, commands, log: this.log, clock, system });
+    this.node.memoryWatch.setBounds(machineMemory(this.log), addresses);
     addHandlers(this.node, connectionHandlers);
     addHandlers(this.node, serverHandlers);
     addHandlers(this.node, scriptingHandlers);
@@ -152,10 +156,7 @@ class Server {
   start(): number | undefined {
     const { node, log } = this;
     if (this.loop === runtimeLoop && !mayCompile()) {
-      log.warning(
-        "WARNING: The system forbids this process to compile code, so each command takes about ten times the " +
-          "processor time. In a systemd unit, set MemoryDenyWriteExecute=no.",
-      );
+      log.warning(compilerWarning());
       if (this.supervision.supervisor === "systemd") {
         log.warning(
           "For the same reason, the server cannot notify systemd that it is ready. Exiting.",

@@ -51,7 +51,7 @@ export class LuaVm {
    */
   constructor(
     module: WebAssembly.Module,
-    memoryMax: number,
+    memoryMax: () => number,
     check: (state: LuaState) => void,
     imports: Bun.WebAssembly.Imports,
   ) {
@@ -81,11 +81,14 @@ export class LuaVm {
    * The functions that the C library imports. Lua's own libraries for files and processes are never opened, so their
    * imports are never called.
    */
-  private environment(module: WebAssembly.Module, memoryMax: number): Bun.WebAssembly.Imports {
+  private environment(
+    module: WebAssembly.Module,
+    memoryMax: () => number,
+  ): Bun.WebAssembly.Imports {
     const used: Readonly<Record<string, (...values: number[]) => number>> = {
       // Lua exits after an error outside of `lua_pcall`, which only a lack of memory causes.
       exit: outOfMemory,
-      emscripten_resize_heap: (size = 0) => (this.grow(size >>> 0, memoryMax) ? 1 : 0),
+      emscripten_resize_heap: (size = 0) => (this.grow(size >>> 0, memoryMax()) ? 1 : 0),
       environ_sizes_get: (countAt = 0, sizeAt = 0) => {
         this.words[countAt >>> 2] = 0;
         this.words[sizeAt >>> 2] = 0;

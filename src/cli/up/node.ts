@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { ReplyError } from "../../base/resp-decode.ts";
+import { sharingMemory } from "../../io/machine-memory.ts";
 import { RespClient } from "../resp-client.ts";
 import type { TlsOptions } from "../tls-options.ts";
 
@@ -60,11 +61,13 @@ export class NodeProcess {
     place: NodePlace,
     command: readonly string[],
     serverArguments: readonly string[],
+    nodeCount = 1,
   ): NodeProcess {
     const log = openSync(join(place.directory, LOG), "a");
     try {
       const child = Bun.spawn([...command, "redis.conf", ...serverArguments], {
         cwd: place.directory,
+        env: sharingMemory(nodeCount),
         detached: true,
         stdin: "ignore",
         stdout: log,

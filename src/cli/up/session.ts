@@ -122,7 +122,8 @@ export class UpSession {
 
   #start(place: NodePlace): NodeProcess {
     const { serverCommand } = this.#modules;
-    const node = NodeProcess.start(place, serverCommand, this.#options.serverArguments);
+    const { serverArguments } = this.#options;
+    const node = NodeProcess.start(place, serverCommand, serverArguments, this.#layout.nodes);
     this.#nodes.set(place.port, node);
     return node;
   }

@@ -1,6 +1,12 @@
 import { Frame, type Yield } from "../../../assembly/abi.ts";
-import { heldInputBytesMax, readAheadBytesMax, repliesAheadBytesMax } from "../../base/limits.ts";
-import type { ReplyValue } from "../../base/reply.ts";
+import {
+  heldInputBytesMax,
+  lingerCheckMs,
+  lingerChecksMax,
+  readAheadBytesMax,
+  repliesAheadBytesMax,
+} from "../../base/limits.ts";
+import { error, type ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";
@@ -89,7 +95,10 @@ export class Parking {
 
   /** Keeps input of a client that cannot be executed now. */
   holdInput(client: Client, chunk: Uint8Array): void {
-    if (client.state >= ClientState.Closing) return;
+    if (client.state >= ClientState.Closing) {
+      client.inputBytes += chunk.length;
+      return;
+    }
     const { held } = client;
     held.push(chunk);
     this.node.clientMemory.add(chunk.length);
@@ -187,7 +196,30 @@ export class Parking {
     this.parts.replies.flushOutput(client);
     // After a partial resync our primary would send the same again, for ever: its stream ends like one that is damaged.
     if (client.kind === "master") this.closeAfterReplies(client);
+    else if (this.engine.inputLackedMemory) this.closeForMemory(client);
     else this.dropForInput(client);
+  }
+
+  /** The rest of the command cannot be stored, so the connection ends. The client and the log get the reason. */
+  private closeForMemory(client: Client): void {
+    const description = this.node.clients.describe(client);
+    this.node.log.warning(`Closing client whose command does not fit into memory: ${description}`);
+    const reply = error("OOM not enough memory to receive the command. Closing the connection.");
+    this.parts.replies.addReply(client, reply);
+    this.parts.replies.flushOutput(client);
+    if (client.closed) return;
+    client.state = ClientState.Closing;
+    this.closeWhenQuiet(client, lingerChecksMax);
+  }
+
+  /** Most clients read only when they have sent the whole command. Closing earlier would show them only a reset. */
+  private closeWhenQuiet(client: Client, checksLeft: number): void {
+    const bytesBefore = client.inputBytes;
+    this.node.modules.system.after(lingerCheckMs, () => {
+      const isSending = !client.closed && client.inputBytes > bytesBefore;
+      if (isSending && checksLeft > 0) this.closeWhenQuiet(client, checksLeft - 1);
+      else this.closeAfterReplies(client);
+    });
   }
 
   private dropForInput(client: Client): void {

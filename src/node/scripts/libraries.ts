@@ -1,5 +1,6 @@
 /** Function libraries: what FUNCTION manages and FCALL calls. */
 import { ScriptFlag } from "../../../assembly/abi.ts";
+import { unlessRefused } from "../../base/allocation.ts";
 import { concat, latin1Text } from "../../base/bytes.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import { splitArguments } from "../../config/quoting.ts";
@@ -173,7 +174,8 @@ export class FunctionLibraries implements LibraryStore {
   }
 
   private create(header: LibraryHeader, code: Uint8Array, isLimited: boolean): Library | string {
-    const { runtime } = this;
+    const runtime = unlessRefused(() => this.runtime);
+    if (runtime === undefined) return "not enough memory to start Lua";
     const library: Library = { name: header.name, code: code.slice(), functions: new Map() };
     const limitMs = isLimited ? loadMsMax : Number.POSITIVE_INFINITY;
     this.loading = { library, endMs: this.clock.monotonicMs() + limitMs };

@@ -25,6 +25,8 @@ import { type ScriptHost, type ScriptRun, writtenReply } from "./script-run.ts";
 
 /** Memory that one instance of Lua may use. A script that needs more gets an error. */
 const memoryMax = 512 * 1024 * 1024;
+/** On a small machine Lua gets what the data leaves, but at least this. */
+const luaBytesMin = 32 * 1024 * 1024;
 /** An instance whose memory has grown by more than this is replaced: memory never shrinks. */
 const growthKept = 64 * 1024 * 1024;
 const handlerAt = MainStack.ErrorHandler;
@@ -52,7 +54,8 @@ export class ScriptRuntime {
     private readonly host: ScriptHost,
     private readonly interruptLoad?: () => string | undefined,
   ) {
-    this.vm = new LuaVm(host.luaModule(), memoryMax, (state) => this.check(state), {
+    const allowed = () => Math.min(memoryMax, Math.max(luaBytesMin, host.engine.unusedBudgetBytes));
+    this.vm = new LuaVm(host.luaModule(), allowed, (state) => this.check(state), {
       engine: host.engine.scripts.imports,
       host: this.bridgeHost(),
     });

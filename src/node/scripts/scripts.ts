@@ -2,6 +2,7 @@
 import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
+import { unlessRefused } from "../../base/allocation.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
@@ -161,7 +162,8 @@ export class Scripts implements ScriptHost {
   }
 
   private compile(script: Script): ReplyValue | undefined {
-    this.runtime ??= new ScriptRuntime(this);
+    this.runtime ??= unlessRefused(() => new ScriptRuntime(this));
+    if (this.runtime === undefined) return error("OOM not enough memory to start Lua");
     const source = latin1(script.text.slice(script.shebang));
     const compiled = this.runtime.compile(source, "@user_script");
     if (typeof compiled === "string") {

@@ -1,63 +1,167 @@
+/** How much data a node may hold, what sets that limit, and the log lines about it. */
 import { Stat } from "../../../assembly/abi.ts";
+import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { humanBytes } from "./info/format.ts";
 
 /**
- * A warning is logged when the used share of the engine's memory exceeds the first value. It is logged again only after
- * the share was below the second.
+ * A warning is logged when the used share of the ceiling exceeds the first value. It is logged again only after the share
+ * was below the second.
  */
 const warnShare = 0.9;
 const resetShare = 0.85;
+/** The part of the machine's memory that the process may use. The rest is for the kernel and other programs. */
+const processShare = 7 / 8;
+/** The part of the engine's budget that data may use. The rest is for input, replies, snapshots and fragmentation. */
+const dataShare = 0.8;
+
+/** A limit that the system sets. */
+export interface MemoryBound {
+  readonly source: "machine" | "cgroup" | "ulimit-d" | "ulimit-v";
+  readonly bytes: number;
+  /** How many servers share it. */
+  readonly shares: number;
+}
+
+/** How many bytes data may use, and the limit of the system that this follows from. None: the engine's own limit. */
+interface Ceiling {
+  readonly bytes: number;
+  readonly bound: MemoryBound | undefined;
+}
 
 /** The parts of the node that the limit depends on. */
 interface MemoryNode {
   readonly engine: Engine;
   readonly configuration: Configuration;
   readonly log: Logger;
+  readonly replication: { readonly isReplica: boolean };
 }
 
-/** Returns how many bytes the data set may use: `maxmemory`, but no more than one engine can hold. */
-export function memoryLimit({ engine, configuration }: Omit<MemoryNode, "log">): number {
-  const configured = configuration.get("maxmemory");
-  const most = engine.counters.stat(Stat.MemoryMax);
-  return configured === 0 ? most : Math.min(configured, most);
+/** Returns a clause that names the limit, such as "the cgroup allows 512.00M". */
+export function describeBound({ source, bytes, shares }: MemoryBound): string {
+  const subject = {
+    machine: "the machine has",
+    cgroup: "the cgroup allows",
+    "ulimit-d": "ulimit -d (LimitDATA in systemd) allows",
+    "ulimit-v": "ulimit -v (LimitAS in systemd) allows",
+  }[source];
+  return `${subject} ${humanBytes(bytes)}${shares > 1 ? ` for ${shares} servers` : ""}`;
 }
 
-/** Warns before the engine's memory is full. */
+/** Returns the bytes that the engine may allocate in all. */
+function budgetOf({ bytes, shares }: MemoryBound): number {
+  return Math.max(engineBytesMin, Math.floor((bytes / shares) * processShare) - hostBytesKept);
+}
+
+/** Passes the machine's limits to the engine, and warns before memory is full. */
 export class MemoryWatch {
   private warned = false;
+  private machine: MemoryBound | undefined;
+  private addresses: MemoryBound | undefined;
 
   constructor(private readonly node: MemoryNode) {}
 
-  /** Warns if `maxmemory` is more than one engine can hold. */
+  /** `addresses` is the limit under which the engine was instantiated. Call this before `checkConfigured`. */
+  setBounds(machine: MemoryBound, addresses: MemoryBound | undefined): void {
+    this.machine = machine;
+    this.addresses = addresses;
+  }
+
+  /** The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling. */
+  get limitBytes(): number {
+    return Math.min(this.configured || Number.POSITIVE_INFINITY, this.ceiling.bytes);
+  }
+
+  /** What sets `limitBytes`, for INFO. */
+  get limitSource(): string {
+    return this.limitBytes === this.configured
+      ? "maxmemory"
+      : (this.ceiling.bound?.source ?? "engine");
+  }
+
+  private get configured(): number {
+    return this.node.configuration.get("maxmemory");
+  }
+
+  /** `maxmemory` replaces the machine's ceiling: the operator may know better, for example of swap space. */
+  private get ceiling(): Ceiling {
+    return this.configured === 0 ? this.machineCeiling : this.engineCeiling;
+  }
+
+  private get engineCeiling(): Ceiling {
+    const { engine } = this.node;
+    const bound = engine.hasAllAddresses ? undefined : this.addresses;
+    return { bytes: engine.counters.stat(Stat.MemoryMax), bound };
+  }
+
+  private get machineCeiling(): Ceiling {
+    const { machine, engineCeiling } = this;
+    if (machine === undefined) return engineCeiling;
+    const bytes = Math.floor(budgetOf(machine) * dataShare);
+    return bytes < engineCeiling.bytes ? { bytes, bound: machine } : engineCeiling;
+  }
+
+  /** Call this at the start and when `maxmemory` has changed. */
   checkConfigured(): void {
-    const { engine, configuration, log } = this.node;
-    const configured = configuration.get("maxmemory");
-    const most = engine.counters.stat(Stat.MemoryMax);
-    if (configured <= most) return;
-    log.warning(
-      `maxmemory is ${humanBytes(configured)}, but one node can hold at most ${humanBytes(most)}, which is the limit. ` +
-        "Use more nodes for more data.",
-    );
+    const { configured, ceiling, machine, machineCeiling } = this;
+    const { engine, log } = this.node;
+    if (this.isMachine(ceiling.bound)) engine.setCeiling(ceiling.bytes, budgetOf(ceiling.bound));
+    else engine.setCeiling(0, 0);
+    if (configured === 0) {
+      log.notice(`maxmemory is not set. This node holds at most ${describe(ceiling)}.`);
+    } else if (configured > ceiling.bytes) {
+      const advice = ceiling.bound === undefined ? "Use more nodes" : "Raise that limit";
+      log.warning(
+        `maxmemory is ${humanBytes(configured)}, but one node can hold at most ${describe(ceiling)}, which is the limit. ` +
+          `${advice} for more data.`,
+      );
+    } else if (machine !== undefined && configured > budgetOf(machine)) {
+      log.warning(
+        `maxmemory is ${humanBytes(configured)}, but ${describeBound(machine)}. The kernel may end this server ` +
+          `before it is full. Without maxmemory it would hold ${humanBytes(machineCeiling.bytes)}.`,
+      );
+    }
   }
 
   check(): void {
-    const { engine, configuration, log } = this.node;
-    const most = engine.counters.stat(Stat.MemoryMax);
-    const share = engine.usedMemory / most;
+    const { engine, log } = this.node;
+    const { bytes, bound } = this.ceiling;
+    const share = engine.usedMemory / bytes;
     if (this.warned) {
       if (share < resetShare) this.warned = false;
       return;
     }
     if (share < warnShare) return;
     this.warned = true;
-    const policy = configuration.get("maxmemory-policy");
-    const then = policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`;
+    const holder = bound === undefined ? "one node can hold" : "this node can hold";
+    const advice = this.isMachine(bound) ? " Set maxmemory to choose another limit." : "";
     log.warning(
-      `Memory is ${Math.floor(share * 100)}% full: ${humanBytes(engine.usedMemory)} of the ${humanBytes(most)} that ` +
-        `one node can hold. When it is full, ${then}.`,
+      `Memory is ${Math.floor(share * 100)}% full: ${humanBytes(engine.usedMemory)} of the ${humanBytes(bytes)} that ` +
+        `${holder}${because(bound)}. When it is full, ${this.consequence}.${advice}`,
     );
   }
+
+  private isMachine(bound: MemoryBound | undefined): bound is MemoryBound {
+    return bound !== undefined && bound === this.machine;
+  }
+
+  private get consequence(): string {
+    const { configuration, replication } = this.node;
+    const ignoresLimit = replication.isReplica && configuration.get("replica-ignore-maxmemory");
+    if (ignoresLimit && this.isMachine(this.ceiling.bound)) {
+      return "this replica still stores what its primary sends, until the kernel ends it";
+    }
+    const policy = configuration.get("maxmemory-policy");
+    return policy === "noeviction" ? "writes are refused" : `keys are evicted (${policy})`;
+  }
+}
+
+function describe({ bytes, bound }: Ceiling): string {
+  return humanBytes(bytes) + because(bound);
+}
+
+function because(bound: MemoryBound | undefined): string {
+  return bound === undefined ? "" : `, because ${describeBound(bound)}`;
 }

@@ -1,6 +1,5 @@
 import { Stat } from "../../../../assembly/abi.ts";
 import type { Node } from "../../node.ts";
-import { memoryLimit } from "../memory-limit.ts";
 import { humanBytes, percent, ratio } from "./format.ts";
 
 /** Numbers for INFO memory and MEMORY STATS, in bytes. */
@@ -63,7 +62,7 @@ export function memory(node: Node): string[] {
   const facts = memoryFacts(node);
   const { used, peak, overhead, startup, dataset, resident, active, stream } = facts;
   const total = node.modules.system.usage().totalMemoryBytes;
-  const maximum = memoryLimit(node);
+  const maximum = node.memoryWatch.limitBytes;
   return [
     `used_memory:${used}`,
     `used_memory_human:${humanBytes(used)}`,
@@ -85,6 +84,7 @@ export function memory(node: Node): string[] {
     `maxmemory:${maximum}`,
     `maxmemory_human:${humanBytes(maximum)}`,
     `maxmemory_policy:${node.configuration.get("maxmemory-policy")}`,
+    `maxmemory_source:${node.memoryWatch.limitSource}`,
     `allocator_frag_ratio:${ratio(active, used)}`,
     `allocator_frag_bytes:${active - used}`,
     "allocator_rss_ratio:1.00",

@@ -1,0 +1,44 @@
+/**
+ * The limits that follow from the machine's memory; the host computes them. The ceiling for data acts like `maxmemory`.
+ * The budget is higher, and no allocation exceeds it, so a single large command cannot make the kernel end the process.
+ *
+ * Data that exists already must fit: there is no budget while a file is loaded or a primary is followed, and afterwards
+ * it is raised as far as that data needs.
+ */
+import { Stat } from "../abi";
+import { budgetMemory } from "./pages";
+import { Stats } from "./stats";
+
+/** In bytes; 0: no limit. */
+let ceiling: f64 = 0;
+let budget: f64 = 0;
+let isExempt: bool = false;
+/** The count of changes when the limits last began to apply. */
+let changesBefore: f64 = 0;
+
+/** Sets both limits in bytes; 0: none. */
+export function setCeiling(dataBytes: f64, budgetBytes: f64): void {
+  ceiling = dataBytes;
+  budget = budgetBytes;
+  apply();
+}
+
+export function exemptFromBudget(exempt: bool): void {
+  if (exempt == isExempt) return;
+  isExempt = exempt;
+  apply();
+}
+
+function apply(): void {
+  changesBefore = Stats.get(Stat.Dirty);
+  budgetMemory(isExempt ? 0 : budget, ceiling);
+}
+
+export function exceedsCeiling(bytes: f64): bool {
+  return ceiling != 0 && bytes > ceiling;
+}
+
+/** Returns whether the data is still as it was loaded. */
+export function isAsLoaded(): bool {
+  return Stats.get(Stat.Dirty) == changesBefore;
+}
