@@ -1,6 +1,7 @@
 /** Returning memory to a kernel whose pages are larger than 4 KiB. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { Session, startEngines } from "../engine/harness.ts";
 import { otherKernel } from "../support/other-kernel.ts";
 import { startServer } from "../support/server.ts";
 
@@ -42,3 +43,21 @@ test.each([16, 64])(
     }
   },
 );
+
+test("the pieces of a long free run cover all of it, and overlap by a page of the system", async () => {
+  for (const instance of await startEngines()) {
+    const session = new Session(instance);
+    const bytes = (12 << 20) + 300_000;
+    session.call("SETRANGE", "long", String(bytes), "x");
+    session.call("DEL", "long");
+    const pieces: { start: number; end: number }[] = [];
+    instance.engine.purge(
+      100,
+      (_, start, length) => pieces.push({ start, end: start + length }) > 0,
+    );
+    pieces.sort((a, b) => a.start - b.start);
+    const overlaps = pieces.slice(1).map(({ start }, at) => (pieces[at]?.end ?? 0) - start);
+    expect(overlaps).toEqual([65_536, 65_536]);
+    expect((pieces[2]?.end ?? 0) - (pieces[0]?.start ?? 0)).toBeGreaterThan(bytes);
+  }
+});

@@ -6,7 +6,13 @@ import { join } from "node:path";
 import { machineMemory } from "../../src/io/machine-memory.ts";
 import { freePorts } from "../support/ports.ts";
 import { RespClient } from "../support/resp-client.ts";
-import { atollCommand, type ServerOptions, startServer, until } from "../support/server.ts";
+import {
+  atollCommand,
+  type ServerOptions,
+  spawnServer,
+  startServer,
+  until,
+} from "../support/server.ts";
 
 const MIB = 1 << 20;
 const machine = machineMemory({ warning: console.warn });
@@ -171,3 +177,26 @@ test.each(["d", "v"])(
     expect(await client.call("PING")).toBe("PONG");
   },
 );
+
+const preload = join(import.meta.dir, "refusing-runtime.ts");
+
+test("without memory for the engine, the start ends with the name of the limit", async () => {
+  const wrapper = ["sh", "-c", 'ulimit -v 8388608 && exec "$@"', "sh"];
+  const server = await spawnServer({ wrapper, preload, env: { REFUSED: "engine" } });
+  cleanUps.push(() => server.stop());
+  expect(await server.process.exited).toBe(1);
+  await server.untilLogged(
+    "Memory has run out, because ulimit -v (LimitAS in systemd) allows 8.00G",
+  );
+  expect(server.log).not.toContain("BUG REPORT");
+});
+
+test("without memory for Lua, scripts and functions get an error", async () => {
+  const { client } = await start({ preload });
+  for (const command of [
+    ["EVAL", "return 1", "0"],
+    ["FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)"],
+  ]) {
+    expect(String(await client.call(...command))).toContain("not enough memory to start Lua");
+  }
+});
