@@ -40,6 +40,13 @@ export const hostCalls: readonly HostCall[] = [
     for (let slices = prng.below(4); slices > 0 && engine.evictMore(nowMs); ) slices--;
     engine.setSetting(Setting.MaxMemory, 0);
   },
+  ({ engine, prng, nowMs }) => {
+    const dataBytes = Math.max(1, engine.usedMemory - prng.below(300_000));
+    engine.setCeiling(dataBytes, dataBytes);
+    engine.evictMore(nowMs);
+    engine.setCeiling(0, 0);
+    engine.inputLackedMemory;
+  },
   takeImage,
   takeImage,
   takeImage,

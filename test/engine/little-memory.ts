@@ -63,7 +63,7 @@ export class PressedEngine {
     this.prng = new Prng(seed);
     this.plain = builds.pressed;
     this.instance = startEngine(asking(builds.pressed, this.called), databases, seed);
-    entry(builds.pressed, "limitMemory")(1200);
+    entry(this.instance.build, "limitMemory")(1200);
     this.replica = startEngine(builds.replica, databases, seed + 1);
     this.engine.setSetting(Setting.Journal, 1);
     this.replica.engine.setSetting(Setting.Replica, 1);
