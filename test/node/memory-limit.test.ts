@@ -113,3 +113,14 @@ test("a replica is warned that the ceiling does not protect it", () => {
     expect.stringContaining("this replica still stores what its primary sends"),
   ]);
 });
+
+test("a replica accepts data up to the whole machine's memory, or up to a larger maxmemory", () => {
+  const { settings, node } = fakeNode();
+  const watch = new MemoryWatch(node);
+  watch.setBounds({ source: "cgroup", bytes: 512 << 20, shares: 6 }, undefined);
+  const capacities = [0, 100, 600, 2000].map((megabytes) => {
+    settings.maxmemory = megabytes << 20;
+    return watch.capacityBytes >> 20;
+  });
+  expect(capacities).toEqual([416, 416, 600, 1000]);
+});

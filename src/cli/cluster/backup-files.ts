@@ -5,13 +5,13 @@ import { LoadStatus, MoveStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { Prng } from "../../base/prng.ts";
-import { Engine } from "../../engine/engine.ts";
-import { instantiate } from "../../engine/instantiate.ts";
+import type { Engine } from "../../engine/engine.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
 import { compileHostCode } from "../../io/compiler-policy.ts";
 import { systemErrorText } from "../../io/disk.ts";
 import { engineModule } from "../../io/engine-module.ts";
 import { pathBytes } from "../../io/path.ts";
+import { startEngine } from "../../io/start-engine.ts";
 import { loadFailure } from "../../node/persistence/load-failure.ts";
 import { CheckedFile } from "../checked-file.ts";
 import { SLOT_COUNT } from "../create-plan.ts";
@@ -90,13 +90,12 @@ export class BackupReader {
 
   private constructor(private readonly engine: Engine) {}
 
-  /** Keys beyond `databases` are a fault. */
-  static async open(databases: number): Promise<BackupReader> {
+  /** Keys beyond `databases` are a fault. Returns the reason if there is no memory for the engine. */
+  static async open(databases: number): Promise<BackupReader | string> {
     compileHostCode();
-    const engine = new Engine(
-      { databases, seed: [0, 0] },
-      { wasm: instantiate(await engineModule()) },
-    );
+    const started = startEngine(await engineModule(), { databases, seed: [0, 0] });
+    if (typeof started === "string") return started;
+    const { engine } = started;
     engine.setSetting(Setting.RdbChecksum, 1);
     return new BackupReader(engine);
   }

@@ -46,6 +46,7 @@ export async function restore(manager: ClusterManager, args: readonly string[]):
   const reader = await BackupReader.open(
     Math.min(...targets.map(({ node }) => node.databaseCount)),
   );
+  if (typeof reader === "string") return refuse(manager, reader);
   let parts: readonly CheckedPart[];
   try {
     manager.log("info", `>>> Checking ${opened.length} RDB files in ${directory}\n`);

@@ -1,5 +1,4 @@
 /** What a replica does to keep its data while it is not certain that the data of its primary fits into memory. */
-import { Stat } from "../../../assembly/abi.ts";
 import type { Node } from "../node.ts";
 import type { SnapshotFile, SnapshotFiles } from "../persistence/files.ts";
 import { snapshotHeader } from "../persistence/header.ts";
@@ -17,11 +16,6 @@ export function bytesAtMost(valueBytes: number, keys: number): number {
 /** Only memory that the old data has is certain to be there: the system may refuse more, whatever its limits say. */
 export function isMuchMore({ engine }: Node, valueBytes: number): boolean {
   return valueBytes > engine.usedMemory * (1 + overheadShare);
-}
-
-/** Returns the most that a data set may need. `maxmemory` does not count: a replica ignores it. */
-export function capacityBytes({ engine }: Node): number {
-  return engine.counters.stat(Stat.MemoryMax);
 }
 
 /**

@@ -5,7 +5,7 @@ import type { LoadFailure } from "../persistence/load-failure.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "../persistence/loader.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { humanBytes } from "../stats/info/format.ts";
-import { bytesAtMost, capacityBytes, copyOldData, isMuchMore } from "./old-data.ts";
+import { bytesAtMost, copyOldData, isMuchMore } from "./old-data.ts";
 
 type Loaded = Extract<LoadOutcome, { ok: true }>;
 
@@ -137,7 +137,7 @@ export class ReplicaSync {
 
   private onChecked(file: SnapshotFile, outcome: LoadOutcome): void {
     const { node } = this;
-    const capacity = capacityBytes(node);
+    const capacity = node.memoryWatch.capacityBytes;
     node.setGate(Gate.AsyncLoading, false);
     if (!outcome.ok) {
       // A large value may fit when the old data is gone.

@@ -81,6 +81,16 @@ export class MemoryWatch {
       : (this.ceiling.bound?.source ?? "engine");
   }
 
+  /**
+   * The most that a replica can be expected to survive, which ignores `maxmemory` and the ceiling. Servers that share the
+   * machine may need less than their part, and a large `maxmemory` says that there is swap space.
+   */
+  get capacityBytes(): number {
+    const { machine, configured, engineCeiling } = this;
+    if (machine === undefined) return engineCeiling.bytes;
+    return Math.min(engineCeiling.bytes, Math.max(configured, budgetOf({ ...machine, shares: 1 })));
+  }
+
   private get configured(): number {
     return this.node.configuration.get("maxmemory");
   }
