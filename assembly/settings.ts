@@ -50,6 +50,8 @@ export enum Setting {
   HostMemory = 31,
   /** cluster-databases: how many databases clients of a cluster node can select. */
   ClusterDatabases = 32,
+  /** 1: the reason for `Gate.AofError` is not a lack of space. */
+  AofIoError = 33,
   /** 1: the pause also holds the commands of our primary. CLIENT PAUSE does so; a failover or a shutdown must not. */
   PausesPrimary = 34,
   /** tracking-table-max-keys; 0: no limit. */

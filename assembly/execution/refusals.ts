@@ -3,13 +3,22 @@
 import { ClientFlag, CommandStat } from "../abi";
 import { equalsWord } from "../base/bytes";
 import { ClientState } from "../base/client";
-import { Arg, argc, changeFlags, client, clientFlags, gates, replyAt } from "../base/frame";
+import {
+  Arg,
+  argc,
+  changeFlags,
+  client,
+  clientFlags,
+  gates,
+  replyAt,
+  Settings,
+} from "../base/frame";
 import { Stats } from "../base/stats";
 import { Command } from "../command-ids";
 import { CommandRow } from "../command-table";
 import { discardTransaction } from "../keyspace/transaction";
 import { beginError, cTextLength, endError, errorBytes, errorText } from "../protocol/reply";
-import { Gate } from "../settings";
+import { Gate, Setting } from "../settings";
 import { runsScript, scriptCommandFlags } from "./script-flags";
 
 /** Results of a check. */
@@ -59,6 +68,9 @@ export function diskRefusal(): string {
     return "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to disk. Commands that may modify the data set are disabled, because this instance is configured to report errors during writes if RDB snapshotting fails (stop-writes-on-bgsave-error option). Please check the Redis logs for details about the RDB error.";
   }
   if ((gates & Gate.AofError) == 0) return "";
+  if (Settings.isOn(Setting.AofIoError)) {
+    return "MISCONF Errors writing to the AOF file: Input/output error";
+  }
   return "MISCONF Errors writing to the AOF file: No space left on device";
 }
 

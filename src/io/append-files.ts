@@ -4,134 +4,112 @@ import {
   fdatasync,
   fdatasyncSync,
   fstatSync,
-  fsync,
   fsyncSync,
   ftruncateSync,
   mkdirSync,
   openSync,
   readSync,
-  rename,
   renameSync,
-  unlinkSync,
-  writeSync,
+  rmdirSync,
 } from "node:fs";
 import { dirname } from "node:path";
 import { latin1 } from "../base/bytes.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import type { AppendFile, AppendFiles } from "../node/persistence/append-files.ts";
-import {
-  closeLater,
-  replaceFile,
-  syncDirectory,
-  syncDirectoryLater,
-  systemErrorText,
-} from "./disk.ts";
+import { failureOf, inBackground, replaceFile, syncDirectory, systemErrorText } from "./disk.ts";
+import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
+import { codeOf } from "./listen.ts";
 import { absolutePath, pathBytes } from "./path.ts";
+import { createSuccessor, replaceContent } from "./replace-file.ts";
 
 /** Append-only files on disk. */
 export const diskAppendFiles: AppendFiles = {
-  makeDirectory: (path) =>
-    attempt(() => {
-      if (existsSync(pathBytes(path))) return;
+  makeDirectory(path) {
+    if (existsSync(pathBytes(path))) return undefined;
+    const failure = failureOf(() => {
       mkdirSync(pathBytes(path), 0o755);
       syncParent(path);
-    }),
+    });
+    // The next attempt must not take a name that is not on disk for one that is.
+    if (failure !== undefined) failureOf(() => rmdirSync(pathBytes(path)));
+    return failure;
+  },
 
   exists: (path) => existsSync(pathBytes(path)),
 
   openAppend(path, empty) {
+    let descriptor: number | undefined;
     try {
       if (empty) closeSync(openSync(pathBytes(path), "w", 0o644));
       // With the flag `a`, a second server that was started here by mistake overwrites nothing.
-      return new DiskAppendFile(openSync(pathBytes(path), "a", 0o644));
+      descriptor = openSync(pathBytes(path), "a", 0o644);
+      const { size } = fstatSync(descriptor);
+      return new DiskAppendFile(descriptor, size, openSync(pathBytes(path), "a"));
     } catch (reason) {
+      if (descriptor !== undefined) closeLater(descriptor);
       return systemErrorText(reason);
     }
   },
 
-  replaceNow: (path, text) => replaceFile(absolutePath(path), latin1(text)),
+  replaceNow: (path, text) => replaceFile(path, latin1(text)),
 
-  replace(path, text, done) {
-    const temporary = `${path}.tmp`;
-    const directory = dirname(absolutePath(path));
-    const fail = (reason: unknown): void => {
-      tryUnlink(temporary);
-      done(systemErrorText(reason));
-    };
-    let descriptor: number;
-    try {
-      descriptor = openSync(pathBytes(temporary), "w", 0o644);
-    } catch (reason) {
-      fail(reason);
-      return;
-    }
-    try {
-      writeAll(descriptor, latin1(text), 0);
-    } catch (reason) {
-      closeLater(descriptor);
-      fail(reason);
-      return;
-    }
-    fsync(descriptor, (reason) => {
-      closeLater(descriptor);
-      if (reason !== null && reason !== undefined) {
-        fail(reason);
-        return;
-      }
-      rename(pathBytes(temporary), pathBytes(path), (fault) => {
-        if (fault === null || fault === undefined) syncDirectoryLater(directory, done);
-        else fail(fault);
-      });
-    });
-  },
+  replace: (path, text, done) => inBackground(replaceContent(path, latin1(text), ".tmp"), done),
+
+  syncAll: (paths) =>
+    failureOf(() => {
+      for (const path of paths) withFile(path, "r", fsyncSync);
+      if (paths[0] !== undefined) syncParent(paths[0]);
+    }),
 
   rename: (from, to) =>
-    attempt(() => {
-      renameSync(pathBytes(from), pathBytes(to));
-      syncParent(to);
+    failureOf(() => {
+      try {
+        renameSync(pathBytes(from), pathBytes(to));
+        syncParent(to);
+      } catch (reason) {
+        if (codeOf(reason) !== "EXDEV") throw reason;
+        copyEnd(from, 0, to);
+        removeFile(from);
+      }
       if (dirname(from) !== dirname(to)) syncParent(from);
     }),
 
   cut: (path, length, kept) =>
-    attempt(() => {
-      const file = openSync(pathBytes(path), "r+");
-      const copy = openSync(pathBytes(kept), "w", 0o644);
-      const buffer = new Uint8Array(loadChunkBytes);
-      for (let at = length; ; ) {
-        const count = readSync(file, buffer, 0, buffer.length, at);
-        if (count === 0) break;
-        writeAll(copy, buffer.subarray(0, count), at - length);
-        at += count;
-      }
-      fsyncSync(copy);
-      closeSync(copy);
-      ftruncateSync(file, length);
-      fsyncSync(file);
-      closeSync(file);
-      syncParent(path);
+    failureOf(() => {
+      copyEnd(path, length, kept);
+      withFile(path, "r+", (file) => {
+        ftruncateSync(file, length);
+        fsyncSync(file);
+      });
     }),
 
   remove(path) {
-    attempt(() => {
+    failureOf(() => {
       // The slow part is the last close.
       const descriptor = openSync(pathBytes(path), "r");
-      tryUnlink(path);
+      removeFile(path);
       closeLater(descriptor);
     });
   },
 };
 
+/**
+ * Linux reports a failed write to the disk once for each time that the file was opened, to whichever sync asks first.
+ * Another sync on that descriptor succeeds, though the bytes are lost. So syncs that may overlap never share one.
+ */
 class DiskAppendFile implements AppendFile {
-  length: number;
-  /** Number of `sync` calls that have not ended. */
-  private syncs = 0;
+  /** The `sync` calls that have not ended. The first one is running. */
+  private readonly syncs: ((failure: string | undefined) => void)[] = [];
+  private syncFailure: string | undefined;
   private closed = false;
   /** True while a part of a failed write is in the file. It would hide all commands that follow. */
   private isTorn = false;
 
-  constructor(private readonly descriptor: number) {
-    this.length = fstatSync(descriptor).size;
-  }
+  constructor(
+    private readonly descriptor: number,
+    public length: number,
+    private readonly backgroundDescriptor: number,
+  ) {}
 
   append(bytes: Uint8Array): string | undefined {
     try {
@@ -141,7 +119,7 @@ class DiskAppendFile implements AppendFile {
       return undefined;
     } catch (reason) {
       this.isTorn = true;
-      attempt(() => this.cutFailedWrite());
+      failureOf(() => this.cutFailedWrite());
       return systemErrorText(reason);
     }
   }
@@ -152,48 +130,57 @@ class DiskAppendFile implements AppendFile {
   }
 
   syncNow(): string | undefined {
-    return attempt(() => fdatasyncSync(this.descriptor));
+    this.syncFailure ??= failureOf(() => fdatasyncSync(this.descriptor));
+    return this.syncFailure;
   }
 
   sync(done: (failure: string | undefined) => void): void {
-    this.syncs++;
-    fdatasync(this.descriptor, (reason) => {
-      this.syncs--;
-      if (this.closed) this.closeUnused();
-      done(reason === null || reason === undefined ? undefined : systemErrorText(reason));
+    if (this.syncs.push(done) === 1) this.runSync();
+  }
+
+  private runSync(): void {
+    fdatasync(this.backgroundDescriptor, (reason) => {
+      if (reason) this.syncFailure ??= systemErrorText(reason);
+      const done = this.syncs.shift();
+      if (this.syncs.length > 0) this.runSync();
+      else if (this.closed) this.closeDescriptors();
+      done?.(this.syncFailure);
     });
   }
 
   close(): void {
+    if (!this.closed && this.syncs.length === 0) this.closeDescriptors();
     this.closed = true;
-    this.closeUnused();
   }
 
-  private closeUnused(): void {
-    if (this.syncs === 0) closeLater(this.descriptor);
-  }
-}
-
-function writeAll(descriptor: number, bytes: Uint8Array, position: number): void {
-  for (let at = 0; at < bytes.length; ) {
-    at += writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+  private closeDescriptors(): void {
+    closeLater(this.descriptor);
+    closeLater(this.backgroundDescriptor);
   }
 }
 
-function attempt(action: () => void): string | undefined {
+/** Copies a file from `start` on, with its permissions. The copy gets its name when it is complete and on disk. */
+function copyEnd(path: string, start: number, copyPath: string): void {
+  const temporary = `${copyPath}.tmp`;
+  const copy = createSuccessor(temporary, path);
   try {
-    action();
-    return undefined;
+    withFile(path, "r", (file) => {
+      const buffer = new Uint8Array(loadChunkBytes);
+      for (let at = start; ; ) {
+        const count = readSync(file, buffer, 0, buffer.length, at);
+        if (count === 0) break;
+        writeAll(copy, buffer.subarray(0, count), at - start);
+        at += count;
+      }
+    });
+    fsyncSync(copy);
+    renameSync(pathBytes(temporary), pathBytes(copyPath));
+    syncParent(copyPath);
   } catch (reason) {
-    return systemErrorText(reason);
-  }
-}
-
-function tryUnlink(path: string): void {
-  try {
-    unlinkSync(pathBytes(path));
-  } catch {
-    // There is none.
+    removeFile(temporary);
+    throw reason;
+  } finally {
+    closeSync(copy);
   }
 }
 

@@ -2,34 +2,30 @@ import {
   closeSync,
   existsSync,
   fstatSync,
-  fsync,
   fsyncSync,
   linkSync,
   openSync,
   readFileSync,
   renameSync,
   statSync,
-  unlinkSync,
-  writeSync,
 } from "node:fs";
-import { dirname } from "node:path";
 import { latin1Text } from "../base/bytes.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../cluster/nodes-conf.ts";
 import { parseClusterConfig } from "../cluster/nodes-conf-read.ts";
+import { failureOf, inBackground, systemErrorText } from "./disk.ts";
 import {
   closeLater,
-  overwriteText,
-  syncDirectory,
-  syncDirectoryLater,
-  systemErrorText,
-} from "./disk.ts";
+  type DiskSteps,
+  removeFile,
+  runNow,
+  syncName,
+  writeAll,
+} from "./disk-steps.ts";
 import { type FileLock, loadFileLock } from "./file-lock.ts";
+import { codeOf } from "./listen.ts";
 import { pathBytes } from "./path.ts";
-
-/** File systems write a block of this many bytes as a whole. */
-const blockBytes = 4096;
-const space = 0x20;
-const lineFeed = 0x0a;
+import { createSuccessor, followLinks } from "./replace-file.ts";
+import { TextInPlace } from "./text-in-place.ts";
 
 /**
  * The result of opening the file: the saved cluster configuration (null if there is none yet), or the reason why the
@@ -41,37 +37,49 @@ export type OpenedClusterFile =
 
 /**
  * `nodes.conf` on disk. It is locked (flock) while the node runs, so that two nodes never share one. At any time there
- * is a complete, locked file under its name.
+ * is a complete, locked file under its name. A save takes the first of three ways that works:
  *
- * A save writes a temporary file and renames it over the old one, or overwrites the old text where that is equally safe.
- * A durable save then waits until file and directory are on disk. Other saves are durable
- * within the next ticks; until then, `nodes.conf.synced` is the last version that is on disk. If the disk has no space
- * for a second file, the old one is always overwritten.
+ *   1. It overwrites the old text, if that has one block and need not grow. This takes a tenth of the time.
+ *   2. It writes a temporary file and renames it over the old one.
+ *   3. It overwrites the file step by step: the disk is full, or the file is a mount point.
+ *
+ * A durable save waits until file and directory are on disk. Other saves are durable within the next ticks; until then,
+ * `nodes.conf.synced` is the last version that is on disk.
  */
 export class ClusterFile {
+  /** The file itself, if the configured path is a link. */
+  private readonly path: string;
+  private readonly inPlace: TextInPlace;
   private descriptor = -1;
   private readonly lock: FileLock | undefined = loadFileLock();
   private lastContent: Uint8Array = new Uint8Array();
   /** True if the last save is on disk. */
   private synced = true;
-  /** Descriptor of the file that is being synced; -1 if there is none. */
-  private syncingDescriptor = -1;
+  private isSyncing = false;
+  /** Number of times that the file was replaced. */
+  private generation = 0;
   /** True while there is a `nodes.conf.synced`. */
   private hasSyncedVersion = false;
   /** True if the directory on disk is known to name the current file. */
   private isNameSynced = false;
+  /** True if a sync of the file or its name has failed. Another one would prove nothing, so a new file is needed. */
+  private isLost = false;
 
-  /** `onWritten` is called with the number of bytes of each save. */
+  /** `onWritten` is called with the number of bytes of each save; `warn` when a sync in the background fails. */
   constructor(
-    private readonly path: string,
+    path: string,
     private readonly onWritten: (bytes: number) => void = () => {},
-  ) {}
+    private readonly warn: (line: string) => void = () => {},
+  ) {
+    this.path = followLinks(path);
+    this.inPlace = new TextInPlace(this.path);
+  }
 
   /** Locks and reads the file. Creates an empty one if it is missing. */
   open(): OpenedClusterFile {
     const failure = this.openLocked();
     if (failure !== undefined) return { failure };
-    const fault = this.restoreSyncedVersion();
+    const fault = failureOf(() => this.recover());
     if (fault !== undefined) return { failure: `Can't restore ${this.path}: ${fault}` };
     const bytes = new Uint8Array(readFileSync(pathBytes(this.path)));
     if (bytes.length === 0) return { config: null };
@@ -88,23 +96,34 @@ export class ClusterFile {
     return `${this.path}.synced`;
   }
 
-  /**
-   * Uses `nodes.conf.synced` if the machine stopped before the newer file was on disk. Returns the reason if that fails.
-   */
-  private restoreSyncedVersion(): string | undefined {
-    if (!existsSync(pathBytes(this.syncedPath))) return undefined;
-    this.hasSyncedVersion = true;
+  /** Completes or undoes a save that was interrupted, and makes sure that the result is on disk. */
+  private recover(): void {
+    this.inPlace.finish();
+    this.hasSyncedVersion = existsSync(pathBytes(this.syncedPath));
+    const text = readFileSync(pathBytes(this.path));
+    if (!this.hasSyncedVersion) {
+      this.isLost = text.length > 0 && failureOf(() => fsyncSync(this.descriptor)) !== undefined;
+      this.inPlace.reserve(text.length);
+    } else if (isComplete(text)) {
+      // Its sync may have failed in the last process, and would succeed now.
+      this.isLost = failureOf(() => this.writeAnew(text, true)) !== undefined;
+    } else this.writeAnew(readFileSync(pathBytes(this.syncedPath)), true);
+  }
+
+  private *sync(): DiskSteps {
+    yield this.descriptor;
+    yield* syncName(this.path);
+  }
+
+  /** Has its own descriptor: of two syncs on the same one, only the first would be told of an error. */
+  private *backgroundSync(): DiskSteps {
+    const descriptor = openSync(pathBytes(this.path), "r");
     try {
-      if (isComplete(readFileSync(pathBytes(this.path)))) {
-        fsyncSync(this.descriptor);
-        syncDirectory(dirname(this.path));
-        this.deleteSyncedVersion();
-        return undefined;
-      }
-      return this.replace(readFileSync(pathBytes(this.syncedPath)), true);
-    } catch (reason) {
-      return systemErrorText(reason);
+      yield descriptor;
+    } finally {
+      closeLater(descriptor);
     }
+    yield* syncName(this.path);
   }
 
   /** Called before the file is replaced by one that is not on disk yet. Returns false if the old one cannot be kept. */
@@ -119,10 +138,10 @@ export class ClusterFile {
     return this.hasSyncedVersion;
   }
 
-  /** Called when the file itself is on disk. */
-  private deleteSyncedVersion(): void {
-    if (!this.hasSyncedVersion) return;
-    unlinkSync(pathBytes(this.syncedPath));
+  /** Called when the current file and its name are on disk. */
+  private noteOnDisk(): void {
+    this.isNameSynced = true;
+    if (this.hasSyncedVersion) removeFile(this.syncedPath);
     this.hasSyncedVersion = false;
   }
 
@@ -164,111 +183,118 @@ export class ClusterFile {
     const content = serializeClusterConfig(config);
     const same = Buffer.compare(content, this.lastContent) === 0;
     if (same && (this.synced || !durable)) return undefined;
-    if ((durable && !this.isNameSynced) || !this.overwriteBlock(content, durable)) {
-      const failure = this.replace(content, durable);
-      if (failure !== undefined) {
-        try {
-          overwriteText(this.path, content, durable);
-        } catch {
-          return failure;
-        }
-      }
-    }
-    this.onWritten(content.length);
+    const failure = failureOf(() => this.write(content, durable));
+    if (failure === undefined) this.onWritten(content.length);
+    // The file may have any text now, so no later save must be skipped.
+    else this.lastContent = new Uint8Array();
+    return failure;
+  }
+
+  private write(content: Uint8Array, durable: boolean): void {
+    this.synced = false;
+    if (this.overwriteBlock(content, durable)) this.synced = durable;
+    else this.writeAnew(content, durable);
     this.lastContent = content;
-    this.synced = durable;
-    return undefined;
   }
 
-  /**
-   * Overwrites the file if both the old and the new text fit into one block. Then no crash can leave a partial text,
-   * and it takes a tenth of the time. Spaces replace the rest of a longer old text, because the file must not get
-   * shorter on disk before its content changes there. Returns false if the file must be replaced instead.
-   */
-  private overwriteBlock(content: Uint8Array, durable: boolean): boolean {
-    let file = -1;
+  private writeAnew(content: Uint8Array, durable: boolean): void {
     try {
-      file = openSync(pathBytes(this.path), "r+");
-      const { size } = fstatSync(file);
-      const filled = new Uint8Array(Math.max(size, content.length)).fill(space);
-      if (size === 0 || filled.length > blockBytes) return false;
-      filled.set(content.subarray(0, -1));
-      filled[filled.length - 1] = lineFeed;
-      if (writeSync(file, filled, 0, filled.length, 0) < filled.length) return false;
-      if (durable) fsyncSync(file);
-      return true;
-    } catch {
-      return false;
-    } finally {
-      if (file >= 0) closeSync(file);
+      this.replace(content, durable);
+      this.synced = durable;
+    } catch (reason) {
+      // Overwriting gives the system all blocks again, which is the best that can be done for a mount point.
+      if (this.isLost && codeOf(reason) !== "EBUSY") throw reason;
+      this.overwriteInSteps(content);
+      this.synced = true;
     }
   }
 
-  private replace(content: Uint8Array, durable: boolean): string | undefined {
-    // The name can always be the same: the lock keeps other nodes out, and the file of a killed process is overwritten.
+  /** Returns false if the file must be replaced instead. */
+  private overwriteBlock(content: Uint8Array, durable: boolean): boolean {
+    if (this.isLost || (durable && !(this.isNameSynced && this.isFileAtPath()))) return false;
+    if (!this.inPlace.writeBlock(content)) return false;
+    if (durable) this.isLost = failureOf(() => fsyncSync(this.descriptor)) !== undefined;
+    return !this.isLost;
+  }
+
+  private replace(content: Uint8Array, durable: boolean): void {
+    // The name can always be the same: the lock keeps other nodes out.
     const temporary = `${this.path}.tmp`;
-    let descriptor = -1;
+    const descriptor = createSuccessor(temporary, this.path);
     try {
-      descriptor = openSync(pathBytes(temporary), "w", 0o644);
       this.lock?.(descriptor);
-      for (let at = 0; at < content.length; ) at += writeSync(descriptor, content, at);
+      writeAll(descriptor, content, 0);
       // If the machine stops, the name may already belong to the new file while its data is not on disk.
       if (durable || !this.keepSyncedVersion()) fsyncSync(descriptor);
       renameSync(pathBytes(temporary), pathBytes(this.path));
-      this.isNameSynced = false;
-      if (durable) {
-        syncDirectory(dirname(this.path));
-        this.isNameSynced = true;
-        this.deleteSyncedVersion();
-      }
     } catch (reason) {
-      this.discard(descriptor, temporary);
-      return systemErrorText(reason);
+      closeSync(descriptor);
+      removeFile(temporary);
+      throw reason;
     }
     // The old file has no name any more. Closing it frees its blocks, which takes longer than all of the above.
-    if (this.descriptor >= 0 && this.descriptor !== this.syncingDescriptor)
-      closeLater(this.descriptor);
+    if (this.descriptor >= 0) closeLater(this.descriptor);
+    this.generation++;
     this.descriptor = descriptor;
-    return undefined;
+    this.isNameSynced = false;
+    this.isLost = false;
+    if (durable) this.syncNow(syncName(this.path));
+    this.inPlace.reserve(content.length);
+  }
+
+  private overwriteInSteps(content: Uint8Array): void {
+    // The steps rely on the length and the name that the file has now.
+    if (!this.isLost) this.syncNow(this.sync());
+    this.syncNow(this.inPlace.write(content));
+    this.isLost = false;
+  }
+
+  /** Runs steps after which the file and its name are on disk. */
+  private syncNow(steps: DiskSteps): void {
+    runNow(steps, () => {
+      this.isLost = true;
+    });
+    this.noteOnDisk();
   }
 
   /** Syncs the last save to disk in the background if needed. Must be called regularly. */
   syncLater(): void {
-    const { descriptor, lastContent } = this;
-    if (this.synced || this.syncingDescriptor >= 0) return;
-    this.syncingDescriptor = descriptor;
-    fsync(descriptor, (fault) => {
-      syncDirectoryLater(dirname(this.path), (failure) => {
-        this.syncingDescriptor = -1;
-        // Another file may have replaced this one meanwhile. The next call syncs that one.
-        if (this.descriptor !== descriptor) closeLater(descriptor);
-        else if (!fault && failure === undefined) {
-          this.synced = lastContent === this.lastContent;
-          this.deleteSyncedVersion();
-        }
-      });
+    // After a save that has failed, the node saves again.
+    if (this.synced || this.isSyncing || this.lastContent.length === 0) return;
+    if (this.isLost) {
+      failureOf(() => this.write(this.lastContent, true));
+      return;
+    }
+    const { generation, lastContent } = this;
+    this.isSyncing = true;
+    inBackground(this.backgroundSync(), (failure) => {
+      this.isSyncing = false;
+      // Another file may have replaced this one meanwhile. The next call syncs that one.
+      if (this.generation !== generation || this.descriptor < 0) return;
+      if (failure !== undefined) this.onSyncFailed(failure);
+      else if (!this.isLost) {
+        this.synced ||= lastContent === this.lastContent;
+        this.noteOnDisk();
+      }
     });
   }
 
-  private discard(descriptor: number, temporary: string): void {
-    try {
-      if (descriptor >= 0) closeSync(descriptor);
-      unlinkSync(pathBytes(temporary));
-    } catch {
-      // The file was never created.
-    }
+  private onSyncFailed(failure: string): void {
+    this.isLost = true;
+    this.synced = false;
+    this.warn(`Could not sync ${this.path}, will write it again: ${failure}`);
   }
 
   /** Releases the lock. */
   close(): void {
-    // A file that is being synced is closed when that has finished.
-    if (this.descriptor >= 0 && this.descriptor !== this.syncingDescriptor)
-      closeSync(this.descriptor);
+    if (this.descriptor >= 0) closeSync(this.descriptor);
     this.descriptor = -1;
   }
 }
 
 /** Returns true if the text ends with the line of variables, which is the last that is written. */
 function isComplete(bytes: Uint8Array): boolean {
-  return /(?:^|\n)vars [^\n]*\n$/.test(latin1Text(bytes)) && "config" in parseClusterConfig(bytes);
+  // Blocks that were not written contain zeros. Those after the text are left by a file that was being extended.
+  const isWhole = /^[^\0]*\nvars [^\n\0]*\n[\n\0]*$/.test(latin1Text(bytes));
+  return isWhole && "config" in parseClusterConfig(bytes);
 }

@@ -48,6 +48,7 @@ export class Connection implements ClientLink, ClientSocketEvents {
     if (this.pendingBytes === 0) {
       if (this.socket.writeSoon?.(memory, offset, length) === true) return;
       this.node.replyBarrier.pass();
+      if (this.socketClosed) return;
       taken = this.socket.write(memory, offset, length);
       if (taken === length) return;
       if (taken < 0) taken = 0;

@@ -1,25 +1,13 @@
 import { FFIType } from "bun:ffi";
-import {
-  close,
-  closeSync,
-  fstatSync,
-  fsync,
-  fsyncSync,
-  ftruncateSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  statSync,
-  unlinkSync,
-  writeSync,
-} from "node:fs";
-import { dirname } from "node:path";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { parseUserLine } from "../acl/files.ts";
 import { latin1Text } from "../base/bytes.ts";
 import type { ConfigEnvironment } from "../config/directive.ts";
 import { failure, type Outcome, success } from "../config/directive.ts";
+import { type DiskSteps, runLater, runNow, syncNames } from "./disk-steps.ts";
 import { enterDirectory, pathBytes, workingDirectory } from "./path.ts";
 import { expandPattern } from "./path-pattern.ts";
+import { finishReplacement, replaceContent } from "./replace-file.ts";
 import { systemFunctions } from "./system-library.ts";
 
 /** Returns the runtime's table of errors. The large module is loaded only when a system call has failed. */
@@ -58,121 +46,38 @@ export function readText(path: string): Outcome<string, string> {
   }
 }
 
-/**
- * Replaces a file atomically: temporary file next to it, fsync, rename, fsync of the directory. After a crash there is
- * either the old or the new content. Returns the reason if that fails.
- */
-export function replaceFile(path: string, content: Uint8Array): string | undefined {
-  const temporary = `${path}.tmp-${process.pid}`;
+/** Runs an action on files. Returns the reason if it fails. */
+export function failureOf(action: () => void): string | undefined {
   try {
-    const file = openSync(pathBytes(temporary), "w", modeOf(path));
-    try {
-      for (let at = 0; at < content.length; ) at += writeSync(file, content, at);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
-    }
-    renameSync(pathBytes(temporary), pathBytes(path));
-    syncDirectory(dirname(path));
+    action();
     return undefined;
   } catch (reason) {
-    try {
-      unlinkSync(pathBytes(temporary));
-    } catch {
-      // The file was never created.
-    }
     return systemErrorText(reason);
   }
 }
 
-/** Returns the permissions for a file's successor: one with passwords must not become readable for more people. */
-function modeOf(path: string): number {
-  try {
-    return statSync(pathBytes(path)).mode & 0o777;
-  } catch {
-    return 0o644;
-  }
+/** Runs steps without blocking. `done` receives the reason if they fail. */
+export function inBackground(steps: DiskSteps, done: (failure: string | undefined) => void): void {
+  runLater(steps, (reason) => done(reason === undefined ? undefined : systemErrorText(reason)));
 }
 
-/**
- * Overwrites a text file in place, which works even on a full disk. First extends it to the needed length with line
- * feeds, which its readers ignore. If there is no space for them, the text stays unchanged. Throws if writing fails.
- */
-export function overwriteText(path: string, content: Uint8Array, durable: boolean): void {
-  const file = openSync(pathBytes(path), "r+");
-  try {
-    const { size } = fstatSync(file);
-    // If the new text is shorter, the rest of the old text must not follow it, even for a moment.
-    const padded = new Uint8Array(Math.max(size, content.length)).fill(0x0a);
-    for (let at = size; at < padded.length; ) {
-      at += writeSync(file, padded, at, padded.length - at, at);
-    }
-    padded.set(content);
-    for (let at = 0; at < padded.length; ) {
-      at += writeSync(file, padded, at, padded.length - at, at);
-    }
-    ftruncateSync(file, content.length);
-    if (durable) fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+/** Replaces a file atomically and durably (`replace-file.ts`). Returns the reason if that fails. */
+export function replaceFile(path: string, content: Uint8Array): string | undefined {
+  return failureOf(() => runNow(replaceContent(path, content, `.tmp-${process.pid}`)));
 }
 
-/** Makes new and renamed files in the directory durable. */
+/** Makes new and renamed files in the directory durable, as far as the file system can. Throws if that fails. */
 export function syncDirectory(path: string): void {
-  const directory = openSync(pathBytes(path), "r");
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
-  }
-}
-
-/** Does the same as `syncDirectory` without blocking. `done` receives the reason if that fails. */
-export function syncDirectoryLater(
-  path: string,
-  done: (failure: string | undefined) => void,
-): void {
-  let directory: number;
-  try {
-    directory = openSync(pathBytes(path), "r");
-  } catch (reason) {
-    done(systemErrorText(reason));
-    return;
-  }
-  fsync(directory, (reason) => {
-    closeLater(directory);
-    done(reason === null || reason === undefined ? undefined : systemErrorText(reason));
-  });
-}
-
-/**
- * Closes a file in the background. If it no longer has a name, this frees its blocks, which takes milliseconds for a
- * few hundred megabytes.
- */
-export function closeLater(descriptor: number): void {
-  close(descriptor, () => undefined);
-}
-
-/** Renames a file over another one, whose blocks are freed in the background. */
-export function renameOver(from: string, to: string): void {
-  let old: number | undefined;
-  try {
-    old = openSync(pathBytes(to), "r");
-  } catch {
-    // The file does not exist or cannot be read. In the second case `renameSync` frees its blocks at once.
-  }
-  try {
-    renameSync(pathBytes(from), pathBytes(to));
-  } finally {
-    if (old !== undefined) closeLater(old);
-  }
+  runNow(syncNames(path));
 }
 
 /** Returns the functions of the operating system that reading a configuration needs. */
 export function configEnvironment(isCommand: (name: string) => boolean): ConfigEnvironment {
   return {
-    readFile: readText,
+    readFile: (path) => {
+      const fault = failureOf(() => finishReplacement(path));
+      return fault === undefined ? readText(path) : failure(fault);
+    },
     expandPattern,
     changeDirectory: (path) => {
       try {
@@ -182,14 +87,7 @@ export function configEnvironment(isCommand: (name: string) => boolean): ConfigE
         return failure(systemErrorText(reason));
       }
     },
-    logFileFault: (path) => {
-      try {
-        closeSync(openSync(pathBytes(path), "a"));
-        return undefined;
-      } catch (reason) {
-        return systemErrorText(reason);
-      }
-    },
+    logFileFault: (path) => failureOf(() => closeSync(openSync(pathBytes(path), "a"))),
     isCommand,
     userFault: (words) => {
       const user = parseUserLine(words.slice(1), "resetchannels");

@@ -1,12 +1,13 @@
 /** The process as the operating system sees it: title, pid file, log output, signals, resource usage. */
 
-import { closeSync, openSync, readFileSync, unlinkSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { arch, release, totalmem, type } from "node:os";
 import { latin1 } from "../base/bytes.ts";
 import { processTitleBytesMax } from "../base/limits.ts";
 import type { NodeSystem, ProcessUsage } from "../node/node.ts";
 import { runAgain } from "./daemon.ts";
 import { replaceFile, systemErrorText } from "./disk.ts";
+import { withFile } from "./disk-steps.ts";
 import type { EventLoop } from "./event-loop.ts";
 import { luaModule } from "./lua-module.ts";
 import { pathBytes } from "./path.ts";
@@ -136,14 +137,6 @@ export function writePidFile(path: string): string | undefined {
   }
 }
 
-export function removeFile(path: string): void {
-  try {
-    unlinkSync(pathBytes(path));
-  } catch {
-    // The file does not exist.
-  }
-}
-
 /**
  * Returns a function that appends lines to the log file, or to standard output if `path` is empty. It never fails.
  * Texts are bytes, one per code unit.
@@ -157,9 +150,7 @@ export function logWriter(path: () => string): (line: string) => void {
         return;
       }
       // Opened for each line, so that the file may be renamed (log rotation), as with Redis.
-      const descriptor = openSync(pathBytes(file), "a");
-      writeSync(descriptor, latin1(line));
-      closeSync(descriptor);
+      withFile(file, "a", (descriptor) => writeSync(descriptor, latin1(line)));
     } catch {
       // A full disk or a closed pipe must not end the server.
     }

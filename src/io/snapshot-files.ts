@@ -1,9 +1,8 @@
 import {
+  accessSync,
   closeSync,
   constants,
   fstatSync,
-  fsync,
-  fsyncSync,
   openSync,
   readdirSync,
   readSync,
@@ -14,20 +13,17 @@ import { dirname } from "node:path";
 import { assert } from "../base/assert.ts";
 import { loadChunkBytes } from "../base/limits.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../node/persistence/files.ts";
-import {
-  closeLater,
-  renameOver,
-  syncDirectory,
-  syncDirectoryLater,
-  systemErrorText,
-} from "./disk.ts";
+import { failureOf, inBackground, systemErrorText } from "./disk.ts";
+import { closeLater, type DiskSteps, removeFile, runNow } from "./disk-steps.ts";
 import { type FileLock, loadFileLock } from "./file-lock.ts";
+import { codeOf } from "./listen.ts";
 import { absolutePath, pathBytes } from "./path.ts";
+import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./replace-file.ts";
 
 /** Names of temporary files: purpose, process ID, and a number. */
 const temporaryName = /^temp-[a-z]+-\d+\.\d+\.rdb$/;
 
-/** Snapshot files on disk. As in Redis, temporary ones are in the working directory (`dir`). */
+/** Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another disk. */
 export class DiskSnapshotFiles implements SnapshotFiles {
   private count = 0;
   private fileLock: FileLock | undefined;
@@ -35,10 +31,11 @@ export class DiskSnapshotFiles implements SnapshotFiles {
   /** `onWritten` is called with the number of bytes written for a purpose. */
   constructor(private readonly onWritten: (purpose: string, bytes: number) => void = () => {}) {}
 
-  create(purpose: string): SnapshotFile | string {
-    const path = this.temporaryPath(purpose);
+  create(purpose: string, destination: string): SnapshotFile | string {
     try {
-      const descriptor = openSync(pathBytes(path), "w+", 0o644);
+      const target = destinationOf(destination);
+      const path = this.temporaryPath(purpose, dirname(target));
+      const descriptor = createSuccessor(path, target);
       // Shows `removeAbandoned` of other processes that the file is in use.
       this.lock(descriptor);
       return new TemporaryFile(path, descriptor, (bytes) => this.onWritten(purpose, bytes));
@@ -48,14 +45,30 @@ export class DiskSnapshotFiles implements SnapshotFiles {
   }
 
   createUnnamed(purpose: string): SnapshotFile | string {
-    const path = this.temporaryPath(purpose);
+    const path = this.temporaryPath(purpose, absolutePath("."));
     try {
       const descriptor = openSync(pathBytes(path), "w+", 0o600);
-      unlinkSync(pathBytes(path));
+      removeFile(path);
       return new TemporaryFile(undefined, descriptor, (bytes) => this.onWritten(purpose, bytes));
     } catch (reason) {
       return systemErrorText(reason);
     }
+  }
+
+  /** Returns why no file can be committed as `destination`; undefined if nothing is known against it. */
+  obstacle(destination: string): string | undefined {
+    return failureOf(() => {
+      const target = destinationOf(destination);
+      const path = this.temporaryPath("check", dirname(target));
+      closeSync(createSuccessor(path, target));
+      removeFile(path);
+      try {
+        accessSync(pathBytes(target), constants.W_OK);
+      } catch (reason) {
+        // The file alone is mounted read-only. Its permissions do not matter, because it is replaced.
+        if (codeOf(reason) === "EROFS") throw reason;
+      }
+    });
   }
 
   private lock(descriptor: number): boolean {
@@ -63,30 +76,46 @@ export class DiskSnapshotFiles implements SnapshotFiles {
     return this.fileLock(descriptor);
   }
 
-  /** Deletes the temporary files of processes that were killed. Returns their names. */
-  removeAbandoned(): readonly string[] {
+  /**
+   * Deletes the temporary files of processes that were killed: in the working directory, and beside the given files.
+   * Returns their names.
+   */
+  removeAbandoned(destinations: readonly string[] = []): readonly string[] {
+    const beside = destinations.map((path) => dirname(destinationOf(path)));
+    const removed: string[] = [];
+    for (const directory of new Set([absolutePath("."), ...beside])) {
+      failureOf(() => {
+        for (const name of readdirSync(pathBytes(directory))) {
+          if (temporaryName.test(name) && this.removeUnlocked(`${directory}/${name}`)) {
+            removed.push(name);
+          }
+        }
+      });
+    }
+    return removed;
+  }
+
+  private removeUnlocked(path: string): boolean {
+    let descriptor: number | undefined;
     try {
-      const names = readdirSync(absolutePath(".")).filter((name) => temporaryName.test(name));
-      return names.filter((name) => this.removeUnlocked(name));
+      descriptor = openSync(pathBytes(path), "r");
+      if (!this.lock(descriptor)) return false;
+      unlinkSync(pathBytes(path));
+      return true;
     } catch {
-      return [];
+      return false;
+    } finally {
+      if (descriptor !== undefined) closeLater(descriptor);
     }
   }
 
-  private removeUnlocked(name: string): boolean {
-    const descriptor = openSync(name, "r");
-    const isAbandoned = this.lock(descriptor);
-    if (isAbandoned) unlinkSync(name);
-    closeLater(descriptor);
-    return isAbandoned;
-  }
-
-  private temporaryPath(purpose: string): string {
-    return absolutePath(`temp-${purpose}-${process.pid}.${++this.count}.rdb`);
+  private temporaryPath(purpose: string, directory: string): string {
+    return `${directory}/temp-${purpose}-${process.pid}.${++this.count}.rdb`;
   }
 
   open(path: string): SnapshotSource | string | undefined {
     try {
+      finishReplacement(path);
       // Without waiting, if it is a pipe.
       const descriptor = openSync(pathBytes(path), constants.O_RDONLY | constants.O_NONBLOCK);
       if (fstatSync(descriptor).isFile()) return new FileSource(descriptor);
@@ -99,11 +128,8 @@ export class DiskSnapshotFiles implements SnapshotFiles {
   }
 
   remove(path: string): void {
-    try {
-      unlinkSync(pathBytes(path));
-    } catch {
-      // The file does not exist.
-    }
+    // A link stays, so that the next file is in the same place.
+    removeFile(destinationOf(path));
   }
 }
 
@@ -132,32 +158,26 @@ class TemporaryFile implements SnapshotFile {
   }
 
   commitNow(path: string): string | undefined {
-    try {
-      fsyncSync(this.descriptor);
-      assert(this.path !== undefined, "a file without a name cannot be committed");
-      renameOver(this.path, path);
-      syncDirectory(dirname(absolutePath(path)));
-      closeLater(this.descriptor);
-      return undefined;
-    } catch (reason) {
-      this.discard();
-      return systemErrorText(reason);
-    }
+    return failureOf(() => runNow(this.commitSteps(path)));
   }
 
   commit(path: string, done: (failure: string | undefined) => void): void {
+    inBackground(this.commitSteps(path), done);
+  }
+
+  private *commitSteps(path: string): DiskSteps {
+    assert(this.path !== undefined, "a file without a name cannot be committed");
     this.committing = true;
-    fsync(this.descriptor, (reason) => {
-      const isSynced = reason === null || reason === undefined;
-      if (isSynced && !this.discarded) {
-        this.rename(path, done);
-        return;
-      }
-      const failure = isSynced ? "it was discarded" : systemErrorText(reason);
-      this.committing = false;
-      this.discard();
-      done(failure);
-    });
+    try {
+      yield this.descriptor;
+      if (this.discarded) throw new Error("it was discarded");
+      yield* moveOver(this.path, destinationOf(path));
+    } catch (reason) {
+      removeFile(this.path);
+      throw reason;
+    } finally {
+      closeLater(this.descriptor);
+    }
   }
 
   reread(): SnapshotSource {
@@ -165,28 +185,11 @@ class TemporaryFile implements SnapshotFile {
   }
 
   discard(): void {
+    if (this.discarded) return;
     this.discarded = true;
     if (this.committing) return;
-    try {
-      if (this.path !== undefined) unlinkSync(pathBytes(this.path));
-    } catch {
-      // The file does not exist.
-    }
+    if (this.path !== undefined) removeFile(this.path);
     closeLater(this.descriptor);
-  }
-
-  private rename(path: string, done: (failure: string | undefined) => void): void {
-    assert(this.path !== undefined, "a file without a name cannot be committed");
-    try {
-      renameOver(this.path, path);
-    } catch (reason) {
-      this.committing = false;
-      this.discard();
-      done(systemErrorText(reason));
-      return;
-    }
-    closeLater(this.descriptor);
-    syncDirectoryLater(dirname(absolutePath(path)), done);
   }
 }
 

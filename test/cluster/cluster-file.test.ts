@@ -51,10 +51,14 @@ function loaded(): string {
   return slotRangesText(opened.config?.nodes[0]?.slots ?? emptySlots());
 }
 
-test("small changes overwrite the file in place, large ones replace it", () => {
+test("a text that fits is written in place; a longer one replaces the file", () => {
   file.open();
   expect(file.save(withSlots(1, 3, 5, 7), true)).toBeUndefined();
+  const short = inode();
+  // The disk could have the new text with the old length.
+  expect(file.save(withSlots(1, 3, 5, 7, 9, 11), true)).toBeUndefined();
   const first = inode();
+  expect(first).not.toBe(short);
   for (const slots of [[1], [1, 3, 5, 7, 9, 11], [1, 3]]) {
     expect(file.save(withSlots(...slots), false)).toBeUndefined();
     expect(loaded()).toBe(slots.join(" "));

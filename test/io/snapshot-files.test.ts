@@ -1,6 +1,13 @@
 /** Tests why a snapshot's file could not be completed: the reason is in the server's log. */
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DiskSnapshotFiles } from "../../src/io/snapshot-files.ts";
@@ -20,7 +27,7 @@ afterEach(() => {
 });
 
 function create(): SnapshotFile {
-  const file = new DiskSnapshotFiles().create("test");
+  const file = new DiskSnapshotFiles().create("test", "dump.rdb");
   if (typeof file === "string") throw new Error(file);
   return file;
 }
@@ -29,19 +36,19 @@ function commit(file: SnapshotFile): Promise<string | undefined> {
   return new Promise((resolve) => file.commit("dump.rdb", resolve));
 }
 
-test("after a failed fsync, the file is deleted and the system's reason reported", async () => {
-  // The system cannot sync this device.
-  symlinkSync("/dev/null", `temp-test-${process.pid}.1.rdb`);
-  expect(await commit(create())).toBe("Invalid argument");
-  expect(readdirSync(directory)).toEqual([]);
-});
-
 test("a file that is discarded during fsync is deleted", async () => {
   const file = create();
   const committed = commit(file);
   file.discard();
   expect(await committed).toBe("it was discarded");
   expect(readdirSync(directory)).toEqual([]);
+});
+
+test("a link in the place of the temporary file is not followed", async () => {
+  writeFileSync("other", "text");
+  symlinkSync("other", `temp-test-${process.pid}.1.rdb`);
+  expect(await commit(create())).toBeUndefined();
+  expect(readFileSync("other", "latin1")).toBe("text");
 });
 
 test("files of processes that were killed are deleted, but none that is being written", () => {

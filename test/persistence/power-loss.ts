@@ -1,6 +1,7 @@
 /**
  * One server on a disk that loses power again and again. After each start, its data and its cluster configuration must
- * be those of a moment of their history, and not older than what was promised.
+ * be those of a moment of their history, and not older than what was promised. On half of the disks, syncs fail
+ * now and then, and sometimes only the process ends.
  */
 import { Prng } from "../../src/base/prng.ts";
 import { NodeFlag } from "../../src/cluster/bus/message.ts";
@@ -36,7 +37,6 @@ interface Write {
 export class PowerLossRun {
   readonly disk: VolatileDisk;
   readonly log: string[] = [];
-  writeCount = 0;
   private readonly random: Prng;
   private readonly time = new SimulatedTime();
   private mode: Mode;
@@ -49,13 +49,20 @@ export class PowerLossRun {
   /** `currentEpoch` of the cluster configuration, and the last one that was saved durably. */
   private epoch = 0;
   private durableEpoch = 0;
+  private readonly isFaulty: boolean;
+  /** Since when the server has refused writes because of a failed sync. */
+  private lostSinceMs: number | undefined;
 
-  constructor(seed: number) {
+  constructor(
+    seed: number,
+    private readonly onWrite: () => void,
+  ) {
     this.random = new Prng(seed);
     this.disk = new VolatileDisk(this.random, (action) =>
       this.time.after(this.random.below(20), action),
     );
     this.mode = this.random.pick<Mode>(["always", "everysec", "rdb"]);
+    this.isFaulty = seed % 2 === 1;
   }
 
   run(): void {
@@ -81,7 +88,9 @@ export class PowerLossRun {
     const { random, disk, time } = this;
     // Many lives end while the data is loaded, or in the middle of several changes to files.
     const isShort = random.chance(0.4);
-    disk.turnOn(random.below(isShort ? 50 : 5000));
+    disk.turnOn(random.below(isShort ? 80 : 5000), this.isFaulty && random.chance(0.3));
+    disk.failingSyncs = 0;
+    this.lostSinceMs = undefined;
     this.earlierWrites = this.writes.length;
     time.clear();
     time.after(0, () => this.start());
@@ -131,8 +140,8 @@ export class PowerLossRun {
     if (epoch < this.durableEpoch || epoch > this.epoch) {
       throw new Error(`epoch ${epoch}, not ${this.durableEpoch} to ${this.epoch}`);
     }
-    this.durableEpoch = epoch;
     this.epoch = epoch;
+    if (!this.isFaulty) this.durableEpoch = epoch;
     return file;
   }
 
@@ -146,49 +155,62 @@ export class PowerLossRun {
     const durable = this.random.chance(0.3);
     const failure = file.save({ nodes, currentEpoch: ++this.epoch, lastVoteEpoch: 0 }, durable);
     if (this.disk.isOff) return;
-    if (failure !== undefined) throw new Error(failure);
-    if (durable) this.durableEpoch = this.epoch;
+    if (failure !== undefined && !this.isFaulty) throw new Error(failure);
+    if (durable && failure === undefined) this.durableEpoch = this.epoch;
   }
 
   // The client.
 
   private use({ node, services }: SimulatedServer, file: ClusterFile): void {
     const { time, random } = this;
-    const call = connectClient(node, () => this.disk.isOff);
+    const connect = (): Call => connectClient(node, () => this.disk.isOff);
+    let call = connect();
     const names = Array.from({ length: keyCount }, (_, key) => `key:${key}`);
     call(["MGET", ...names], (reply) => this.checkData(reply as (string | null)[]));
     const act = (): void => {
       time.after(random.below(30), act);
+      if (this.isFaulty && random.chance(0.01)) this.disk.failingSyncs = 1 + random.below(3);
+      if (!services.appendOnly.isLost) this.lostSinceMs = undefined;
+      else this.lostSinceMs ??= time.nowMs;
+      // As an import of slots does. Then syncs in the background overlap with those for replies.
+      if (random.chance(0.1)) services.appendOnly.requestSync();
       file.syncLater();
       if (random.chance(0.05)) this.saveCluster(file);
       // Without an append-only file, it would leave a base file that a later start prefers to the RDB file.
       const mayRewrite = this.mode !== "rdb" && random.chance(0.01);
       if (mayRewrite) call(["BGREWRITEAOF"]);
       if (random.chance(0.01)) this.saveData(call, services);
-      for (let count = random.below(4); count > 0; count--) this.write(call);
+      for (let count = random.below(4); count > 0; count--) {
+        // A client whose write cannot be synced is disconnected.
+        if (!this.write(call)) call = connect();
+      }
     };
     act();
   }
 
-  private write(call: Call): void {
+  /** Returns false if there was no reply. */
+  private write(call: Call): boolean {
     const { random, writes } = this;
     const keys = Array.from({ length: random.pick([1, 1, 3]) }, () => random.below(keyCount));
     const write: Write = { keys };
     const number = writes.push(write);
-    this.writeCount++;
+    this.onWrite();
     const isLarge = random.chance(0.1);
     const value = `${number}:${"x".repeat(random.below(isLarge ? valueBytesMax : 50))}`;
+    let hasReply = false;
     const answer = (reply: Reply): void => {
-      if (reply instanceof Error) throw reply;
-      write.answeredMs = this.time.nowMs;
+      hasReply = true;
+      if (!(reply instanceof Error)) write.answeredMs = this.time.nowMs;
+      else if (this.isFaulty && /^(?:MISCONF|EXECABORT)/.test(reply.message)) write.keys = [];
+      else throw reply;
     };
-    if (keys.length === 1) {
-      call(["SET", `key:${keys[0]}`, value], answer);
-      return;
+    if (keys.length === 1) call(["SET", `key:${keys[0]}`, value], answer);
+    else {
+      call(["MULTI"]);
+      for (const key of keys) call(["SET", `key:${key}`, value]);
+      call(["EXEC"], answer);
     }
-    call(["MULTI"]);
-    for (const key of keys) call(["SET", `key:${key}`, value]);
-    call(["EXEC"], answer);
+    return hasReply;
   }
 
   private saveData(call: Call, { persistence }: DataServices): void {
@@ -213,7 +235,8 @@ export class PowerLossRun {
   /** Returns the number of writes that must survive because of the append-only file. */
   private countPromised(): number {
     if (this.mode === "rdb") return 0;
-    const untilMs = this.time.nowMs - (this.mode === "always" ? 0 : unsyncedMsMax);
+    const syncedMs = (this.lostSinceMs ?? this.time.nowMs) - unsyncedMsMax;
+    const untilMs = this.mode === "always" ? this.time.nowMs : syncedMs;
     const isPromised = ({ answeredMs }: Write, index: number): boolean =>
       index >= this.earlierWrites && answeredMs !== undefined && answeredMs <= untilMs;
     return this.writes.findLastIndex(isPromised) + 1;
@@ -235,6 +258,7 @@ export class PowerLossRun {
       throw new Error(`write ${durableWrites} is lost, the last one is ${last}`);
     }
     for (const write of writes.slice(last)) write.keys = [];
-    this.durableWrites = last;
+    // Otherwise the data may have come from the system's cache.
+    if (!this.isFaulty) this.durableWrites = last;
   }
 }

@@ -12,3 +12,26 @@ mock.module("../../src/io/file-lock.ts", () => ({ loadFileLock: () => () => true
 export function useDisk(next: VolatileDisk): void {
   disk = next;
 }
+
+/**
+ * Runs a simulation for each seed of the program's arguments: the first seed, and their number, which is returned. If
+ * one fails, prints why and ends the process.
+ */
+export function runSeeds<Run extends { readonly disk: VolatileDisk; run(): void }>(
+  create: (seed: number) => Run,
+  describe: (run: Run) => string,
+): number {
+  const [first = 0, count = 1] = process.argv.slice(2).map(Number);
+  for (let seed = first; seed < first + count; seed++) {
+    const run = create(seed);
+    useDisk(run.disk);
+    try {
+      run.run();
+    } catch (reason) {
+      const { stack } = reason as Error;
+      process.stdout.write(`seed ${seed}: ${stack}\n${describe(run)}\n${run.disk.listing}\n`);
+      process.exit(1);
+    }
+  }
+  return count;
+}

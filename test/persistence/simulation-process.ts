@@ -17,6 +17,16 @@ export function losePower(firstSeed: number, count: number): Promise<string> {
   return run("power-loss-run.ts", firstSeed, count);
 }
 
+/** Interrupts the saving of single files on a number of disks. */
+export function interruptSaves(firstSeed: number, count: number): Promise<string> {
+  return run("interrupted-saves-run.ts", firstSeed, count);
+}
+
+/** Runs the chosen cases of syncs that fail. */
+export function failSyncs(): Promise<string> {
+  return run("append-file-run.ts", 0, 2);
+}
+
 /** Loads append-only files with a number of random damages. */
 export function loadDamaged(seed: number, count: number): Promise<string> {
   return run("aof-damage-run.ts", seed, count);

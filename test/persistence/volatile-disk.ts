@@ -8,13 +8,15 @@
  *     already have its full length, with zeros in the place of the rest
  *   - of the later changes to a directory (new, renamed and deleted names), the first ones
  *
+ * With `reorders`, blocks and lengths reach the disk in any order instead.
+ *
  * Nothing connects a file's data with its name, or one directory with another: each needs its own fsync.
  */
 import { Prng } from "../../src/base/prng.ts";
+import { blockBytes, StoredFile } from "./stored-file.ts";
 
 export const root = "/volatile";
 
-const blockBytes = 4096;
 /** Descriptors of real files are smaller. */
 const firstDescriptor = 1_000_000;
 
@@ -24,86 +26,8 @@ interface Stats {
   readonly size: number;
   readonly ino: number;
   isFile(): boolean;
-}
-
-/** Bytes that grow. */
-class Content {
-  private buffer = Buffer.alloc(256);
-  length = 0;
-
-  get bytes(): Buffer {
-    return this.buffer.subarray(0, this.length);
-  }
-
-  write(at: number, bytes: Uint8Array): void {
-    const end = at + bytes.length;
-    if (end > this.buffer.length) {
-      const larger = Buffer.alloc(2 * end);
-      larger.set(this.bytes);
-      this.buffer = larger;
-    }
-    this.buffer.set(bytes, at);
-    this.length = Math.max(this.length, end);
-  }
-
-  resize(length: number): void {
-    if (length > this.length) this.write(this.length, Buffer.alloc(length - this.length));
-    this.buffer.fill(0, length, this.length);
-    this.length = length;
-  }
-}
-
-type DataChange = { readonly at: number; readonly bytes: Uint8Array } | { readonly size: number };
-
-function applyChange(content: Content, change: DataChange): void {
-  if ("size" in change) content.resize(change.size);
-  else content.write(change.at, change.bytes);
-}
-
-class StoredFile {
-  readonly current = new Content();
-  private readonly synced = new Content();
-  /** Changes since the last sync. */
-  private changes: DataChange[] = [];
-
-  constructor(readonly number: number) {}
-
-  change(change: DataChange): void {
-    applyChange(this.current, change);
-    this.changes.push(change);
-  }
-
-  /** Begins a sync. The returned function completes it; later changes are not part of it. */
-  beginSync(): () => void {
-    const changes = [...this.changes];
-    return () => {
-      // Another sync may have ended meanwhile.
-      for (const change of changes) {
-        if (this.changes[0] !== change) continue;
-        applyChange(this.synced, change);
-        this.changes.shift();
-      }
-    };
-  }
-
-  losePower(random: Prng): void {
-    const { synced, changes, current } = this;
-    const keptCount = random.below(changes.length + 1);
-    for (const change of changes.slice(0, keptCount)) applyChange(synced, change);
-    const next = changes[keptCount];
-    if (next !== undefined && "at" in next) {
-      const blocks = random.below(Math.ceil(next.bytes.length / blockBytes) + 1);
-      const end = Math.floor(next.at / blockBytes + blocks) * blockBytes;
-      const kept = next.bytes.subarray(0, Math.max(0, end - next.at));
-      // A block that is overwritten has either the old or the new content.
-      if (kept.length > 0) synced.write(next.at, kept);
-    }
-    const isExtended = current.length > synced.length && random.chance(0.2);
-    if (isExtended) synced.resize(current.length);
-    this.changes = [];
-    current.resize(0);
-    current.write(0, synced.bytes);
-  }
+  isDirectory(): boolean;
+  isSymbolicLink(): boolean;
 }
 
 type Names = Map<string, StoredFile | "directory">;
@@ -117,7 +41,8 @@ interface NameChange {
 interface OpenFile {
   readonly file: StoredFile | undefined;
   readonly path: string;
-  readonly appends: boolean;
+  /** The errors of the file that a sync of this descriptor has reported, or that are older than it. */
+  seenErrors: number;
 }
 
 export class VolatileDisk {
@@ -131,6 +56,15 @@ export class VolatileDisk {
   private callsLeft = Number.POSITIVE_INFINITY;
   /** True after the power was lost. */
   isOff = false;
+  reorders = false;
+  /** If true, no file gets another block. */
+  isFull = false;
+  /** Files that are mounted: they cannot be replaced, and have no second name. */
+  readonly mountPoints = new Set<string>();
+  /** Number of the next syncs that fail. */
+  failingSyncs = 0;
+  /** If true, only the process ends, and the system's cache stays. */
+  private keepsPower = false;
 
   /** `later` runs an action after the time that the disk needs. */
   constructor(
@@ -168,7 +102,8 @@ export class VolatileDisk {
   }
 
   /** Switches the disk on. It loses power before the given number of calls is complete. */
-  turnOn(callsLeft: number): void {
+  turnOn(callsLeft: number, keepsPower = false): void {
+    this.keepsPower = keepsPower;
     this.isOff = false;
     this.callsLeft = callsLeft;
   }
@@ -182,17 +117,22 @@ export class VolatileDisk {
   losePower(): void {
     const { random, syncedNames, names } = this;
     this.isOff = true;
+    this.open = new Map();
+    if (this.keepsPower) return;
     for (const [path, entry] of new Map([...names, ...syncedNames])) {
       if (entry === "directory") this.commitNames(path, random.below(this.nameChanges.length + 1));
     }
     this.nameChanges = [];
-    this.open = new Map();
     names.clear();
     for (const [path, entry] of syncedNames) {
       if (path === root || syncedNames.has(parentOf(path))) names.set(path, entry);
       else syncedNames.delete(path);
     }
-    for (const file of new Set(names.values())) if (file !== "directory") file.losePower(random);
+    for (const file of new Set(names.values())) {
+      if (file === "directory") continue;
+      if (this.reorders) file.losePowerInAnyOrder(random);
+      else file.losePower(random);
+    }
   }
 
   // Names.
@@ -236,10 +176,18 @@ export class VolatileDisk {
 
   private rename(from: string, to: string): void {
     const file = this.find(from);
+    if (this.mountPoints.has(to)) throw systemError("EBUSY");
     this.changeNames([from, to], (names) => {
       if (names.get(from) === file) names.delete(from);
       names.set(to, file);
     });
+  }
+
+  private link(from: string, to: string): void {
+    const file = this.find(from);
+    if (this.mountPoints.has(from)) throw systemError("EXDEV");
+    if (this.names.has(to)) throw systemError("EEXIST");
+    this.changeNames([to], (names) => names.set(to, file));
   }
 
   // Open files.
@@ -251,12 +199,12 @@ export class VolatileDisk {
       file = this.createFile(path);
     } else if (file === "directory") {
       if (flags !== "r") throw systemError("EISDIR");
-    } else if (flags.startsWith("w") && file.current.length > 0) file.change({ size: 0 });
-    const appends = flags.startsWith("a");
+    } else if (flags.includes("x")) throw systemError("EEXIST");
+    else if (flags.startsWith("w") && file.current.length > 0) file.change({ size: 0 });
     this.open.set(++this.descriptors, {
       file: file === "directory" ? undefined : file,
       path,
-      appends,
+      seenErrors: file === "directory" ? 0 : file.errors,
     });
     return this.descriptors;
   }
@@ -267,22 +215,40 @@ export class VolatileDisk {
     return file;
   }
 
-  private beginSync(descriptor: number): () => void {
+  /** Begins a sync. The returned function completes it, and returns its error. */
+  private beginSync(descriptor: number): () => Error | null {
     const opened = this.open.get(descriptor);
     if (opened === undefined) throw systemError("EBADF");
-    if (opened.file !== undefined) return opened.file.beginSync();
-    const { path } = opened;
-    const last = this.nameChanges.at(-1);
-    return () =>
-      this.commitNames(path, last === undefined ? 0 : this.nameChanges.indexOf(last) + 1);
+    const { file, path } = opened;
+    const fails = this.failingSyncs > 0;
+    if (fails) this.failingSyncs--;
+    if (file === undefined) {
+      const last = this.nameChanges.at(-1);
+      return () => {
+        if (fails) return systemError("EIO");
+        this.commitNames(path, last === undefined ? 0 : this.nameChanges.indexOf(last) + 1);
+        return null;
+      };
+    }
+    if (fails) file.dropChanges();
+    // Each descriptor reports an error once, to the sync that asks first.
+    const error = opened.seenErrors < file.errors ? systemError("EIO") : null;
+    opened.seenErrors = file.errors;
+    const complete = file.beginSync();
+    return () => {
+      complete();
+      return error;
+    };
+  }
+
+  private syncNow(descriptor: number): void {
+    const error = this.beginSync(descriptor)();
+    if (error !== null) throw error;
   }
 
   private syncLater(descriptor: number, done: Callback): void {
     const complete = this.beginSync(descriptor);
-    this.later(() => {
-      complete();
-      done(null);
-    });
+    this.later(() => done(complete()));
   }
 
   private write(
@@ -294,8 +260,12 @@ export class VolatileDisk {
   ): number {
     const file = this.fileOf(descriptor);
     const at = position ?? file.current.length;
-    // The system may take less than it is given.
-    const taken = this.random.chance(0.05) ? 1 + this.random.below(length) : length;
+    const room = this.isFull ? blockEnd(file.current.length) - at : length;
+    if (room <= 0 && length > 0) throw systemError("ENOSPC");
+    // The system may take less than it is given, but not a part of a block that it overwrites.
+    const part = this.random.chance(0.05) ? 1 + this.random.below(length) : length;
+    const isAppended = at >= file.current.length && !this.reorders;
+    const taken = Math.min(isAppended ? part : blockEnd(at + part) - at, length, room);
     if (taken > 0) file.change({ at, bytes: bytes.slice(offset, offset + taken) });
     return taken;
   }
@@ -313,9 +283,19 @@ export class VolatileDisk {
   }
 
   private statOf(file: StoredFile | "directory"): Stats {
-    return file === "directory"
-      ? { size: 0, ino: 0, isFile: () => false }
-      : { size: file.current.length, ino: file.number, isFile: () => true };
+    const isFile = file !== "directory";
+    return {
+      size: isFile ? file.current.length : 0,
+      ino: isFile ? file.number : 0,
+      isFile: () => isFile,
+      isDirectory: () => !isFile,
+      isSymbolicLink: () => false,
+    };
+  }
+
+  private stat(path: string, options?: { readonly throwIfNoEntry?: boolean }): Stats | undefined {
+    if (options?.throwIfNoEntry === false && !this.names.has(path)) return undefined;
+    return this.statOf(this.find(path));
   }
 
   /** What the functions of `node:fs` do on this disk. */
@@ -336,25 +316,22 @@ export class VolatileDisk {
     readSync: (...args: Parameters<VolatileDisk["read"]>) => this.read(...args),
     readFileSync: (path: string) => Buffer.from((this.find(path) as StoredFile).current.bytes),
     ftruncateSync: (descriptor: number, size: number) => this.fileOf(descriptor).change({ size }),
-    fsyncSync: (descriptor: number) => this.beginSync(descriptor)(),
-    fdatasyncSync: (descriptor: number) => this.beginSync(descriptor)(),
+    fsyncSync: (descriptor: number) => this.syncNow(descriptor),
+    fdatasyncSync: (descriptor: number) => this.syncNow(descriptor),
     fsync: (descriptor: number, done: Callback) => this.syncLater(descriptor, done),
     fdatasync: (descriptor: number, done: Callback) => this.syncLater(descriptor, done),
     fstatSync: (descriptor: number) => this.statOf(this.fileOf(descriptor)),
-    statSync: (path: string) => this.statOf(this.find(path)),
+    statSync: (...args: Parameters<VolatileDisk["stat"]>) => this.stat(...args),
+    lstatSync: (...args: Parameters<VolatileDisk["stat"]>) => this.stat(...args),
+    accessSync: (path: string) => void this.find(path),
+    // Files have no owners here.
+    fchownSync: () => undefined,
+    fchmodSync: () => undefined,
+    linkSync: (from: string, to: string) => this.link(from, to),
+    rmdirSync: (path: string) => this.unlink(path),
     existsSync: (path: string) => this.names.has(path),
     mkdirSync: (path: string) => this.changeNames([path], (names) => names.set(path, "directory")),
     renameSync: (from: string, to: string) => this.rename(from, to),
-    rename: (from: string, to: string, done: Callback) =>
-      this.later(() => {
-        let failure: Error | null = null;
-        try {
-          this.rename(from, to);
-        } catch (reason) {
-          failure = reason as Error;
-        }
-        done(failure);
-      }),
     unlinkSync: (path: string) => this.unlink(path),
   };
 }
@@ -399,6 +376,10 @@ export function fileFunctions(
 /** Relative paths are below `root`. */
 function absolute(path: string): string {
   return path.startsWith("/") ? path : `${root}/${path.replace(/^\.\//, "")}`;
+}
+
+function blockEnd(position: number): number {
+  return Math.ceil(position / blockBytes) * blockBytes;
 }
 
 function parentOf(path: string): string {

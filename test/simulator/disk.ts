@@ -89,6 +89,10 @@ export class Disk implements AppendFiles, SnapshotFiles {
     this.later(() => done(this.replaceNow(path, text)));
   }
 
+  syncAll(paths: readonly string[]): undefined {
+    for (const path of paths) this.files.get(path)?.syncNow();
+  }
+
   rename(from: string, to: string): undefined {
     this.files.set(to, this.openAppend(from, false));
     this.remove(from);

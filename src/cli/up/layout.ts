@@ -2,11 +2,12 @@
  * The directory of an `atoll up` cluster. `atoll-up.json` describes the cluster. Each node has a directory with its
  * port as the name, which contains `redis.conf`, `nodes.conf`, `atoll.log` and `atoll.pid`.
  */
-
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { cleanText } from "../../base/saved-text.ts";
 import { quote, splitArguments } from "../../config/quoting.ts";
+import { runNow } from "../../io/disk-steps.ts";
+import { replaceContent } from "../../io/replace-file.ts";
 import type { NodePlace } from "./node.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
 import { clientOptions, tlsDirectives, writeCertificates } from "./tls.ts";
@@ -173,8 +174,7 @@ export function saveRecord(directory: string, layout: Layout): void {
 
 /** Writes a file completely or not at all, so that it is readable after a crash. */
 function writeAtomically(path: string, text: string): void {
-  writeFileSync(`${path}.tmp`, text, "latin1");
-  renameSync(`${path}.tmp`, path);
+  runNow(replaceContent(latin1(path), Buffer.from(text, "latin1"), ".tmp"));
 }
 
 /** Deletes the nodes' files of a cluster that was never completed and therefore has no data. */

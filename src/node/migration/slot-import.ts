@@ -87,6 +87,7 @@ export class SlotImport {
     ) {
       this.fail(tooLarge);
     }
+    if (!appendOnly.facts.lastWriteOk) this.fail("The append-only file cannot be written");
     if (hasEnded(this.job)) return;
     const offset = replication.updateOffset();
     if (this.job.state === "streaming") {

@@ -13,7 +13,7 @@ import {
   parseManifest,
 } from "../../persistence/manifest.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
-import type { SnapshotFiles } from "./files.ts";
+import type { SnapshotFiles, SnapshotSource } from "./files.ts";
 
 /** Lines for the log that say why something failed; undefined if it did not. */
 export type Fault = readonly string[] | undefined;
@@ -78,9 +78,7 @@ export class AofDirectory {
       this.manifest = emptyManifest;
       return undefined;
     }
-    const text = latin1Text(source.read(0, source.length));
-    source.close();
-    const manifest = parseManifest(text);
+    const manifest = parseManifest(wholeText(source));
     if ("reason" in manifest) {
       const { line } = manifest;
       return [
@@ -136,9 +134,21 @@ export class AofDirectory {
   saveNow(manifest: AofManifest): string | undefined {
     const text = formatManifest(manifest);
     const failure = this.modules.appendFiles.replaceNow(this.manifestPath, text);
-    if (failure !== undefined) return `Can't write the AOF manifest file: ${failure}`;
-    this.manifest = manifest;
-    return undefined;
+    if (failure === undefined || this.hasManifest(text)) this.manifest = manifest;
+    return failure && `Can't write the AOF manifest file: ${failure}`;
+  }
+
+  /**
+   * Returns true if the file has this text although saving it has failed: only the sync of the directory has. After a
+   * power failure either manifest may be there, so the files of both must be kept, and their names not used again.
+   */
+  private hasManifest(text: string): boolean {
+    const source = this.modules.files.open(this.manifestPath);
+    try {
+      return typeof source === "object" && wholeText(source) === text;
+    } catch {
+      return false;
+    }
   }
 
   /**
@@ -152,11 +162,12 @@ export class AofDirectory {
     this.saves.push(() => {
       const changed = change(this.manifest);
       const manifest = this.keepsHistory ? changed : { ...changed, history: [] };
-      this.modules.appendFiles.replace(this.manifestPath, formatManifest(manifest), (failure) => {
+      const text = formatManifest(manifest);
+      this.modules.appendFiles.replace(this.manifestPath, text, (failure) => {
         if (failure === undefined) {
           this.manifest = manifest;
           if (manifest !== changed) this.remove(changed.history, "history");
-        }
+        } else if (this.hasManifest(text)) this.manifest = changed;
         done(failure === undefined ? undefined : `Can't write the AOF manifest file: ${failure}`);
         // Not before `done`, which may save again: that save must wait for its turn here.
         this.saves.shift();
@@ -164,6 +175,35 @@ export class AofDirectory {
       });
     });
     if (this.saves.length === 1) this.saves[0]?.();
+  }
+
+  private get lostPath(): string {
+    return `${this.path}/${this.fileName}.lost`;
+  }
+
+  /**
+   * Makes sure that the files that were loaded are on disk: a process that was killed, or a copy of a backup, may have
+   * left them in the system's cache. Returns why they cannot be continued.
+   */
+  settle(): string | undefined {
+    const { appendFiles } = this.modules;
+    if (appendFiles.exists(this.lostPath)) return "writing it has failed before";
+    const { base, increments } = this.manifest;
+    const entries = base === undefined ? increments : [base, ...increments];
+    return appendFiles.syncAll([this.manifestPath, ...entries.map((entry) => this.pathOf(entry))]);
+  }
+
+  /**
+   * Tells the next process that it must not continue the files. The mark need not be durable: after a restart of the
+   * machine, the files are read from the disk.
+   */
+  markLost(): void {
+    const file = this.modules.appendFiles.openAppend(this.lostPath, false);
+    if (typeof file !== "string") file.close();
+  }
+
+  unmarkLost(): void {
+    this.modules.appendFiles.remove(this.lostPath);
   }
 
   /** Creates the directory if there is none. Returns the reason if that fails. */
@@ -215,5 +255,13 @@ export class AofDirectory {
       log.notice(`Removing the ${kind} file ${entry.name} in the background`);
       appendFiles.remove(this.pathOf(entry));
     }
+  }
+}
+
+function wholeText(source: SnapshotSource): string {
+  try {
+    return latin1Text(source.read(0, source.length));
+  } finally {
+    source.close();
   }
 }

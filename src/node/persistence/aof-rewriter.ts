@@ -2,6 +2,7 @@ import {
   aofRewriteFailuresMax,
   aofRewriteRetryMs,
   aofRewriteRetryMsMax,
+  saveRetryDelayMs,
 } from "../../base/limits.ts";
 import {
   type AofFileEntry,
@@ -37,6 +38,8 @@ export interface RewrittenLog {
   readonly isOn: boolean;
   /** True while the files of the manifest belong to older data, and nothing is written to them. */
   readonly isOutdated: boolean;
+  /** True while writes are refused until a rewrite is complete. */
+  readonly isLost: boolean;
   readonly currentBytes: number;
   /** Continues the log in this file, from this moment on. */
   continueIn(file: AppendFile): void;
@@ -57,7 +60,8 @@ export interface RewrittenLog {
 export class AofRewriter {
   /** A rewrite that BGREWRITEAOF has asked for begins when the running snapshot has ended. */
   scheduled = false;
-  lastOk = true;
+  /** Why the last rewrite has failed; undefined if it has not. */
+  lastFailure: string | undefined;
   lastSeconds = -1;
   count = 0;
   /** Rewrites that have failed since the last successful one. */
@@ -67,6 +71,8 @@ export class AofRewriter {
   /** Memory that the data used then. */
   private rewrittenMemory = 0;
   private retryAtMs = 0;
+  /** The same for a lost log. Clients wait for its rewrite, so the time does not grow. */
+  private renewAtMs = 0;
   private current: Rewrite | undefined;
 
   constructor(
@@ -101,7 +107,8 @@ export class AofRewriter {
 
   cron(nowMs: number): void {
     if (this.current !== undefined || !this.mayStart()) return;
-    if (this.scheduled || (nowMs >= this.retryAtMs && this.isDue())) this.begin();
+    const earliestMs = this.log.isLost ? this.renewAtMs : this.retryAtMs;
+    if (this.scheduled || (nowMs >= earliestMs && this.isDue())) this.begin();
   }
 
   private mayStart(): boolean {
@@ -142,6 +149,7 @@ export class AofRewriter {
     const { directory, blockSnapshots } = this.modules;
     this.scheduled = false;
     this.count++;
+    if (log.isLost) this.renewAtMs = node.modules.clock.steadyMs() + saveRetryDelayMs;
     const fault = directory.read();
     const next = fault?.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {
@@ -186,13 +194,13 @@ export class AofRewriter {
       node.log.notice(`Creating AOF incr file ${rewrite.firstKept?.name} on background rewrite`);
       this.log.continueIn(next);
     }
-    const file = modules.files.create("rewriteaof");
+    const path = modules.directory.pathOf(rewrite.base);
+    const file = modules.files.create("rewriteaof", path);
     if (typeof file === "string") {
       this.end(`Opening the temp file for AOF rewrite: ${file}`);
       return;
     }
     rewrite.file = file;
-    const path = modules.directory.pathOf(rewrite.base);
     const { header, form } = baseStart(node, rewrite.format);
     const sink: SnapshotSink = {
       ready: true,
@@ -232,6 +240,42 @@ export class AofRewriter {
     );
   }
 
+  /**
+   * Rewrites a log to which nothing is being written. Blocks. Returns the new incremental file; undefined if that fails.
+   */
+  rewriteNow(): AppendFile | undefined {
+    const { directory } = this.modules;
+    const next = directory.isSaving ? "the manifest is being written" : directory.createIncrement();
+    if (typeof next === "string") {
+      this.noteFailure(next);
+      return undefined;
+    }
+    const format = baseFormat(this.node);
+    const base = nextBase(directory.manifest, directory.fileName, format);
+    const bytes = this.writeBaseNow(base, format);
+    const manifest = withBase(withIncrement(directory.manifest, next.entry), base, next.entry);
+    const failure = typeof bytes === "string" ? bytes : directory.saveNow(manifest);
+    if (failure === undefined) {
+      this.noteSize(bytes as number);
+      return next.file;
+    }
+    next.file.close();
+    this.noteFailure(failure);
+    return undefined;
+  }
+
+  /** Writes the data set to a base file. Blocks. Returns its length, or the reason if that fails. */
+  writeBaseNow(base: AofFileEntry, format: BaseFormat): number | string {
+    const { files, snapshots, directory } = this.modules;
+    const path = directory.pathOf(base);
+    const file = files.create("rewriteaof", path);
+    const refusal = (reason: string): string =>
+      `Can't create the AOF base file ${base.name}: ${reason}`;
+    if (typeof file === "string") return refusal(file);
+    const failure = snapshots.saveNow(file, path, baseStart(this.node, format));
+    return failure === undefined ? file.length : refusal(failure);
+  }
+
   private end(failure: string | undefined): void {
     const { node, modules } = this;
     this.lastSeconds = this.currentSeconds;
@@ -242,7 +286,7 @@ export class AofRewriter {
       this.log.onFailed();
       return;
     }
-    this.lastOk = true;
+    this.lastFailure = undefined;
     this.failures = 0;
     this.retryAtMs = 0;
     node.log.notice("Background AOF rewrite terminated with success");
@@ -258,12 +302,12 @@ export class AofRewriter {
   }
 
   private noteFailure(reason: string): void {
-    this.lastOk = false;
+    this.lastFailure = reason;
     this.failures++;
     const { log, modules } = this.node;
     log.warning(`Background AOF rewrite failed: ${reason}`);
     const excess = this.failures - aofRewriteFailuresMax;
-    if (excess < 0) return;
+    if (excess < 0 || this.log.isLost) return;
     const delayMs = Math.min(aofRewriteRetryMs * 2 ** excess, aofRewriteRetryMsMax);
     this.retryAtMs = modules.clock.steadyMs() + delayMs;
     log.warning(

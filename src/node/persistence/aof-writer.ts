@@ -4,6 +4,9 @@ import type { AppendFile } from "./append-files.ts";
 /** `appendfsync` */
 export type SyncPolicy = "always" | "everysec" | "no";
 
+/** A sync has failed, or more writes have waited for a full disk than may be held. */
+export type Loss = "sync" | "overflow";
+
 export interface AofWriterHost {
   readonly policy: SyncPolicy;
   /** False while `no-appendfsync-on-rewrite` forbids it. */
@@ -15,11 +18,11 @@ export interface AofWriterHost {
   onWritten(bytes: number, tookMs: number, isSyncing: boolean): void;
   /** Called when everything up to this offset is on disk. `waitedMs`: how long this process waited for that. */
   onSynced(offset: number, waitedMs: number): void;
-  /** Called when writing or syncing fails for the first time. */
+  /** Called when writing fails for the first time. */
   onFailure(reason: string): void;
   onRecovered(): void;
-  /** Called when more writes wait for a full disk than may be held. They are lost: the file must be rewritten. */
-  onLost(): void;
+  /** Called once, when the file is lost: it lacks writes, and must be rewritten. */
+  onLost(cause: Loss, reason: string): void;
   /** Called when bytes had to be written although the disk was still busy with a sync (`aof_delayed_fsync`). */
   onDelayed(): void;
 }
@@ -31,6 +34,9 @@ export interface AofWriterHost {
  * seconds (flushAppendOnlyFile in Redis's aof.c). They are also held after an error, until the disk accepts them.
  *
  *   append -> `held` -> `file` (system's cache) -> disk
+ *
+ * A failed sync is never repeated. Linux has dropped the pages that it could not write, and the next sync would succeed
+ * without them. The writer is lost then: it writes nothing more, and reports nothing as durable.
  */
 export class AofWriter {
   private held: Uint8Array[] = [];
@@ -39,9 +45,14 @@ export class AofWriter {
   /** The previous file, until it is durable: nothing may be written to the next one before. */
   private previous: AppendFile | undefined;
   private isSyncing = false;
-  private unsynced = false;
+  /** Counts the changes that need a sync, and those of them that are on disk. */
+  private changes = 0;
+  private syncedChanges = 0;
   private lastSyncMs: number;
-  private failed = false;
+  /** Why the disk does not accept what is held. */
+  private writeFailure: string | undefined;
+  private lost = false;
+  private closed = false;
 
   constructor(
     private file: AppendFile,
@@ -63,30 +74,28 @@ export class AofWriter {
     return this.isSyncing;
   }
 
-  /** True if something written is not durable yet. */
+  /** True if something that was appended is not on disk yet, even if its sync has begun. */
   get isDirty(): boolean {
-    return this.unsynced || this.heldBytes > 0;
-  }
-
-  /** True if everything that was appended is on disk. */
-  get isDurable(): boolean {
-    return !this.isDirty && !this.isSyncing && this.previous === undefined;
+    return this.syncedChanges < this.changes || this.heldBytes > 0 || this.lost;
   }
 
   /** True after an error, until the disk has accepted everything. */
   get hasFailed(): boolean {
-    return this.failed;
+    return this.writeFailure !== undefined || this.lost;
+  }
+
+  get isLost(): boolean {
+    return this.lost;
   }
 
   /** Appends whole commands. The bytes are valid only during the call. */
   append(bytes: Uint8Array): void {
+    if (this.lost) return;
     const mustWait = this.isSyncing && this.host.policy !== "no";
     if (mustWait || this.previous !== undefined || this.heldBytes > 0) this.hold(bytes);
     else if (!this.write(bytes)) this.hold(bytes);
-    if (this.heldBytes <= aofHeldBytesMax || (!this.failed && this.writeHeld())) return;
-    this.held = [];
-    this.heldBytes = 0;
-    this.host.onLost();
+    if (this.heldBytes <= aofHeldBytesMax || (!this.hasFailed && this.writeHeld())) return;
+    this.lose("overflow", this.writeFailure ?? "");
   }
 
   private hold(bytes: Uint8Array): void {
@@ -104,18 +113,15 @@ export class AofWriter {
       return false;
     }
     this.host.onWritten(bytes.length, this.host.monotonicMs() - startedMs, this.isSyncing);
-    this.unsynced = true;
+    this.changes++;
     return true;
   }
 
   /** Writes what is held, even if the system is still syncing. Returns false if the disk does not accept it. */
   private writeHeld(): boolean {
+    if (this.lost) return false;
     if (this.previous !== undefined) {
-      const failure = this.previous.syncNow();
-      if (failure !== undefined) {
-        this.fail(failure);
-        return false;
-      }
+      if (!this.hasSynced(this.previous.syncNow())) return false;
       this.closePrevious();
     }
     while (this.held.length > 0) {
@@ -130,20 +136,21 @@ export class AofWriter {
 
   /** Makes everything durable before it returns. Returns false if that fails. */
   syncNow(): boolean {
-    if (!this.writeHeld()) return false;
-    if (!this.unsynced) return true;
     const offset = this.host.takeOffset();
+    if (!this.writeHeld()) return false;
+    if (!this.isDirty) return true;
     const startedMs = this.host.monotonicMs();
-    const failure = this.file.syncNow();
-    if (failure !== undefined) {
-      this.fail(failure);
-      return false;
-    }
-    this.unsynced = false;
+    if (!this.hasSynced(this.file.syncNow())) return false;
+    this.syncedChanges = this.changes;
     this.lastSyncMs = this.host.monotonicMs();
-    this.recover();
     this.host.onSynced(offset, this.lastSyncMs - startedMs);
     return true;
+  }
+
+  /** Takes the result of a sync. Returns false if the file is lost. */
+  private hasSynced(failure: string | undefined): boolean {
+    if (failure !== undefined) this.lose("sync", failure);
+    return !this.lost;
   }
 
   /** Called regularly: starts the next sync, and writes what was held too long. */
@@ -156,31 +163,30 @@ export class AofWriter {
       if (!this.writeHeld()) return;
     }
     const isDue = nowMs - this.lastSyncMs >= aofSyncPeriodMs;
-    if (this.unsynced && isDue && this.host.policy !== "no") this.startSync(nowMs);
+    if (this.isDirty && isDue && this.host.policy !== "no") this.startSync(nowMs);
   }
 
   /** Makes `onSynced` report the current offset after the next tick, even if nothing is written meanwhile. */
   requestSync(): void {
-    this.unsynced = true;
+    this.changes++;
     this.lastSyncMs = Number.NEGATIVE_INFINITY;
   }
 
   private startSync(nowMs: number): void {
-    if (this.isSyncing || !this.host.maySync) return;
-    const { file } = this;
+    if (this.isSyncing || this.previous !== undefined || !this.host.maySync) return;
     const offset = this.host.takeOffset();
+    // The offset must not include what the file lacks.
+    if (this.hasFailed) return;
+    const { changes } = this;
     this.isSyncing = true;
-    this.unsynced = false;
     this.lastSyncMs = nowMs;
-    file.sync((failure) => {
+    this.file.sync((failure) => {
       this.isSyncing = false;
-      if (failure !== undefined) {
-        this.unsynced = true;
-        this.fail(failure);
-        return;
-      }
+      if (this.closed || !this.hasSynced(failure)) return;
       if (this.heldBytes > 0) this.writeHeld();
-      else this.recover();
+      // `syncNow` may have overtaken this sync.
+      if (changes <= this.syncedChanges) return;
+      this.syncedChanges = changes;
       this.host.onSynced(offset, 0);
     });
   }
@@ -191,21 +197,19 @@ export class AofWriter {
    */
   switchTo(next: AppendFile): void {
     // If the disk does not accept what is held, it becomes the start of the next file.
-    if (this.heldBytes > 0) this.writeHeld();
-    const { file } = this;
+    if (this.heldBytes > 0 || this.previous !== undefined) this.writeHeld();
+    const { file, changes } = this;
     this.file = next;
-    if (!this.unsynced && !this.isSyncing) {
+    if (this.lost || changes === this.syncedChanges) {
       file.close();
       return;
     }
-    this.unsynced = false;
     this.previous = file;
     file.sync((failure) => {
-      if (this.previous !== file) return;
-      if (failure === undefined) {
-        this.closePrevious();
-        this.writeHeld();
-      } else this.fail(failure);
+      if (this.previous !== file || !this.hasSynced(failure)) return;
+      this.syncedChanges = Math.max(this.syncedChanges, changes);
+      this.closePrevious();
+      this.writeHeld();
     });
   }
 
@@ -214,23 +218,31 @@ export class AofWriter {
     this.previous = undefined;
   }
 
-  /** Makes everything durable and closes the file. Returns false if something may be lost. */
-  close(): boolean {
-    const isSafe = this.syncNow();
+  /** Makes everything durable if that is possible, and closes the file. */
+  close(): void {
+    this.syncNow();
+    this.closed = true;
     this.closePrevious();
     this.file.close();
-    return isSafe;
   }
 
   private fail(reason: string): void {
-    if (this.failed) return;
-    this.failed = true;
+    if (this.writeFailure !== undefined) return;
+    this.writeFailure = reason;
     this.host.onFailure(reason);
   }
 
   private recover(): void {
-    if (!this.failed || this.heldBytes > 0) return;
-    this.failed = false;
+    if (this.writeFailure === undefined) return;
+    this.writeFailure = undefined;
     this.host.onRecovered();
+  }
+
+  private lose(cause: Loss, reason: string): void {
+    if (this.lost) return;
+    this.lost = true;
+    this.held = [];
+    this.heldBytes = 0;
+    this.host.onLost(cause, reason);
   }
 }

@@ -14,7 +14,9 @@ export interface AppendFiles {
   /** Replaces a text file atomically and durably. `replace` does it without blocking. */
   replaceNow(path: string, text: string): string | undefined;
   replace(path: string, text: string, done: (failure: string | undefined) => void): void;
-  /** Renames a file durably. */
+  /** Makes files of one directory durable, with their names. Blocks. */
+  syncAll(paths: readonly string[]): string | undefined;
+  /** Moves a file durably, also to another file system. */
   rename(from: string, to: string): string | undefined;
   /** Removes the end of a file from `length` on, after writing it to the file `kept`. */
   cut(path: string, length: number, kept: string): string | undefined;
@@ -28,7 +30,10 @@ export interface AppendFile {
   readonly length: number;
   /** Appends the bytes, which are valid only during the call. If the disk does not take all, it keeps none. */
   append(bytes: Uint8Array): string | undefined;
-  /** Makes everything appended so far durable (fdatasync). Blocks. */
+  /**
+   * Makes everything appended so far durable (fdatasync). Blocks. After a failure the system has dropped the bytes that
+   * it could not write, so all later syncs fail, too.
+   */
   syncNow(): string | undefined;
   /** Does the same without blocking. */
   sync(done: (failure: string | undefined) => void): void;

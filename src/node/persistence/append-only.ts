@@ -1,15 +1,16 @@
 import { Frame } from "../../../assembly/abi.ts";
-import { Gate } from "../../../assembly/settings.ts";
+import { Gate, Setting } from "../../../assembly/settings.ts";
 import { AofMarks, type StreamPoint } from "../../persistence/aof-marks.ts";
 import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
 import type { AppendOnlyFacts, AppendOnlyHooks } from "../hooks.ts";
 import type { Node } from "../node.ts";
-import { baseFormat, baseStart, timestampLine } from "./aof-base.ts";
+import { baseFormat, timestampLine } from "./aof-base.ts";
 import { AofDirectory, type Fault } from "./aof-directory.ts";
 import { AofLoader, type AofLoadOutcome } from "./aof-loader.ts";
 import type { OpenReplay } from "./aof-replay.ts";
 import { AofRewriter, type RewrittenLog } from "./aof-rewriter.ts";
 import { AofWriter } from "./aof-writer.ts";
+import { writerHost } from "./aof-writer-host.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles } from "./files.ts";
 import type { DatasetLoader } from "./loader.ts";
@@ -40,6 +41,11 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
    * files of the manifest belong to older data.
    */
   isOutdated = false;
+  /**
+   * True after a writer was lost, until a rewrite is complete and on disk: the files may have a gap, after which
+   * nothing could be loaded. Writes are refused meanwhile.
+   */
+  isLost = false;
   writeDelayMs = 0;
   private loading: AofLoader | undefined;
   private delayedSyncs = 0;
@@ -83,6 +89,10 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     return this.olderBytes + (this.writer?.fileBytes ?? 0);
   }
 
+  private get hasFailed(): boolean {
+    return this.isLost || this.writer?.hasFailed === true;
+  }
+
   get facts(): AppendOnlyFacts {
     const { writer, rewriter, loading } = this;
     return {
@@ -91,10 +101,10 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       scheduled: rewriter.scheduled,
       lastRewriteSeconds: rewriter.lastSeconds,
       currentRewriteSeconds: rewriter.currentSeconds,
-      lastRewriteOk: rewriter.lastOk,
+      lastRewriteOk: rewriter.lastFailure === undefined,
       rewrites: rewriter.count,
       failures: rewriter.failures,
-      lastWriteOk: writer?.hasFailed !== true,
+      lastWriteOk: !this.hasFailed,
       currentBytes: this.currentBytes,
       baseBytes: rewriter.rewrittenBytes,
       bufferBytes: writer?.bufferBytes ?? 0,
@@ -114,6 +124,9 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       this.lastTimestamp = seconds;
     }
     if (this.writeDelayMs > 0) node.modules.system.sleepSync(this.writeDelayMs);
+    // A command such as WAIT takes the journal before the replies to the client's earlier writes are sent.
+    const { current } = node.execution;
+    if (current !== undefined) node.replyBarrier.noteWriter(current);
     this.mark(bytes.length);
     this.writer?.append(bytes);
   }
@@ -140,6 +153,8 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
 
   cron(nowMs: number): void {
     this.writer?.tick();
+    // Not at once: a writer may be lost in the middle of a command, or of a step of the rewrite.
+    if (this.writer?.isLost === true) this.abandonFiles();
     this.followOffset();
     if (this.loading === undefined) this.rewriter.cron(nowMs);
   }
@@ -147,7 +162,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */
   private followOffset(): void {
     const { writer, node } = this;
-    if (writer?.isDurable !== true || this.isOutdated || node.engine.journalLength > 0) return;
+    if (writer?.isDirty !== false || this.isOutdated || node.engine.journalLength > 0) return;
     const offset = node.replication.writtenOffset;
     if (offset !== this.syncedOffset) this.noteSynced(offset);
   }
@@ -172,57 +187,32 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     node.replyBarrier.log = waits ? writer : undefined;
   }
 
+  /** Refuses writes while the file fails. `reason` is that of a new failure. */
+  private applyGate(reason?: string): void {
+    const { node } = this;
+    node.setGate(Gate.AofError, this.hasFailed);
+    if (reason === undefined) return;
+    // The engine has two error texts: for a full disk, and for anything else.
+    node.engine.setSetting(Setting.AofIoError, /space|quota|large/.test(reason) ? 0 : 1);
+  }
+
   private openWriter(file: AppendFile): void {
     const { node } = this;
-    const { configuration, log, modules } = node;
-    const { snapshots } = this.modules;
-    this.writer = new AofWriter(file, {
-      get policy() {
-        return configuration.get("appendfsync");
-      },
-      get maySync() {
-        return !(snapshots.running && configuration.get("no-appendfsync-on-rewrite"));
-      },
-      monotonicMs: () => modules.clock.monotonicMs(),
-      takeOffset: () => {
-        node.takeJournal();
-        return node.replication.writtenOffset;
-      },
-      onWritten: (bytes, tookMs, isSyncing) => {
-        node.diskWrites.add("aof", bytes);
-        const alone = snapshots.running ? "aof-write-active-child" : "aof-write-alone";
-        node.latencyMonitor.add(isSyncing ? "aof-write-pending-fsync" : alone, tookMs);
-        node.latencyMonitor.add("aof-write", tookMs);
-      },
-      onSynced: (offset, waitedMs) => {
-        const isAlways = configuration.get("appendfsync") === "always";
-        if (isAlways) node.latencyMonitor.add("aof-fsync-always", waitedMs);
+    const host = writerHost(node, this.modules.snapshots, {
+      onSynced: (offset) => {
         if (!this.isOutdated) this.noteSynced(offset);
       },
-      onFailure: (reason) => {
-        log.warning(`Error writing to the AOF file: ${reason}`);
-        node.setGate(Gate.AofError, true);
+      onFault: (reason) => this.applyGate(reason),
+      onLost: (reason) => {
+        this.isLost = true;
+        this.directory.markLost();
+        this.applyGate(reason);
       },
-      onRecovered: () => {
-        log.warning("AOF write error looks solved, Redis can write again.");
-        node.setGate(Gate.AofError, false);
-      },
-      onLost: () => {
-        log.warning(
-          "Too many writes wait for the AOF file. It will be rewritten when the disk has room.",
-        );
-        this.restart();
-        node.setGate(Gate.AofError, true);
-      },
-      onDelayed: () => {
-        this.delayedSyncs++;
-        log.notice(
-          "Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without waiting for fsync to complete, this may slow down Redis.",
-        );
-      },
+      onDelayed: () => this.delayedSyncs++,
     });
+    this.writer = new AofWriter(file, host);
     node.setJournalReader("file", true);
-    node.setGate(Gate.AofError, false);
+    this.applyGate();
     this.applyPolicy();
   }
 
@@ -232,10 +222,27 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     if (writer === undefined) return;
     node.takeJournal();
     writer.close();
+    // Replies may be waiting for this writer.
+    node.replyBarrier.pass();
     this.writer = undefined;
     node.setJournalReader("file", false);
-    node.setGate(Gate.AofError, false);
+    this.applyGate();
     this.applyPolicy();
+  }
+
+  /** Stops writing to the files of the manifest. They stay as they are until a rewrite is complete. */
+  private abandonFiles(): void {
+    this.rewriter.stop();
+    this.closeWriter();
+    this.isOutdated = true;
+    this.syncedOffset = 0;
+  }
+
+  /** Called when new files are on disk in the place of lost ones. */
+  private onRenewed(): void {
+    this.isLost = false;
+    this.applyGate();
+    this.node.log.warning("The AOF file has been rewritten, Redis can write again.");
   }
 
   // Rewriting: called by `rewriter`.
@@ -261,6 +268,9 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     this.isOutdated = false;
     this.olderBytes = bytes;
     this.requestSync();
+    // The new incremental file must prove itself, whatever `appendfsync` says.
+    if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
+    if (!this.isLost) this.directory.unmarkLost();
   }
 
   onFailed(): void {
@@ -287,6 +297,8 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     this.isOutdated = false;
     this.rewriter.stop();
     this.closeWriter();
+    this.isLost = false;
+    this.applyGate();
   }
 
   /**
@@ -295,30 +307,42 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
    */
   restart(): void {
     if (this.writer === undefined) return;
-    this.rewriter.stop();
-    this.closeWriter();
-    this.isOutdated = true;
-    this.syncedOffset = 0;
+    this.abandonFiles();
     this.rewriter.scheduled = true;
   }
 
   /** Called before the process ends. Returns the reason if writes may be lost. */
   syncAtShutdown(force: boolean): string | undefined {
-    const { writer, node } = this;
+    const { node } = this;
     // A replica may wait a long time for its data, and gets it again after the next start.
     const isAwaited = this.rewriter.scheduled && !node.replication.isReplica;
-    if (this.isOutdated && (this.rewriter.isRunning || isAwaited) && !force) {
+    if (this.isOutdated && !this.isLost && (this.rewriter.isRunning || isAwaited) && !force) {
       return "Writing initial AOF, can't exit";
     }
     this.rewriter.stop();
-    if (writer === undefined) return undefined;
-    node.takeJournal();
-    node.log.notice("Calling fsync() on the AOF file.");
-    if (!writer.syncNow()) return "Error writing the AOF file, can't exit";
+    if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
+    const isSynced = this.writer?.syncNow() !== false;
+    // Data that is being loaded is not complete.
+    const mustRenew = this.isLost && !node.hasGate(Gate.Loading);
+    if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
     // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
     this.mark();
-    writer.syncNow();
+    this.writer?.syncNow();
     return undefined;
+  }
+
+  /** Replaces lost files by new ones. Blocks. Returns false if that fails; the reason is in the log. */
+  private renewNow(): boolean {
+    this.abandonFiles();
+    this.modules.snapshots.fail("the append-only file must be rewritten");
+    const file = this.rewriter.rewriteNow();
+    if (file === undefined) return false;
+    this.isOutdated = false;
+    this.olderBytes = this.rewriter.rewrittenBytes;
+    this.beginLog(file);
+    this.directory.unmarkLost();
+    this.onRenewed();
+    return true;
   }
 
   // Starting.
@@ -366,7 +390,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       rewriter.noteSize(outcome.baseBytes);
       if (node.configuration.get("cluster-enabled")) this.loadedPoint = directory.readPoint();
       // DEBUG LOADAOF also works while the append-only file is off.
-      done(this.isOn ? this.open() : undefined);
+      done(this.isOn ? this.resume() : undefined);
     };
     this.loading = new AofLoader(node, this.modules, finish);
     this.loading.load(directory.manifest, directory.path);
@@ -378,16 +402,13 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
    * is no data. Returns lines for the log if that fails.
    */
   create(rdbFile: string | undefined): Fault {
-    const { modules, node, directory, rewriter } = this;
+    const { node, directory, rewriter } = this;
     const format = baseFormat(node);
     const base = nextBase(emptyManifest, directory.fileName, format);
     const fault = directory.make() ?? directory.keepUnlisted(base);
     if (fault !== undefined) return [fault];
-    const file = modules.files.create("rewriteaof");
-    if (typeof file === "string") return [`Can't create the AOF base file ${base.name}: ${file}`];
-    const start = baseStart(node, format);
-    const failure = modules.snapshots.saveNow(file, directory.pathOf(base), start);
-    if (failure !== undefined) return [`Can't create the AOF base file ${base.name}: ${failure}`];
+    const bytes = rewriter.writeBaseNow(base, format);
+    if (typeof bytes === "string") return [bytes];
     node.log.notice(`Creating AOF base file ${base.name} on server start`);
     if (rdbFile !== undefined) {
       node.log.warning(
@@ -395,9 +416,24 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       );
     }
     directory.manifest = { ...emptyManifest, base };
-    this.olderBytes = file.length;
+    directory.unmarkLost();
+    this.olderBytes = bytes;
     rewriter.noteSize(this.olderBytes);
     return this.open();
+  }
+
+  /** Continues the files that were loaded, unless they are lost: then they may be whole only in the system's cache. */
+  private resume(): Fault {
+    const doubt = this.isLost ? "writing it has failed" : this.directory.settle();
+    if (doubt === undefined) return this.open();
+    this.node.log.warning(
+      `The AOF file may not be completely on disk (${doubt}), so it is rewritten.`,
+    );
+    this.isLost = true;
+    this.directory.markLost();
+    // If this fails, the cron tries again.
+    if (!this.renewNow()) this.applyGate(this.rewriter.lastFailure);
+    return undefined;
   }
 
   /** Opens the last incremental file for writing. */
@@ -417,7 +453,10 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     const next = directory.createIncrement();
     if (typeof next === "string") return [next];
     const failure = directory.saveNow(withIncrement(directory.manifest, next.entry));
-    if (failure !== undefined) return [failure];
+    if (failure !== undefined) {
+      next.file.close();
+      return [failure];
+    }
     node.log.notice(`Creating AOF incr file ${next.entry.name} on server start`);
     this.beginLog(next.file);
     return undefined;

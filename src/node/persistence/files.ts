@@ -1,7 +1,7 @@
 /** Files for snapshots, as the node uses them; `src/io/snapshot-files.ts` implements them. */
 export interface SnapshotFiles {
-  /** Creates a temporary file in the working directory. Returns the reason if that fails. */
-  create(purpose: string): SnapshotFile | string;
+  /** Creates a temporary file that can be committed as `destination`. Returns the reason if that fails. */
+  create(purpose: string, destination: string): SnapshotFile | string;
   /** Creates a file without a name, which disappears when the process dies. It cannot be committed. */
   createUnnamed(purpose: string): SnapshotFile | string;
   /** Opens a file. Returns the reason if that fails, and undefined if there is no such file. */

@@ -98,7 +98,8 @@ export class ReplicaSync {
     const isPersistent = configuration.get("save").length > 0 || configuration.get("appendonly");
     this.keepsFile = isPersistent || !configuration.get("rdb-del-sync-files");
     const { files } = this.modules;
-    const file = this.keepsFile ? files.create("sync") : files.createUnnamed("sync");
+    const path = configuration.get("dbfilename");
+    const file = this.keepsFile ? files.create("sync", path) : files.createUnnamed("sync");
     if (typeof file === "string") this.modules.events.onFailed(this.linkId, file);
     else this.file = file;
   }

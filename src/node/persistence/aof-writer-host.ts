@@ -1,0 +1,67 @@
+import type { Node } from "../node.ts";
+import type { AofWriterHost } from "./aof-writer.ts";
+import type { Snapshots } from "./snapshots.ts";
+
+/** What the owner of a writer is notified of. */
+export interface AofWriterEvents {
+  onSynced(offset: number): void;
+  /** Called when writing begins to fail, with the reason, and when it works again. */
+  onFault(reason: string | undefined): void;
+  onLost(reason: string): void;
+  onDelayed(): void;
+}
+
+/** Connects an `AofWriter` with the node's configuration, log and statistics. */
+export function writerHost(
+  node: Node,
+  snapshots: Snapshots,
+  events: AofWriterEvents,
+): AofWriterHost {
+  const { configuration, log, modules } = node;
+  return {
+    get policy() {
+      return configuration.get("appendfsync");
+    },
+    get maySync() {
+      return !(snapshots.running && configuration.get("no-appendfsync-on-rewrite"));
+    },
+    monotonicMs: () => modules.clock.monotonicMs(),
+    takeOffset: () => {
+      node.takeJournal();
+      return node.replication.writtenOffset;
+    },
+    onWritten: (bytes, tookMs, isSyncing) => {
+      node.diskWrites.add("aof", bytes);
+      const alone = snapshots.running ? "aof-write-active-child" : "aof-write-alone";
+      node.latencyMonitor.add(isSyncing ? "aof-write-pending-fsync" : alone, tookMs);
+      node.latencyMonitor.add("aof-write", tookMs);
+    },
+    onSynced: (offset, waitedMs) => {
+      const isAlways = configuration.get("appendfsync") === "always";
+      if (isAlways) node.latencyMonitor.add("aof-fsync-always", waitedMs);
+      events.onSynced(offset);
+    },
+    onFailure: (reason) => {
+      log.warning(`Error writing to the AOF file: ${reason}`);
+      events.onFault(reason);
+    },
+    onRecovered: () => {
+      log.warning("AOF write error looks solved, Redis can write again.");
+      events.onFault(undefined);
+    },
+    onLost: (cause, reason) => {
+      log.warning(
+        cause === "sync"
+          ? `Error syncing the AOF file: ${reason}. It may lack writes, so it will be rewritten. Until then, writes are refused.`
+          : "Too many writes wait for the AOF file. It will be rewritten when the disk has room.",
+      );
+      events.onLost(reason);
+    },
+    onDelayed: () => {
+      events.onDelayed();
+      log.notice(
+        "Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without waiting for fsync to complete, this may slow down Redis.",
+      );
+    },
+  };
+}
