@@ -39,7 +39,7 @@ export function listenOnAll(
     try {
       opened.push(open({ hostname, port, ipv6Only: hostname.includes(":") }));
     } catch (reason) {
-      const code = codeOf(reason);
+      const code = listenErrorCode(reason, hostname);
       onFault(address, code);
       if ((optional && code === "EADDRNOTAVAIL") || unsupported.has(code)) continue;
       for (const listening of opened) listening.stop();
@@ -65,6 +65,21 @@ export function listenOnPath<Opened>(path: string, open: (unix: string) => Opene
   } finally {
     closeSync(directory);
   }
+}
+
+/**
+ * Returns the error code for a failure of the runtime to listen on this host. `Bun.listen` gives none if the socket
+ * cannot be created, as on a kernel without IPv6. The runtime's HTTP server does, so it is asked.
+ */
+export function listenErrorCode(reason: unknown, hostname: string): string {
+  if ((reason as { readonly code?: string }).code === undefined && hostname.includes(":")) {
+    try {
+      Bun.serve({ hostname: "::1", port: 0, fetch: () => new Response() }).stop(true);
+    } catch (second) {
+      return codeOf(second);
+    }
+  }
+  return codeOf(reason);
 }
 
 /** Returns the error code of a failed system call, or the error as text. */

@@ -1,4 +1,6 @@
 /** Checks whether the ports of a cluster are free, before any node is started. */
+import { errorCodeText } from "../../io/disk.ts";
+import { listenErrorCode } from "../../io/listen.ts";
 import { BUS_PORT_OFFSET, PORT_MAX } from "./options.ts";
 
 /** Returns an error text for the first port that cannot be used, or undefined when all are free. */
@@ -8,7 +10,8 @@ export function portProblem(host: string, ports: readonly number[]): string | un
     if (problem === undefined) continue;
     const client = ports.includes(port) ? port : port - BUS_PORT_OFFSET;
     const what = port === client ? `port ${port}` : `port ${port} (cluster bus of ${client})`;
-    if (problem !== "EADDRINUSE") return `cannot listen on ${host} ${what}: ${problem}`;
+    if (problem !== "EADDRINUSE")
+      return `cannot listen on ${host} ${what}: ${errorCodeText(problem)}`;
     const free = freePorts(host, ports);
     const other = free === undefined ? "another --port" : `--port ${free}`;
     return `${what} on ${host} is in use; stop the program that uses it, or choose ${other}`;
@@ -34,7 +37,6 @@ function listenProblem(host: string, port: number): string | undefined {
     listener.stop(true);
     return undefined;
   } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    return code ?? message;
+    return listenErrorCode(error, host);
   }
 }
