@@ -151,6 +151,8 @@ export const aofRewriteRetryMsMax = 3_600_000;
 
 /** Milliseconds until a failed BGSAVE is tried again (CONFIG_BGSAVE_RETRY_DELAY). */
 export const saveRetryDelayMs = 5000;
+/** How often a server that cannot write to `dir` checks whether it can now. */
+export const saveCheckPeriodMs = 1000;
 
 /** Milliseconds between two returns of free memory to the system, and the length of each. */
 export const purgePeriodMs = 1000;

@@ -12,6 +12,7 @@ import type { SavedHistory } from "../node/persistence/header.ts";
 import { DatasetLoader } from "../node/persistence/loader.ts";
 import { Pace } from "../node/persistence/pace.ts";
 import { Persistence } from "../node/persistence/persistence.ts";
+import { SaveCheck } from "../node/persistence/save-check.ts";
 import { Snapshots } from "../node/persistence/snapshots.ts";
 import { NodeReplication } from "../node/replication/replication.ts";
 import { diskAppendFiles } from "./append-files.ts";
@@ -27,6 +28,7 @@ export interface DataServices {
   readonly appendOnly: AppendOnly;
   readonly snapshots: Snapshots;
   readonly dataFiles: DataFiles;
+  readonly saveCheck: SaveCheck;
   /** Opens a connection to another server. */
   readonly connect: Connect;
 }
@@ -38,7 +40,12 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
   const files = new DiskSnapshotFiles((purpose, bytes) =>
     node.diskWrites.add(purpose === "rewriteaof" ? "aof" : "rdb", bytes),
   );
-  for (const name of files.removeAbandoned()) {
+  const { configuration } = node;
+  const destinations = [
+    configuration.get("dbfilename"),
+    `${configuration.get("appenddirname")}/base`,
+  ];
+  for (const name of files.removeAbandoned(destinations)) {
     log.notice(`Removed ${name}, which a process had not completed when it ended`);
   }
   const pace = new Pace(node.configuration, system);
@@ -91,7 +98,8 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
   addHandlers(node, migrateHandlers(new Targets({ system, monotonicMs, connect, onCount })));
   addHandlers(node, replicationHandlers(replication));
   addHandlers(node, persistenceHandlers(persistence, appendOnly));
-  return { replication, persistence, appendOnly, snapshots, dataFiles, connect };
+  const saveCheck = new SaveCheck(node, { persistence, obstacle: (path) => files.obstacle(path) });
+  return { replication, persistence, appendOnly, snapshots, dataFiles, saveCheck, connect };
 }
 
 /**

@@ -29,6 +29,7 @@ import { CompilerPolicy } from "./compiler-policy.ts";
 import { logCrashes } from "./crash-log.ts";
 import { isDaemon, reportReady, setProcessName, startDaemon } from "./daemon.ts";
 import { type DataServices, loadDataset, openDataServices } from "./data-services.ts";
+import { removeFile } from "./disk-steps.ts";
 import { PolledLoop } from "./epoll/loop.ts";
 import { type EventLoop, runtimeLoop } from "./event-loop.ts";
 import { GarbageWatch } from "./garbage-collection.ts";
@@ -40,7 +41,7 @@ import { machineMemory } from "./machine-memory.ts";
 import { OomScore } from "./oom-score.ts";
 import { limitMaxClients } from "./open-files.ts";
 import { absolutePath, toLatin1 } from "./path.ts";
-import { handleSignals, nodeSystem, removeFile, setProcessTitle, writePidFile } from "./process.ts";
+import { handleSignals, nodeSystem, setProcessTitle, writePidFile } from "./process.ts";
 import { ServerTls } from "./server-tls.ts";
 import { loadStart, type StartConfiguration, startLogger } from "./start-configuration.ts";
 import { compilerWarning, startEngine } from "./start-engine.ts";
@@ -225,6 +226,7 @@ class Server {
       }
       data.replication.begin(history, hasFile, data.appendOnly.loadedPoint);
       this.cluster?.onDataLoaded();
+      data.saveCheck.begin();
       this.reportReady();
     });
   }
@@ -257,8 +259,10 @@ class Server {
     }
     const problem = tlsProblem(configuration);
     if (problem !== undefined) log.warning(`WARNING: ${problem}`);
-    const store = new ClusterFile(absolutePath(configuration.get("cluster-config-file")), (bytes) =>
-      node.diskWrites.add("nodes_conf", bytes),
+    const store = new ClusterFile(
+      absolutePath(configuration.get("cluster-config-file")),
+      (bytes) => node.diskWrites.add("nodes_conf", bytes),
+      (line) => log.warning(line),
     );
     const text = configuration.environment.readFile(configuration.get("cluster-config-file"));
     if (text.ok)

@@ -148,7 +148,7 @@ export class Persistence implements PersistenceHooks {
     if (this.keepsOldFile()) return "failed";
     this.saves++;
     this.lastAttemptMs = node.modules.clock.steadyMs();
-    const file = modules.files.create("bgsave");
+    const file = modules.files.create("bgsave", this.path);
     if (typeof file === "string") {
       this.onSaveFailed(this.openFailure(file));
       node.log.warning("Background saving error");
@@ -244,7 +244,7 @@ export class Persistence implements PersistenceHooks {
   }
 
   private writeNow(): string | undefined {
-    const file = this.modules.files.create("save");
+    const file = this.modules.files.create("save", this.path);
     if (typeof file === "string") return this.openFailure(file);
     this.dirtyAtStart = this.dirty;
     const start = { header: this.header(), form: SnapshotForm.Rdb };
@@ -349,6 +349,12 @@ export class Persistence implements PersistenceHooks {
   private onSaveFailed(line: string): void {
     this.node.log.warning(line);
     this.lastSaveOk = false;
+    this.applyGate();
+  }
+
+  /** Called when `SaveCheck` has found that the file cannot be saved, or that it can again. */
+  noteSavable(isSavable: boolean): void {
+    this.lastSaveOk = isSavable;
     this.applyGate();
   }
 
