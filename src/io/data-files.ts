@@ -19,7 +19,7 @@ import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
 import type { DataFiles, DataKind, DataPrint } from "../node/persistence/data-files.ts";
 import { manifestName, parseManifest } from "../persistence/manifest.ts";
-import { syncDirectory, systemErrorText } from "./disk.ts";
+import { failureOf, syncDirectory } from "./disk.ts";
 import { pathBytes } from "./path.ts";
 
 /** A digest covers the length of each file, and so many bytes at both ends: header, checksum, last commands. */
@@ -59,7 +59,7 @@ export class DiskDataFiles implements DataFiles {
       this.keptDigests.set(kind, digest);
       const name = configuration.get(kind === "rdb" ? "dbfilename" : "appenddirname");
       const kept = `${name}.replaced`;
-      const failure = attempt(() => {
+      const failure = failureOf(() => {
         checkRoom(this.pathsOf(kind));
         if (kind === "aof") this.copyAppendOnly(kept);
         else duplicate(name, kept);
@@ -74,7 +74,7 @@ export class DiskDataFiles implements DataFiles {
   retireAppendOnly(): string | undefined {
     const name = this.configuration.get("appenddirname");
     const kept = `${name}.before-restore`;
-    const failure = attempt(() => {
+    const failure = failureOf(() => {
       const paths = this.pathsOf("aof");
       this.copyAppendOnly(kept);
       syncDirectory(dirname(kept));
@@ -149,21 +149,12 @@ function duplicate(from: string, to: string): void {
   const source = realpathSync(pathBytes(from), { encoding: "buffer" });
   const target = pathBytes(to);
   rmSync(target, { force: true });
-  if (attempt(() => linkSync(source, target)) === undefined) return;
+  if (failureOf(() => linkSync(source, target)) === undefined) return;
   copyFileSync(source, target);
   const descriptor = openSync(target, "r");
   try {
     fsyncSync(descriptor);
   } finally {
     closeSync(descriptor);
-  }
-}
-
-function attempt(action: () => void): string | undefined {
-  try {
-    action();
-    return undefined;
-  } catch (reason) {
-    return systemErrorText(reason);
   }
 }

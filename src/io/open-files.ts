@@ -1,4 +1,5 @@
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { attempt } from "../base/attempt.ts";
 import type { Logger } from "../base/log.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { codeOf } from "./listen.ts";
@@ -58,14 +59,6 @@ export function descriptorTargets(): Map<number, string> {
     if (target !== undefined) targets.set(Number(name), target);
   }
   return targets;
-}
-
-function attempt<Result>(action: () => Result): Result | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
-  }
 }
 
 /** Returns Infinity if the limit cannot be read. */

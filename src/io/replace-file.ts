@@ -3,6 +3,7 @@
  * is either the old or the new content. What the operator has arranged stays: links, mounts, owner and permissions.
  * Functions here throw the system's errors.
  */
+
 import {
   accessSync,
   closeSync,
@@ -18,6 +19,7 @@ import {
   statSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { attempt } from "../base/attempt.ts";
 import { closeLater, type DiskSteps, removeFile, syncName, writeAll } from "./disk-steps.ts";
 import { codeOf } from "./listen.ts";
 import { finishOverwrite, overwriteFromCopy, pendingPath } from "./overwrite-file.ts";
@@ -143,13 +145,5 @@ function renameOver(from: string, to: string): void {
     renameSync(pathBytes(from), pathBytes(to));
   } finally {
     if (old !== undefined) closeLater(old);
-  }
-}
-
-function attempt<Result>(action: () => Result): Result | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
   }
 }

@@ -78,7 +78,8 @@ export class AofDirectory {
       this.manifest = emptyManifest;
       return undefined;
     }
-    const manifest = parseManifest(wholeText(source));
+    const text = wholeText(source);
+    const manifest = parseManifest(text);
     if ("reason" in manifest) {
       const { line } = manifest;
       return [

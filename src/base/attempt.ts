@@ -1,0 +1,8 @@
+/** Returns the result of an action whose failure needs no reason, or undefined if it throws. */
+export function attempt<Result>(action: () => Result): Result | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
