@@ -2,17 +2,11 @@
  * The systems for which Atoll can be built. The runtimes of other systems are packages of the @oven scope. They are
  * fetched with npm, so its registry, proxy and cache settings apply, and checked against the hashes below.
  */
-import { chmodSync, existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, linkSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { outputDirectory } from "./wasm.ts";
 
-export type Target =
-  | "linux-x64"
-  | "linux-x64-baseline"
-  | "linux-arm64"
-  | "linux-x64-musl"
-  | "linux-x64-musl-baseline"
-  | "linux-arm64-musl";
+export type Target = "linux-x64" | "linux-arm64" | "linux-x64-musl" | "linux-arm64-musl";
 
 /** The runtime's version. The hashes below are for this version: change them together. */
 export const RUNTIME_VERSION = "1.4.5";
@@ -30,11 +24,6 @@ export const RUNTIMES: Record<Target, Runtime> = {
     integrity:
       "sha512-IWX9BELoGHAUtMonkeSaNaZwXzRk+oDw6Mk+HBFXd3KHYIBNBsIGRupMZPcgNoDbJpLu6gAJjIoIVPZtt1aJ1g==",
   },
-  "linux-x64-baseline": {
-    name: "bun-linux-x64-baseline",
-    integrity:
-      "sha512-s8yMwYcFnnrA178gji0gZbkE2WVDej/Ti1x770oPfihxyRxSMNhGhiAQNXV53aDeraZxksdvKV/RAdQBCd0qPA==",
-  },
   "linux-arm64": {
     name: "bun-linux-aarch64",
     integrity:
@@ -45,11 +34,6 @@ export const RUNTIMES: Record<Target, Runtime> = {
     integrity:
       "sha512-10QoW/YfTgnURaGEaHpJCiXjLI2e5iTtfVDaA5JKcyUzaa1cq6cVUY9/Uq5XkYzvtRjHLRe9Oj/lTDIQcxy8HQ==",
   },
-  "linux-x64-musl-baseline": {
-    name: "bun-linux-x64-musl-baseline",
-    integrity:
-      "sha512-cWJhU8h0+MiUgpSt99sQhjxLIIosKEcKYdtKddohokUvAuN6jKOy7g7+QDTZTXtwHxz93wL3BX+L6wXVPDUH3A==",
-  },
   "linux-arm64-musl": {
     name: "bun-linux-aarch64-musl",
     integrity:
@@ -58,6 +42,27 @@ export const RUNTIMES: Record<Target, Runtime> = {
 };
 
 export const TARGETS = Object.keys(RUNTIMES) as Target[];
+
+/**
+ * Returns the target with this name, or undefined. One runtime serves all x64 processors, so the suffix `-baseline`
+ * names the same target.
+ */
+export function targetNamed(name: string): Target | undefined {
+  return TARGETS.find(
+    (each) => name === each || (name === `${each}-baseline` && each.includes("x64")),
+  );
+}
+
+/** Makes `build/out/atoll-<name>` a link to its target's executable, for each name that is not the target's own. */
+export function linkOtherNames(names: readonly string[]): void {
+  for (const name of names) {
+    const target = targetNamed(name);
+    if (target === undefined || target === name) continue;
+    const link = join(outputDirectory, `atoll-${name}`);
+    rmSync(link, { force: true });
+    linkSync(join(outputDirectory, `atoll-${target}`), link);
+  }
+}
 
 /** Returns the target of the Bun that runs this script. */
 export function hostTarget(): Target {
