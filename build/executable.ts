@@ -8,7 +8,15 @@
  */
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
-import { fetchRuntime, hostTarget, TARGETS, type Target } from "./targets.ts";
+import { NOTICES_FILE, prepareIdentity } from "./identity.ts";
+import {
+  fetchRuntime,
+  hostTarget,
+  linkOtherNames,
+  TARGETS,
+  type Target,
+  targetNamed,
+} from "./targets.ts";
 import { root, runProgram } from "./tools.ts";
 import { buildStale, modifiedAt, outputDirectory, quiet, type Say, serverModules } from "./wasm.ts";
 
@@ -21,6 +29,7 @@ export function executablePath(target?: Target): string {
 export async function buildExecutable(target?: Target, say = quiet): Promise<string> {
   const output = executablePath(target);
   await buildStale(serverModules, say);
+  const identity = prepareIdentity();
   const builtAt = modifiedAt(output);
   if (builtAt > newestInput()) return output;
 
@@ -40,6 +49,7 @@ export async function buildExecutable(target?: Target, say = quiet): Promise<str
       entry,
       ...SHARED_FLAGS,
       ...flags,
+      ...identity,
       "--outfile",
       fresh,
     ]);
@@ -74,14 +84,16 @@ const SHARED_FLAGS = [
   "--sourcemap",
   "--no-compile-autoload-dotenv",
   "--no-compile-autoload-bunfig",
-  // Only with arguments of its own does the runtime start in a directory that was deleted.
-  "--compile-exec-argv=--no-install",
+  // The environment cannot open a debugger or load other code: docs/security.md. And only with an argument of its own
+  // does the runtime start in a directory that was deleted.
+  "--compile-exec-argv=--disallow-code-generation-from-strings=strict",
 ];
 
 function newestInput(): number {
   const inputs = ["package-lock.json", "tsconfig.json", "build/targets.ts", "build/executable.ts"];
   for (const name of new Bun.Glob("src/**/*").scanSync(root)) inputs.push(name);
   for (const name of serverModules) inputs.push(`build/out/${name}.wasm`);
+  inputs.push(NOTICES_FILE);
   return Math.max(...inputs.map((name) => modifiedAt(join(root, name))));
 }
 
@@ -91,7 +103,7 @@ async function main(args: readonly string[]): Promise<number> {
   const wanted = args.includes("--all") ? TARGETS.filter((each) => each !== hostTarget()) : [];
   for (const arg of args) {
     if (arg === "--all") continue;
-    const target = TARGETS.find((each) => each === arg);
+    const target = targetNamed(arg);
     if (target === undefined) {
       process.stderr.write(`atoll: no target "${arg}"; there are ${TARGETS.join(", ")}\n`);
       return 1;
@@ -101,6 +113,7 @@ async function main(args: readonly string[]): Promise<number> {
   try {
     await buildExecutable(undefined, say);
     for (const target of wanted) await buildExecutable(target, say);
+    linkOtherNames(args);
     return 0;
   } catch (error) {
     process.stderr.write(`atoll: ${error instanceof Error ? error.message : String(error)}\n`);

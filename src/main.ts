@@ -8,7 +8,7 @@ import "./io/engine-module.ts";
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
-import { atollVersion, redisVersion } from "./base/version.ts";
+import { atollVersion, gitDirty, gitSha, redisVersion } from "./base/version.ts";
 import { engineModule } from "./io/engine-module.ts";
 import { serve } from "./io/server.ts";
 import { testMemory } from "./io/test-memory.ts";
@@ -34,6 +34,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   "create-cluster": async (words) => (await import("./cli/instances.ts")).createCluster(words),
   "check-aof": async (words, name) => (await import("./cli/check-aof.ts")).checkAof(words, name),
   "check-rdb": async (words, name) => (await import("./cli/check-rdb.ts")).checkRdb(words, name),
+  licenses: async (words) => (await import("./cli/licenses.ts")).licenses(words),
   help,
 };
 
@@ -116,7 +117,7 @@ function print(text: string): number {
 /** Tools read the version after `v=`. It is the same as the one reported to clients. */
 function versionLine(): string {
   return (
-    `Redis server v=${redisVersion} sha=00000000:0 malloc=atoll bits=64 build=0 ` +
+    `Redis server v=${redisVersion} sha=${gitSha}:${gitDirty} malloc=atoll bits=64 build=0 ` +
     `(Atoll ${atollVersion})\n`
   );
 }

@@ -252,7 +252,7 @@ describe("form of files", () => {
   test("host imports name the file with its extension", () => {
     const found = sources("src/**/*.ts").flatMap(({ path, code }) =>
       imports(code)
-        .filter((each) => each.startsWith(".") && !/\.(?:ts|wasm|json)$/.test(each))
+        .filter((each) => each.startsWith(".") && !/\.(?:ts|wasm|json|txt)$/.test(each))
         .map((each) => `${path}: ${each}`),
     );
     expect(found).toEqual([]);

@@ -11,6 +11,7 @@ export const toolNames = [
   "create-cluster",
   "check-aof",
   "check-rdb",
+  "licenses",
   "help",
 ] as const;
 

@@ -1,4 +1,4 @@
-import { atollVersion, redisVersion } from "../base/version.ts";
+import { atollCommit, atollVersion, redisVersion } from "../base/version.ts";
 
 /** Returns the picture for the log at the start. Tools search it for `Port: N` and ` PID: N`. */
 export function banner(facts: {
@@ -7,7 +7,7 @@ export function banner(facts: {
   readonly pid: number;
 }): string {
   const right = [
-    `Atoll ${atollVersion}, speaks Redis ${redisVersion}, 64 bit`,
+    `Atoll ${atollVersion} (${atollCommit}), speaks Redis ${redisVersion}, 64 bit`,
     "",
     `Running in ${facts.mode} mode`,
     `Port: ${facts.port}`,

@@ -1,7 +1,7 @@
 import { Stat } from "../../assembly/abi.ts";
 import type { Logger } from "../base/log.ts";
 import { slipWarnings } from "../base/typing-slips.ts";
-import { redisVersion } from "../base/version.ts";
+import { gitDirty, gitSha, redisVersion } from "../base/version.ts";
 import { NodeFlag } from "../cluster/bus/message.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { expandTitleTemplate } from "../config/title-template.ts";
@@ -310,7 +310,7 @@ class Server {
     const { log, loaded, options } = this;
     log.warning("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo");
     log.warning(
-      `Redis version=${redisVersion}, bits=64, commit=00000000, modified=0, pid=${process.pid}, ` +
+      `Redis version=${redisVersion}, bits=64, commit=${gitSha}, modified=${gitDirty}, pid=${process.pid}, ` +
         "just started",
     );
     if (loaded.given) log.warning("Configuration loaded");

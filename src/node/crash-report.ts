@@ -1,7 +1,7 @@
 /** The report about a bug that ends the process: where it happened, and what the server was doing. */
 import { Client as Field, Frame, Logged } from "../../assembly/abi.ts";
 import { latin1Text } from "../base/bytes.ts";
-import { atollVersion } from "../base/version.ts";
+import { atollCommit, atollVersion } from "../base/version.ts";
 import { quote } from "../config/quoting.ts";
 import type { Node } from "./node.ts";
 import { shorten } from "./stats/command-log.ts";
@@ -27,7 +27,7 @@ const parts: Readonly<Record<string, (node: Node, nowMs: number) => Iterable<str
 
 /** Yields the lines one by one, the most important first: the state is damaged, so any part may fail. */
 export function* crashReport(node: Node, reason: unknown): Generator<string> {
-  yield `=== ATOLL BUG REPORT START: version ${atollVersion} ===`;
+  yield `=== ATOLL BUG REPORT START: version ${atollVersion}, commit ${atollCommit} ===`;
   yield "------ STACK TRACE ------";
   yield* ((reason instanceof Error && reason.stack) || String(reason)).split("\n");
   const wanted = node.configuration.get("crash-log-enabled") ? Object.entries(parts) : [];

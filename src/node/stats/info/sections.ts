@@ -1,7 +1,7 @@
 /** The sections of INFO. Titles, names and order of the fields are those of redis-server 7.0.15. */
 import { Stat } from "../../../../assembly/abi.ts";
 import { Gate } from "../../../../assembly/settings.ts";
-import { atollVersion, redisVersion } from "../../../base/version.ts";
+import { atollVersion, gitDirty, gitSha, redisVersion } from "../../../base/version.ts";
 import type { AppendOnlyFacts } from "../../hooks.ts";
 import type { Node } from "../../node.ts";
 import type { LoadProgress } from "../../persistence/loader.ts";
@@ -67,8 +67,8 @@ function server(node: Node, nowMs: number): string[] {
   const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
   return [
     `redis_version:${redisVersion}`,
-    "redis_git_sha1:00000000",
-    "redis_git_dirty:0",
+    `redis_git_sha1:${gitSha}`,
+    `redis_git_dirty:${gitDirty}`,
     "redis_build_id:0",
     `redis_mode:${configuration.get("cluster-enabled") ? "cluster" : "standalone"}`,
     `os:${system.operatingSystem}`,
