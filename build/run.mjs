@@ -9,6 +9,7 @@ import { accessSync, constants, existsSync, readdirSync, readFileSync, statSync 
 import { constants as osConstants } from "node:os";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { isPackageWanted, removeLinkToClone } from "./npm-package.mjs";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const modules = join(root, "node_modules");
@@ -16,6 +17,11 @@ const nodeMajorMin = 20;
 const progressEveryMs = 5_000;
 /** The real program has about 100 MB. Until it is moved there, a placeholder of a few hundred bytes is in its place. */
 const bunBytesMin = 1_000_000;
+/** The options of an npm that runs this script, such as `-g` or `--omit=dev`, are in the environment. These win. */
+const installFlags = [
+  ...["--global=false", "--location=project", `--prefix=${root}`, "--dry-run=false"],
+  ...["--include=dev", "--include=optional", "--no-audit", "--no-fund", "--loglevel=error"],
+];
 
 const tasks = {
   start: {
@@ -30,6 +36,15 @@ const tasks = {
   build: {
     what: "build/out/atoll; with --all every target",
     run: (args) => bun("build/executable.ts", ...args),
+  },
+  release: {
+    what: "archives and Debian packages, in build/out/release",
+    run: (args) => bun("build/release/release.ts", ...args),
+  },
+  prepare: {
+    what: "what npm runs before it packs: build/out/atoll",
+    isWanted: () => isPackageWanted(root),
+    run: () => bun("build/executable.ts").then(() => removeLinkToClone(root)),
   },
   bench: {
     what: "compare with redis-server",
@@ -65,6 +80,7 @@ async function main(name, args) {
     fail(`which task? One of:\n${list.join("\n")}`);
   }
   try {
+    if (task.isWanted?.() === false) return;
     checkHost();
     if (!isInstalled()) await install();
     await task.run(args);
@@ -141,7 +157,7 @@ async function install() {
     const [program, args] = npm?.endsWith(".js")
       ? [process.execPath, [npm, "ci"]]
       : ["npm", ["ci"]];
-    await run(program, [...args, "--no-audit", "--no-fund", "--loglevel=error"], output);
+    await run(program, [...args, ...installFlags], output);
   } catch (error) {
     process.stderr.write(output.join(""));
     const where = output.length > 0 ? "; the lines above say why" : "";
