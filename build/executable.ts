@@ -37,7 +37,7 @@ export async function buildExecutable(target?: Target, say = quiet): Promise<str
   mkdirSync(outputDirectory, { recursive: true });
   const flags =
     target === undefined
-      ? HOST_FLAGS
+      ? []
       : [`--target=bun-${target}`, `--compile-executable-path=${await fetchRuntime(target, say)}`];
   const fresh = `${output}.${process.pid}.tmp`;
   say("compiling the server and putting all into one file (bun build)...");
@@ -69,14 +69,10 @@ export async function buildExecutable(target?: Target, say = quiet): Promise<str
   return output;
 }
 
-/**
- * Bytecode only works with the runtime that creates it, so it is not used for other targets. With splitting, a server
- * does not load the code of the tools.
- */
-const HOST_FLAGS = ["--bytecode", "--format=esm", "--splitting"];
-
 const SHARED_FLAGS = [
   "--compile",
+  // Bytecode fits every processor, for one version of the runtime. With splitting, a server does not load the tools.
+  ...["--bytecode", "--format=esm", "--splitting"],
   // Compile almost nothing until there is load: src/io/compiler-policy.ts.
   "--compile-jit-policy=1000",
   "--minify",

@@ -1,0 +1,67 @@
+/** The files that an archive and a Debian package both install. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { toolNames } from "../../src/base/tool-names.ts";
+import { directiveNames } from "../../src/config/directives.ts";
+import { NOTICES_FILE } from "../identity.ts";
+import { root } from "../tools.ts";
+
+/** Writes the files into `directory`, which will be installed as `prefix`. */
+export function writeContents(
+  directory: string,
+  prefix: "/usr" | "/usr/local",
+  executable: string,
+): void {
+  const blanks = {
+    PREFIX: prefix,
+    SUBCOMMANDS: ["server", ...toolNames].join(" "),
+    DIRECTIVES: directiveNames.join(" "),
+    SERVICE: filledIn("system/service-settings", {}),
+  };
+  const fill = (name: string): string => filledIn(name, blanks);
+  // Debian keeps the functions of packages apart from those that zsh finds in /usr/local.
+  const zsh = prefix === "/usr" ? "vendor-completions" : "site-functions";
+  const documents = readdirSync(join(root, "docs")).map((name) => `docs/${name}`);
+  writeFiles(directory, 0o755, { "bin/atoll": readFileSync(executable) });
+  writeFiles(directory, 0o644, {
+    "lib/systemd/system/atoll-server.service": fill("system/atoll-server.service"),
+    "lib/systemd/system/atoll-server@.service": fill("system/atoll-server@.service"),
+    "share/atoll/atoll.conf": fill("system/atoll.conf"),
+    "share/man/man1/atoll.1.gz": gzip(fill("system/atoll.1")),
+    "share/bash-completion/completions/atoll": fill("completion/atoll.bash"),
+    "share/fish/vendor_completions.d/atoll.fish": fill("completion/atoll.fish"),
+    [`share/zsh/${zsh}/_atoll`]: fill("completion/atoll.zsh"),
+    "share/doc/atoll/NOTICES": readFileSync(join(root, NOTICES_FILE)),
+    ...Object.fromEntries(
+      ["README.md", "CHANGELOG.md", ...(prefix === "/usr" ? [] : ["LICENSE"]), ...documents].map(
+        (name) => [`share/doc/atoll/${name}`, readFileSync(join(root, name))],
+      ),
+    ),
+  });
+}
+
+/** Returns a file of this folder with each `@NAME@` replaced. */
+export function filledIn(name: string, blanks: Readonly<Record<string, string>>): string {
+  const text = readFileSync(join(import.meta.dir, name), "utf8");
+  return text.replace(/@([A-Z]+)@/g, (blank, key: string) => {
+    const value = blanks[key];
+    if (value === undefined) throw new Error(`build/release/${name}: nothing replaces ${blank}`);
+    return value;
+  });
+}
+
+export function writeFiles(
+  directory: string,
+  mode: number,
+  files: Readonly<Record<string, string | Uint8Array>>,
+): void {
+  for (const [name, content] of Object.entries(files)) {
+    const path = join(directory, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(path, content, { mode });
+  }
+}
+
+export function gzip(text: string): Uint8Array {
+  return Bun.gzipSync(text, { level: 9 });
+}
