@@ -1,0 +1,77 @@
+#!/bin/sh
+# Starts every program of Atoll in the image. If it runs as root, it chooses the user that fits
+# /data, and continues as that user: see docs/docker.md.
+set -eu
+
+programs=/usr/local/lib/atoll
+default_id=65532
+name=${0##*/}
+
+case "$name:${1-}" in
+  atoll-entrypoint:* | *-server:* | atoll:server) may_change_owners=yes ;;
+  *) may_change_owners=no ;;
+esac
+
+# The entry point takes the arguments of atoll, or a program of the image with its arguments.
+if [ "$name" != atoll-entrypoint ]; then
+  set -- "$programs/$name" "$@"
+else
+  case "${1-}" in
+    sh | bash | env | /bin/* | /usr/bin/* | /usr/local/bin/* | *.sh) ;;
+    */* | '' | start.sh) set -- "$programs/atoll" "$@" ;;
+    *)
+      if [ -f "$programs/$1" ]; then
+        name=$1
+        shift
+      else
+        name=atoll
+      fi
+      set -- "$programs/$name" "$@"
+      ;;
+  esac
+fi
+
+if [ "$(id -u)" != 0 ] || [ "${ATOLL_KEEP_ROOT-}" = yes ]; then exec "$@"; fi
+
+# Prints the server's files that pass the tests of `find` in the arguments. Other files are never
+# touched, because someone may have mounted the wrong directory.
+data_files() {
+  find /data/ -mindepth 1 -maxdepth 2 \( -type f -o -type d \) \
+    \( -name '*.rdb' -o -name '*.aof' -o -name '*.manifest' -o -name 'nodes*.conf' \
+    -o -name appendonlydir \) "$@" 2>/dev/null || true
+}
+
+# Groups from `--group-add` stay; that of root does not.
+groups=$(id -G | tr ' ' '\n' | grep -vx 0 | paste -sd, -)
+if [ -n "$groups" ]; then groups=--groups=$groups; else groups=--clear-groups; fi
+
+as_default_user() {
+  setpriv --reuid=$default_id --regid=$default_id "$groups" "$@"
+}
+
+if ! as_default_user true 2>/dev/null; then
+  echo "atoll: cannot give up root without the capabilities SETUID and SETGID. Start the container" \
+    "as the owner of /data: --user $(stat -c %u:%g /data)" >&2
+  exit 1
+fi
+
+uid=$default_id gid=$default_id
+if ! as_default_user test -w /data ||
+  [ -n "$(data_files ! -user $default_id -print0 |
+    as_default_user xargs -0 -r sh -c 'for file; do [ -r "$file" ] && [ -w "$file" ] || echo no; done' sh)" ]; then
+  owner=$(stat -c %u /data) group=$(stat -c %g /data)
+  if [ "$owner" != 0 ]; then
+    uid=$owner gid=$group
+    [ "$gid" != 0 ] || gid=$uid
+  fi
+  # If this fails, as on NFS, the server says what it cannot read or write.
+  if [ $may_change_owners = yes ]; then
+    if [ "$owner" = 0 ] && { [ -n "$(data_files -print)" ] || ! ls -A /data | grep -qvx -e 'lost+found' -e '.*\.conf' -e '.*\.acl'; }; then
+      chown "$uid:$gid" /data || true
+    fi
+    data_files ! -user "$uid" -execdir chown -h "$uid:$gid" {} +
+  fi
+fi
+
+[ "${HOME-}" != ~root ] || HOME=$(getent passwd "$uid" | cut -d: -f6)
+exec setpriv --reuid="$uid" --regid="$gid" "$groups" --inh-caps=-all --no-new-privs "$@"
