@@ -4,7 +4,8 @@
  * The exit code is 1 when anything failed.
  *
  *   --checks    the checks without the tests
- *   <pattern>   only test files whose path contains it, without the checks
+ *   --install   afterwards also the slow tests of the packages, test/install/*.install.ts
+ *   <pattern>   only test files whose path contains it
  */
 
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
@@ -209,9 +210,12 @@ async function main(args: readonly string[]): Promise<number> {
   const counts: Counts = { passed: 0, failed: 0, skipped: 0 };
   const failures: string[] = [];
   for (const check of CHECKS) await runCheck(check, counts, failures);
-  if (!args.includes("--checks")) {
+  const patterns = args.filter((each) => each !== "--checks" && each !== "--install");
+  if (!args.includes("--checks")) await runTests(patterns, counts, failures);
+  if (args.includes("--install")) {
+    const files = [...new Bun.Glob("test/install/*.install.ts").scanSync(root)];
     await runTests(
-      args.filter((each) => each !== "--checks"),
+      files.sort().map((path) => `./${path}`),
       counts,
       failures,
     );

@@ -1,0 +1,56 @@
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { commitName, findCommit } from "../../build/commit.ts";
+import { releaseVersion } from "../../build/release/release.ts";
+import { root } from "../../build/tools.ts";
+import { commitAll, outputOf } from "../support/programs.ts";
+
+let directory: string;
+let id: string;
+
+beforeEach(async () => {
+  directory = mkdtempSync(join(tmpdir(), "atoll-commit-"));
+  for (const folder of ["build", "src"]) mkdirSync(join(directory, folder));
+  cpSync(join(root, ".gitattributes"), join(directory, ".gitattributes"));
+  writeFileSync(join(directory, "build/commit.txt"), "$Format:%H %ct$\n");
+  for (const name of ["src/main.ts", "README.md"]) writeFileSync(join(directory, name), "one");
+  id = await commitAll(directory);
+});
+
+afterEach(() => rmSync(directory, { recursive: true }));
+
+test.each([
+  ["a changed source", true, "echo two > src/main.ts"],
+  ["a changed document", true, "echo two > README.md"],
+  ["a staged change", true, "echo two > src/main.ts; git add -A"],
+  ["a new source", true, "echo two > 'src/é b.ts'"],
+  ["a missing source", true, "rm src/main.ts"],
+  ["a touched source", false, "touch src/main.ts"],
+  ["a new file beside the sources", false, "echo two > notes"],
+  ["a container's context", false, "rm README.md .git/config"],
+])("%s: dirty is %p", async (_, isDirty, change) => {
+  await outputOf(["sh", "-ec", change], { cwd: directory });
+  expect(findCommit(directory, "")).toMatchObject({ id, isDirty });
+});
+
+test("an archive knows its commit, also inside another repository", async () => {
+  const before = findCommit(directory, "");
+  await outputOf(["sh", "-ec", "git archive --prefix=inner/ HEAD | tar x"], { cwd: directory });
+  expect(await commitAll(directory)).not.toBe(id);
+  expect(findCommit(join(directory, "inner"), "")).toEqual(before);
+});
+
+test("a plain copy knows no commit, unless it is given", () => {
+  rmSync(join(directory, ".git"), { recursive: true });
+  expect(findCommit(directory, "")).toBeUndefined();
+  expect(commitName(findCommit(directory, `${id}-dirty`)!)).toBe(`${id.slice(0, 8)}-dirty`);
+  expect(() => findCommit(directory, "main")).toThrow(/ATOLL_COMMIT must be .* not "main"/);
+});
+
+test("the version of a release has the time before the commit", () => {
+  const commit = { id: "1a2b3c4d5e", seconds: Date.UTC(2026, 0, 31, 9, 5) / 1000 };
+  expect(releaseVersion({ ...commit, isDirty: false })).toEndWith("+20260131.090500.g1a2b3c4d");
+  expect(releaseVersion({ ...commit, isDirty: true })).toEndWith(".g1a2b3c4d.dirty");
+});

@@ -1,0 +1,210 @@
+/** Imitates the last stage of the Dockerfile in a scratch root, and starts it as Docker and Compose would. */
+import { afterAll, beforeAll, beforeEach, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { buildExecutable } from "../../build/executable.ts";
+import { root } from "../../build/tools.ts";
+import { until } from "../support/server.ts";
+import { describeWith, SLOW_MS } from "./needs.ts";
+import { ScratchRoot, type Served, scratchRootNeeds } from "./scratch-root.ts";
+
+const dockerfile = readFileSync(join(root, "Dockerfile"), "utf8");
+const instruction = (name: string): string =>
+  JSON.parse(new RegExp(`^${name} (\\[.*\\])$`, "m").exec(dockerfile)?.[1] ?? "[]").join(" ");
+const [entryPoint, healthCheck] = [instruction("ENTRYPOINT"), instruction("  CMD")];
+
+let system: ScratchRoot;
+
+/** `before` stands for the options of `docker run`. */
+function container(command = instruction("CMD"), before = ""): Promise<Served> {
+  return system.serve(healthCheck, `cd /data; exec ${before} ${entryPoint} ${command}`);
+}
+
+const asUser = (id: number): string => `setpriv --reuid ${id} --regid ${id} --clear-groups`;
+const ownersOf = (paths: string): Promise<string> =>
+  system.sh(`cd /data; stat -c %u ${paths} | xargs`);
+
+/** Checks that the server has no privileges, and can save. Then stops it. */
+async function expectServesAs(server: Served, id: number): Promise<void> {
+  const status = await system.sh(`cat /proc/${server.pid}/status`);
+  const replies = await system.sh("redis-cli set new 1; redis-cli save");
+  expect((await server.stop()).code).toBe(0);
+  expect(status).toContain(`Uid:${`\t${id}`.repeat(4)}\nGid:${`\t${id}`.repeat(4)}\n`);
+  expect(status).toMatch(/^Groups:\s*$/m);
+  expect(status).toMatch(/^CapPrm:\s0+$/m);
+  expect(replies).toBe("OK\nOK");
+}
+
+/** Lets a server leave a key in /data. `before` sets its user. */
+async function fillVolume(before: string, program: string, umask: string): Promise<void> {
+  const script = `cd /data; umask ${umask}; exec ${before} ${program} --appendonly yes`;
+  const server = await system.serve(healthCheck, script);
+  await system.sh("redis-cli set old value");
+  await server.stop();
+}
+
+describeWith(
+  { programs: ["redis-server", "setpriv"], probe: scratchRootNeeds },
+  "the image",
+  () => {
+    beforeAll(async () => {
+      system = await ScratchRoot.create();
+      system.copyIn(await buildExecutable(), "/usr/local/lib/atoll/atoll");
+      for (const name of ["install.sh", "start.sh"]) {
+        system.copyIn(join(root, "build/docker", name), `/usr/local/lib/atoll/${name}`);
+      }
+      // The base image has none of these.
+      await system.sh(`sed -i -E '/^(redis|valkey|nonroot):/d' /etc/passwd /etc/shadow /etc/group /etc/gshadow
+      rm -rf /data /usr/local/bin/atoll /usr/local/bin/redis-* /usr/local/bin/valkey-*`);
+      await system.sh(/^RUN (sh .*)$/m.exec(dockerfile)?.[1] ?? "false");
+      expect(await ownersOf(".")).toBe("65532");
+    }, SLOW_MS);
+
+    afterAll(() => system.close());
+    beforeEach(() => system.sh("rm -rf /data; install -d -o 65532 -g 65532 /data"));
+
+    test.each([
+      "server",
+      "--appendonly yes",
+      "redis-server --appendonly yes",
+      "valkey-server",
+      "sh -c 'exec redis-server'",
+      "/tmp/redis.conf",
+    ])("serves a new volume with the command %s", async (command) => {
+      // Files that are mounted from Windows are executable.
+      await system.sh("echo 'appendonly yes' > /tmp/redis.conf; chmod 755 /tmp/redis.conf");
+      await expectServesAs(await container(command), 65532);
+    });
+
+    test("gives up root also without the entry point", async () => {
+      await expectServesAs(await system.serve(healthCheck, "cd /data; exec atoll server"), 65532);
+    });
+
+    test("has the clients of health checks", async () => {
+      const server = await container();
+      const replies = await system.run(
+        "redis-cli ping; valkey-cli -h 127.0.0.1 ping; atoll cli ping",
+      );
+      await server.stop();
+      expect(replies).toEqual({ code: 0, output: "PONG\nPONG\nPONG\n", errors: "" });
+      expect((await system.run("redis-cli ping")).code).toBe(1);
+    });
+
+    const [redis, atoll] = ["/usr/bin/redis-server", "/usr/local/lib/atoll/atoll server"];
+    test.each([
+      ["the image redis", "chown 999:999 /data", asUser(999), redis, "077", 999],
+      [
+        "the image redis, mounted from the host",
+        "chown 999:0 /data",
+        asUser(999),
+        redis,
+        "077",
+        999,
+      ],
+      ["the image redis, run as root", "chown 999:999 /data", "", redis, "077", 999],
+      ["a server that was root", "chown 0:0 /data", "", redis, "077", 65532],
+      ["the user 65532", "true", asUser(65532), atoll, "022", 65532],
+      [
+        "the user 65532, open to all",
+        "chown 1000 /data; chmod 777 /data",
+        asUser(65532),
+        atoll,
+        "022",
+        65532,
+      ],
+    ])("continues a volume of %s", async (_, prepare, before, program, umask, id) => {
+      await system.sh(prepare);
+      await fillVolume(before, program, umask);
+      const server = await container("redis-server --appendonly yes");
+      const value = await system.sh("redis-cli get old");
+      await expectServesAs(server, id);
+      expect(value).toBe("value");
+      expect(await system.sh(`find /data -mindepth 1 ! -user ${id}`)).toBe("");
+    });
+
+    test("takes the empty directory that Docker makes for a mount", async () => {
+      await system.sh("chown 0:0 /data");
+      await expectServesAs(await container(), 65532);
+    });
+
+    test("changes the owner of no other file, and follows no link", async () => {
+      await system.sh(`cd /data; chown 0:0 .; touch notes /tmp/target; ln -s /tmp/target link.rdb`);
+      await system.sh(`${entryPoint} --version`);
+      expect(await ownersOf(". notes /tmp/target")).toBe("0 0 0");
+      await system.sh(`touch /data/dump.rdb; ${entryPoint} --version`);
+      expect(await ownersOf(". dump.rdb notes /tmp/target")).toBe("65532 65532 0 0");
+    });
+
+    test("keeps the user of --user", async () => {
+      await system.sh("chown 1000 /data");
+      await expectServesAs(await container("server", asUser(1000)), 1000);
+    });
+
+    test("keeps the groups of --group-add, and root only on request", async () => {
+      const ids = (before: string) => system.sh(`${before} ${entryPoint} sh -c 'id -u; id -G'`);
+      expect(await ids("setpriv --groups 0,44")).toBe("65532\n65532 44");
+      expect(await ids("ATOLL_KEEP_ROOT=yes")).toBe("0\n0");
+    });
+
+    test("without capabilities it names the user to start as", async () => {
+      const noCapabilities = "setpriv --bounding-set -all --inh-caps -all";
+      const run = await system.run(`${noCapabilities} ${entryPoint} server`);
+      expect(run.code).toBe(1);
+      expect(run.errors).toContain("--user 65532:65532");
+      await expectServesAs(
+        await container("server", `${asUser(65532)} --bounding-set -all`),
+        65532,
+      );
+    });
+
+    test.each(["", "it's a secret"])(
+      "the compose file makes a cluster once, with the password '%s'",
+      testCompose,
+      SLOW_MS,
+    );
+  },
+);
+
+interface Service {
+  readonly command: readonly string[];
+  readonly environment: Readonly<Record<string, string | null>>;
+  readonly network_mode: string;
+}
+
+async function testCompose(password: string): Promise<void> {
+  const text = readFileSync(join(root, "build/docker/compose.yaml"), "utf8");
+  const resolved = text.replace(/\$\{\w+:-([^}]*)\}/g, "$1").replaceAll("$$", () => "$");
+  const { create, ...nodes } = (Bun.YAML.parse(resolved) as { services: Record<string, Service> })
+    .services;
+  const auth = password === "" ? "" : `REDISCLI_AUTH="${password}"`;
+  const script = ({ environment }: Service): string => {
+    const variables = Object.entries(environment).map(([name, value]) =>
+      value === null ? auth : `${name}=${value}`,
+    );
+    return `exec env ${variables.join(" ")} ${entryPoint} "$@"`;
+  };
+  const up = async (): Promise<{ servers: Served[]; created: string }> => {
+    const servers = await Promise.all(
+      Object.entries(nodes).map(([name, node]) => {
+        expect(node.network_mode).toBe("host");
+        const check = `${auth} atoll ping -p ${node.environment["ATOLL_PORT"]}`;
+        const volume = `install -d -o 65532 /data/${name}; cd /data/${name}`;
+        return system.serve(check, `${volume}; ${script(node)}`, ...node.command);
+      }),
+    );
+    const created = await system.sh(script(create!), ...create!.command);
+    const info = `for port in 7000 7001 7002 7003 7004 7005; do ${auth} redis-cli -p $port cluster info | grep -q state:ok; done`;
+    await until(async () => (await system.run(info)).code === 0, 60_000);
+    return { servers, created };
+  };
+
+  const first = await up();
+  expect(first.servers).toHaveLength(6);
+  expect(await system.sh(`${auth} redis-cli -c -p 7001 set hello world`)).toBe("OK");
+  expect(await system.sh("redis-cli -p 7000 ping")).toMatch(password === "" ? /PONG/ : /NOAUTH/);
+  await Promise.all(first.servers.map((server) => server.stop()));
+  const second = await up();
+  expect(second.created).toBe("");
+  expect(await system.sh(`${auth} redis-cli -c -p 7004 get hello`)).toBe("world");
+  await Promise.all(second.servers.map((server) => server.stop()));
+}

@@ -1,0 +1,222 @@
+/** Runs `npm run release`, and installs what it has made. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { root } from "../../build/tools.ts";
+import { outputOf, runProgram } from "../support/programs.ts";
+import { ARM64, emulation, expectKeyAfterKilledPrimary, WITHOUT_AVX } from "./first-cluster.ts";
+import { describeWith, SLOW_MS } from "./needs.ts";
+import { ScratchRoot, scratchRootNeeds } from "./scratch-root.ts";
+
+const release = join(root, "build/out/release");
+const work = mkdtempSync(join(tmpdir(), "atoll-release-"));
+const [ownArchive, ownPackage] = process.arch === "x64" ? ["x64", "amd64"] : ["arm64", "arm64"];
+
+function fileEndingWith(end: string): string {
+  return join(release, readdirSync(release).find((name) => name.endsWith(end)) ?? end);
+}
+
+afterAll(() => rmSync(work, { recursive: true }));
+
+describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
+  beforeAll(async () => {
+    await outputOf(["sh", "-c", "umask 077; npm run release"], { cwd: root });
+    for (const name of ["x64", "arm64"]) {
+      mkdirSync(join(work, name));
+      const archive = fileEndingWith(`-linux-${name}.tar.gz`);
+      await outputOf(["tar", "-xf", archive, "--strip-components=1"], { cwd: join(work, name) });
+    }
+  }, SLOW_MS);
+
+  test("two archives and two packages have their checksums", async () => {
+    const lines = (await outputOf(["sha256sum", "--check", "SHA256SUMS"], { cwd: release })).split(
+      "\n",
+    );
+    expect(lines.map((line) => line.replace(/\d.*\.g[0-9a-f]{8}(?:\.dirty)?/, "V"))).toEqual([
+      "atoll-V-linux-arm64.tar.gz: OK",
+      "atoll-V-linux-x64.tar.gz: OK",
+      "atoll_V_amd64.deb: OK",
+      "atoll_V_arm64.deb: OK",
+    ]);
+  });
+
+  test.each([
+    ["x64", "amd64"],
+    ["arm64", "arm64"],
+  ])("the package for %s has the executable of the archive", async (name, architecture) => {
+    const file = fileEndingWith(`_${architecture}.deb`);
+    const sum = Bun.MD5.hash(readFileSync(join(work, name, "bin/atoll")), "hex");
+    expect(await outputOf(["dpkg-deb", "--field", file, "Architecture"])).toBe(architecture);
+    expect(await outputOf(["dpkg-deb", "--info", file, "md5sums"])).toContain(
+      `${sum}  usr/bin/atoll`,
+    );
+  });
+
+  test.each([
+    ["st", "status"],
+    ["up --det", "--detach"],
+    ["up -- --maxmemory-po", "--maxmemory-policy"],
+    ["server --appendon", "--appendonly"],
+    ["cluster resh", "reshard"],
+    ["cli --bigk", "--bigkeys"],
+  ])("bash completes 'atoll %s'", async (typed, word) => {
+    const script = `source share/bash-completion/completions/atoll
+      COMP_WORDS=(bin/atoll ${typed}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1))
+      _atoll bin/atoll "\${COMP_WORDS[-1]}"; printf '%s\\n' "\${COMPREPLY[@]}" | sort -u`;
+    expect(await outputOf(["bash", "-c", script], { cwd: join(work, ownArchive) })).toBe(word);
+  });
+
+  describeWith({ programs: ["lintian"] }, "lintian", () => {
+    test(
+      "has no errors and no warnings",
+      async () => {
+        // These two checks search the runtime's 100 MB for misspelled words and for texts of other libraries.
+        const slow = "--dont-check-part=binaries/spelling,libraries/embedded";
+        const run = await runProgram([
+          "lintian",
+          slow,
+          "--fail-on=error,warning",
+          fileEndingWith("_amd64.deb"),
+        ]);
+        expect(run).toMatchObject({ code: 0, output: "" });
+      },
+      SLOW_MS,
+    );
+  });
+
+  for (const [what, name, emulator] of [
+    ["x64 without AVX", "x64", WITHOUT_AVX],
+    ["arm64", "arm64", ARM64],
+  ] as const) {
+    describeWith(emulation(emulator), `the archive on ${what}`, () => {
+      test(
+        "a key survives its primary",
+        () => expectKeyAfterKilledPrimary(join(work, name, "bin/atoll"), emulator),
+        SLOW_MS,
+      );
+    });
+  }
+
+  const programs = ["dpkg", "adduser", "systemd-analyze", "redis-server"];
+  describeWith({ programs, probe: scratchRootNeeds }, "the Debian package", lifeOfPackage);
+});
+
+/** The tests follow each other, from the installation to the purge. */
+function lifeOfPackage(): void {
+  let system: ScratchRoot;
+  const calls = () => system.sh("cat /run/calls; : > /run/calls");
+
+  /** Does what systemd does for a unit, except for the sandbox. */
+  async function startUnit(instance: string, port: number) {
+    const file = `/usr/lib/systemd/system/atoll-server${instance === "" ? "" : "@"}.service`;
+    const unit = (await system.sh(`cat ${file}`))
+      .replaceAll("%i", instance)
+      .replaceAll("$$", () => "$");
+    const value = (key: string) => new RegExp(`^${key}=(.*)`, "m").exec(unit)?.[1] ?? "true";
+    const asUser = `setpriv --reuid ${value("User")} --regid ${value("Group")} --clear-groups`;
+    return await system.serve(
+      `/usr/bin/atoll ping -p ${port}`,
+      `install -d -o atoll -g atoll /var/lib/${value("StateDirectory")}; cd ${value("WorkingDirectory")}
+      ${asUser} ${value("ExecStartPre")}; exec ${asUser} ${value("ExecStart")}`,
+    );
+  }
+
+  beforeAll(async () => {
+    system = await ScratchRoot.create();
+    system.copyIn(fileEndingWith(`_${ownPackage}.deb`), "/tmp/atoll.deb");
+    // A stand-in for systemd, with two running units.
+    await system.sh(`mkdir -p /run/systemd/system; cd /usr/local/sbin; : > /run/calls
+      printf '#!/bin/sh\\n[ $1 != list-units ] || printf "%%s loaded\\\\n" atoll-server.service atoll-server@7000.service\\n' > systemctl
+      printf '#!/bin/sh\\necho "$*" >> /run/calls\\n' > deb-systemd-invoke
+      chmod +x systemctl deb-systemd-invoke`);
+  });
+
+  afterAll(() => system.close());
+
+  test(
+    "installs beside redis-server, and enables nothing",
+    async () => {
+      expect(await system.sh("dpkg -i /tmp/atoll.deb")).toContain(
+        "systemctl enable --now atoll-server",
+      );
+      expect(await system.sh("dpkg -s atoll redis-server | grep -c 'ok installed'")).toBe("2");
+      expect(await system.sh("find /etc/systemd -name 'atoll*'")).toBe("");
+      expect(
+        await system.sh("stat -c '%U %a' /etc/atoll /etc/atoll/atoll.conf /usr/bin/atoll"),
+      ).toBe("atoll 750\natoll 640\nroot 755");
+    },
+    SLOW_MS,
+  );
+
+  test("systemd accepts the units", async () => {
+    const run = await system.run(
+      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service",
+    );
+    expect(run.code).toBe(0);
+    expect(run.errors).not.toContain("atoll");
+  });
+
+  test("each unit has its own data and settings, and listens only locally", async () => {
+    const servers = [await startUnit("", 6379), await startUnit("7000", 7000)];
+    expect(await system.sh("atoll cli set key main; atoll cli -p 7000 set key other")).toBe(
+      "OK\nOK",
+    );
+    expect(await system.sh("atoll cli -p 7000 config get bind")).toBe("bind\n127.0.0.1 -::1");
+    await system.sh("atoll cli -e config set maxmemory 77mb; atoll cli -e config rewrite");
+    expect(
+      await system.sh("atoll cli -p 7000 config rewrite; grep -l ^maxmemory /etc/atoll/*"),
+    ).toBe("OK\n/etc/atoll/atoll.conf");
+    for (const server of servers) expect((await server.stop()).code).toBe(0);
+  });
+
+  test("every directive in the comments of the sample works", async () => {
+    const sample = await system.sh("cat /usr/share/atoll/atoll.conf");
+    const lines = [...sample.matchAll(/^# ((?:[a-z-]+)(?: [\w/.-]+){1,6})$/gm)].map(
+      ([, line]) => line,
+    );
+    expect(lines).toContain("appendonly yes");
+    const server = await system.serve(
+      "atoll ping -a choose-a-long-password",
+      `mkdir -p /run/atoll/main; cd /run/atoll; echo "$1" > all.conf; exec atoll server all.conf`,
+      lines.join("\n"),
+    );
+    expect((await server.stop()).code).toBe(0);
+  });
+
+  test(
+    "an upgrade keeps the settings, and restarts what runs",
+    async () => {
+      await calls();
+      await system.sh("dpkg -i /tmp/atoll.deb; grep ^maxmemory /etc/atoll/atoll.conf");
+      expect(await calls()).toBe(
+        "try-restart atoll-server.service\ntry-restart atoll-server@7000.service",
+      );
+    },
+    SLOW_MS,
+  );
+
+  test("removing stops the servers, and keeps the settings", async () => {
+    await system.sh(
+      "dpkg -r atoll; test ! -e /usr/bin/atoll; grep ^maxmemory /etc/atoll/atoll.conf",
+    );
+    expect(await calls()).toBe("stop atoll-server.service\nstop atoll-server@7000.service");
+  });
+
+  test(
+    "purging keeps data and keys, and a new installation loads the data",
+    async () => {
+      await system.sh(`touch /etc/atoll/node.key /etc/atoll/7000-more.conf
+      ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-server@7000.service`);
+      expect(await system.sh("dpkg -P atoll")).toContain("Your files in /var/lib/atoll are kept");
+      expect(await system.sh("ls /etc/atoll; find /etc/systemd -name 'atoll*'")).toBe(
+        "7000-more.conf\nnode.key",
+      );
+      await system.sh("dpkg -i /tmp/atoll.deb");
+      const servers = [await startUnit("", 6379), await startUnit("7000", 7000)];
+      expect(await system.sh("atoll cli get key; atoll cli -p 7000 get key")).toBe("main\nother");
+      for (const server of servers) await server.stop();
+    },
+    SLOW_MS,
+  );
+}
