@@ -18,7 +18,7 @@ if [ "$name" != atoll-entrypoint ]; then
 else
   case "${1-}" in
     sh | bash | env | /bin/* | /usr/bin/* | /usr/local/bin/* | *.sh) ;;
-    */* | '' | start.sh) set -- "$programs/atoll" "$@" ;;
+    */*) set -- "$programs/atoll" "$@" ;;
     *)
       if [ -f "$programs/$1" ]; then
         name=$1
@@ -55,20 +55,26 @@ if ! as_default_user true 2>/dev/null; then
   exit 1
 fi
 
+default_user_fits() {
+  as_default_user test -w /data &&
+    data_files ! -user $default_id -print0 | as_default_user xargs -0 -r -I{} test -r {} -a -w {}
+}
+
+looks_like_volume() {
+  [ -n "$(data_files -print)" ] ||
+    [ -z "$(find /data/ -mindepth 1 -maxdepth 1 ! -name lost+found ! -name '*.conf' ! -name '*.acl')" ]
+}
+
 uid=$default_id gid=$default_id
-if ! as_default_user test -w /data ||
-  [ -n "$(data_files ! -user $default_id -print0 |
-    as_default_user xargs -0 -r sh -c 'for file; do [ -r "$file" ] && [ -w "$file" ] || echo no; done' sh)" ]; then
-  owner=$(stat -c %u /data) group=$(stat -c %g /data)
+if ! default_user_fits; then
+  owner=$(stat -c %u /data)
   if [ "$owner" != 0 ]; then
-    uid=$owner gid=$group
+    uid=$owner gid=$(stat -c %g /data)
     [ "$gid" != 0 ] || gid=$uid
   fi
   # If this fails, as on NFS, the server says what it cannot read or write.
   if [ $may_change_owners = yes ]; then
-    if [ "$owner" = 0 ] && { [ -n "$(data_files -print)" ] || ! ls -A /data | grep -qvx -e 'lost+found' -e '.*\.conf' -e '.*\.acl'; }; then
-      chown "$uid:$gid" /data || true
-    fi
+    if [ "$owner" = 0 ] && looks_like_volume; then chown "$uid:$gid" /data || true; fi
     data_files ! -user "$uid" -execdir chown -h "$uid:$gid" {} +
   fi
 fi
