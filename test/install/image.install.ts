@@ -135,6 +135,13 @@ describeWith(
       expect(await ownersOf(". dump.rdb notes /tmp/target")).toBe("65532 65532 0 0");
     });
 
+    test("needs no chown for a volume of the image redis", async () => {
+      await system.sh("chown 999:999 /data; chmod 700 /data");
+      await fillVolume(asUser(999), redis, "077");
+      const fewCapabilities = "setpriv --bounding-set -all,+setuid,+setgid";
+      await expectServesAs(await container("server --appendonly yes", fewCapabilities), 999);
+    });
+
     test("keeps the user of --user", async () => {
       await system.sh("chown 1000 /data");
       await expectServesAs(await container("server", asUser(1000)), 1000);
@@ -157,11 +164,10 @@ describeWith(
       );
     });
 
-    test.each(["", "it's a secret"])(
-      "the compose file makes a cluster once, with the password '%s'",
-      testCompose,
-      SLOW_MS,
-    );
+    test.each([
+      ["127.0.0.1", ""],
+      ["192.0.2.10", "it's a secret"],
+    ])("the compose file makes a cluster once, on %s with the password '%s'", testCompose, SLOW_MS);
   },
 );
 
@@ -171,9 +177,12 @@ interface Service {
   readonly network_mode: string;
 }
 
-async function testCompose(password: string): Promise<void> {
+async function testCompose(address: string, password: string): Promise<void> {
+  await system.sh(`ip address replace ${address}/32 dev lo`);
   const text = readFileSync(join(root, "build/docker/compose.yaml"), "utf8");
-  const resolved = text.replace(/\$\{\w+:-([^}]*)\}/g, "$1").replaceAll("$$", () => "$");
+  const resolved = text
+    .replace(/\$\{ATOLL_ADDRESS:-127.0.0.1\}/g, address)
+    .replaceAll("$$", () => "$");
   const { create, ...nodes } = (Bun.YAML.parse(resolved) as { services: Record<string, Service> })
     .services;
   const auth = password === "" ? "" : `REDISCLI_AUTH="${password}"`;
@@ -187,24 +196,26 @@ async function testCompose(password: string): Promise<void> {
     const servers = await Promise.all(
       Object.entries(nodes).map(([name, node]) => {
         expect(node.network_mode).toBe("host");
-        const check = `${auth} atoll ping -p ${node.environment["ATOLL_PORT"]}`;
+        const check = `${auth} atoll ping -h ${address} -p ${node.environment["ATOLL_PORT"]}`;
         const volume = `install -d -o 65532 /data/${name}; cd /data/${name}`;
         return system.serve(check, `${volume}; ${script(node)}`, ...node.command);
       }),
     );
     const created = await system.sh(script(create!), ...create!.command);
-    const info = `for port in 7000 7001 7002 7003 7004 7005; do ${auth} redis-cli -p $port cluster info | grep -q state:ok; done`;
+    const info = `for port in 7000 7001 7002 7003 7004 7005; do ${auth} redis-cli -h ${address} -p $port cluster info | grep -q state:ok; done`;
     await until(async () => (await system.run(info)).code === 0, 60_000);
     return { servers, created };
   };
 
   const first = await up();
   expect(first.servers).toHaveLength(6);
-  expect(await system.sh(`${auth} redis-cli -c -p 7001 set hello world`)).toBe("OK");
-  expect(await system.sh("redis-cli -p 7000 ping")).toMatch(password === "" ? /PONG/ : /NOAUTH/);
+  expect(await system.sh(`${auth} redis-cli -h ${address} -c -p 7001 set hello world`)).toBe("OK");
+  expect(await system.sh(`redis-cli -h ${address} -p 7000 ping`)).toMatch(
+    password === "" ? /PONG/ : /NOAUTH/,
+  );
   await Promise.all(first.servers.map((server) => server.stop()));
   const second = await up();
   expect(second.created).toBe("");
-  expect(await system.sh(`${auth} redis-cli -c -p 7004 get hello`)).toBe("world");
+  expect(await system.sh(`${auth} redis-cli -h ${address} -c -p 7004 get hello`)).toBe("world");
   await Promise.all(second.servers.map((server) => server.stop()));
 }
