@@ -20,6 +20,7 @@ Servers and clusters anywhere:
 Files:
   check-rdb         check an RDB file
   check-aof         check or repair append-only files
+  licenses          print the licenses of all that is in this executable
 
 Experiments:
   benchmark         measure a server, as redis-benchmark does

@@ -241,9 +241,14 @@ function runScript({ engine, prng, nowMs }: PressedEngine): void {
   engine.checksum(Buffer.from("payload"));
 }
 
-/** Loads a file next to the data set, and drops or adopts what was loaded. */
+/** Checks a file, loads it next to the data set, and drops or adopts what was loaded. */
 function loadAside({ engine, twin, prng, image, nowMs }: PressedEngine): void {
   if (image.whole === undefined || image.running) return;
+  engine.rdbReader.begin(nowMs, { check: true });
+  const isChecked = engine.rdbReader.push(image.whole) === LoadStatus.Done;
+  const { keys, valueBytes } = engine.rdbReader;
+  if (isChecked && valueBytes < keys) throw new Error("a check has not counted its keys' bytes");
+  engine.rdbReader.end();
   engine.rdbReader.begin(nowMs, { aside: true });
   const status = engine.rdbReader.push(image.whole);
   engine.rdbReader.end();

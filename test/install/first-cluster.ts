@@ -94,7 +94,11 @@ export async function expectKeyAfterKilledPrimary(
     );
     expect(await run("cli", "-p", holder!, "get", "hello")).toBe("wörld42");
   } finally {
-    await run("down").finally(() => rmSync(cwd, { recursive: true }));
+    // Another namespace would not be allowed to look at the nodes.
+    const outside = emulator === undefined ? [] : ["env", ...emulator.variables, emulator.program];
+    const said = await outputOf([...outside, atoll, "down"], { cwd });
+    rmSync(cwd, { recursive: true });
+    expect(said).toEndWith("All nodes are stopped.");
   }
 }
 

@@ -8,6 +8,7 @@ import { ReplyError } from "../../src/base/resp-decode.ts";
 import { parseClusterNodes } from "../../src/cli/cluster-nodes.ts";
 import { RespClient } from "../../src/cli/resp-client.ts";
 import { freePorts } from "../support/ports.ts";
+import { runProgram } from "../support/programs.ts";
 
 const NODES = 6;
 const UP_WITHIN_MS = 60_000;
@@ -357,6 +358,22 @@ describe("atoll up", () => {
       );
       listener.stop(true);
       expect(await isListening(taken)).toBe(false);
+    },
+    TIMEOUT_MS,
+  );
+
+  // A process in a user namespace of its own may not look at others, as one of another user.
+  test.skipIf(Bun.which("unshare") === null || !Bun.spawnSync(["unshare", "-r", "true"]).success)(
+    "atoll down does not report success for nodes that it may not stop",
+    async () => {
+      const layout = ["--nodes", "3", "--replicas", "0", "--port", String(freePorts(3))];
+      const up = new Up([executable], directory, "--dir", "foreign", "--detach", ...layout);
+      expect(await up.ended()).toBe(0);
+      const down = [executable, "down", "--dir", join(directory, "foreign")];
+      const refused = await runProgram(["unshare", "-r", ...down]);
+      expect((await runProgram(down)).output).toContain("Stopping 3 nodes");
+      expect(refused.errors).toContain("the nodes belong to another user");
+      expect(refused.code).toBe(1);
     },
     TIMEOUT_MS,
   );

@@ -215,7 +215,7 @@ RESET x
   .map((line) => line.split(" ").map((word) => (word === "~" ? "" : word)));
 
 /** Fields of INFO that only one of the servers has. Each has an entry in docs/differences.md. */
-const onlyOurs = ["atoll_version"];
+const onlyOurs = ["maxmemory_source", "atoll_version"];
 const onlyTheirs: string[] = [];
 
 describeWithRedis("host commands as redis-server answers them", () => {
@@ -295,8 +295,8 @@ describeWithRedis("host commands as redis-server answers them", () => {
             ([name]) =>
               !/acl_access|saves?_time|changes|connected|reads|writes|error_repl/.test(name),
           )
-          // Without `maxmemory` Atoll shows the engine's own limit.
-          .filter(([name]) => name !== "maxmemory")
+          // Without `maxmemory` Atoll shows its ceiling, and what sets it.
+          .filter(([name]) => name !== "maxmemory" && name !== "maxmemory_source")
           .map(([name, value]) => `${name}:${value}`)
           .join("\n")
       );

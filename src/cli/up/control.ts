@@ -64,7 +64,18 @@ export async function down(argv: readonly string[]): Promise<number> {
   const { directory, layout } = found;
   const lock = await acquireLock(directory);
   try {
-    const nodes = placesOf(directory, layout).flatMap((place) => NodeProcess.find(place) ?? []);
+    const places = placesOf(directory, layout);
+    const foreign = (await Promise.all(places.map(NodeProcess.findForeign))).flatMap(
+      (pid) => pid ?? [],
+    );
+    if (foreign.length > 0) {
+      reportError(
+        "down",
+        `the nodes belong to another user (processes ${foreign.join(", ")}); run it as that user`,
+      );
+      return 1;
+    }
+    const nodes = places.flatMap((place) => NodeProcess.find(place) ?? []);
     const stop = new NodeStop(nodes, print, clientVariable("AUTH"));
     if (nodes.length === 0) print("No node is running.\n");
     return (await stop.run()) ? 0 : 1;

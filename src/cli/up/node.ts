@@ -1,6 +1,7 @@
 /** One server process of `atoll up`. It was started by this program, or was already running in the node's directory. */
 import {
   closeSync,
+  existsSync,
   openSync,
   readFileSync,
   readSync,
@@ -9,6 +10,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { ReplyError } from "../../base/resp-decode.ts";
 import { sharingMemory } from "../../io/machine-memory.ts";
 import { RespClient } from "../resp-client.ts";
@@ -99,6 +101,17 @@ export class NodeProcess {
     return new NodeProcess(place, pid, ended());
   }
 
+  /**
+   * Returns the process ID of a node that `find` cannot see, because it belongs to another user. After a reboot any
+   * process may have the ID in the file, so the node must also reply.
+   */
+  static async findForeign(place: NodePlace): Promise<number | undefined> {
+    const pid = attempt(() => pidIn(place.directory));
+    if (pid === undefined || !existsSync(`/proc/${pid}`)) return undefined;
+    if (attempt(() => statSync(`/proc/${pid}/cwd`)) !== undefined) return undefined;
+    return (await conditionOf(place)) === "silent" ? undefined : pid;
+  }
+
   get exit(): NodeExit | undefined {
     return this.#exit;
   }
@@ -161,18 +174,8 @@ export class NodeProcess {
   }
 
   /** Returns how the node responds to PING. It is silent, for example, while it saves at its end. */
-  async condition(): Promise<"ready" | "loading" | "silent"> {
-    let client: RespClient | undefined;
-    try {
-      client = await RespClient.connect({ ...this.place, timeoutMs: 1000 });
-      const reply = await client.send(["PING"]);
-      // An error that asks for a password also shows that the node is ready.
-      return reply instanceof ReplyError && reply.code === "LOADING" ? "loading" : "ready";
-    } catch {
-      return "silent";
-    } finally {
-      client?.close();
-    }
+  condition(): Promise<Condition> {
+    return conditionOf(this.place);
   }
 
   /** Returns a text with how and why the process has ended, and the path of its log. */
@@ -181,11 +184,32 @@ export class NodeProcess {
   }
 }
 
+type Condition = "ready" | "loading" | "silent";
+
+async function conditionOf(place: NodePlace): Promise<Condition> {
+  let client: RespClient | undefined;
+  try {
+    client = await RespClient.connect({ ...place, timeoutMs: 1000 });
+    const reply = await client.send(["PING"]);
+    // An error that asks for a password also shows that the node is ready.
+    return reply instanceof ReplyError && reply.code === "LOADING" ? "loading" : "ready";
+  } catch {
+    return "silent";
+  } finally {
+    client?.close();
+  }
+}
+
+function pidIn(directory: string): number | undefined {
+  const pid = Number(readFileSync(join(directory, PID), "utf8"));
+  return Number.isSafeInteger(pid) && pid > 1 ? pid : undefined;
+}
+
 /** Returns the process ID from the directory's pid file if that process is still running there. */
 function runningIn(directory: string): number | undefined {
   try {
-    const pid = Number(readFileSync(join(directory, PID), "utf8"));
-    if (!Number.isSafeInteger(pid) || pid <= 1) return undefined;
+    const pid = pidIn(directory);
+    if (pid === undefined) return undefined;
     const own = statSync(directory);
     const running = statSync(`/proc/${pid}/cwd`);
     return own.ino === running.ino && own.dev === running.dev ? pid : undefined;
