@@ -76,7 +76,7 @@ export class Blocking {
     const elapsed = (modules.clock.monotonicMs() - startedMs) * 1000;
     timing.measureUnblocked(blocked, elapsed, blocked.argv);
     replies.flushOutput(client);
-    if (yielded === Yield.Close) parking.closeAfterReplies(client);
+    if (yielded === Yield.Close) parking.closeForEngine(client);
     else if (!client.closed) parking.unparkLater(client);
     return true;
   }

@@ -180,8 +180,7 @@ export class Execution {
           measuredCommands = 1;
           break;
         case Yield.Close:
-          this.replies.flushOutput(client);
-          parking.closeAfterReplies(client);
+          parking.closeForEngine(client);
           return;
         case Yield.Paused:
           client.hostCommand = "";

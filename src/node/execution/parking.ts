@@ -1,4 +1,4 @@
-import { Frame, type Yield } from "../../../assembly/abi.ts";
+import { ClientFlag, Frame, type Yield } from "../../../assembly/abi.ts";
 import {
   heldInputBytesMax,
   lingerCheckMs,
@@ -191,6 +191,14 @@ export class Parking {
     client.link.closeAfterSending();
   }
 
+  /** Ends a client after `Yield.Close`. The engine sets the flag when it had no memory for the rest of the input. */
+  closeForEngine(client: Client): void {
+    this.parts.replies.flushOutput(client);
+    const lacksMemory = (this.engine.clientFlags(client.handle) & ClientFlag.Closing) !== 0;
+    if (lacksMemory && !client.closed && client.kind !== "master") this.closeForMemory(client);
+    else this.closeAfterReplies(client);
+  }
+
   /** Ends a client whose input does not fit into memory or exceeds the limit. */
   closeForInputLimit(client: Client): void {
     this.parts.replies.flushOutput(client);
@@ -202,7 +210,7 @@ export class Parking {
 
   /** The rest of the command cannot be stored, so the connection ends. The client and the log get the reason. */
   private closeForMemory(client: Client): void {
-    const description = this.node.clients.describe(client);
+    const description = this.node.clients.describeForLog(client);
     this.node.log.warning(`Closing client whose command does not fit into memory: ${description}`);
     const reply = error("OOM not enough memory to receive the command. Closing the connection.");
     this.parts.replies.addReply(client, reply);
