@@ -294,9 +294,9 @@ export class ReplicaSide {
     this.logShortfall(this.shortfall.fail(reason, this.context.nowMs));
   }
 
-  private logShortfall(waitMs: number): void {
+  private logShortfall(waitMs: number, reason = this.shortfall.reason): void {
     const next = waitMs > 0 ? `. Next attempt in ${waitMs / 1000} seconds` : "";
-    const text = `This replica lacks data and will not take over: ${this.shortfall.reason}${next}`;
+    const text = `This replica lacks data and will not take over: ${reason}${next}`;
     this.context.log("warning", text);
   }
 
@@ -317,11 +317,14 @@ export class ReplicaSide {
   /** Unless `resumable`, our data may differ from the primary's history, so a full synchronization is needed. */
   onStreamBroken(linkId: number, reason: string, resumable: boolean): void {
     if (linkId !== this.linkId || this.state !== "connected") return;
-    this.context.log("warning", `Cannot continue the replication stream of the MASTER: ${reason}`);
+    // What follows a colon is the error of a command, which is in the log already.
+    const cause = reason.replace(/: .*/s, "");
+    this.context.log("warning", `Cannot continue the replication stream of the MASTER: ${cause}`);
     if (!resumable) this.leaveHistory();
     this.loseStream();
     this.context.emit({ kind: "closePrimary", linkId });
-    this.backOff(`the stream of the master could not be followed: ${reason}`);
+    const lost = "the stream of the master could not be followed";
+    this.logShortfall(this.shortfall.fail(`${lost}: ${reason}`, this.context.nowMs), lost);
   }
 
   /** Stores the time: any byte shows that the primary is alive. */

@@ -163,6 +163,10 @@ for (const [name, commands] of Object.entries({
     await until(() => primary.requests.length === 2);
     expect([primary.acknowledged, primary.requests[1]]).toEqual([0, "? -1"]);
     expect(await lack()).toMatch(/commands failed: ERR (unknown command 'ARSET'|syntax error)$/);
+    // Programs count the failures by this text.
+    await replica.server.untilLogged("will not take over");
+    const lines = replica.server.log.match(/.*ERR (unknown|syntax)/g);
+    expect(lines?.filter((line) => !line.includes("== CRITICAL =="))).toEqual([]);
   });
 }
 
