@@ -285,7 +285,7 @@ describeWithRedis("host commands as redis-server answers them", () => {
 
   test("values that do not depend on time and machine are equal", async () => {
     const volatile =
-      /used_|_memory|_human|rss|allocator|fragment|frag|cpu|pid|process_id|run_id|replid|port|uptime|usec|disk_written|executable|build|gcc|total_|input|output|instant|clock|lru|mem_|keys|buffer|version/;
+      /used_|_memory|_human|rss|allocator|fragment|frag|cpu|pid|process_id|run_id|replid|port|uptime|usec|disk_written|executable|build|git_|gcc|total_|input|output|instant|clock|lru|mem_|keys|buffer|version/;
     const stable = async (client: RespClient): Promise<string> => {
       const fields = infoFields(String(await client.call("INFO", "default")));
       return (
