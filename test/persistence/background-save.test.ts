@@ -87,7 +87,7 @@ test("key-load-delay makes a load slow, and clients are served meanwhile", async
     await before.must("SAVE");
     await server.stop();
     const delay = ["--key-load-delay", "500", "--loading-process-events-interval-bytes", "1024"];
-    server = await startServer({ directory, args: delay });
+    server = await startServer({ directory, args: delay, whileLoading: true });
     const client = await server.connect();
     expect((await persistence(client)).get("loading")).toBe("1");
     expect(String(await client.call("GET", "key:1"))).toContain("LOADING");

@@ -31,8 +31,6 @@ export class Peers {
       ...(config === undefined ? {} : { config }),
     });
     const peer = { kind, server, client: await server.connect() };
-    // Loading a file with a long string takes either server a while.
-    await until(async () => !String(await peer.client.call("PING")).includes("LOADING"));
     this.peers.push(peer);
     return peer;
   }

@@ -33,7 +33,11 @@ describe("during a long load", () => {
       const first = ["FLUSHALL", "SET kept 1 PXAT 5", "SETRANGE large 30000000 x"];
       writeCommands(directory, [...first, ...filler, "PERSIST kept", "DEL large"]);
       const args = `${slowly} --maxmemory 20mb --maxmemory-policy allkeys-lru`.split(" ");
-      const server = await startServer({ directory, args: [...common, ...args] });
+      const server = await startServer({
+        directory,
+        args: [...common, ...args],
+        whileLoading: true,
+      });
       try {
         await server.untilLogged(/Still loading: \d+ bytes so far \(\d+%\)/, waitMs);
         const client = await server.connect();
@@ -51,7 +55,11 @@ describe("during a long load", () => {
   test("SIGTERM does not replace the RDB file with a part of the data", () =>
     withDirectory(async (directory) => {
       writeCommands(directory, filler);
-      const server = await startServer({ directory, args: [...common, ...slowly.split(" ")] });
+      const server = await startServer({
+        directory,
+        args: [...common, ...slowly.split(" ")],
+        whileLoading: true,
+      });
       expect(await server.signal("SIGTERM")).toBe(0);
       expect(existsSync(join(directory, "dump.rdb"))).toBe(false);
     }));

@@ -42,6 +42,8 @@ export interface ServerOptions {
   readonly env?: Record<string, string>;
   /** How long to wait for the first PONG, in milliseconds. */
   readonly startTimeoutMs?: number;
+  /** Returns the server while it still loads its data. */
+  readonly whileLoading?: boolean;
   /** Needed if the server does not listen on 127.0.0.1. With `tls`, the port is a TLS port. */
   readonly address?: Address;
   /** A program and its arguments that start the server, such as `ip netns exec`. It must keep the process ID. */
@@ -98,7 +100,7 @@ export class TestServer {
   }
 }
 
-/** Starts a server and waits until it replies to PING. Any reply counts, including -NOAUTH and -LOADING. */
+/** Starts a server and waits until it replies to PING. Any reply but -LOADING counts, including -NOAUTH. */
 export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
   const server = await spawnServer(options);
   const deadline = Date.now() + (options.startTimeoutMs ?? 10_000);
@@ -110,9 +112,10 @@ export async function startServer(options: ServerOptions = {}): Promise<TestServ
     }
     try {
       const client = await server.connect();
-      await client.call("PING");
+      const isLoading = String(await client.call("PING")).includes("LOADING");
       client.close();
-      return server;
+      if (!isLoading || options.whileLoading) return server;
+      await Bun.sleep(15);
     } catch (reason) {
       if (Date.now() > deadline) {
         const log = server.log;
