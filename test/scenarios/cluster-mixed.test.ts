@@ -218,6 +218,8 @@ function textForm(text: string): unknown {
   }
   if (text.endsWith("\n")) return distinct(text.trimEnd().split("\n").map(lineForm));
   if (/^[0-9a-f]{40}$/.test(text)) return "id";
+  // A link has "rw" for a moment, while a message waits to be sent.
+  if (text === "r" || text === "rw") return "events";
   return text;
 }
 
