@@ -10,6 +10,7 @@ import {
   statSync,
 } from "node:fs";
 import { latin1Text } from "../base/bytes.ts";
+import { slipWarnings } from "../base/typing-slips.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../cluster/nodes-conf.ts";
 import { parseClusterConfig } from "../cluster/nodes-conf-read.ts";
 import { failureOf, inBackground, systemErrorText } from "./disk.ts";
@@ -65,7 +66,7 @@ export class ClusterFile {
   /** True if a sync of the file or its name has failed. Another one would prove nothing, so a new file is needed. */
   private isLost = false;
 
-  /** `onWritten` is called with the number of bytes of each save; `warn` when a sync in the background fails. */
+  /** `onWritten` is called with the number of bytes of each save; `warn` for typing slips and failed background syncs. */
   constructor(
     path: string,
     private readonly onWritten: (bytes: number) => void = () => {},
@@ -83,6 +84,7 @@ export class ClusterFile {
     if (fault !== undefined) return { failure: `Can't restore ${this.path}: ${fault}` };
     const bytes = new Uint8Array(readFileSync(pathBytes(this.path)));
     if (bytes.length === 0) return { config: null };
+    for (const line of slipWarnings("the cluster config file", latin1Text(bytes))) this.warn(line);
     const parsed = parseClusterConfig(bytes);
     if ("config" in parsed) return { config: parsed.config };
     return {

@@ -1,6 +1,5 @@
 import { Stat } from "../../assembly/abi.ts";
 import type { Logger } from "../base/log.ts";
-import { slipWarnings } from "../base/typing-slips.ts";
 import { gitDirty, gitSha, redisVersion } from "../base/version.ts";
 import { NodeFlag } from "../cluster/bus/message.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -264,9 +263,6 @@ class Server {
       (bytes) => node.diskWrites.add("nodes_conf", bytes),
       (line) => log.warning(line),
     );
-    const text = configuration.environment.readFile(configuration.get("cluster-config-file"));
-    if (text.ok)
-      for (const line of slipWarnings("the cluster config file", text.value)) log.warning(line);
     const opened = store.open();
     if ("failure" in opened) {
       log.warning(opened.failure);
