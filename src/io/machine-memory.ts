@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { dirname } from "node:path";
+import { attempt } from "../base/attempt.ts";
 import type { Logger } from "../base/log.ts";
 import type { MemoryBound } from "../node/stats/memory-limit.ts";
 
@@ -12,11 +13,7 @@ type ReadText = (path: string) => string;
 const sharesVariable = "ATOLL_MEMORY_SHARES";
 
 function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
+  return attempt(() => readFileSync(path, "utf8")) ?? "";
 }
 
 /** Returns the memory beyond which the kernel ends or stalls processes, and among how many servers it is shared. */

@@ -69,11 +69,10 @@ export async function down(argv: readonly string[]): Promise<number> {
       (pid) => pid ?? [],
     );
     if (foreign.length > 0) {
-      reportError(
+      return reportError(
         "down",
         `the nodes belong to another user (processes ${foreign.join(", ")}); run it as that user`,
       );
-      return 1;
     }
     const nodes = places.flatMap((place) => NodeProcess.find(place) ?? []);
     const stop = new NodeStop(nodes, print, clientVariable("AUTH"));
