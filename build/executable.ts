@@ -73,7 +73,7 @@ const SHARED_FLAGS = [
   "--compile",
   // Bytecode fits every processor, for one version of the runtime. With splitting, a server does not load the tools.
   ...["--bytecode", "--format=esm", "--splitting"],
-  // Compile almost nothing until there is load: src/io/compiler-policy.ts.
+  // Compile almost nothing until there is load: src/io/process/compiler-policy.ts.
   "--compile-jit-policy=1000",
   "--minify",
   // Stack traces in crash reports name the source files and lines.

@@ -4,14 +4,14 @@
  * `redis-server`. It has no top-level await, because bytecode cannot be compiled with one.
  */
 // This must be the first import, because it starts to compile the engine.
-import "./io/engine-module.ts";
+import "./io/wasm/engine-module.ts";
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
 import { atollVersion, gitDirty, gitSha, redisVersion } from "./base/version.ts";
-import { engineModule } from "./io/engine-module.ts";
-import { serve } from "./io/server.ts";
-import { testMemory } from "./io/test-memory.ts";
+import { testMemory } from "./cli/test-memory.ts";
+import { engineModule } from "./io/wasm/engine-module.ts";
+import { serve } from "./server/server.ts";
 
 /** An exit code, or undefined if the program continues to run. */
 type Outcome = number | undefined;

@@ -12,7 +12,8 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["acl", "engine", "lua"],
   ["cluster", "replication", "persistence", "sentinel"],
   ["node"],
-  ["io", "http", "cli"],
+  ["io", "http"],
+  ["server", "cli"],
   ["main"],
 ];
 
@@ -219,7 +220,7 @@ describe("the cores use no I/O", () => {
 test("only the event loop has timers", () => {
   // The runtime's timers do not wake up the loop that has the clients' sockets: see docs/engine.md, "Sockets".
   const loops = ["src/io/event-loop.ts", "src/io/epoll/loop.ts"];
-  const servers = ["node", "io", "replication", "cluster", "persistence", "engine"];
+  const servers = ["node", "io", "server", "replication", "cluster", "persistence", "engine"];
   const found = servers
     .flatMap((folder) => sources(`src/${folder}/**/*.ts`))
     .filter(

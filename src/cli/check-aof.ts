@@ -5,9 +5,9 @@
 import { readSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { latin1Text } from "../base/bytes.ts";
-import { compileHostCode } from "../io/compiler-policy.ts";
-import { readText } from "../io/disk.ts";
-import { toLatin1 } from "../io/path.ts";
+import { readText } from "../io/files/disk.ts";
+import { toLatin1 } from "../io/files/path.ts";
+import { compileHostCode } from "../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../persistence/aof-scan.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../persistence/manifest.ts";
 import { checkRdbFile } from "./check-rdb.ts";

@@ -5,7 +5,7 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { basename } from "node:path";
 import { didYouMean } from "../base/spelling.ts";
-import { sharingMemory } from "../io/machine-memory.ts";
+import { sharingMemory } from "../io/process/machine-memory.ts";
 import { cli } from "./client/client.ts";
 import { reportError } from "./own-options.ts";
 import { currentDirectory } from "./suggestion.ts";

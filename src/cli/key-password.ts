@@ -2,7 +2,7 @@
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
 import { isatty, ReadStream } from "node:tty";
 import { latin1 } from "../base/bytes.ts";
-import { pathBytes } from "../io/path.ts";
+import { pathBytes } from "../io/files/path.ts";
 import { visible } from "./visible.ts";
 
 /** OpenSSL takes no more. */

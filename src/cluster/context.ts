@@ -8,10 +8,10 @@
  */
 import type { Prng } from "../base/prng.ts";
 import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts";
-import { toConfig } from "./config.ts";
 import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
 import type { ReplicationFacts } from "./events.ts";
-import { announcedPorts } from "./identity.ts";
+import { toConfig } from "./file/saved-state.ts";
+import { announcedPorts } from "./membership/identity.ts";
 import type { ClusterOptions } from "./options.ts";
 import type { ClusterNode, ClusterState, Link } from "./state.ts";
 

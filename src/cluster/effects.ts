@@ -7,7 +7,7 @@
  * Byte arrays in effects are never written to again, so the shell may keep them.
  */
 import type { BusMessage } from "./bus/message.ts";
-import type { ClusterConfig } from "./nodes-conf.ts";
+import type { ClusterConfig } from "./file/nodes-conf.ts";
 
 /**
  * Identifies one TCP connection of the bus. Outbound links (we connected) have positive numbers, chosen by the core.

@@ -4,7 +4,6 @@
  */
 import { unreachable } from "../base/assert.ts";
 import { equal } from "../base/bytes.ts";
-import { learnOwnAddress, onUnexpectedNode, updateAddress } from "./addresses.ts";
 import {
   type BusMessage,
   isPing,
@@ -16,18 +15,23 @@ import {
 } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
 import type { LinkId } from "./effects.ts";
-import { onVote, onVoteRequest, repeatVoteRequest } from "./election.ts";
-import { resolveEpochCollision } from "./epochs.ts";
-import { clearFailure, onFail, onNodeReachable } from "./failure.ts";
-import { forgottenAmong } from "./forgotten.ts";
-import { learnFromGossip, sendPing } from "./gossip.ts";
-import { completeHandshake, noteKnownBySender, onMeetFromUnknownNode } from "./handshake.ts";
-import { senderOf } from "./links.ts";
-import { notePausedOffset, onManualFailoverStart } from "./manual-failover.ts";
-import { onForgotten } from "./members.ts";
-import { remindOfLaterFile } from "./old-file.ts";
-import { setNodeAsPrimary, setNodeAsReplica } from "./roles.ts";
-import { adoptClaim, correctStaleClaim, onUpdate } from "./slots.ts";
+import { onVote, onVoteRequest, repeatVoteRequest } from "./failover/election.ts";
+import { clearFailure, onFail, onNodeReachable } from "./failover/failure.ts";
+import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";
+import { remindOfLaterFile } from "./file/old-file.ts";
+import { learnOwnAddress, onUnexpectedNode, updateAddress } from "./membership/addresses.ts";
+import { forgottenAmong } from "./membership/forgotten.ts";
+import { learnFromGossip, sendPing } from "./membership/gossip.ts";
+import {
+  completeHandshake,
+  noteKnownBySender,
+  onMeetFromUnknownNode,
+} from "./membership/handshake.ts";
+import { senderOf } from "./membership/links.ts";
+import { onForgotten } from "./membership/members.ts";
+import { setNodeAsPrimary, setNodeAsReplica } from "./membership/roles.ts";
+import { adoptClaim, correctStaleClaim, onUpdate } from "./slots/claims.ts";
+import { resolveEpochCollision } from "./slots/epochs.ts";
 import type { ClusterNode, Link } from "./state.ts";
 
 export function onMessage(context: ClusterContext, linkId: LinkId, message: BusMessage): void {

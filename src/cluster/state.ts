@@ -5,7 +5,7 @@
 import { assert } from "../base/assert.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, SLOT_COUNT } from "./bus/message.ts";
 import type { LinkId } from "./effects.ts";
-import type { HeldData } from "./nodes-conf.ts";
+import type { HeldData } from "./file/nodes-conf.ts";
 import {
   addSlot,
   commonSlots,
@@ -15,7 +15,7 @@ import {
   removeSlot,
   slotRanges,
   withoutSlots,
-} from "./slot-bitmap.ts";
+} from "./slots/slot-bitmap.ts";
 
 /**
  * Returns the role from the flags that a peer sent, as at most one flag. A nodes.conf with both roles could not be

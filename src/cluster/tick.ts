@@ -4,11 +4,11 @@
  */
 import { NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
-import { advanceElection, watchCandidate } from "./election.ts";
-import { markFailingIfAgreed, suspectIfOverdue } from "./failure.ts";
-import { sendPing } from "./gossip.ts";
-import { advanceHandOver } from "./hand-over.ts";
-import { handshakeExpired, repeatMeet } from "./handshake.ts";
+import { advanceElection, watchCandidate } from "./failover/election.ts";
+import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
+import { advanceHandOver } from "./failover/hand-over.ts";
+import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
+import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
   lateTickFraction,
   overloadNodeTimeouts,
@@ -19,12 +19,12 @@ import {
   tickMs,
   tickSlackFraction,
 } from "./limits.ts";
-import { closeLink, closeOldUnknownLinks, lookupExpired, openLink } from "./links.ts";
-import { advanceManualFailover, expireManualFailover } from "./manual-failover.ts";
-import { deleteNode } from "./members.ts";
-import { countShard, migrateIfSpare, type ShardCounts } from "./migration.ts";
-import { replicate } from "./roles.ts";
-import { followGrandPrimary } from "./slots.ts";
+import { sendPing } from "./membership/gossip.ts";
+import { handshakeExpired, repeatMeet } from "./membership/handshake.ts";
+import { closeLink, closeOldUnknownLinks, lookupExpired, openLink } from "./membership/links.ts";
+import { deleteNode } from "./membership/members.ts";
+import { replicate } from "./membership/roles.ts";
+import { followGrandPrimary } from "./slots/claims.ts";
 import type { ClusterNode } from "./state.ts";
 
 export function onTick(context: ClusterContext): void {

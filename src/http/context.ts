@@ -1,5 +1,5 @@
 /** What the routes of the HTTP port work with. */
-import type { ClusterQueries } from "../cluster/queries.ts";
+import type { ClusterQueries } from "../cluster/commands/queries.ts";
 import type { Node } from "../node/node.ts";
 
 export interface HttpModules {

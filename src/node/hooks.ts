@@ -1,11 +1,11 @@
 /**
- * The interfaces through which the node uses replication, persistence and the cluster. `src/io/server.ts` connects them
+ * The interfaces through which the node uses replication, persistence and the cluster. `src/server/server.ts` connects them
  * before the listeners open.
  */
 
 import type { RedirectKind } from "../../assembly/abi.ts";
 import type { ReplyValue } from "../base/reply.ts";
-import type { LinkDescription } from "../cluster/queries.ts";
+import type { LinkDescription } from "../cluster/commands/queries.ts";
 import type { ReplicaLag } from "../replication/replica-link.ts";
 import type { Client } from "./clients/client.ts";
 import type { DataKind } from "./persistence/data-files.ts";

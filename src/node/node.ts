@@ -40,7 +40,7 @@ import { ServerStats } from "./stats/stats.ts";
 import type { TurnMeter } from "./stats/turns.ts";
 import { Tracking } from "./tracking/tracking.ts";
 
-/** The operating system as the node uses it; `src/io/process.ts` provides it. */
+/** The operating system as the node uses it; `src/io/process/process.ts` provides it. */
 export interface NodeSystem {
   /** Announces much work, so that the runtime compiles the code for it. */
   expectLoad?(): void;
@@ -157,7 +157,7 @@ export class Node implements ExecutionHost {
    * Monotonic time in milliseconds. Input that arrives later may find that the cluster has already replaced this node.
    */
   stallDeadlineMs = Number.POSITIVE_INFINITY;
-  /** The orderly end of the process; set by `src/io/server.ts`. */
+  /** The orderly end of the process; set by `src/server/server.ts`. */
   shutdown: Shutdown | undefined;
   /** Settings that every call reads, copied from the configuration for speed; see `settings.ts`. */
   readonly tuning = {

@@ -32,7 +32,7 @@ export interface ShutdownNode {
   applyPauses(): void;
 }
 
-/** The parts of the process that a shutdown ends; `src/io/server.ts` provides them. */
+/** The parts of the process that a shutdown ends; `src/server/server.ts` provides them. */
 export interface ShutdownSystem {
   /** Notifies the supervisor (systemd, upstart) that the process is about to end. */
   reportStopping?(): void;

@@ -5,7 +5,7 @@ import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
 import { GOSSIP_BYTES, HEADER_BYTES, Header } from "../../src/cluster/bus/layout.ts";
 import { type BusMessage, isPing, MessageType, NodeFlag } from "../../src/cluster/bus/message.ts";
-import { slotRangesText } from "../../src/cluster/slot-bitmap.ts";
+import { slotRangesText } from "../../src/cluster/slots/slot-bitmap.ts";
 import { readFixtures } from "./fixtures.ts";
 import { plainMessage, randomMessage, TYPES } from "./messages.ts";
 

@@ -1,7 +1,7 @@
 /** Tests when bus messages are sent: after the replies of the same turn, and before their link is closed. */
 import { expect, test } from "bun:test";
 import { HEADER_BYTES } from "../../src/cluster/bus/layout.ts";
-import { TcpClusterBus } from "../../src/io/cluster-bus.ts";
+import { TcpClusterBus } from "../../src/io/net/cluster-bus.ts";
 import type { BusEvents } from "../../src/node/cluster/ports.ts";
 import { plainMessage } from "./messages.ts";
 

@@ -14,9 +14,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { NodeFlag } from "../../src/cluster/bus/message.ts";
-import type { ClusterConfig } from "../../src/cluster/nodes-conf.ts";
-import { emptySlots, slotRangesText } from "../../src/cluster/slot-bitmap.ts";
-import { ClusterFile } from "../../src/io/cluster-file.ts";
+import type { ClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
+import { emptySlots, slotRangesText } from "../../src/cluster/slots/slot-bitmap.ts";
+import { ClusterFile } from "../../src/io/files/cluster-file.ts";
 import { a, me, record, slotsOf } from "./core-support.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "atoll-cluster-file-"));

@@ -9,10 +9,10 @@ import { type BusMessage, type MessageBody, NodeFlag } from "../../src/cluster/b
 import { ClusterCore } from "../../src/cluster/core.ts";
 import type { LinkId } from "../../src/cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../src/cluster/events.ts";
-import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/nodes-conf.ts";
-import { parseClusterConfig } from "../../src/cluster/nodes-conf-read.ts";
+import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
+import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import { defaultClusterOptions } from "../../src/cluster/options.ts";
-import { countSlots, hasSlot } from "../../src/cluster/slot-bitmap.ts";
+import { countSlots, hasSlot } from "../../src/cluster/slots/slot-bitmap.ts";
 
 class Fuzz {
   readonly prng: Prng;

@@ -3,8 +3,8 @@ import { describe, expect, test } from "bun:test";
 import { isPing, NodeFlag } from "../../src/cluster/bus/message.ts";
 import type { ClusterEffect } from "../../src/cluster/effects.ts";
 import type { AdminCommand } from "../../src/cluster/events.ts";
+import type { NodeRecord } from "../../src/cluster/file/node-line.ts";
 import { unknownLinksMax } from "../../src/cluster/limits.ts";
-import type { NodeRecord } from "../../src/cluster/node-line.ts";
 import { type ClusterOptions, defaultClusterOptions } from "../../src/cluster/options.ts";
 import {
   a,

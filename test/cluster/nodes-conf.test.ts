@@ -3,9 +3,9 @@ import { describe, expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { NodeFlag } from "../../src/cluster/bus/message.ts";
-import { type NodeRecord, nodeFlagsText, nodeLine } from "../../src/cluster/node-line.ts";
-import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/nodes-conf.ts";
-import { parseClusterConfig } from "../../src/cluster/nodes-conf-read.ts";
+import { type NodeRecord, nodeFlagsText, nodeLine } from "../../src/cluster/file/node-line.ts";
+import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
+import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import {
   addSlot,
   countSlots,
@@ -14,7 +14,7 @@ import {
   removeSlot,
   slotRanges,
   slotRangesText,
-} from "../../src/cluster/slot-bitmap.ts";
+} from "../../src/cluster/slots/slot-bitmap.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import { spawnServer, startServer } from "../support/server.ts";
 

@@ -1,6 +1,6 @@
 /** Tests how a cluster node tells restored data files from its own. */
 import { expect, test } from "bun:test";
-import { fileVariable } from "../../src/cluster/nodes-conf.ts";
+import { fileVariable } from "../../src/cluster/file/nodes-conf.ts";
 import { StartFiles } from "../../src/node/cluster/start-files.ts";
 import type { DataKind, DataPrint } from "../../src/node/persistence/data-files.ts";
 

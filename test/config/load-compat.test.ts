@@ -11,7 +11,7 @@ import { CommandTable } from "../../src/commands/table.ts";
 import { Configuration } from "../../src/config/configuration.ts";
 import { directiveEntries, findDirective } from "../../src/config/directives.ts";
 import { loadConfiguration } from "../../src/config/load.ts";
-import { configEnvironment } from "../../src/io/disk.ts";
+import { configEnvironment } from "../../src/io/files/disk.ts";
 import { requireTool, testWithTools } from "../support/oracle.ts";
 import { addedDirectives } from "./added-directives.ts";
 import { redisFailureText } from "./fake-environment.ts";

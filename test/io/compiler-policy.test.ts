@@ -1,6 +1,6 @@
 /** An idle server compiles no host code, a busy one does. */
 import { expect, spyOn, test } from "bun:test";
-import { CompilerPolicy } from "../../src/io/compiler-policy.ts";
+import { CompilerPolicy } from "../../src/io/process/compiler-policy.ts";
 
 test("the runtime compiles while there is load, and not before or after it", () => {
   const setPolicy = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);

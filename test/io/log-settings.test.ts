@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Logger } from "../../src/base/log.ts";
 import { loadConfiguration } from "../../src/config/load.ts";
-import { configureLog } from "../../src/io/log-settings.ts";
-import { loadLogSystem } from "../../src/io/log-system.ts";
+import { configureLog } from "../../src/io/process/log-settings.ts";
+import { loadLogSystem } from "../../src/io/process/log-system.ts";
 import { newConfiguration } from "../config/fake-environment.ts";
 import { DatagramSocket } from "../support/datagram-socket.ts";
 

@@ -1,10 +1,10 @@
 import { FFIType, ptr } from "bun:ffi";
 import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
-import type { ClientSocketEvents } from "../../src/io/client-socket.ts";
 import { PolledListener } from "../../src/io/epoll/listener.ts";
 import { PolledLoop } from "../../src/io/epoll/loop.ts";
 import type { PolledSocket } from "../../src/io/epoll/socket.ts";
 import { WaitPolicy } from "../../src/io/epoll/wait-policy.ts";
+import type { ClientSocketEvents } from "../../src/io/net/client-socket.ts";
 import { systemFunctions } from "../../src/io/system-library.ts";
 
 /** Records the events of a socket. */

@@ -1,7 +1,7 @@
 /** Connections to a primary that is given by its name. */
 import { expect, test } from "bun:test";
 import { createServer, type Server } from "node:net";
-import { PrimaryConnection } from "../../src/io/primary-link.ts";
+import { PrimaryConnection } from "../../src/io/net/primary-link.ts";
 
 const port = await listenOn("127.0.0.1", 0);
 await listenOn("127.0.0.2", port);

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DiskSnapshotFiles } from "../../src/io/snapshot-files.ts";
+import { DiskSnapshotFiles } from "../../src/io/files/snapshot-files.ts";
 import type { SnapshotFile } from "../../src/node/persistence/files.ts";
 
 const previous = process.cwd();

@@ -1,6 +1,6 @@
 /** Reading the limits of cgroups and of `ulimit` from the files that Linux has for them. */
 import { expect, test } from "bun:test";
-import { addressLimit, machineMemory } from "../../src/io/machine-memory.ts";
+import { addressLimit, machineMemory } from "../../src/io/process/machine-memory.ts";
 
 const total = 8000;
 const log = { warning: () => {} };

@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { machineMemory } from "../../src/io/machine-memory.ts";
+import { machineMemory } from "../../src/io/process/machine-memory.ts";
 import { freePorts } from "../support/ports.ts";
 import { RespClient } from "../support/resp-client.ts";
 import {

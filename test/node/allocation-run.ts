@@ -11,14 +11,14 @@ import { Configuration } from "../../src/config/configuration.ts";
 import { Engine } from "../../src/engine/engine.ts";
 import { instantiate } from "../../src/engine/instantiate.ts";
 import { SystemClock } from "../../src/io/clock.ts";
-import { openDataServices } from "../../src/io/data-services.ts";
-import { configEnvironment } from "../../src/io/disk.ts";
 import { runtimeLoop } from "../../src/io/event-loop.ts";
-import { loadLogSystem } from "../../src/io/log-system.ts";
-import { nodeSystem } from "../../src/io/process.ts";
+import { configEnvironment } from "../../src/io/files/disk.ts";
+import { loadLogSystem } from "../../src/io/process/log-system.ts";
+import { nodeSystem } from "../../src/io/process/process.ts";
 import type { ClientLink } from "../../src/node/clients/client.ts";
 import { Node } from "../../src/node/node.ts";
 import { applySettings } from "../../src/node/settings.ts";
+import { openDataServices } from "../../src/server/data-services.ts";
 
 const commandCount = Number(process.argv[2]);
 const cronCalls = Number(process.argv[3]);

@@ -5,8 +5,8 @@ import { useDisk } from "./simulated-files.ts";
 import { VolatileDisk } from "./volatile-disk.ts";
 
 // Imported only now, so that the server's classes get the functions of the simulated disk.
-const { diskAppendFiles } = await import("../../src/io/append-files.ts");
-const { loadDataset } = await import("../../src/io/data-services.ts");
+const { diskAppendFiles } = await import("../../src/io/files/append-files.ts");
+const { loadDataset } = await import("../../src/server/data-services.ts");
 const { createServer, SimulatedTime } = await import("./simulated-server.ts");
 
 const random = new Prng(1);

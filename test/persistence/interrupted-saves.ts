@@ -5,10 +5,10 @@
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { NodeFlag } from "../../src/cluster/bus/message.ts";
-import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/nodes-conf.ts";
-import { ClusterFile } from "../../src/io/cluster-file.ts";
-import { configEnvironment, replaceFile } from "../../src/io/disk.ts";
-import { DiskSnapshotFiles } from "../../src/io/snapshot-files.ts";
+import { type ClusterConfig, serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
+import { ClusterFile } from "../../src/io/files/cluster-file.ts";
+import { configEnvironment, replaceFile } from "../../src/io/files/disk.ts";
+import { DiskSnapshotFiles } from "../../src/io/files/snapshot-files.ts";
 import { me, record } from "../cluster/core-support.ts";
 import { root, VolatileDisk } from "./volatile-disk.ts";
 

@@ -3,7 +3,7 @@ import { Setting } from "../../assembly/settings.ts";
 import { Logger } from "../../src/base/log.ts";
 import type { Engine } from "../../src/engine/engine.ts";
 import { SystemClock } from "../../src/io/clock.ts";
-import { loadLogSystem } from "../../src/io/log-system.ts";
+import { loadLogSystem } from "../../src/io/process/log-system.ts";
 import {
   DatasetLoader,
   type LoadOptions,

@@ -5,8 +5,8 @@
  */
 import { Prng } from "../../src/base/prng.ts";
 import { NodeFlag } from "../../src/cluster/bus/message.ts";
-import { ClusterFile } from "../../src/io/cluster-file.ts";
-import { type DataServices, loadDataset } from "../../src/io/data-services.ts";
+import { ClusterFile } from "../../src/io/files/cluster-file.ts";
+import { type DataServices, loadDataset } from "../../src/server/data-services.ts";
 import { me, record } from "../cluster/core-support.ts";
 import { encodeCommand, type Reply } from "../support/resp-client.ts";
 import {

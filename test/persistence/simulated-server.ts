@@ -7,13 +7,13 @@ import { CommandTable } from "../../src/commands/table.ts";
 import { Configuration } from "../../src/config/configuration.ts";
 import { Engine } from "../../src/engine/engine.ts";
 import { instantiate } from "../../src/engine/instantiate.ts";
-import { Connection } from "../../src/io/connection.ts";
-import { type DataServices, openDataServices } from "../../src/io/data-services.ts";
-import { configEnvironment } from "../../src/io/disk.ts";
-import { loadLogSystem } from "../../src/io/log-system.ts";
+import { configEnvironment } from "../../src/io/files/disk.ts";
+import { Connection } from "../../src/io/net/connection.ts";
+import { loadLogSystem } from "../../src/io/process/log-system.ts";
 import type { Clock } from "../../src/node/clock.ts";
 import { Node, type NodeSystem } from "../../src/node/node.ts";
 import { applySettings } from "../../src/node/settings.ts";
+import { type DataServices, openDataServices } from "../../src/server/data-services.ts";
 import { encodeCommand, parseReply, type Reply } from "../support/resp-client.ts";
 import { root } from "./volatile-disk.ts";
 

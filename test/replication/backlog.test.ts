@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { concat, latin1, latin1Text } from "../../src/base/bytes.ts";
 import { Prng } from "../../src/base/prng.ts";
-import { DiskSnapshotFiles } from "../../src/io/snapshot-files.ts";
+import { DiskSnapshotFiles } from "../../src/io/files/snapshot-files.ts";
 import { StreamFiles } from "../../src/node/replication/stream-files.ts";
 import { Backlog } from "../../src/replication/backlog.ts";
 import { testSeed as seed } from "../support/seed.ts";

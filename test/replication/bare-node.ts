@@ -3,10 +3,10 @@ import { CommandTable } from "../../src/commands/table.ts";
 import { Configuration } from "../../src/config/configuration.ts";
 import type { Engine } from "../../src/engine/engine.ts";
 import { SystemClock } from "../../src/io/clock.ts";
-import { configEnvironment } from "../../src/io/disk.ts";
 import { runtimeLoop } from "../../src/io/event-loop.ts";
-import { loadLogSystem } from "../../src/io/log-system.ts";
-import { nodeSystem } from "../../src/io/process.ts";
+import { configEnvironment } from "../../src/io/files/disk.ts";
+import { loadLogSystem } from "../../src/io/process/log-system.ts";
+import { nodeSystem } from "../../src/io/process/process.ts";
 import { Node } from "../../src/node/node.ts";
 
 /** Returns a node without ports, files and replication, whose log goes nowhere. */

@@ -5,7 +5,7 @@ import { serverEnginePath } from "../../build/wasm.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { Engine } from "../../src/engine/engine.ts";
 import { instantiate } from "../../src/engine/instantiate.ts";
-import { DiskSnapshotFiles } from "../../src/io/snapshot-files.ts";
+import { DiskSnapshotFiles } from "../../src/io/files/snapshot-files.ts";
 import { snapshotHeader } from "../../src/node/persistence/header.ts";
 import { DatasetLoader } from "../../src/node/persistence/loader.ts";
 import { Snapshots } from "../../src/node/persistence/snapshots.ts";

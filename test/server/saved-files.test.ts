@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
-import { parseClusterConfig } from "../../src/cluster/nodes-conf-read.ts";
+import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import { beginsAsManifest, parseManifest } from "../../src/persistence/manifest.ts";
 import { freePort } from "../support/ports.ts";
 import { bytesOf, savedForms, utf16 } from "../support/saved-forms.ts";

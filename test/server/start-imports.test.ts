@@ -35,5 +35,5 @@ test("a server starts without the runtime's large modules", () => {
 test("other threads compile the engine while the rest of the program is evaluated", () => {
   const source = readFileSync(join(root, "src", "main.ts"), "utf8");
   const [first] = new Bun.Transpiler({ loader: "ts" }).scan(source).imports;
-  expect(first?.path).toBe("./io/engine-module.ts");
+  expect(first?.path).toBe("./io/wasm/engine-module.ts");
 });

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findSupervisor } from "../../src/io/supervision.ts";
+import { findSupervisor } from "../../src/io/process/supervision.ts";
 import { DatagramSocket } from "../support/datagram-socket.ts";
 import { atollCommand, spawnServer, startServer, until } from "../support/server.ts";
 

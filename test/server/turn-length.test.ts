@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { loadThreadUsage } from "../../src/io/thread-usage.ts";
+import { loadThreadUsage } from "../../src/io/process/thread-usage.ts";
 import { effort } from "../support/effort.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../support/server.ts";

@@ -6,7 +6,7 @@
  * - a replica never becomes a primary twice under the same epoch: each promotion needs its own votes;
  * - epochs never go back: neither that of a node's claims nor, while its process runs, the one that it announces.
  */
-import type { ClusterConfig } from "../../src/cluster/nodes-conf.ts";
+import type { ClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
 
 export class BrokenInvariant extends Error {
   override name = "BrokenInvariant";

@@ -10,11 +10,11 @@ import {
   type ClusterEvent,
   type ReplicationFacts,
 } from "../../src/cluster/events.ts";
+import { serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
+import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import { manualFailoverTimeoutMs } from "../../src/cluster/limits.ts";
-import { serializeClusterConfig } from "../../src/cluster/nodes-conf.ts";
-import { parseClusterConfig } from "../../src/cluster/nodes-conf-read.ts";
 import { type ClusterOptions, defaultClusterOptions } from "../../src/cluster/options.ts";
-import { hasSlot } from "../../src/cluster/slot-bitmap.ts";
+import { hasSlot } from "../../src/cluster/slots/slot-bitmap.ts";
 import type { ClusterState } from "../../src/cluster/state.ts";
 import { BrokenInvariant, type Invariants } from "./checks.ts";
 import { Dataset, type DataWorld, type Owner, watchedSlots } from "./dataset.ts";

@@ -6,8 +6,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join, resolve } from "node:path";
 import { cleanText } from "../../base/saved-text.ts";
 import { quote, splitArguments } from "../../config/quoting.ts";
-import { runNow } from "../../io/disk-steps.ts";
-import { replaceContent } from "../../io/replace-file.ts";
+import { runNow } from "../../io/files/disk-steps.ts";
+import { replaceContent } from "../../io/files/replace-file.ts";
 import type { NodePlace } from "./node.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
 import { clientOptions, tlsDirectives, writeCertificates } from "./tls.ts";

@@ -1,7 +1,7 @@
 /** A lock that lets only one `atoll up` or `atoll down` at a time use a cluster's directory. */
 import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { loadFileLock } from "../../io/file-lock.ts";
+import { loadFileLock } from "../../io/files/file-lock.ts";
 
 const LOCK = "atoll-up.lock";
 

@@ -12,7 +12,7 @@ import {
 import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { ReplyError } from "../../base/resp-decode.ts";
-import { sharingMemory } from "../../io/machine-memory.ts";
+import { sharingMemory } from "../../io/process/machine-memory.ts";
 import { RespClient } from "../resp-client.ts";
 import type { TlsOptions } from "../tls-options.ts";
 

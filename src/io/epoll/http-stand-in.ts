@@ -4,7 +4,7 @@
  */
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { httpIdleSecondsMax } from "../../base/limits.ts";
-import { descriptorTargets } from "../open-files.ts";
+import { descriptorTargets } from "../process/open-files.ts";
 import type { PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
 import { EpollEvent } from "./system-calls.ts";

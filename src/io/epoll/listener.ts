@@ -1,4 +1,4 @@
-import type { Listening } from "../listen.ts";
+import type { Listening } from "../net/listen.ts";
 import type { Polled, PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
 import { EpollEvent, Errno, isTemporary, type SocketAddress } from "./system-calls.ts";

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
-import { descriptorTargets } from "../open-files.ts";
+import { descriptorTargets } from "../process/open-files.ts";
 import { Outbox } from "./socket.ts";
 import { EpollEvent, SystemCalls } from "./system-calls.ts";
 import { WaitMode, WaitPolicy } from "./wait-policy.ts";

@@ -1,6 +1,6 @@
 /** Clients' sockets in our own loop, and the outbox that collects their short writes. */
 import { type Pointer, ptr } from "bun:ffi";
-import type { ClientSocket, ClientSocketEvents } from "../client-socket.ts";
+import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { EpollEvent, isTemporary, type SystemCalls } from "./system-calls.ts";
 
 /** Maximum length of one read, so that all clients are served. */

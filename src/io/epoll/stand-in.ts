@@ -3,7 +3,7 @@
  * runtime keeps no input of its own, so the sockets can be read with direct system calls.
  */
 import type { Socket, SocketHandler } from "bun";
-import type { Listening } from "../listen.ts";
+import type { Listening } from "../net/listen.ts";
 import type { PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
 

@@ -2,7 +2,7 @@ import type { ClientHandle } from "../../engine/engine.ts";
 import { HeldInput } from "./held-input.ts";
 
 /**
- * The transport of a client, as the node uses it. `src/io/connection.ts` implements it over a socket. A client without
+ * The transport of a client, as the node uses it. `src/io/net/connection.ts` implements it over a socket. A client without
  * a transport (loading, tests) has a link that discards all output.
  */
 export interface ClientLink {

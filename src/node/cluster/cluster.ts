@@ -4,6 +4,7 @@ import { assert, unreachable } from "../../base/assert.ts";
 import { isNodeId } from "../../base/identifiers.ts";
 import { Prng } from "../../base/prng.ts";
 import { type BusMessage, SLOT_COUNT } from "../../cluster/bus/message.ts";
+import type { LinkDescription } from "../../cluster/commands/queries.ts";
 import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId, SaveNeed } from "../../cluster/effects.ts";
 import {
@@ -12,9 +13,8 @@ import {
   type ClusterEvent,
   type ReplicationFacts,
 } from "../../cluster/events.ts";
+import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
-import type { ClusterConfig } from "../../cluster/nodes-conf.ts";
-import type { LinkDescription } from "../../cluster/queries.ts";
 import type { Client } from "../clients/client.ts";
 import type { ClusterHooks } from "../hooks.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";

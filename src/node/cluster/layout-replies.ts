@@ -1,5 +1,5 @@
 import { encodeReply, type ReplyValue } from "../../base/reply.ts";
-import type { Origin } from "../../cluster/queries.ts";
+import type { Origin } from "../../cluster/commands/queries.ts";
 import type { HostCall } from "../host-call.ts";
 import { originOf } from "./origin.ts";
 

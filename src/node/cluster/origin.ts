@@ -1,5 +1,5 @@
 import { isInNetworks, parseNetworks } from "../../base/networks.ts";
-import type { Origin } from "../../cluster/queries.ts";
+import type { Origin } from "../../cluster/commands/queries.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Client } from "../clients/client.ts";
 

@@ -1,9 +1,9 @@
 /** Interfaces that the cluster uses: sockets, its file, replication. */
 import type { BusMessage } from "../../cluster/bus/message.ts";
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { AdminReply, LinkId } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
-import type { ClusterConfig } from "../../cluster/nodes-conf.ts";
-import type { ClusterQueries } from "../../cluster/queries.ts";
+import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import type { Node } from "../node.ts";
 import type { SlotDeletions } from "./slot-deletions.ts";
 
@@ -26,7 +26,7 @@ export interface LinkBuffers {
   readonly connected: boolean;
 }
 
-/** The sockets of the cluster bus; implemented in `src/io/cluster-bus.ts`. */
+/** The sockets of the cluster bus; implemented in `src/io/net/cluster-bus.ts`. */
 export interface ClusterBus {
   readonly heldBytes: number;
   buffersOf(linkId: LinkId): LinkBuffers;
@@ -41,7 +41,7 @@ export interface ClusterBus {
   close(): void;
 }
 
-/** nodes.conf; implemented in `src/io/cluster-file.ts`. */
+/** nodes.conf; implemented in `src/io/files/cluster-file.ts`. */
 export interface ClusterStore {
   /** Returns the reason if saving fails. With `durable`, the data is on disk when this returns. */
   save(config: ClusterConfig, durable: boolean): string | undefined;

@@ -1,6 +1,6 @@
 /**
  * Tells a restore from a loss. After both, a primary starts with older data than its replicas have. After a loss a
- * replica should take over (`src/cluster/hand-over.ts`); after a restore the replicas must take the older data.
+ * replica should take over (`src/cluster/failover/hand-over.ts`); after a restore the replicas must take the older data.
  *
  * At an orderly stop, nodes.conf gets digests of the data files (`stoppedWith`). Files that differ at the next start, or
  * were written since, are an operator's. Their place in the replication history counts for nothing: they begin a new one.
@@ -8,8 +8,9 @@
  *
  * Without an orderly stop a node cannot tell. It lets the replica take over, and keeps a copy of its files.
  */
-import type { ClusterConfig } from "../../cluster/nodes-conf.ts";
-import type { ClusterQueries } from "../../cluster/queries.ts";
+
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
+import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import type { Node } from "../node.ts";
 import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 

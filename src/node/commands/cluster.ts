@@ -15,9 +15,14 @@ import {
   verbatim,
 } from "../../base/reply.ts";
 import { SLOT_COUNT } from "../../cluster/bus/message.ts";
+import type {
+  LinkDescription,
+  Shard,
+  SlotsNode,
+  SlotsRange,
+} from "../../cluster/commands/queries.ts";
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
-import type { LinkDescription, Shard, SlotsNode, SlotsRange } from "../../cluster/queries.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
 import {

@@ -10,7 +10,7 @@
 import { copiesRepeatMs, copiesValidMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
-import { slotRanges, slotSet } from "../../cluster/slot-bitmap.ts";
+import { slotRanges, slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { callPeer } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import { busySlots, type SlotJob, type SlotRange, slotsOf } from "./slot-job.ts";

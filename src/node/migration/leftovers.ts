@@ -9,7 +9,7 @@
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
 import { SLOT_COUNT } from "../../cluster/bus/message.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
-import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slot-bitmap.ts";
+import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slots/slot-bitmap.ts";
 import { callPeer, lacksSubcommand } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { Copies } from "./copies.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../base/limits.ts";
 import { bulks, encodeReply, type Text } from "../../base/reply.ts";
 import { ReplyError } from "../../base/resp-decode.ts";
-import { slotSet } from "../../cluster/slot-bitmap.ts";
+import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { lacksSubcommand, peerCredentials } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";

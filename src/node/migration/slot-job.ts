@@ -1,6 +1,6 @@
 /** One migration of slots between two primaries, as CLUSTER GETSLOTMIGRATIONS shows it. */
 import { bulk, integer, map, type ReplyValue } from "../../base/reply.ts";
-import type { ClusterQueries } from "../../cluster/queries.ts";
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 
 export type JobState =
   | "connecting"

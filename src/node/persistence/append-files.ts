@@ -1,5 +1,5 @@
 /**
- * The files of an append-only file, as the node uses them; `src/io/append-files.ts` implements them. Paths are relative
+ * The files of an append-only file, as the node uses them; `src/io/files/append-files.ts` implements them. Paths are relative
  * to the working directory. Functions that can fail return the reason as a text.
  */
 export interface AppendFiles {

@@ -8,7 +8,7 @@ export interface DataPrint {
   readonly modifiedMs: number;
 }
 
-/** The files of the data set as wholes; `src/io/data-files.ts` implements this. */
+/** The files of the data set as wholes; `src/io/files/data-files.ts` implements this. */
 export interface DataFiles {
   /** Returns undefined if there are no such files, or if they cannot be read. */
   describe(kind: DataKind): DataPrint | undefined;

@@ -1,4 +1,4 @@
-/** Files for snapshots, as the node uses them; `src/io/snapshot-files.ts` implements them. */
+/** Files for snapshots, as the node uses them; `src/io/files/snapshot-files.ts` implements them. */
 export interface SnapshotFiles {
   /** Creates a temporary file that can be committed as `destination`. Returns the reason if that fails. */
   create(purpose: string, destination: string): SnapshotFile | string;

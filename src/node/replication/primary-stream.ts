@@ -5,7 +5,7 @@ import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/
 import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
 import type { Node } from "../node.ts";
 
-/** A connection to our primary; `src/io/primary-link.ts` implements it. */
+/** A connection to our primary; `src/io/net/primary-link.ts` implements it. */
 export interface PrimarySocket {
   readonly remoteAddress: string;
   readonly localAddress: string;

@@ -1,0 +1,417 @@
+/** The data for the CLUSTER subcommands that only read state, in the order of Redis 7.0's replies. */
+import {
+  MESSAGE_TYPE_LABELS,
+  MessageType,
+  type MessageTypeName,
+  NodeFlag,
+  SLOT_COUNT,
+} from "../bus/message.ts";
+import type { ClusterContext } from "../context.ts";
+import type { AdminReply, LinkId, SlotState } from "../effects.ts";
+import { failReportCount } from "../failover/failure.ts";
+import { isHandingOver } from "../failover/hand-over.ts";
+import { nodeLine } from "../file/node-line.ts";
+import type { ClusterConfig } from "../file/nodes-conf.ts";
+import { toConfig, toRecord } from "../file/saved-state.ts";
+import { slotState } from "../slots/claims.ts";
+import { hasSlot, slotRanges } from "../slots/slot-bitmap.ts";
+import type { ClusterNode } from "../state.ts";
+
+/** Where a client comes from. One in the network of the nodes is shown their own addresses, not those for clients. */
+export type Origin = "internal" | "ipv4" | "ipv6";
+
+/** The address for a redirection: `MOVED slot host:port`. `host` may be "" (unknown-endpoint) or "?". */
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** One node in CLUSTER SLOTS: endpoint (null: RESP null), port, ID, then a map with its other names. */
+export interface SlotsNode {
+  readonly endpoint: string | null;
+  readonly port: number;
+  readonly id: string;
+  readonly metadata: readonly (readonly [name: string, value: string])[];
+}
+
+export interface SlotsRange {
+  readonly start: number;
+  readonly end: number;
+  /** The primary first, then its replicas that have data. */
+  readonly nodes: readonly SlotsNode[];
+}
+
+/** One node in CLUSTER SHARDS: a map whose numbers are integers and whose texts are bulk strings. */
+export type ShardNode = readonly (readonly [name: string, value: string | number])[];
+
+export interface Shard {
+  /** Pairs of the first and the last slot of each range. */
+  readonly slots: readonly number[];
+  readonly nodes: readonly ShardNode[];
+}
+
+/**
+ * One link in CLUSTER LINKS. The reply's map has direction, node, create-time, events, send-buffer-allocated and
+ * send-buffer-used. The shell adds the last three by linkId.
+ */
+export interface LinkDescription {
+  readonly linkId: LinkId;
+  readonly direction: "to" | "from";
+  readonly nodeId: string;
+  readonly createdMs: number;
+}
+
+const messageTypes = Object.keys(MessageType) as MessageTypeName[];
+
+/**
+ * In these methods, `plainClient` means that the client does not use TLS: in a TLS cluster it is shown plain ports.
+ */
+export class ClusterQueries {
+  constructor(private readonly context: ClusterContext) {}
+
+  get myId(): string {
+    return this.context.myself.id;
+  }
+
+  /** CLUSTER MYSHARDID: stays the same when a replica takes over. */
+  get shardId(): string {
+    const { myself, state } = this.context;
+    return state.shardId || myself.id;
+  }
+
+  get state(): "ok" | "fail" {
+    return this.context.state.state;
+  }
+
+  /** The node ID of the primary that we replicate. Null: we are a primary, or our primary is unknown. */
+  get primaryId(): string | null {
+    return this.context.myself.primary?.id ?? null;
+  }
+
+  get isPrimary(): boolean {
+    return this.context.myself.isPrimary;
+  }
+
+  /** True if other nodes had to tell this one what it was before it started. */
+  get hadOldFile(): boolean {
+    return this.context.handOver.hasOldFile;
+  }
+
+  /** True if this node had slots when it started, and has served no client since. */
+  get isReturning(): boolean {
+    return this.context.handOver.isPossible;
+  }
+
+  /** True while a replica should take over because it has writes that we have lost. */
+  get isHandingOver(): boolean {
+    return isHandingOver(this.context);
+  }
+
+  /** True on a replica that takes over by CLUSTER FAILOVER, until it has all data of the paused primary. */
+  get isCatchingUp(): boolean {
+    const { manual, myself } = this.context;
+    return myself.isReplica && manual.primaryOffset !== -1 && !manual.canStart;
+  }
+
+  /** The slots that this node claims, or null while it is a replica. Callers must not write to the bitmap. */
+  get claim(): { readonly configEpoch: number; readonly slots: Uint8Array } | null {
+    const { myself } = this.context;
+    return myself.isPrimary ? { configEpoch: myself.configEpoch, slots: myself.slots } : null;
+  }
+
+  /** Returns everything that nodes.conf contains. */
+  config(): ClusterConfig {
+    return toConfig(this.context);
+  }
+
+  /** The number of connections with other nodes as Redis counts them: two for each known node. */
+  get connectionCount(): number {
+    return (this.context.state.nodes.size - 1) * 2;
+  }
+
+  /** The number of our replicas that have not failed. */
+  get workingReplicaCount(): number {
+    return this.context.myself.workingReplicaCount;
+  }
+
+  /** Returns where to connect to our replicas that have not failed. */
+  workingReplicas(): { readonly host: string; readonly port: number }[] {
+    return this.context.myself.replicas
+      .filter((replica) => !replica.is(NodeFlag.fail | NodeFlag.noAddress))
+      .map(({ ip, port }) => ({ host: ip, port }));
+  }
+
+  /** The number of primaries with slots. */
+  get size(): number {
+    return this.context.state.size;
+  }
+
+  /** True while a slot is being migrated or imported by CLUSTER SETSLOT. */
+  get hasOpenSlots(): boolean {
+    const { migratingTo, importingFrom } = this.context.state;
+    return migratingTo.size + importingFrom.size > 0;
+  }
+
+  slot(slot: number): SlotState {
+    return slotState(this.context, slot);
+  }
+
+  /** Returns the ID of the slot's owner; null if it has none. */
+  ownerOf(slot: number): string | null {
+    return this.context.state.owners[slot]?.id ?? null;
+  }
+
+  /** Returns where another node connects to this one as a client; null if the node is unknown. */
+  node(nodeId: string): {
+    readonly host: string;
+    readonly port: number;
+    readonly isPrimary: boolean;
+    readonly isFailed: boolean;
+    /** When its last message arrived. */
+    readonly dataReceivedMs: number;
+  } | null {
+    const node = this.context.state.find(nodeId);
+    return (
+      node && {
+        host: node.ip,
+        port: node.port,
+        isPrimary: !node.isReplica,
+        isFailed: node.isFailed,
+        dataReceivedMs: node.dataReceivedMs,
+      }
+    );
+  }
+
+  /** Returns true when all reachable replicas of this primary know whether it has the slot. */
+  replicasKnowOwner(slot: number): boolean {
+    const { myself } = this.context;
+    const isMine = hasSlot(myself.slots, slot);
+    return myself.replicas.every(({ isFailed, shownSlots }) => {
+      return isFailed || (shownSlots !== null && hasSlot(shownSlots, slot) === isMine);
+    });
+  }
+
+  /** Returns the replicas that may replace this primary before it stops, the one with the most data first. */
+  successors(): { readonly host: string; readonly port: number }[] {
+    const { myself } = this.context;
+    const unfit = NodeFlag.noFailover | NodeFlag.fail | NodeFlag.pfail | NodeFlag.noAddress;
+    if (!myself.isPrimary || myself.slotCount === 0) return [];
+    return myself.replicas
+      .filter((replica) => !replica.is(unfit))
+      .sort((left, right) => right.replicationOffset - left.replicationOffset)
+      .map(({ ip, port }) => ({ host: ip, port }));
+  }
+
+  /** Returns the text of CLUSTER INFO, with CR LF after each line; in RESP3 it is a verbatim string. */
+  info(): string {
+    const { state, myself, stats } = this.context;
+    const counts = { ok: 0, pfail: 0, fail: 0 };
+    for (const owner of state.owners) {
+      if (owner === null) continue;
+      if (owner.isFailed) counts.fail++;
+      else if (owner.isSuspected) counts.pfail++;
+      else counts.ok++;
+    }
+    const shown = myself.isReplica ? (myself.primary ?? myself) : myself;
+    const lines: [string, string | number][] = [
+      ["cluster_state", state.state],
+      ["cluster_slots_assigned", counts.ok + counts.pfail + counts.fail],
+      ["cluster_slots_ok", counts.ok],
+      ["cluster_slots_pfail", counts.pfail],
+      ["cluster_slots_fail", counts.fail],
+      ["cluster_known_nodes", state.nodes.size],
+      ["cluster_size", state.size],
+      ["cluster_current_epoch", state.currentEpoch],
+      ["cluster_my_epoch", shown.configEpoch],
+    ];
+    for (const direction of ["sent", "received"] as const) {
+      let total = 0;
+      for (const type of messageTypes) {
+        const count = stats[direction][type];
+        total += count;
+        const name = `cluster_stats_messages_${MESSAGE_TYPE_LABELS[type]}_${direction}`;
+        if (count > 0) lines.push([name, count]);
+      }
+      lines.push([`cluster_stats_messages_${direction}`, total]);
+    }
+    lines.push(["total_cluster_links_buffer_limit_exceeded", stats.sendBuffersExceeded]);
+    return lines.map(([name, value]) => `${name}:${value}\r\n`).join("");
+  }
+
+  /** Returns the text of CLUSTER NODES, with LF after each line; in RESP3 it is a verbatim string. */
+  nodes(plainClient: boolean, origin: Origin = "ipv4"): string {
+    let text = "";
+    for (const node of this.context.state.nodes.values()) {
+      text += `${this.line(node, plainClient, origin)}\n`;
+    }
+    return text;
+  }
+
+  /** CLUSTER REPLICAS: returns one line per replica, or an error. */
+  replicas(
+    nodeId: string,
+    plainClient: boolean,
+    origin: Origin = "ipv4",
+  ): readonly string[] | AdminReply {
+    const node = this.context.state.find(nodeId);
+    if (node === null) return unknownNode(nodeId);
+    if (node.isReplica) return { kind: "error", text: "ERR The specified node is not a master" };
+    return node.replicas.map((replica) => this.line(replica, plainClient, origin));
+  }
+
+  /** CLUSTER COUNT-FAILURE-REPORTS: returns the number of reports that are still valid, or an error. */
+  countFailureReports(nodeId: string): number | AdminReply {
+    const node = this.context.state.find(nodeId);
+    return node === null ? unknownNode(nodeId) : failReportCount(this.context, node);
+  }
+
+  /**
+   * CLUSTER SLOTS: returns the ranges in ascending order. If the address of a primary is unknown, our own is shown: we
+   * redirect the client as soon as we know it. (Redis shows an empty address. Some clients try to connect to it, and
+   * wait forever. Others do so if the range is missing.)
+   */
+  slots(plainClient: boolean, origin: Origin = "ipv4"): SlotsRange[] {
+    const { owners, myself } = this.context.state;
+    const ranges: SlotsRange[] = [];
+    let start = 0;
+    for (let slot = 1; slot <= SLOT_COUNT; slot++) {
+      if (slot < SLOT_COUNT && owners[slot] === owners[start]) continue;
+      const owner = owners[start] ?? null;
+      if (owner !== null) {
+        const available = owner.replicas.filter(
+          (replica) => isReachable(replica) && this.hasData(replica),
+        );
+        const nodes = [owner, ...available].map((node) => ({
+          ...this.slotsNode(isReachable(node) ? node : myself, plainClient, origin),
+          id: node.id,
+        }));
+        ranges.push({ start, end: slot - 1, nodes });
+      }
+      start = slot;
+    }
+    return ranges;
+  }
+
+  /** CLUSTER SHARDS: returns one entry per node that is not a replica, even if it has no slots. */
+  shards(origin: Origin = "ipv4"): Shard[] {
+    const shards: Shard[] = [];
+    for (const node of this.context.state.nodes.values()) {
+      if (node.isReplica) continue;
+      const nodes = [node, ...node.replicas].map((member) => this.shardNode(member, origin));
+      shards.push({ slots: slotRanges(node.slots).flat(), nodes });
+    }
+    return shards;
+  }
+
+  /** CLUSTER LINKS: returns the links of known nodes, for each node the outbound one first. */
+  links(): LinkDescription[] {
+    const found: LinkDescription[] = [];
+    for (const node of this.context.state.nodes.values()) {
+      for (const link of [node.link, node.inboundLink]) {
+        if (link === null) continue;
+        const direction = link.inbound ? "from" : "to";
+        const createdMs = this.context.wallMs(link.createdMs);
+        found.push({ linkId: link.id, direction, nodeId: node.id, createdMs });
+      }
+    }
+    return found;
+  }
+
+  /** Returns the address to redirect to for a slot. Null: the slot has no owner, or its address is unknown. */
+  endpointOfSlot(slot: number, plainClient: boolean, origin: Origin = "ipv4"): Endpoint | null {
+    const owner = this.context.state.owners[slot] ?? null;
+    return owner && isReachable(owner) ? this.endpoint(owner, plainClient, origin) : null;
+  }
+
+  /** Returns the address for ASK: the node that a slot is migrating to. */
+  endpointOfNode(nodeId: string, plainClient: boolean, origin: Origin = "ipv4"): Endpoint | null {
+    const node = this.context.state.find(nodeId);
+    return node && isReachable(node) ? this.endpoint(node, plainClient, origin) : null;
+  }
+
+  private endpoint(node: ClusterNode, plainClient: boolean, origin: Origin): Endpoint {
+    return {
+      host: this.preferredName(node, origin) ?? "",
+      port: this.portFor(node, plainClient, origin),
+    };
+  }
+
+  /** Null: the client should use the address that it is already connected to. */
+  private preferredName(node: ClusterNode, origin: Origin): string | null {
+    switch (this.context.options.preferredEndpointType) {
+      case "ip":
+        return shownIp(node, origin);
+      case "hostname":
+        return node.hostname === "" ? "?" : node.hostname;
+      case "unknown-endpoint":
+        return null;
+    }
+  }
+
+  private portFor(node: ClusterNode, plainClient: boolean, origin: Origin): number {
+    const { tls } = this.context.options;
+    const plain = tls && plainClient && node.plainPort !== 0;
+    const own = plain ? node.plainPort : node.port;
+    if (origin === "internal") return own;
+    return (tls && !plain ? node.clientTlsPort : node.clientPort) || own;
+  }
+
+  private line(node: ClusterNode, plainClient: boolean, origin: Origin): string {
+    const record = toRecord(this.context, node, this.portFor(node, plainClient, origin));
+    return nodeLine({ ...record, ip: shownIp(node, origin) });
+  }
+
+  private slotsNode(node: ClusterNode, plainClient: boolean, origin: Origin): SlotsNode {
+    const { preferredEndpointType } = this.context.options;
+    const metadata: [string, string][] = [];
+    if (preferredEndpointType !== "ip") metadata.push(["ip", shownIp(node, origin)]);
+    if (preferredEndpointType !== "hostname" && node.hostname !== "") {
+      metadata.push(["hostname", node.hostname]);
+    }
+    const port = this.portFor(node, plainClient, origin);
+    return { endpoint: this.preferredName(node, origin), port, id: node.id, metadata };
+  }
+
+  private shardNode(node: ClusterNode, origin: Origin): ShardNode {
+    const { tls } = this.context.options;
+    const plainPort = tls ? node.plainPort : node.port;
+    const fields: [string, string | number][] = [["id", node.id]];
+    if (plainPort !== 0) fields.push(["port", this.portFor(node, true, origin)]);
+    if (tls && node.port !== 0) fields.push(["tls-port", this.portFor(node, false, origin)]);
+    fields.push(
+      ["ip", shownIp(node, origin)],
+      ["endpoint", this.preferredName(node, origin) ?? ""],
+    );
+    if (node.hostname !== "") fields.push(["hostname", node.hostname]);
+    const offset = this.offsetOf(node);
+    const loading = node.isReplica && offset === 0;
+    fields.push(
+      ["role", node.isReplica ? "replica" : "master"],
+      ["replication-offset", offset],
+      ["health", node.isFailed ? "fail" : loading ? "loading" : "online"],
+    );
+    return fields;
+  }
+
+  private hasData(replica: ClusterNode): boolean {
+    return !replica.isFailed && this.offsetOf(replica) !== 0;
+  }
+
+  private offsetOf(node: ClusterNode): number {
+    const { myself, comparableOffset } = this.context;
+    return node === myself ? comparableOffset : node.replicationOffset;
+  }
+}
+
+const isReachable = (node: ClusterNode): boolean => node.port !== 0;
+
+/** Returns the address for clients, which may reach a node at another one than the other nodes do. */
+function shownIp({ ip, clientIpv4, clientIpv6 }: ClusterNode, origin: Origin): string {
+  if (origin === "internal") return ip;
+  return (origin === "ipv6" ? clientIpv6 : clientIpv4) || ip;
+}
+
+const unknownNode = (nodeId: string): AdminReply => ({
+  kind: "error",
+  text: `ERR Unknown node ${nodeId}`,
+});

@@ -1,0 +1,375 @@
+/**
+ * How a replica replaces its failed primary. It waits for a short delay, which is longer when other replicas have more
+ * data. It takes a new epoch and asks all primaries for their votes. With a majority of votes it claims the slots under
+ * that epoch. A primary votes once per epoch and saves its vote before it sends it, so at most one replica wins an
+ * epoch, even after a crash.
+ * Source: Redis Cluster Specification, "Replica election and promotion".
+ */
+
+import { type BusMessage, MessageFlag, NodeFlag, SLOT_COUNT } from "../bus/message.ts";
+import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
+import {
+  cannotFailoverQuietMs,
+  cannotFailoverRelogMs,
+  electionDelayMs,
+  electionDelayPerRankMs,
+  electionDelayRandomMs,
+  electionTimeoutMinMs,
+  electionTimeoutNodeTimeouts,
+  manualFailoverMarginMs,
+  singleCandidateDelayMs,
+  splitVoteDelayMs,
+  votePauseNodeTimeouts,
+} from "../limits.ts";
+import { isBlacklisted } from "../membership/forgotten.ts";
+import { broadcastPong } from "../membership/gossip.ts";
+import { becomePrimary } from "../membership/roles.ts";
+import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
+import { hasSlot } from "../slots/slot-bitmap.ts";
+import type { ClusterNode, Link } from "../state.ts";
+import { isHandingOver } from "./hand-over.ts";
+import { mayBeOutdated } from "./health.ts";
+import { lacksData } from "./held-data.ts";
+import { resetManualFailover } from "./manual-failover.ts";
+import { hasVote } from "./voters.ts";
+
+/**
+ * Advances the election on the replica by one step: schedules it, requests votes, completes it, or logs why it cannot
+ * proceed.
+ */
+export function advanceElection(context: ClusterContext): void {
+  context.due.failover = false;
+  const { election, manual, nowMs } = context;
+  const manualReady = manual.canStart && nowMs < manual.endMs - manualFailoverMarginMs;
+  if (!mayReplacePrimary(context, manualReady)) {
+    // The reason for the election no longer exists. The next failure needs new votes.
+    if (election.startMs !== 0 || election.cannotReason !== "none") context.election = noElection();
+    return;
+  }
+  if (!manualReady && lacksData(context)) {
+    logCannotFailover(context, "noData");
+    return;
+  }
+  if (!manualReady && dataTooOld(context)) {
+    logCannotFailover(context, "dataAge");
+    return;
+  }
+  const timeoutMs = electionTimeoutMs(context);
+  const ageMs = nowMs - election.startMs;
+  if (ageMs > timeoutMs * 2) {
+    scheduleElection(context);
+    return;
+  }
+  updateRank(context);
+  if (nowMs < election.startMs) logCannotFailover(context, "waitingDelay");
+  else if (ageMs > timeoutMs) logCannotFailover(context, "expired");
+  else if (!election.requested) requestVotes(context);
+  else if (election.votes.size >= context.state.quorum) winElection(context);
+  else if (ageMs >= splitVoteRetryMs(context)) retryElection(context);
+  else logCannotFailover(context, "waitingVotes");
+}
+
+/**
+ * Returns how long to wait for the missing votes before we ask in a new epoch. A primary has one vote per epoch for all
+ * shards, so elections at the same time take votes from each other. The rivals repeat them in the order of their IDs.
+ */
+function splitVoteRetryMs({ election, myself }: ClusterContext): number {
+  if (election.rivals.size === 0) return Number.POSITIVE_INFINITY;
+  const earlier = [...election.rivals].filter((id) => id < myself.id).length;
+  return (earlier + 1) * splitVoteDelayMs * 2 ** election.retries;
+}
+
+function retryElection(context: ClusterContext): void {
+  const { election } = context;
+  context.log("warning", `Replicas of other masters have taken votes of epoch ${election.epoch}.`);
+  election.retries++;
+  election.startMs = context.nowMs;
+  requestVotes(context);
+}
+
+function electionTimeoutMs({ options }: ClusterContext): number {
+  return Math.max(options.nodeTimeoutMs * electionTimeoutNodeTimeouts, electionTimeoutMinMs);
+}
+
+function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boolean {
+  const { myself, options, facts } = context;
+  const { primary } = myself;
+  // Data that is still being loaded from disk cannot be served.
+  if (facts.loading) return false;
+  if (!myself.isReplica || primary === null || primary.slotCount === 0) return false;
+  return manualReady || (primary.isFailed && !options.replicaNoFailover);
+}
+
+/**
+ * Returns true when our data is older than the validity factor allows. One node timeout, the time needed to detect the
+ * failure, is not counted.
+ */
+function dataTooOld(context: ClusterContext): boolean {
+  const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = context.options;
+  if (replicaValidityFactor === 0) return false;
+  let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.dataCurrentMs);
+  if (ageMs > nodeTimeoutMs) ageMs -= nodeTimeoutMs;
+  return ageMs > replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;
+}
+
+function scheduleElection(context: ClusterContext): void {
+  const { election, manual, nowMs } = context;
+  election.retries = 0;
+  election.requested = false;
+  if (manual.endMs !== 0) {
+    election.rank = 0;
+    election.startMs = nowMs;
+    context.due.failover = true;
+  } else {
+    election.rank = rankAmongSiblings(context);
+    election.startMs = nowMs + electionDelay(context) + election.rank * electionDelayPerRankMs;
+  }
+  context.log(
+    "warning",
+    `Start of election delayed for ${election.startMs - nowMs} milliseconds ` +
+      `(rank #${election.rank}, offset ${context.comparableOffset}).`,
+  );
+  // The other replicas learn our offset. Those with a smaller one wait longer.
+  broadcastPong(context, "shardReplicas");
+}
+
+/** Returns the delay before votes are requested. The random part keeps several replicas from splitting the votes. */
+function electionDelay(context: ClusterContext): number {
+  const unfit = NodeFlag.noFailover | NodeFlag.fail;
+  const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
+  if (candidates.length <= 1) return singleCandidateDelayMs;
+  return electionDelayMs + context.prng.below(electionDelayRandomMs);
+}
+
+/**
+ * Returns how many replicas of our primary should start their election before us: those with more data, and of those
+ * with the same offset the ones with smaller IDs. (In Redis, replicas with the same offset have the same rank, and may
+ * split the votes again and again.)
+ */
+function rankAmongSiblings(context: ClusterContext): number {
+  const { myself } = context;
+  const offset = context.comparableOffset;
+  let rank = 0;
+  for (const replica of myself.primary?.replicas ?? []) {
+    if (replica === myself || replica.is(NodeFlag.noFailover)) continue;
+    const isFirst = replica.replicationOffset === offset && replica.id < myself.id;
+    const isUp = !replica.is(NodeFlag.fail | NodeFlag.pfail);
+    if (replica.replicationOffset > offset || (isFirst && isUp)) rank++;
+  }
+  return rank;
+}
+
+/**
+ * Extends the delay when another replica has reported a better offset since the election was scheduled. It is never
+ * shortened.
+ */
+function updateRank(context: ClusterContext): void {
+  const { election, manual } = context;
+  if (election.requested || manual.endMs !== 0) return;
+  const rank = rankAmongSiblings(context);
+  if (rank <= election.rank) return;
+  const addedMs = (rank - election.rank) * electionDelayPerRankMs;
+  election.startMs += addedMs;
+  election.rank = rank;
+  context.log(
+    "warning",
+    `Replica rank updated to #${rank}, added ${addedMs} milliseconds of delay.`,
+  );
+}
+
+function requestVotes(context: ClusterContext): void {
+  const { election, state, myself } = context;
+  state.currentEpoch = nextEpoch(state.currentEpoch);
+  election.epoch = state.currentEpoch;
+  election.requested = true;
+  election.votes.clear();
+  election.rivals.clear();
+  context.log("warning", `Starting a failover election for epoch ${election.epoch}.`);
+  for (const message of voteRequest(context)) context.broadcast(message);
+  if (hasVote(state, myself)) {
+    // This replica is a voter itself. Its vote for this epoch is its own.
+    state.lastVoteEpoch = election.epoch;
+    election.votes.add(myself.id);
+  }
+  context.due.save = true;
+  context.due.updateHealth = true;
+}
+
+/** Asks for a missing vote on a link that has just connected. The first request may have had no link to travel on. */
+export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, link: Link): void {
+  const { election, state, nowMs } = context;
+  if (!election.requested || nowMs - election.startMs > electionTimeoutMs(context)) return;
+  // The header would ask for a vote in the later epoch, and take it from another replica.
+  if (election.epoch !== state.currentEpoch) return;
+  if (!hasVote(state, voter) || election.votes.has(voter.id)) return;
+  for (const message of voteRequest(context)) context.send(link, message);
+}
+
+function voteRequest(context: ClusterContext): BusMessage[] {
+  const flags = context.manual.endMs !== 0 ? MessageFlag.forceAck : 0;
+  const request = context.message({ type: "failoverAuthRequest" }, flags);
+  const { primary } = context.myself;
+  // A failure from before our start is not announced: the primary may have returned since.
+  if (primary?.isFailed !== true || primary.failedMs === 0) return [request];
+  // A voter that does not know of the failure yet would refuse.
+  return [context.message({ type: "fail", nodeId: primary.id }), request];
+}
+
+function winElection(context: ClusterContext): void {
+  const { election, myself } = context;
+  context.log("warning", "Failover election won: I'm the new master.");
+  if (myself.configEpoch < election.epoch) {
+    myself.configEpoch = election.epoch;
+    context.log("warning", `configEpoch set to ${election.epoch} after successful failover`);
+  }
+  replacePrimary(context);
+}
+
+/** Takes over the slots of our primary. The caller has already given us a config epoch greater than the primary's. */
+export function replacePrimary(context: ClusterContext): void {
+  const { state, myself } = context;
+  const old = myself.primary;
+  if (myself.isPrimary || old === null) return;
+  becomePrimary(context);
+  state.wonEpoch = myself.configEpoch;
+  context.replacedPrimary = old;
+  state.give(old.slots, myself);
+  context.due.save = true;
+  context.due.updateHealth = true;
+  // All nodes receive the new claim at once.
+  broadcastPong(context, "all");
+  resetManualFailover(context);
+}
+
+/** Counts a vote if it comes from a primary with slots and belongs to the epoch of our election. */
+export function onVote(context: ClusterContext, sender: ClusterNode, message: BusMessage): void {
+  const { election } = context;
+  if (!hasVote(context.state, sender)) return;
+  if (!election.requested || message.currentEpoch !== election.epoch) return;
+  election.votes.add(sender.id);
+  context.due.failover = true;
+}
+
+/** Handles a replica's request for our vote. Votes if all rules allow it, else logs the first rule that does not. */
+export function onVoteRequest(
+  context: ClusterContext,
+  sender: ClusterNode,
+  request: BusMessage,
+  link: Link,
+): void {
+  const { state, myself, election, nowMs } = context;
+  if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
+  const competes = election.requested && request.currentEpoch >= election.epoch;
+  if (competes && sender.primary !== myself.primary) election.rivals.add(sender.id);
+  if (!hasVote(state, myself)) return;
+  const refusal = voteRefusal(context, sender, request);
+  if (refusal !== null) {
+    context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
+    return;
+  }
+  state.lastVoteEpoch = state.currentEpoch;
+  if (sender.primary !== null) {
+    sender.primary.votedMs = nowMs;
+    sender.primary.votedFor = sender.id;
+  }
+  // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
+  context.due.save = true;
+  // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
+  context.send(link, context.message({ type: "failoverAuthAck" }));
+  context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
+}
+
+/**
+ * Keeps our slots when a replica of ours fails during its election, which it may have won. (In Redis it takes them when it
+ * returns, and all writes made since are lost.)
+ */
+export function watchCandidate(context: ClusterContext): void {
+  const { candidate, myself, state } = context;
+  if (candidate === null) return;
+  const { node, requestedMs } = candidate;
+  const hasLost = node.dataReceivedMs - requestedMs > electionTimeoutMs(context);
+  if (hasLost || node.primary !== myself || !myself.isPrimary) {
+    context.candidate = null;
+  } else if (node.isFailed && state.state === "ok" && !mayBeOutdated(context)) {
+    context.candidate = null;
+    outbidUnheardClaim(context, "A replica that had asked for votes");
+  }
+}
+
+function voteRefusal(
+  context: ClusterContext,
+  sender: ClusterNode,
+  request: BusMessage,
+): string | null {
+  const { state } = context;
+  const { currentEpoch } = state;
+  if (request.currentEpoch < currentEpoch) {
+    return `reqEpoch (${request.currentEpoch}) < curEpoch(${currentEpoch})`;
+  }
+  if (state.lastVoteEpoch === currentEpoch) return `already voted for epoch ${currentEpoch}`;
+  if (!sender.isReplica) return "it is a master node";
+  const refusal = refusalForPrimary(context, sender, request);
+  if (refusal !== null) return refusal;
+  for (let slot = 0; slot < SLOT_COUNT; slot++) {
+    if (!hasSlot(request.slots, slot)) continue;
+    const owner = state.claimantOf(slot);
+    if (owner === null || owner.configEpoch <= request.configEpoch) continue;
+    return `slot ${slot} epoch (${owner.configEpoch}) > reqEpoch (${request.configEpoch})`;
+  }
+  return null;
+}
+
+/** Returns why the sender's primary must not be replaced now, or null. */
+function refusalForPrimary(
+  context: ClusterContext,
+  sender: ClusterNode,
+  request: BusMessage,
+): string | null {
+  const { myself, nowMs, options } = context;
+  const { primary } = sender;
+  if (primary === null) {
+    // Tools forget a primary as soon as it has failed. Its slots still need an owner.
+    return isBlacklisted(context, request.primaryId) ? null : "I don't know its master";
+  }
+  const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
+  const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
+  if (!hasFailed && !forced) return "its master is up";
+  // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may
+  // repeat, nor to the replica that got our last vote: it asks again because it has not won.
+  const isExempt = forced || primary.votedFor === sender.id;
+  const pauseMs = isExempt ? 0 : options.nodeTimeoutMs * votePauseNodeTimeouts;
+  const sinceVoteMs = nowMs - primary.votedMs;
+  if (sinceVoteMs < pauseMs) {
+    return `can't vote about this master before ${pauseMs - sinceVoteMs} milliseconds`;
+  }
+  return null;
+}
+
+const explanations: Record<Exclude<CannotFailover, "none">, string> = {
+  noData: "This replica has not received the data of its master yet.",
+  dataAge:
+    "Disconnected from master for longer than allowed. Please check the " +
+    "'cluster-replica-validity-factor' configuration option.",
+  waitingDelay: "Waiting the delay before I can start a new failover.",
+  expired: "Failover attempt expired.",
+  waitingVotes: "Waiting for votes, but majority still not reached.",
+};
+
+/**
+ * Logs why no failover starts: when the reason changes, then every five minutes, but not shortly after the primary has
+ * failed.
+ */
+function logCannotFailover(context: ClusterContext, reason: Exclude<CannotFailover, "none">): void {
+  const { election, nowMs, myself, options } = context;
+  const recent = nowMs - election.cannotLoggedMs < cannotFailoverRelogMs;
+  if (reason === election.cannotReason && recent) return;
+  election.cannotReason = reason;
+  const { primary } = myself;
+  const quietMs = options.nodeTimeoutMs + cannotFailoverQuietMs;
+  if (primary?.isFailed === true && nowMs - primary.failedMs < quietMs) return;
+  election.cannotLoggedMs = nowMs;
+  const { shortfall } = context.facts;
+  const isKnown = reason === "noData" && shortfall !== undefined;
+  const explanation = isKnown ? `This replica lacks data: ${shortfall}` : explanations[reason];
+  context.log("warning", `Currently unable to failover: ${explanation}`);
+}

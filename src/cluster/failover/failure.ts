@@ -1,0 +1,153 @@
+/**
+ * Failure detection. A peer that does not reply within the node timeout is suspected (PFAIL), which is our own opinion
+ * only. It becomes FAIL when the majority of the primaries with slots has reported the same within two node timeouts.
+ * We then notify all nodes, and every node that receives the message agrees. The agreement is weak, since the opinions
+ * are from different moments. But a FAIL without a real majority leads to no promotion, and is cleared when the node is
+ * reachable again.
+ * Source: Redis Cluster Specification, "Failure detection".
+ */
+import { assert } from "../../base/assert.ts";
+import { NodeFlag } from "../bus/message.ts";
+import type { ClusterContext } from "../context.ts";
+import { failReportNodeTimeouts, failUndoNodeTimeouts } from "../limits.ts";
+import type { ClusterNode } from "../state.ts";
+import { hasSuccessor } from "./hand-over.ts";
+import { distrustRole } from "./health.ts";
+import { hasVote } from "./voters.ts";
+
+/** Adds or renews a report. Returns true when this reporter had none. */
+export function addFailReport(
+  context: ClusterContext,
+  failing: ClusterNode,
+  reporter: ClusterNode,
+): boolean {
+  const isNew = !failing.failReports.has(reporter);
+  failing.failReports.set(reporter, context.nowMs);
+  return isNew;
+}
+
+/** Removes a report. Returns false when this reporter had none. */
+export function removeFailReport(
+  context: ClusterContext,
+  node: ClusterNode,
+  reporter: ClusterNode,
+): boolean {
+  if (!node.failReports.delete(reporter)) return false;
+  dropOldReports(context, node);
+  return true;
+}
+
+export function failReportCount(context: ClusterContext, node: ClusterNode): number {
+  dropOldReports(context, node);
+  return node.failReports.size;
+}
+
+function dropOldReports(context: ClusterContext, node: ClusterNode): void {
+  if (node.failReports.size === 0) return;
+  const ageMaxMs = context.options.nodeTimeoutMs * failReportNodeTimeouts;
+  for (const [reporter, reportedMs] of node.failReports) {
+    if (context.nowMs - reportedMs > ageMaxMs) node.failReports.delete(reporter);
+  }
+}
+
+/**
+ * Changes PFAIL to FAIL if we suspect the node ourselves and the majority of the voters agrees. Redis also counts the
+ * reports of primaries without slots.
+ */
+export function markFailingIfAgreed(context: ClusterContext, node: ClusterNode): void {
+  if (!node.isSuspected || node.isFailed) return;
+  const { state } = context;
+  // In a large cluster hundreds of reports arrive before they can be enough.
+  if (node.failReports.size + 1 < state.quorum) return;
+  dropOldReports(context, node);
+  let agreed = hasVote(state, context.myself) ? 1 : 0;
+  for (const reporter of node.failReports.keys()) if (hasVote(state, reporter)) agreed++;
+  if (agreed < state.quorum) return;
+  context.log("notice", `Marking node ${node.id} as failing (quorum reached).`);
+  setFailed(context, node);
+  context.broadcast(context.message({ type: "fail", nodeId: node.id }));
+}
+
+export function onFail(
+  context: ClusterContext,
+  sender: ClusterNode | null,
+  senderId: string,
+  failedId: string,
+): void {
+  if (sender === null) {
+    const text = `Ignoring FAIL message from unknown node ${senderId} about ${failedId}`;
+    context.log("notice", text);
+    return;
+  }
+  const node = context.state.find(failedId);
+  if (node === context.myself) onOwnFailure(context, senderId);
+  // Our primary has lost writes (`hand-over.ts`). If we have restarted too, the age of our data is unknown, but no obstacle.
+  if (node === sender && node === context.myself.primary) context.dataCurrentMs = context.nowMs;
+  if (node === null || node.is(NodeFlag.fail | NodeFlag.myself)) return;
+  context.log("notice", `FAIL message received from ${senderId} about ${failedId}`);
+  setFailed(context, node);
+}
+
+/** The majority considers us failed, and a replica is about to replace us. Writes would be lost. */
+function onOwnFailure(context: ClusterContext, senderId: string): void {
+  const { myself, state } = context;
+  if (myself.isReplica || state.voters < 2 || !hasSuccessor(context)) return;
+  if (state.state === "ok") {
+    context.log("warning", `Node ${senderId} reports that this node has failed.`);
+  }
+  distrustRole(context);
+}
+
+function setFailed(context: ClusterContext, node: ClusterNode): void {
+  node.flags = (node.flags & ~NodeFlag.pfail) | NodeFlag.fail;
+  node.failedMs = context.nowMs;
+  context.due.save = true;
+  context.due.updateHealth = true;
+}
+
+/** Handles a PONG: the node is no longer suspected, and FAIL is cleared if the rules allow it. */
+export function onNodeReachable(context: ClusterContext, node: ClusterNode): void {
+  if (node.isSuspected) {
+    node.flags &= ~NodeFlag.pfail;
+    context.due.save = true;
+    context.due.updateHealth = true;
+  } else if (node.isFailed) {
+    clearFailureIfAllowed(context, node);
+  }
+}
+
+function clearFailureIfAllowed(context: ClusterContext, node: ClusterNode): void {
+  assert(node.isFailed, "only a FAIL can be taken back");
+  if (node.isReplica || node.slotCount === 0) {
+    const what = node.isReplica ? "replica" : "master without slots";
+    clearFailure(context, node, `${what} is reachable again`);
+    return;
+  }
+  // A primary that still owns its slots after this time was not replaced: no other node will serve them.
+  const quietMs = context.options.nodeTimeoutMs * failUndoNodeTimeouts;
+  if (node.isPrimary && context.nowMs - node.failedMs > quietMs) {
+    const reason = "is reachable again and nobody is serving its slots after some time";
+    clearFailure(context, node, reason);
+  }
+}
+
+export function clearFailure(context: ClusterContext, node: ClusterNode, reason: string): void {
+  context.log("notice", `Clear FAIL state for node ${node.id}: ${reason}.`);
+  node.flags &= ~NodeFlag.fail;
+  context.due.save = true;
+  context.due.updateHealth = true;
+}
+
+/**
+ * Sets PFAIL for a peer whose pong is overdue and which has sent nothing for the node timeout. Returns true if it was not
+ * suspected before.
+ */
+export function suspectIfOverdue(context: ClusterContext, node: ClusterNode): boolean {
+  if (node.pingSentMs === 0 || node.is(NodeFlag.pfail | NodeFlag.fail)) return false;
+  const silentMs = context.nowMs - Math.max(node.pingSentMs, node.dataReceivedMs);
+  if (silentMs <= context.options.nodeTimeoutMs) return false;
+  context.log("debug", `*** NODE ${node.id} possibly failing`);
+  node.flags |= NodeFlag.pfail;
+  context.due.updateHealth = true;
+  return true;
+}

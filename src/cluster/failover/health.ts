@@ -1,0 +1,89 @@
+/**
+ * `cluster_state`. It is ok when all slots are served (if required) and we can reach the majority of the primaries.
+ * After a start, and after a time in the minority, a primary changes to ok only after a delay. So it learns that it was
+ * replaced before it accepts writes that would be lost.
+ */
+import { NodeFlag, SLOT_COUNT } from "../bus/message.ts";
+import type { ClusterContext } from "../context.ts";
+import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
+import { awaitsReplicas, isHandingOver } from "./hand-over.ts";
+import { hasVote, updateVoters } from "./voters.ts";
+
+export function updateHealth(context: ClusterContext): void {
+  context.due.updateHealth = false;
+  const { state, myself, health, facts, nowMs } = context;
+  // The delay after a start is counted from when the data is loaded.
+  if (health.firstLookMs === 0 || (myself.isPrimary && facts.loading)) health.firstLookMs = nowMs;
+  if (myself.isPrimary && state.state === "fail" && isStarting(context)) return;
+
+  const inMajority = countVoters(context);
+  if (!inMajority) health.minorityMs = nowMs;
+  const covered = !context.options.requireFullCoverage || allSlotsServed(context);
+  const next = inMajority && covered && !isHandingOver(context) ? "ok" : "fail";
+  if (next === state.state) return;
+
+  if (next === "ok" && myself.isPrimary && (isRejoining(context) || awaitsReplicas(context)))
+    return;
+  context.log("warning", `Cluster state changed: ${next}`);
+  state.state = next;
+  if (next === "ok") context.handOver.isPossible = false;
+  context.addLocalEffect({ kind: "stateChanged", state: next });
+}
+
+function isStarting({ health, nowMs }: ClusterContext): boolean {
+  return health.firstLookMs === 0 || nowMs - health.firstLookMs < writableDelayMs;
+}
+
+function isRejoining({ health, options, nowMs }: ClusterContext): boolean {
+  const delayMs = Math.max(options.nodeTimeoutMs, rejoinDelayMinMs);
+  return nowMs - health.minorityMs < Math.min(delayMs, rejoinDelayMaxMs);
+}
+
+/** Returns true while the other nodes may not have told us yet that our slots have other owners. */
+export function mayBeOutdated(context: ClusterContext): boolean {
+  return isStarting(context) || isRejoining(context);
+}
+
+/**
+ * Handles an interruption of the whole process for longer than the node timeout. The other nodes may have replaced this
+ * primary meanwhile. As after a time in the minority, it accepts no writes until they have had time to report that.
+ * Redis first executes the commands that wait in its sockets, and loses those writes.
+ */
+export function onStalled(context: ClusterContext): void {
+  const { state, myself } = context;
+  if (!myself.isPrimary || myself.slotCount === 0 || state.voters < 2) return;
+  if (state.state === "ok") {
+    context.log("warning", "The process was stopped for longer than the node timeout.");
+  }
+  distrustRole(context);
+}
+
+/** Accepts no writes for as long as after a time in the minority. */
+export function distrustRole(context: ClusterContext): void {
+  const { state, health, nowMs } = context;
+  health.minorityMs = nowMs;
+  if (state.state === "fail") return;
+  context.log("warning", "Cluster state changed: fail");
+  state.state = "fail";
+  context.addLocalEffect({ kind: "stateChanged", state: "fail" });
+}
+
+/** Counts the voters. Returns true when we can reach the majority of them. */
+export function countVoters(context: ClusterContext): boolean {
+  const { state } = context;
+  updateVoters(state);
+  let reachable = 0;
+  for (const node of state.nodes.values()) {
+    if (!hasVote(state, node)) continue;
+    // A node that has just started suspects no node yet, so only nodes that have sent something count.
+    const hasSentData = node === state.myself || node.dataReceivedMs !== 0;
+    if (hasSentData && !node.is(NodeFlag.fail | NodeFlag.pfail)) reachable++;
+  }
+  return reachable >= state.quorum;
+}
+
+function allSlotsServed(context: ClusterContext): boolean {
+  let served = 0;
+  for (const node of context.state.nodes.values()) if (!node.isFailed) served += node.slotCount;
+  return served === SLOT_COUNT;
+}

@@ -1,0 +1,69 @@
+/**
+ * Tracks whose data set a replica holds. Replication offsets can be compared only within one history. A replica that
+ * changes its primary keeps its old data and its old offset until the first synchronization with the new primary is
+ * complete. Until then its offset counts as 0, and if its data belongs to another shard, it must not be elected. (Redis
+ * may elect it, because its larger offset from another shard beats the replicas that have the right data.) The same
+ * applies to a replica that was away while its primary got more slots, and to one that could not load or follow the data
+ * of its primary.
+ */
+import type { ClusterContext } from "../context.ts";
+import type { HeldData } from "../file/nodes-conf.ts";
+import type { ClusterNode } from "../state.ts";
+
+/** Must be called before the replica is attached to its next primary. */
+export function noteNextPrimary(context: ClusterContext, next: ClusterNode): void {
+  const { state, myself } = context;
+  const last = myself.primary ?? myself;
+  if (last === next) return;
+  setHeldData(
+    context,
+    state.heldData !== "foreign" && hasTakenOver(context, next, last) ? "older" : "foreign",
+  );
+}
+
+/** Returns true when `next` was a replica of `last` and has taken over. */
+function hasTakenOver(
+  { promotion, successor }: ClusterContext,
+  next: ClusterNode,
+  last: ClusterNode,
+): boolean {
+  if (successor === next) return true;
+  return next.primary === last || (promotion?.node === next && promotion.replaced === last);
+}
+
+/**
+ * Our primary has got slots while we had lost contact with it. Our data lacks all keys of these slots, not only the last
+ * writes, so we must not replace it. If the contact was lost only now, we have the keys: they move before the slot does.
+ */
+export function noteNewSlots(context: ClusterContext): void {
+  const { facts, options, nowMs } = context;
+  if (facts.linkUp || nowMs - facts.lastContactMs <= options.nodeTimeoutMs) return;
+  setHeldData(context, "foreign");
+}
+
+/** Marks the data as current once the link to the primary is up, and nothing is missing. */
+export function noteSynchronized(context: ClusterContext): void {
+  const { myself, facts } = context;
+  if (!myself.isReplica) return;
+  if (facts.shortfall !== undefined) setHeldData(context, "foreign");
+  else if (facts.linkUp) setHeldData(context, "current");
+}
+
+/** A replica that synchronizes without a file may crash before its next save, and start with that of its former shard. */
+export function noteLoadedSlots(context: ClusterContext, slotsWithKeys: readonly number[]): void {
+  const { state, myself } = context;
+  if (!myself.isReplica || slotsWithKeys.length === 0) return;
+  if (slotsWithKeys.some((slot) => state.owners[slot] === myself.primary)) return;
+  setHeldData(context, "foreign");
+}
+
+export function setHeldData(context: ClusterContext, heldData: HeldData): void {
+  if (context.state.heldData === heldData) return;
+  context.state.heldData = heldData;
+  context.due.save = true;
+}
+
+/** Returns true when this replica has got the data of its shard neither by synchronization nor from a file. */
+export function lacksData({ state, facts }: ClusterContext): boolean {
+  return state.heldData === "foreign" || (facts.offset === 0 && facts.lastContactMs === 0);
+}

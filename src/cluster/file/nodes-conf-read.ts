@@ -1,0 +1,256 @@
+/**
+ * Reads `nodes.conf` line by line, as clusterLoadConfig of Redis 7.0 does. A file that redis-server accepts also starts
+ * this node, with the same cluster. So a file may lack its last line feed or its `vars` line, a node may have several
+ * lines, numbers end at the first character that is no digit, and if a slot has two owners the first one is kept.
+ * Other encodings and line ends are accepted, too: see `cleanText`.
+ *
+ * Rejected are files that Redis rejects or crashes on, and epochs of 2^53 or more, which this node could not store.
+ * Values that Redis keeps although they are useless (a port above 65535, a hostname with invalid characters) count as
+ * unknown: the node itself will announce the right ones.
+ */
+import { latin1Text } from "../../base/bytes.ts";
+import { isAddressText, isHostnameText, isNodeId } from "../../base/identifiers.ts";
+import { cleanText } from "../../base/saved-text.ts";
+import { withSlip } from "../../base/typing-slips.ts";
+import { splitArguments } from "../../config/quoting.ts";
+import { NodeFlag, SLOT_COUNT } from "../bus/message.ts";
+import { busPortIncrement } from "../limits.ts";
+import { addSlot, emptySlots, hasSlot } from "../slots/slot-bitmap.ts";
+import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";
+import { type ClusterConfig, fileVariable, type HeldData, isHeldData } from "./nodes-conf.ts";
+
+/** `line` is the number, from 1, of the line with the error. */
+export type ParsedConfig = { config: ClusterConfig } | { reason: string; line: number };
+
+/**
+ * Parses the whole file, or returns the reason why that is impossible. Check first that the file is not empty: an empty
+ * file means that there is no configuration yet (Redis creates one to lock it).
+ */
+export function parseClusterConfig(bytes: Uint8Array): ParsedConfig {
+  const reading = new ConfigParser();
+  const lines = cleanText(latin1Text(bytes)).split("\n");
+  for (const [i, line] of lines.entries()) {
+    const reason = reading.take(line);
+    if (reason !== "") return { reason: withSlip(reason, line), line: i + 1 };
+  }
+  const config = reading.finish();
+  return config === null ? { reason: "no node is marked myself", line: lines.length } : { config };
+}
+
+/** Collects what the lines contain. Methods that parse text return what is wrong with it, or "". */
+class ConfigParser {
+  private readonly nodes = new Map<string, NodeRecord>();
+  private myself: NodeRecord | null = null;
+  private readonly owned = emptySlots();
+  private readonly migrating = new Map<number, string>();
+  private readonly importing = new Map<number, string>();
+  private currentEpoch = 0;
+  private lastVoteEpoch = 0;
+  private heldData: HeldData | undefined;
+  private shardId = "";
+  private wonEpoch = 0;
+  private sharedHistory = "";
+  private copiedSlots: (readonly [number, number])[] = [];
+  private witnesses: readonly string[] = [];
+  private readonly files: Partial<ClusterConfig> = {};
+
+  take(line: string): string {
+    const fields = splitArguments(line);
+    if (fields === undefined) return "an open quote";
+    const [first, ...more] = fields;
+    if (first === undefined) return "";
+    return first.toLowerCase() === "vars" ? this.takeVars(more) : this.takeNode(fields);
+  }
+
+  /** Returns the complete configuration, or null when no node is marked myself. */
+  finish(): ClusterConfig | null {
+    const { myself, migrating, importing } = this;
+    if (myself === null) return null;
+    myself.flags &= ~NodeFlag.noAddress;
+    myself.migrating = movesOf(migrating);
+    myself.importing = movesOf(importing).filter(({ slot }) => !migrating.has(slot));
+    let { currentEpoch } = this;
+    for (const node of this.nodes.values()) {
+      const isReplica = (node.flags & NodeFlag.replica) !== 0 && node.primaryId !== "";
+      if (isReplica) node.flags &= ~NodeFlag.primary;
+      else currentEpoch = Math.max(currentEpoch, node.configEpoch);
+      if ((node.flags & NodeFlag.primary) !== 0) node.flags &= ~NodeFlag.replica;
+    }
+    for (const id of this.witnesses) {
+      const node = this.nodes.get(id);
+      if (node !== undefined) node.flags |= NodeFlag.witness;
+    }
+    const { lastVoteEpoch, heldData, shardId, sharedHistory } = this;
+    const config: ClusterConfig = { nodes: [...this.nodes.values()], currentEpoch, lastVoteEpoch };
+    if (heldData !== undefined) config.heldData = heldData;
+    if (shardId !== "") config.shardId = shardId;
+    if (sharedHistory !== "") config.sharedHistory = sharedHistory;
+    if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
+    if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
+    return { ...config, ...this.files };
+  }
+
+  private takeNode(fields: readonly string[]): string {
+    if (fields.length < 8) return `${fields.length} fields instead of at least 8`;
+    const [id, address, flagNames, primary, ping, pong, epochText, link] = fields as string[] &
+      Readonly<Record<0 | 1 | 2 | 3 | 4 | 5 | 6 | 7, string>>;
+    if (!isNodeId(id)) return "a malformed node id";
+    const node = this.nodes.get(id) ?? newRecord(id);
+    this.nodes.set(id, node);
+    if (!takeAddress(node, address)) return "an address without a port";
+    const wrongFlag = this.takeFlags(node, flagNames);
+    if (wrongFlag !== "") return wrongFlag;
+    if (!primary.startsWith("-")) {
+      if (!isNodeId(primary)) return "a malformed id of the primary";
+      node.primaryId = primary;
+    }
+    node.pingSentMs = timeOf(ping);
+    node.pongReceivedMs = timeOf(pong);
+    const epoch = leadingInteger(epochText);
+    if (!isEpoch(epoch)) return "a config epoch beyond 2^53 - 1";
+    node.configEpoch = epoch;
+    node.connected = link === "connected";
+    for (const text of fields.slice(8)) {
+      // As a number, each word of a comment would be slot 0.
+      if (/^(?:#|\/\/|;)/.test(text)) break;
+      const wrong = text.startsWith("[") ? this.takeMove(text) : this.takeSlots(node, text);
+      if (wrong !== "") return wrong;
+    }
+    return "";
+  }
+
+  private takeFlags(node: NodeRecord, names: string): string {
+    for (const name of names.toLowerCase().split(",")) {
+      const flag = name === "noflags" ? 0 : flagOfName(name);
+      if (flag === undefined) return "an unknown node flag";
+      if (flag === NodeFlag.myself) {
+        if (this.myself !== null) return "a second line is marked myself";
+        this.myself = node;
+      }
+      node.flags |= flag;
+    }
+    return "";
+  }
+
+  private takeSlots(node: NodeRecord, text: string): string {
+    const dash = text.indexOf("-");
+    const first = leadingInteger(dash < 0 ? text : text.slice(0, dash));
+    const last = dash < 0 ? first : leadingInteger(text.slice(dash + 1));
+    if (!isSlot(first) || !isSlot(last)) return "an invalid slot";
+    for (let slot = first; slot <= last; slot++) {
+      if ((slot & 7) === 0 && slot + 7 <= last && this.owned[slot >> 3] === 0) {
+        // Eight slots at once.
+        this.owned[slot >> 3] = 0xff;
+        node.slots[slot >> 3] = 0xff;
+        slot += 7;
+      }
+      if (hasSlot(this.owned, slot)) continue;
+      addSlot(this.owned, slot);
+      addSlot(node.slots, slot);
+    }
+    return "";
+  }
+
+  /** Parses `[slot->-node]` or `[slot-<-node]`. It belongs to our own node, whatever line contains it. */
+  private takeMove(text: string): string {
+    const [, slotText = "", direction, id = ""] = /^\[([^-]*)-(.).([^\]]*)\]/.exec(text) ?? [];
+    const slot = leadingInteger(slotText);
+    if (!isNodeId(id)) return "a malformed moving slot";
+    if (!isSlot(slot)) return "an invalid slot";
+    (direction === ">" ? this.migrating : this.importing).set(slot, id);
+    return "";
+  }
+
+  /** Parses the `vars` line. Unknown variables are ignored. */
+  private takeVars(fields: readonly string[]): string {
+    if (fields.length % 2 !== 0) return "a variable without a value";
+    for (let i = 0; i < fields.length; i += 2) {
+      const name = fields[i]?.toLowerCase();
+      const text = fields[i + 1] ?? "";
+      if (name === "helddata" && isHeldData(text)) this.heldData = text;
+      if (name === "shardid" && isNodeId(text)) this.shardId = text;
+      if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
+      if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
+      if (name === "copiedslots") this.copiedSlots = rangesOf(text);
+      Object.assign(this.files, fileVariable(name, text));
+      if (name === "witnesses") this.witnesses = text.split(",");
+      if (name !== "currentepoch" && name !== "lastvoteepoch") continue;
+      const epoch = leadingInteger(text);
+      if (!isEpoch(epoch)) return `a ${fields[i]} beyond 2^53 - 1`;
+      if (name === "currentepoch") this.currentEpoch = epoch;
+      else this.lastVoteEpoch = epoch;
+    }
+    return "";
+  }
+}
+
+function newRecord(id: string): NodeRecord {
+  return {
+    id,
+    ip: "",
+    port: 0,
+    busPort: 0,
+    hostname: "",
+    flags: 0,
+    primaryId: "",
+    pingSentMs: 0,
+    pongReceivedMs: 0,
+    configEpoch: 0,
+    connected: false,
+    slots: emptySlots(),
+    migrating: [],
+    importing: [],
+  };
+}
+
+/**
+ * Parses `ip:port@busPort,hostname`. Later versions add more fields after another comma. Returns false when there is no
+ * colon.
+ */
+function takeAddress(node: NodeRecord, text: string): boolean {
+  const [address = "", hostname = ""] = text.split(",");
+  // Uses the last colon, because an IPv6 address contains colons.
+  const colon = address.lastIndexOf(":");
+  if (colon < 0) return false;
+  const [portText = "", busPortText] = address.slice(colon + 1).split("@");
+  const ip = address.slice(0, colon);
+  const port = leadingInteger(portText);
+  const busPort = busPortText === undefined ? port + busPortIncrement : leadingInteger(busPortText);
+  if (isAddressText(ip) && isPort(port) && isPort(busPort)) {
+    Object.assign(node, { ip, port, busPort });
+  } else {
+    Object.assign(node, { ip: "", port: 0, busPort: 0 });
+    node.flags |= NodeFlag.noAddress;
+  }
+  node.hostname = isHostnameText(hostname) ? hostname : "";
+  return true;
+}
+
+/** Parses `first-last,first-last`. Leaves out what is no range of slots. */
+function rangesOf(text: string): (readonly [number, number])[] {
+  return [...text.matchAll(/(\d+)-(\d+)/g)]
+    .map(([, first, last]) => [Number(first), Number(last)] as const)
+    .filter(([first, last]) => first <= last && isSlot(last));
+}
+
+function movesOf(moves: ReadonlyMap<number, string>): SlotMove[] {
+  return [...moves]
+    .map(([slot, nodeId]) => ({ slot, nodeId }))
+    .sort((left, right) => left.slot - right.slot);
+}
+
+/**
+ * Does the same as C's atoi, without its overflow: ignores what follows the digits, and returns 0 when there are none.
+ */
+function leadingInteger(text: string): number {
+  return Number(/^\s*([+-]?\d+)/.exec(text)?.[1] ?? 0);
+}
+
+/** After a restart, only whether a time is 0 matters. */
+function timeOf(text: string): number {
+  return Math.min(Math.abs(leadingInteger(text)), Number.MAX_SAFE_INTEGER);
+}
+
+const isPort = (value: number): boolean => value >= 0 && value <= 65_535;
+const isSlot = (value: number): boolean => value >= 0 && value < SLOT_COUNT;
+const isEpoch = (value: number): boolean => value >= 0 && Number.isSafeInteger(value);

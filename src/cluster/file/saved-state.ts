@@ -1,0 +1,105 @@
+/** Converts the cluster state to the contents of nodes.conf and back. */
+import { assert } from "../../base/assert.ts";
+import { NodeFlag } from "../bus/message.ts";
+import { ClusterNode, ClusterState } from "../state.ts";
+import type { NodeRecord, SlotMove } from "./node-line.ts";
+import type { ClusterConfig } from "./nodes-conf.ts";
+
+/** The part of the context that records are made from. */
+interface Source {
+  readonly state: ClusterState;
+  wallMs(timeMs: number): number;
+}
+
+export function toConfig(source: Source): ClusterConfig {
+  const { state } = source;
+  const nodes: NodeRecord[] = [];
+  for (const node of state.nodes.values()) {
+    if (!node.inHandshake) nodes.push(toRecord(source, node, node.port));
+  }
+  const { currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch } = state;
+  return { nodes, currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch };
+}
+
+/** Returns the record of one node. `port` is the client port to show. */
+export function toRecord(source: Source, node: ClusterNode, port: number): NodeRecord {
+  const { state } = source;
+  const isMyself = node === state.myself;
+  const moves = (map: ReadonlyMap<number, ClusterNode>): SlotMove[] =>
+    isMyself ? [...map].map(([slot, { id }]) => ({ slot, nodeId: id })) : [];
+  // A replica is shown with its primary's epoch.
+  const { configEpoch } = node.isReplica ? (node.primary ?? node) : node;
+  return {
+    id: node.id,
+    ip: node.ip,
+    port,
+    busPort: node.busPort,
+    hostname: node.hostname,
+    flags: node.flags,
+    primaryId: node.primary?.id ?? "",
+    pingSentMs: source.wallMs(node.pingSentMs),
+    pongReceivedMs: source.wallMs(node.pongReceivedMs),
+    configEpoch,
+    connected: isMyself || node.link !== null,
+    slots: node.slots,
+    migrating: moves(state.migratingTo),
+    importing: moves(state.importingFrom),
+  };
+}
+
+/**
+ * Creates the state from a parsed file. The parser guarantees that exactly one record is marked myself and that no slot
+ * has two owners.
+ */
+export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
+  const own = config.nodes.find((record) => (record.flags & NodeFlag.myself) !== 0);
+  assert(own !== undefined, "a configuration names its own node");
+  const state = new ClusterState(fromRecord(own, nowMs));
+  for (const record of config.nodes) if (record !== own) state.add(fromRecord(record, nowMs));
+  for (const record of config.nodes) relate(state, record, nowMs);
+  state.currentEpoch = config.currentEpoch;
+  state.lastVoteEpoch = config.lastVoteEpoch;
+  state.currentEpoch = state.maxEpoch;
+  state.heldData = config.heldData ?? "current";
+  state.wonEpoch = config.wonEpoch ?? 0;
+  state.shardId = config.shardId ?? "";
+  state.sharedHistory = config.sharedHistory ?? "";
+  return state;
+}
+
+function fromRecord(record: NodeRecord, nowMs: number): ClusterNode {
+  const node = new ClusterNode(record.id, record.flags, nowMs);
+  node.ip = record.ip;
+  node.port = record.port;
+  node.busPort = record.busPort;
+  node.hostname = record.hostname;
+  // Times from before the restart mean nothing now. Only whether a ping was unanswered still matters.
+  if (record.pingSentMs !== 0) node.pingSentMs = nowMs;
+  if (record.pongReceivedMs !== 0) node.pongReceivedMs = nowMs;
+  const isReplica = node.isReplica && record.primaryId !== "";
+  node.configEpoch = isReplica ? 0 : record.configEpoch;
+  return node;
+}
+
+function relate(state: ClusterState, record: NodeRecord, nowMs: number): void {
+  const node = findOrAdd(state, record.id, nowMs);
+  if (node.isReplica && record.primaryId !== "" && record.primaryId !== record.id) {
+    state.attachReplica(findOrAdd(state, record.primaryId, nowMs), node);
+  }
+  state.give(record.slots, node);
+  for (const { slot, nodeId } of record.migrating) {
+    state.setMigrating(slot, findOrAdd(state, nodeId, nowMs));
+  }
+  for (const { slot, nodeId } of record.importing) {
+    state.setImporting(slot, findOrAdd(state, nodeId, nowMs));
+  }
+}
+
+/** Returns the node with this ID. An unknown node is created without an address, which other nodes will report. */
+function findOrAdd(state: ClusterState, id: string, nowMs: number): ClusterNode {
+  const known = state.find(id);
+  if (known !== null) return known;
+  const node = new ClusterNode(id, NodeFlag.noAddress, nowMs);
+  state.add(node);
+  return node;
+}

@@ -1,0 +1,43 @@
+/** Deletes nodes, and remembers IDs that must not return yet. */
+import type { ClusterContext } from "../context.ts";
+import { resetManualFailover } from "../failover/manual-failover.ts";
+import { blacklistMs, nodesMax } from "../limits.ts";
+import type { ClusterNode } from "../state.ts";
+import { closeLink } from "./links.ts";
+
+/** Deletes a node from all tables and closes its links. */
+export function deleteNode(context: ClusterContext, node: ClusterNode): void {
+  if (node.link !== null) closeLink(context, node.link);
+  if (node.inboundLink !== null) closeLink(context, node.inboundLink);
+  if (context.manual.replica === node) resetManualFailover(context);
+  context.state.remove(node);
+}
+
+/** Deletes the node and ignores gossip about it for this time. */
+export function forgetNode(
+  context: ClusterContext,
+  node: ClusterNode,
+  durationMs = blacklistMs,
+): void {
+  const { blacklist, forgotten } = context.state;
+  blacklist.set(node.id, context.nowMs + Math.min(durationMs, blacklistMs));
+  if (!mayBeReplaced(node)) forgotten.add(node.id);
+  const [oldest = ""] = forgotten;
+  if (forgotten.size > nodesMax) forgotten.delete(oldest);
+  deleteNode(context, node);
+  context.due.save = true;
+  context.due.updateHealth = true;
+}
+
+/** Nodes that have forgotten such a primary do not report its failure, so no replica would take over. */
+const mayBeReplaced = (node: ClusterNode): boolean =>
+  node.slotCount > 0 && node.replicas.length > 0;
+
+/** Another node has executed CLUSTER FORGET. As for the command, a replica keeps its primary. */
+export function onForgotten(context: ClusterContext, nodeId: string, seconds: number): void {
+  const { state, myself } = context;
+  const node = state.find(nodeId);
+  if (node === null || node === myself || node === myself.primary || mayBeReplaced(node)) return;
+  context.log("notice", `Another node has forgotten node ${nodeId}, and so do we.`);
+  forgetNode(context, node, seconds * 1000);
+}

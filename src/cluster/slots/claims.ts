@@ -1,0 +1,269 @@
+/**
+ * Which node owns which slot. Each primary claims its slots under its config epoch in every message. For each slot, the
+ * claim with the greatest epoch wins, in whatever order the claims arrive. A node that receives an outdated claim
+ * replies with an UPDATE that contains the newer one.
+ * Source: Redis Cluster Specification, "Hash slots configuration propagation" and "UPDATE messages".
+ */
+import { type BusMessage, SLOT_COUNT, type UpdateBody } from "../bus/message.ts";
+import type { ClusterContext } from "../context.ts";
+import type { SlotOwner, SlotState, SlotStateRange } from "../effects.ts";
+import { noteNewSlots } from "../failover/held-data.ts";
+import { onReminder } from "../file/old-file.ts";
+import { setNodeAsPrimary, setPrimary } from "../membership/roles.ts";
+import type { ClusterNode } from "../state.ts";
+import { defendSlots } from "./epochs.ts";
+import {
+  commonSlots,
+  countSlots,
+  hasSlot,
+  removeSlot,
+  slotNumbers,
+  withoutSlots,
+} from "./slot-bitmap.ts";
+
+/** Applies a claim: `claimant` serves the slots `claimed` under `configEpoch`. */
+export function adoptClaim(
+  context: ClusterContext,
+  claimant: ClusterNode,
+  configEpoch: number,
+  claimed: Uint8Array,
+): void {
+  const { state, myself } = context;
+  if (claimant === myself) {
+    context.log("warning", "Discarding UPDATE message about myself.");
+    return;
+  }
+  defendSlots(context, claimant, configEpoch, claimed);
+  // One of our replicas was elected while we were cut off, in the epoch that we had taken for ourselves. It has the
+  // writes made since. If we won this epoch ourselves, the claim is an old message of the primary that we replaced.
+  const replacesUs =
+    context.promotion?.node === claimant &&
+    context.promotion.replaced === myself &&
+    state.wonEpoch !== configEpoch;
+  state.noteClaimed(claimant, claimed);
+  let taken = withoutSlots(claimed, claimant.slots);
+  // A slot that we are importing changes its owner by SETSLOT NODE, unless its source was replaced meanwhile.
+  for (const [slot, source] of state.importingFrom) {
+    if (source.isPrimary && !source.isFailed) removeSlot(taken, slot);
+  }
+  for (const owner of state.ownersOf(taken)) {
+    if (owner.configEpoch < configEpoch) continue;
+    const yields = owner === myself && owner.configEpoch === configEpoch && replacesUs;
+    if (!yields) taken = withoutSlots(taken, state.claimsOf(owner));
+  }
+  const takenCount = countSlots(taken);
+  const lostSlots = slotNumbers(commonSlots(taken, myself.slots));
+  // The primary of our shard. If it loses its last slot, we replicate the new owner.
+  const shardPrimary = myself.isPrimary ? myself : myself.primary;
+  const takenFromShard =
+    shardPrimary === null ? 0 : countSlots(commonSlots(taken, shardPrimary.slots));
+  if (takenFromShard > 0 && context.promotion?.replaced === shardPrimary) {
+    context.successor = claimant;
+  }
+  if (takenCount > 0) {
+    state.give(taken, claimant);
+    for (const slot of state.importingFrom.keys()) {
+      if (hasSlot(taken, slot)) state.setImporting(slot, claimant);
+    }
+    context.due.save = true;
+    context.due.updateHealth = true;
+  }
+  const follows =
+    takenFromShard > 0 &&
+    shardPrimary?.slotCount === 0 &&
+    (context.options.allowReplicaMigration || countSlots(claimed) === takenFromShard);
+  if (follows) followNewOwner(context, heirOf(context, claimant));
+  if (myself.primary === claimant && takenCount > takenFromShard) noteNewSlots(context);
+  if (follows || followGrandPrimary(context)) return;
+  // We are still a primary with other slots. The keys of the lost slots must not reappear if the slots return.
+  if (lostSlots.length > 0) context.addLocalEffect({ kind: "deleteSlotKeys", slots: lostSlots });
+}
+
+/**
+ * If our primary has become a replica itself, replicates its primary and returns true. No claim may report such a
+ * change any more, so every tick calls this too.
+ */
+export function followGrandPrimary(context: ClusterContext): boolean {
+  const { myself } = context;
+  const grandPrimary = myself.primary?.primary ?? null;
+  if (grandPrimary === null || grandPrimary === myself) return false;
+  context.log(
+    "warning",
+    `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${grandPrimary.id}`,
+  );
+  setPrimary(context, grandPrimary);
+  return true;
+}
+
+/**
+ * Returns the primary to follow when `claimant` got the last slot of our shard. While we were away, a replica may have
+ * taken over, and then some slots have moved to other shards. That replica needs us more than they do. (In Redis it
+ * depends on whose message arrives last.)
+ */
+function heirOf({ successor }: ClusterContext, claimant: ClusterNode): ClusterNode {
+  // One that was forgotten has no slots.
+  return successor?.isPrimary && successor.slotCount > 0 ? successor : claimant;
+}
+
+/** Replicates the node that got the last slot of our shard: it is the shard's primary now. */
+export function followNewOwner(context: ClusterContext, owner: ClusterNode): void {
+  context.log(
+    "warning",
+    `Configuration change detected. Reconfiguring myself as a replica of ${owner.id}`,
+  );
+  setPrimary(context, owner);
+}
+
+/**
+ * Sends an UPDATE to a sender that claims a slot which another node owns under a greater epoch. At most one UPDATE is
+ * sent per message.
+ */
+export function correctStaleClaim(
+  context: ClusterContext,
+  sender: ClusterNode,
+  message: BusMessage,
+): void {
+  const { state } = context;
+  for (const owner of state.nodes.values()) {
+    if (owner.slotCount === 0 || owner === sender) continue;
+    if (owner.configEpoch < message.configEpoch) continue;
+    // Two primaries claim the same slot under the same epoch. The sender must learn that even if the owner is down.
+    if (owner.configEpoch === message.configEpoch && !sender.isPrimary) continue;
+    if (!state.claimsAnyOf(owner, message.slots)) continue;
+    context.log(
+      "verbose",
+      `Node ${sender.id} has old slots configuration, sending an UPDATE message about ${owner.id}`,
+    );
+    sendUpdate(context, sender, owner);
+    return;
+  }
+}
+
+function sendUpdate(context: ClusterContext, target: ClusterNode, about: ClusterNode): void {
+  if (target.link === null) return;
+  const body: UpdateBody = {
+    type: "update",
+    nodeId: about.id,
+    configEpoch: about.configEpoch,
+    slots: about.slots,
+  };
+  context.send(target.link, context.message(body));
+}
+
+export function onUpdate(context: ClusterContext, body: UpdateBody): void {
+  const node = context.state.find(body.nodeId);
+  if (node === null || node.configEpoch >= body.configEpoch) return;
+  if (node === context.myself) {
+    onReminder(context, body);
+    return;
+  }
+  if (node.isReplica) setNodeAsPrimary(context, node);
+  node.configEpoch = body.configEpoch;
+  context.due.save = true;
+  adoptClaim(context, node, body.configEpoch, body.slots);
+}
+
+/**
+ * Handles the slots for which keys were loaded from disk, as Redis's verifyClusterConfigWithData does. We become the
+ * owner of those without one. Keys in other nodes' slots are kept, and the slot is marked as importing, so that an
+ * operator notices it.
+ */
+export function onDataLoaded(context: ClusterContext, slotsWithKeys: readonly number[]): void {
+  const { state, myself } = context;
+  if (myself.isReplica) return;
+  for (const slot of slotsWithKeys) {
+    const owner = state.owners[slot] ?? null;
+    if (owner === myself || state.importingFrom.has(slot)) continue;
+    if (owner === null) {
+      context.log(
+        "warning",
+        `I have keys for unassigned slot ${slot}. Taking responsibility for it.`,
+      );
+      state.assign(slot, myself);
+    } else {
+      context.log(
+        "warning",
+        `I have keys for slot ${slot}, but the slot is assigned to another node. ` +
+          "Setting it to importing state.",
+      );
+      state.setImporting(slot, owner);
+    }
+    context.due.save = true;
+    context.due.updateHealth = true;
+  }
+}
+
+/** Remembers which slot states the engine has received, and finds those that have changed since. */
+export class SlotPublisher {
+  private owners: SlotOwner[] = [];
+  private readonly moves = new Map<number, string>();
+  private hasPublished = false;
+
+  /** Returns the slots whose state has changed since the last call; the first call returns all. */
+  changes(context: ClusterContext): SlotStateRange[] {
+    const { state } = context;
+    const ranges: SlotStateRange[] = [];
+    const changed = state.takeChangedSlots();
+    if (changed === null) return ranges;
+    if (!this.hasPublished) this.owners = new Array(SLOT_COUNT).fill("none");
+    const anyMove = state.migratingTo.size + state.importingFrom.size + this.moves.size > 0;
+    // The slots since `first` have changed, to the owner `common`. They have no moves.
+    let first = -1;
+    let common: SlotOwner = "none";
+    const endRange = (last: number): void => {
+      if (first >= 0) ranges.push({ first, last, ...closedSlot, owner: common });
+      first = -1;
+    };
+    for (let slot = 0; slot < SLOT_COUNT; slot++) {
+      if ((slot & 7) === 0 && changed[slot >> 3] === 0) {
+        endRange(slot - 1);
+        slot += 7;
+        continue;
+      }
+      const owner = ownerOf(context, state.owners[slot] ?? null);
+      const hasMoved = anyMove && this.noteMove(context, slot);
+      const isChanged = !this.hasPublished || hasMoved || owner !== this.owners[slot];
+      if (first >= 0 && (!isChanged || hasMoved || owner !== common)) endRange(slot - 1);
+      if (!isChanged) continue;
+      this.owners[slot] = owner;
+      if (anyMove && this.moves.has(slot)) {
+        endRange(slot - 1);
+        ranges.push({ first: slot, last: slot, ...slotState(context, slot) });
+      } else if (first < 0) {
+        first = slot;
+        common = owner;
+      }
+    }
+    endRange(SLOT_COUNT - 1);
+    this.hasPublished = true;
+    return ranges;
+  }
+
+  /** Returns true when the slot's migrating or importing state has changed. */
+  private noteMove({ state }: ClusterContext, slot: number): boolean {
+    const target = state.migratingTo.get(slot)?.id;
+    const source = state.importingFrom.get(slot)?.id;
+    const move = target === undefined && source === undefined ? undefined : `${target}<${source}`;
+    if (move === this.moves.get(slot)) return false;
+    if (move === undefined) this.moves.delete(slot);
+    else this.moves.set(slot, move);
+    return true;
+  }
+}
+
+const closedSlot = { migratingTo: null, importingFrom: null };
+
+export function slotState(context: ClusterContext, slot: number): SlotState {
+  const { state } = context;
+  return {
+    owner: ownerOf(context, state.owners[slot] ?? null),
+    migratingTo: state.migratingTo.get(slot)?.id ?? null,
+    importingFrom: state.importingFrom.get(slot)?.id ?? null,
+  };
+}
+
+function ownerOf({ myself }: ClusterContext, owner: ClusterNode | null): SlotOwner {
+  if (owner === null) return "none";
+  if (owner === myself) return "mine";
+  return owner === myself.primary ? "replicated" : "other";
+}

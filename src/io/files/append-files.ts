@@ -1,0 +1,189 @@
+import {
+  closeSync,
+  existsSync,
+  fdatasync,
+  fdatasyncSync,
+  fstatSync,
+  fsyncSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  renameSync,
+  rmdirSync,
+} from "node:fs";
+import { dirname } from "node:path";
+import { latin1 } from "../../base/bytes.ts";
+import { loadChunkBytes } from "../../base/limits.ts";
+import type { AppendFile, AppendFiles } from "../../node/persistence/append-files.ts";
+import { codeOf } from "../net/listen.ts";
+import { failureOf, inBackground, replaceFile, syncDirectory, systemErrorText } from "./disk.ts";
+import { closeLater, removeFile, withFile, writeAll } from "./disk-steps.ts";
+import { absolutePath, pathBytes } from "./path.ts";
+import { createSuccessor, replaceContent } from "./replace-file.ts";
+
+/** Append-only files on disk. */
+export const diskAppendFiles: AppendFiles = {
+  makeDirectory(path) {
+    if (existsSync(pathBytes(path))) return undefined;
+    const failure = failureOf(() => {
+      mkdirSync(pathBytes(path), 0o755);
+      syncParent(path);
+    });
+    // The next attempt must not take a name that is not on disk for one that is.
+    if (failure !== undefined) failureOf(() => rmdirSync(pathBytes(path)));
+    return failure;
+  },
+
+  exists: (path) => existsSync(pathBytes(path)),
+
+  openAppend(path, empty) {
+    let descriptor: number | undefined;
+    try {
+      if (empty) closeSync(openSync(pathBytes(path), "w", 0o644));
+      // With the flag `a`, a second server that was started here by mistake overwrites nothing.
+      descriptor = openSync(pathBytes(path), "a", 0o644);
+      const { size } = fstatSync(descriptor);
+      return new DiskAppendFile(descriptor, size, openSync(pathBytes(path), "a"));
+    } catch (reason) {
+      if (descriptor !== undefined) closeLater(descriptor);
+      return systemErrorText(reason);
+    }
+  },
+
+  replaceNow: (path, text) => replaceFile(path, latin1(text)),
+
+  replace: (path, text, done) => inBackground(replaceContent(path, latin1(text), ".tmp"), done),
+
+  syncAll: (paths) =>
+    failureOf(() => {
+      for (const path of paths) withFile(path, "r", fsyncSync);
+      if (paths[0] !== undefined) syncParent(paths[0]);
+    }),
+
+  rename: (from, to) =>
+    failureOf(() => {
+      try {
+        renameSync(pathBytes(from), pathBytes(to));
+        syncParent(to);
+      } catch (reason) {
+        if (codeOf(reason) !== "EXDEV") throw reason;
+        copyEnd(from, 0, to);
+        removeFile(from);
+      }
+      if (dirname(from) !== dirname(to)) syncParent(from);
+    }),
+
+  cut: (path, length, kept) =>
+    failureOf(() => {
+      copyEnd(path, length, kept);
+      withFile(path, "r+", (file) => {
+        ftruncateSync(file, length);
+        fsyncSync(file);
+      });
+    }),
+
+  remove(path) {
+    failureOf(() => {
+      // The slow part is the last close.
+      const descriptor = openSync(pathBytes(path), "r");
+      removeFile(path);
+      closeLater(descriptor);
+    });
+  },
+};
+
+/**
+ * Linux reports a failed write to the disk once for each time that the file was opened, to whichever sync asks first.
+ * Another sync on that descriptor succeeds, though the bytes are lost. So syncs that may overlap never share one.
+ */
+class DiskAppendFile implements AppendFile {
+  /** The `sync` calls that have not ended. The first one is running. */
+  private readonly syncs: ((failure: string | undefined) => void)[] = [];
+  private syncFailure: string | undefined;
+  private closed = false;
+  /** True while a part of a failed write is in the file. It would hide all commands that follow. */
+  private isTorn = false;
+
+  constructor(
+    private readonly descriptor: number,
+    public length: number,
+    private readonly backgroundDescriptor: number,
+  ) {}
+
+  append(bytes: Uint8Array): string | undefined {
+    try {
+      if (this.isTorn) this.cutFailedWrite();
+      writeAll(this.descriptor, bytes, this.length);
+      this.length += bytes.length;
+      return undefined;
+    } catch (reason) {
+      this.isTorn = true;
+      failureOf(() => this.cutFailedWrite());
+      return systemErrorText(reason);
+    }
+  }
+
+  private cutFailedWrite(): void {
+    ftruncateSync(this.descriptor, this.length);
+    this.isTorn = false;
+  }
+
+  syncNow(): string | undefined {
+    this.syncFailure ??= failureOf(() => fdatasyncSync(this.descriptor));
+    return this.syncFailure;
+  }
+
+  sync(done: (failure: string | undefined) => void): void {
+    if (this.syncs.push(done) === 1) this.runSync();
+  }
+
+  private runSync(): void {
+    fdatasync(this.backgroundDescriptor, (reason) => {
+      if (reason) this.syncFailure ??= systemErrorText(reason);
+      const done = this.syncs.shift();
+      if (this.syncs.length > 0) this.runSync();
+      else if (this.closed) this.closeDescriptors();
+      done?.(this.syncFailure);
+    });
+  }
+
+  close(): void {
+    if (!this.closed && this.syncs.length === 0) this.closeDescriptors();
+    this.closed = true;
+  }
+
+  private closeDescriptors(): void {
+    closeLater(this.descriptor);
+    closeLater(this.backgroundDescriptor);
+  }
+}
+
+/** Copies a file from `start` on, with its permissions. The copy gets its name when it is complete and on disk. */
+function copyEnd(path: string, start: number, copyPath: string): void {
+  const temporary = `${copyPath}.tmp`;
+  const copy = createSuccessor(temporary, path);
+  try {
+    withFile(path, "r", (file) => {
+      const buffer = new Uint8Array(loadChunkBytes);
+      for (let at = start; ; ) {
+        const count = readSync(file, buffer, 0, buffer.length, at);
+        if (count === 0) break;
+        writeAll(copy, buffer.subarray(0, count), at - start);
+        at += count;
+      }
+    });
+    fsyncSync(copy);
+    renameSync(pathBytes(temporary), pathBytes(copyPath));
+    syncParent(copyPath);
+  } catch (reason) {
+    removeFile(temporary);
+    throw reason;
+  } finally {
+    closeSync(copy);
+  }
+}
+
+function syncParent(path: string): void {
+  syncDirectory(dirname(absolutePath(path)));
+}

@@ -1,0 +1,160 @@
+import {
+  closeSync,
+  copyFileSync,
+  existsSync,
+  fstatSync,
+  fsyncSync,
+  linkSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+  realpathSync,
+  rmSync,
+  statfsSync,
+  statSync,
+} from "node:fs";
+import { basename, dirname } from "node:path";
+import type { Logger } from "../../base/log.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import type { DataFiles, DataKind, DataPrint } from "../../node/persistence/data-files.ts";
+import { manifestName, parseManifest } from "../../persistence/manifest.ts";
+import { failureOf, syncDirectory } from "./disk.ts";
+import { pathBytes } from "./path.ts";
+
+/** A digest covers the length of each file, and so many bytes at both ends: header, checksum, last commands. */
+const endBytes = 4096;
+const digestLength = 20;
+/** A copy is kept only if the disk has room for so many times its size: the next saves need room, too. */
+const roomFactor = 2;
+
+/** The files of the data set in the working directory. */
+export class DiskDataFiles implements DataFiles {
+  private readonly keptDigests = new Map<DataKind, string>();
+
+  constructor(
+    private readonly configuration: Configuration,
+    private readonly log: Logger,
+  ) {}
+
+  describe(kind: DataKind): DataPrint | undefined {
+    try {
+      const paths = this.pathsOf(kind);
+      if (paths.length === 0) return undefined;
+      const hasher = new Bun.CryptoHasher("sha1");
+      const modifiedMs = Math.max(...paths.map((path) => addEnds(path, hasher)));
+      return { digest: hasher.digest("hex").slice(0, digestLength), modifiedMs };
+    } catch {
+      return undefined;
+    }
+  }
+
+  keep(why: string): void {
+    const { configuration, log } = this;
+    for (const kind of configuration.get("appendonly")
+      ? (["aof", "rdb"] as const)
+      : (["rdb"] as const)) {
+      const digest = this.describe(kind)?.digest;
+      if (digest === undefined || digest === this.keptDigests.get(kind)) continue;
+      this.keptDigests.set(kind, digest);
+      const name = configuration.get(kind === "rdb" ? "dbfilename" : "appenddirname");
+      const kept = `${name}.replaced`;
+      const failure = failureOf(() => {
+        checkRoom(this.pathsOf(kind));
+        if (kind === "aof") this.copyAppendOnly(kept);
+        else duplicate(name, kept);
+        syncDirectory(dirname(kept));
+      });
+      const outcome =
+        failure === undefined ? `is kept as ${kept}` : `cannot be kept as ${kept}: ${failure}`;
+      log.warning(`${why}. ${name} will be replaced, and ${outcome}.`);
+    }
+  }
+
+  retireAppendOnly(): string | undefined {
+    const name = this.configuration.get("appenddirname");
+    const kept = `${name}.before-restore`;
+    const failure = failureOf(() => {
+      const paths = this.pathsOf("aof");
+      this.copyAppendOnly(kept);
+      syncDirectory(dirname(kept));
+      // The manifest is the first: without it, the others count for nothing.
+      for (const path of paths) rmSync(pathBytes(path));
+    });
+    if (failure !== undefined) return `Can't move the append-only file to ${kept}: ${failure}`;
+    this.log.warning(`The append-only file from before the restore is kept in ${kept}.`);
+    return undefined;
+  }
+
+  private copyAppendOnly(directory: string): void {
+    mkdirSync(pathBytes(directory), { recursive: true });
+    // Servers with different names for their files may share a directory.
+    for (const path of this.listedIn(directory)) rmSync(pathBytes(path), { force: true });
+    for (const path of this.pathsOf("aof")) duplicate(path, `${directory}/${basename(path)}`);
+    syncDirectory(directory);
+  }
+
+  /** Returns the files that a start would read. */
+  private pathsOf(kind: DataKind): readonly string[] {
+    const { configuration } = this;
+    const listed = kind === "aof" ? this.listedIn(configuration.get("appenddirname")) : [];
+    if (listed.length > 0) return listed;
+    // Before version 7, Redis had a single append-only file.
+    const single = configuration.get(kind === "aof" ? "appendfilename" : "dbfilename");
+    return isFile(single) ? [single] : [];
+  }
+
+  /** Returns the manifest in a directory, and the files that it names. */
+  private listedIn(directory: string): readonly string[] {
+    const path = `${directory}/${manifestName(this.configuration.get("appendfilename"))}`;
+    if (!isFile(path)) return [];
+    const manifest = parseManifest(readFileSync(pathBytes(path), "latin1"));
+    if ("reason" in manifest) return [path];
+    const entries = [manifest.base ?? [], manifest.increments].flat();
+    return [path, ...entries.map(({ name }) => `${directory}/${name}`).filter(isFile)];
+  }
+}
+
+function isFile(path: string): boolean {
+  return existsSync(pathBytes(path)) && statSync(pathBytes(path)).isFile();
+}
+
+/** Adds a file to a digest. Returns when it was modified. */
+function addEnds(path: string, hasher: Bun.CryptoHasher): number {
+  const descriptor = openSync(pathBytes(path), "r");
+  try {
+    const { size, mtimeMs } = fstatSync(descriptor);
+    const bytes = new Uint8Array(Math.min(size, endBytes));
+    hasher.update(`${size}:`);
+    for (const position of [0, size - bytes.length]) {
+      hasher.update(bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, position)));
+    }
+    return Math.floor(mtimeMs);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function checkRoom(paths: readonly string[]): void {
+  const bytes = paths.reduce((sum, path) => sum + statSync(pathBytes(path)).size, 0);
+  const { bavail, bsize, blocks } = statfsSync(".");
+  // Some file systems report no sizes.
+  if (blocks > 0 && bavail * bsize < bytes * roomFactor) {
+    throw new Error("the disk would have no room to save");
+  }
+}
+
+/** Gives a file a second name, or copies it where the file system cannot do that. */
+function duplicate(from: string, to: string): void {
+  const source = realpathSync(pathBytes(from), { encoding: "buffer" });
+  const target = pathBytes(to);
+  rmSync(target, { force: true });
+  if (failureOf(() => linkSync(source, target)) === undefined) return;
+  copyFileSync(source, target);
+  const descriptor = openSync(target, "r");
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}

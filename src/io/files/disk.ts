@@ -1,0 +1,97 @@
+import { FFIType } from "bun:ffi";
+import { closeSync, openSync, readFileSync } from "node:fs";
+import { parseUserLine } from "../../acl/files.ts";
+import { latin1Text } from "../../base/bytes.ts";
+import type { ConfigEnvironment } from "../../config/directive.ts";
+import { failure, type Outcome, success } from "../../config/directive.ts";
+import { systemFunctions } from "../system-library.ts";
+import { type DiskSteps, runLater, runNow, syncNames } from "./disk-steps.ts";
+import { enterDirectory, pathBytes, workingDirectory } from "./path.ts";
+import { expandPattern } from "./path-pattern.ts";
+import { finishReplacement, replaceContent } from "./replace-file.ts";
+
+/** Returns the runtime's table of errors. The large module is loaded only when a system call has failed. */
+function systemErrors(): Map<number, [name: string, text: string]> {
+  return process.getBuiltinModule("node:util").getSystemErrorMap();
+}
+
+/** Returns the C library's text for a failed system call: `No such file or directory`. */
+export function systemErrorText(reason: unknown): string {
+  const { code, message } = reason as { readonly code?: string; readonly message?: string };
+  // The runtime itself refuses an empty path; the system would report that it does not exist.
+  if (code === "ERR_INVALID_ARG_TYPE") return errorCodeText("ENOENT");
+  return code === undefined ? (message ?? String(reason)) : errorCodeText(code);
+}
+
+export function errorCodeText(code: string): string {
+  for (const [number, [name]] of systemErrors()) {
+    if (name === code) return errorNumberText(-number);
+  }
+  return code;
+}
+
+/** Returns the text for an error number of the system. */
+export function errorNumberText(errno: number): string {
+  const library = systemFunctions({ strerror: { args: [FFIType.i32], returns: FFIType.cstring } });
+  if (library !== undefined) return String(library.strerror(errno));
+  const [, text] = systemErrors().get(-errno) ?? ["", `error ${errno}`];
+  return text;
+}
+
+export function readText(path: string): Outcome<string, string> {
+  try {
+    return success(latin1Text(readFileSync(pathBytes(path))));
+  } catch (reason) {
+    return failure(systemErrorText(reason));
+  }
+}
+
+/** Runs an action on files. Returns the reason if it fails. */
+export function failureOf(action: () => void): string | undefined {
+  try {
+    action();
+    return undefined;
+  } catch (reason) {
+    return systemErrorText(reason);
+  }
+}
+
+/** Runs steps without blocking. `done` receives the reason if they fail. */
+export function inBackground(steps: DiskSteps, done: (failure: string | undefined) => void): void {
+  runLater(steps, (reason) => done(reason === undefined ? undefined : systemErrorText(reason)));
+}
+
+/** Replaces a file atomically and durably (`replace-file.ts`). Returns the reason if that fails. */
+export function replaceFile(path: string, content: Uint8Array): string | undefined {
+  return failureOf(() => runNow(replaceContent(path, content, `.tmp-${process.pid}`)));
+}
+
+/** Makes new and renamed files in the directory durable, as far as the file system can. Throws if that fails. */
+export function syncDirectory(path: string): void {
+  runNow(syncNames(path));
+}
+
+/** Returns the functions of the operating system that reading a configuration needs. */
+export function configEnvironment(isCommand: (name: string) => boolean): ConfigEnvironment {
+  return {
+    readFile: (path) => {
+      const fault = failureOf(() => finishReplacement(path));
+      return fault === undefined ? readText(path) : failure(fault);
+    },
+    expandPattern,
+    changeDirectory: (path) => {
+      try {
+        enterDirectory(path);
+        return success(workingDirectory());
+      } catch (reason) {
+        return failure(systemErrorText(reason));
+      }
+    },
+    logFileFault: (path) => failureOf(() => closeSync(openSync(pathBytes(path), "a"))),
+    isCommand,
+    userFault: (words) => {
+      const user = parseUserLine(words.slice(1), "resetchannels");
+      return user.ok ? undefined : { argument: user.error.rule, reason: user.error.reason };
+    },
+  };
+}

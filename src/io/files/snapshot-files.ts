@@ -1,0 +1,216 @@
+import {
+  accessSync,
+  closeSync,
+  constants,
+  fstatSync,
+  openSync,
+  readdirSync,
+  readSync,
+  unlinkSync,
+  writeSync,
+} from "node:fs";
+import { dirname } from "node:path";
+import { assert } from "../../base/assert.ts";
+import { loadChunkBytes } from "../../base/limits.ts";
+import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../../node/persistence/files.ts";
+import { codeOf } from "../net/listen.ts";
+import { failureOf, inBackground, systemErrorText } from "./disk.ts";
+import { closeLater, type DiskSteps, removeFile, runNow } from "./disk-steps.ts";
+import { type FileLock, loadFileLock } from "./file-lock.ts";
+import { absolutePath, pathBytes } from "./path.ts";
+import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./replace-file.ts";
+
+/** Names of temporary files: purpose, process ID, and a number. */
+const temporaryName = /^temp-[a-z]+-\d+\.\d+\.rdb$/;
+
+/** Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another disk. */
+export class DiskSnapshotFiles implements SnapshotFiles {
+  private count = 0;
+  private fileLock: FileLock | undefined;
+
+  /** `onWritten` is called with the number of bytes written for a purpose. */
+  constructor(private readonly onWritten: (purpose: string, bytes: number) => void = () => {}) {}
+
+  create(purpose: string, destination: string): SnapshotFile | string {
+    try {
+      const target = destinationOf(destination);
+      const path = this.temporaryPath(purpose, dirname(target));
+      const descriptor = createSuccessor(path, target);
+      // Shows `removeAbandoned` of other processes that the file is in use.
+      this.lock(descriptor);
+      return new TemporaryFile(path, descriptor, (bytes) => this.onWritten(purpose, bytes));
+    } catch (reason) {
+      return systemErrorText(reason);
+    }
+  }
+
+  createUnnamed(purpose: string): SnapshotFile | string {
+    const path = this.temporaryPath(purpose, absolutePath("."));
+    try {
+      const descriptor = openSync(pathBytes(path), "w+", 0o600);
+      removeFile(path);
+      return new TemporaryFile(undefined, descriptor, (bytes) => this.onWritten(purpose, bytes));
+    } catch (reason) {
+      return systemErrorText(reason);
+    }
+  }
+
+  /** Returns why no file can be committed as `destination`; undefined if nothing is known against it. */
+  obstacle(destination: string): string | undefined {
+    return failureOf(() => {
+      const target = destinationOf(destination);
+      const path = this.temporaryPath("check", dirname(target));
+      closeSync(createSuccessor(path, target));
+      removeFile(path);
+      try {
+        accessSync(pathBytes(target), constants.W_OK);
+      } catch (reason) {
+        // The file alone is mounted read-only. Its permissions do not matter, because it is replaced.
+        if (codeOf(reason) === "EROFS") throw reason;
+      }
+    });
+  }
+
+  private lock(descriptor: number): boolean {
+    this.fileLock ??= loadFileLock() ?? (() => false);
+    return this.fileLock(descriptor);
+  }
+
+  /**
+   * Deletes the temporary files of processes that were killed: in the working directory, and beside the given files.
+   * Returns their names.
+   */
+  removeAbandoned(destinations: readonly string[] = []): readonly string[] {
+    const beside = destinations.map((path) => dirname(destinationOf(path)));
+    const removed: string[] = [];
+    for (const directory of new Set([absolutePath("."), ...beside])) {
+      failureOf(() => {
+        for (const name of readdirSync(pathBytes(directory))) {
+          if (temporaryName.test(name) && this.removeUnlocked(`${directory}/${name}`)) {
+            removed.push(name);
+          }
+        }
+      });
+    }
+    return removed;
+  }
+
+  private removeUnlocked(path: string): boolean {
+    let descriptor: number | undefined;
+    try {
+      descriptor = openSync(pathBytes(path), "r");
+      if (!this.lock(descriptor)) return false;
+      unlinkSync(pathBytes(path));
+      return true;
+    } catch {
+      return false;
+    } finally {
+      if (descriptor !== undefined) closeLater(descriptor);
+    }
+  }
+
+  private temporaryPath(purpose: string, directory: string): string {
+    return `${directory}/temp-${purpose}-${process.pid}.${++this.count}.rdb`;
+  }
+
+  open(path: string): SnapshotSource | string | undefined {
+    try {
+      finishReplacement(path);
+      // Without waiting, if it is a pipe.
+      const descriptor = openSync(pathBytes(path), constants.O_RDONLY | constants.O_NONBLOCK);
+      if (fstatSync(descriptor).isFile()) return new FileSource(descriptor);
+      closeSync(descriptor);
+      return "Not a regular file";
+    } catch (reason) {
+      const { code } = reason as { readonly code?: string };
+      return code === "ENOENT" ? undefined : systemErrorText(reason);
+    }
+  }
+
+  remove(path: string): void {
+    // A link stays, so that the next file is in the same place.
+    removeFile(destinationOf(path));
+  }
+}
+
+class TemporaryFile implements SnapshotFile {
+  length = 0;
+  /** True from `commit` on: the descriptor is in use, and closed afterwards. */
+  private committing = false;
+  private discarded = false;
+
+  constructor(
+    /** Undefined if the file has no name. */
+    private readonly path: string | undefined,
+    private readonly descriptor: number,
+    private readonly onWritten: (bytes: number) => void,
+  ) {}
+
+  write(bytes: Uint8Array): string | undefined {
+    try {
+      for (let at = 0; at < bytes.length; ) at += writeSync(this.descriptor, bytes, at);
+      this.length += bytes.length;
+      this.onWritten(bytes.length);
+      return undefined;
+    } catch (reason) {
+      return systemErrorText(reason);
+    }
+  }
+
+  commitNow(path: string): string | undefined {
+    return failureOf(() => runNow(this.commitSteps(path)));
+  }
+
+  commit(path: string, done: (failure: string | undefined) => void): void {
+    inBackground(this.commitSteps(path), done);
+  }
+
+  private *commitSteps(path: string): DiskSteps {
+    assert(this.path !== undefined, "a file without a name cannot be committed");
+    this.committing = true;
+    try {
+      yield this.descriptor;
+      if (this.discarded) throw new Error("it was discarded");
+      yield* moveOver(this.path, destinationOf(path));
+    } catch (reason) {
+      removeFile(this.path);
+      throw reason;
+    } finally {
+      closeLater(this.descriptor);
+    }
+  }
+
+  reread(): SnapshotSource {
+    return new FileSource(this.descriptor);
+  }
+
+  discard(): void {
+    if (this.discarded) return;
+    this.discarded = true;
+    if (this.committing) return;
+    if (this.path !== undefined) removeFile(this.path);
+    closeLater(this.descriptor);
+  }
+}
+
+class FileSource implements SnapshotSource {
+  readonly length: number;
+  private buffer = new Uint8Array(loadChunkBytes);
+  private closed = false;
+
+  constructor(private readonly descriptor: number) {
+    this.length = fstatSync(descriptor).size;
+  }
+
+  read(position: number, max: number): Uint8Array {
+    if (max > this.buffer.length) this.buffer = new Uint8Array(max);
+    const count = readSync(this.descriptor, this.buffer, 0, max, position);
+    return this.buffer.subarray(0, count);
+  }
+
+  close(): void {
+    if (this.closed) return;
+    this.closed = true;
+    closeLater(this.descriptor);
+  }
+}

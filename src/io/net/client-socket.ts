@@ -1,0 +1,53 @@
+import type { InputRegion } from "../../engine/memory.ts";
+
+/**
+ * The socket functions that a client's connection uses. Sockets of the runtime's loop and of our own loop implement
+ * them.
+ */
+export interface ClientSocket {
+  readonly fd: number;
+  /** Returns how many bytes were accepted. The rest must be written again after `onDrain`. */
+  write(bytes: Uint8Array, offset: number, length: number): number;
+  /**
+   * Writes a few bytes, which are sent soon, together with those of other sockets. Returns false if that is not
+   * possible now. Only sockets in our own loop have this. Bytes that the system does not accept are returned through
+   * `onReturned`.
+   */
+  writeSoon?(bytes: Uint8Array, offset: number, length: number): boolean;
+  /** Sends the bytes from `writeSoon` now. */
+  sendNow?(): void;
+  /** Drops the bytes from `writeSoon`. */
+  discard?(): void;
+  pause(): void;
+  resume(): void;
+  setNoDelay(on: boolean): void;
+  setKeepAlive(on: boolean, milliseconds: number): void;
+  /** Sends all accepted bytes, then closes. */
+  end(): void;
+  /** Closes without waiting for the peer to read. Only sockets whose `end` may wait have this. */
+  abort?(): void;
+}
+
+/** Events of a socket, for its connection. */
+export interface ClientSocketEvents {
+  /** Called with new input. The chunk is a view that is valid only during the call. */
+  onData(chunk: Uint8Array): void;
+  onDrain(): void;
+  /**
+   * Called with written bytes that could not be sent. They are valid only during the call and must be written again
+   * after `onDrain`.
+   */
+  onReturned(bytes: Uint8Array, offset: number, length: number): void;
+  onClose(): void;
+  /** Called when a TLS handshake has ended, before any input. The function returns the peer's certificate. */
+  onSecured?(certificate: () => Uint8Array | undefined): void;
+  /** Called while reading is paused: the peer has stopped sending, but what has already arrived is still unread. */
+  onPeerDone(): void;
+  /**
+   * The memory that input may be read into directly: `directInput.bytes` from `offset` on, at most `lengthMax` bytes.
+   * If undefined, input is passed to `onData`.
+   */
+  readonly directInput: InputRegion | undefined;
+  /** Called when `length` bytes have been read into that memory. */
+  onDirectInput(length: number): void;
+}

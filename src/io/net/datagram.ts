@@ -1,0 +1,41 @@
+/** Datagrams to the unix sockets of system services: systemd and syslog. */
+import { FFIType } from "bun:ffi";
+import { latin1 } from "../../base/bytes.ts";
+import { systemFunctions } from "../system-library.ts";
+
+const AF_UNIX = 1;
+const SOCK_DGRAM = 2;
+const SOCK_CLOEXEC = 0o2000000;
+const MSG_DONTWAIT = 0x40;
+const MSG_NOSIGNAL = 0x4000;
+/** Length of `sun_path` in unix(7). */
+const socketPathMax = 108;
+
+/**
+ * Returns a function that sends one datagram, and returns false if that fails. A path that starts with `@` is in the
+ * abstract namespace. Without `waits`, it also fails while the receiver's queue is full.
+ */
+export function datagramSender(
+  path: string,
+  options: { readonly waits: boolean },
+): (message: string) => boolean {
+  const name = Buffer.from(path.replace(/^@/, "\0"));
+  const { i32, u64_fast, ptr: pointer } = FFIType;
+  const system = systemFunctions({
+    socket: { args: [i32, i32, i32], returns: i32 },
+    sendto: { args: [i32, pointer, u64_fast, i32, pointer, i32], returns: FFIType.i64_fast },
+    close: { args: [i32], returns: i32 },
+  });
+  if (system === undefined || name.length === 0 || name.length >= socketPathMax) return () => false;
+  // `struct sockaddr_un`: two bytes for the family, little-endian, then the path.
+  const address = Buffer.concat([Buffer.from([AF_UNIX, 0]), name]);
+  const flags = MSG_NOSIGNAL | (options.waits ? 0 : MSG_DONTWAIT);
+  return (message) => {
+    const descriptor = system.socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (descriptor < 0) return false;
+    const bytes = latin1(message);
+    const sent = system.sendto(descriptor, bytes, bytes.length, flags, address, address.length);
+    system.close(descriptor);
+    return Number(sent) === bytes.length;
+  };
+}

@@ -1,0 +1,167 @@
+import type { Socket } from "bun";
+import { isIpAddress } from "../../base/identifiers.ts";
+import type { PrimarySocket, PrimarySocketEvents } from "../../node/replication/primary-stream.ts";
+import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
+import type { OpenSession } from "../../tls/session.ts";
+import { errorCodeText } from "../files/disk.ts";
+import { endpoint } from "./listener.ts";
+import { connectFrom, isDisconnected, throwLater } from "./socket.ts";
+
+/** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
+const readBytesMax = 256 * 1024;
+
+/**
+ * Returns the addresses of a host. `Bun.connect` would use an old address for 30 seconds, and a primary that restarts in
+ * Kubernetes has a new one.
+ */
+async function addressesOf(host: string): Promise<readonly string[]> {
+  // Few nodes need the module, and a static import would delay every start.
+  const { lookup } = await import("node:dns/promises");
+  return (await lookup(host, { all: true })).map(({ address }) => address);
+}
+
+/** One connection to our primary. Bytes that the socket does not accept at once are kept, and sent when it drains. */
+export class PrimaryConnection implements PrimarySocket {
+  remoteAddress = "";
+  localAddress = "";
+  fileDescriptor = -1;
+  private socket: Socket | undefined;
+  private channel: Channel | undefined;
+  unsentBytes = 0;
+  private unsent: Uint8Array[] = [];
+  private closed = false;
+  /** Reading stops until `resumeReading` is called. */
+  private paused = false;
+
+  constructor(
+    { host, port }: { readonly host: string; readonly port: number },
+    private readonly events: PrimarySocketEvents,
+    private readonly modules: {
+      readonly soon: (action: () => void) => void;
+      readonly lookUp?: typeof addressesOf;
+      readonly tls?: OpenSession | undefined;
+      readonly sourceAddress?: string;
+    },
+  ) {
+    this.connect(host, port).catch((reason: unknown) => this.onClose(reasonText(reason)));
+  }
+
+  /** Tries the addresses of the host in their order. */
+  private async connect(host: string, port: number): Promise<void> {
+    const { lookUp = addressesOf } = this.modules;
+    const isName = host !== "" && !isIpAddress(host);
+    const addresses = isName ? [...(await lookUp(host))] : [];
+    const last = addresses.pop() ?? host;
+    for (const address of addresses) {
+      const isOpen = await this.open(address, port).then(
+        () => true,
+        () => false,
+      );
+      if (isOpen) return;
+    }
+    await this.open(last, port);
+  }
+
+  /** Rejects the promise instead of throwing: the runtime refuses some addresses at once. */
+  private async open(hostname: string, port: number): Promise<void> {
+    if (this.closed) return;
+    await connectFrom(this.modules.sourceAddress ?? "", {
+      hostname,
+      port,
+      socket: socketHandler(() => this.modules.tls, {
+        open: (socket, channel) => this.onOpen(socket, channel),
+        data: (_, chunk) => this.onData(chunk),
+        drain: () => {
+          this.flush();
+          if (this.unsentBytes === 0) this.events.onDrained?.();
+        },
+        close: (_, tlsFault) => this.onClose(tlsFault ?? "Connection reset by peer"),
+        error: (_, reason) => {
+          // The runtime also reports exceptions of the handlers above here. Those are bugs and fatal.
+          if (!("syscall" in reason)) throwLater(reason);
+          this.onClose(reasonText(reason));
+        },
+      }),
+    });
+  }
+
+  write(bytes: Uint8Array): void {
+    if (this.closed) return;
+    this.unsent.push(bytes);
+    this.unsentBytes += bytes.length;
+    this.flush();
+  }
+
+  pauseReading(): void {
+    this.paused = true;
+    if (!this.closed) this.channel?.pause();
+  }
+
+  resumeReading(): void {
+    this.paused = false;
+    if (!this.closed) this.channel?.resume();
+  }
+
+  private onData(chunk: Uint8Array): void {
+    if (this.closed) return;
+    this.events.onData(chunk);
+    if (chunk.length < readBytesMax || this.paused || this.closed) return;
+    this.channel?.pause();
+    this.modules.soon(() => {
+      if (!this.paused && !this.closed) this.channel?.resume();
+    });
+  }
+
+  close(): void {
+    if (this.closed) return;
+    this.closed = true;
+    // The system still sends the last acknowledgement; `terminate` would reset the connection.
+    this.channel?.end();
+  }
+
+  private onOpen(socket: Socket, channel: Channel): void {
+    if (this.closed) {
+      socket.terminate();
+      return;
+    }
+    this.socket = socket;
+    this.channel = channel;
+    if (isDisconnected(socket)) {
+      this.onClose("Connection reset by peer");
+      return;
+    }
+    socket.setNoDelay(true);
+    this.remoteAddress = endpoint(socket.remoteAddress, socket.remotePort);
+    this.localAddress = endpoint(socket.localAddress, socket.localPort);
+    this.fileDescriptor = (socket as unknown as { readonly fd?: number }).fd ?? -1;
+    this.events.onOpen();
+    // What was written before the connection was open.
+    this.flush();
+  }
+
+  private onClose(reason: string): void {
+    if (this.closed) return;
+    this.closed = true;
+    this.socket?.terminate();
+    this.events.onClose(reason);
+  }
+
+  private flush(): void {
+    while (this.channel !== undefined && !this.closed) {
+      const bytes = this.unsent[0];
+      if (bytes === undefined) return;
+      const taken = Math.max(0, this.channel.write(bytes));
+      this.unsentBytes -= taken;
+      if (taken < bytes.length) {
+        this.unsent[0] = bytes.subarray(taken);
+        return;
+      }
+      this.unsent.shift();
+    }
+  }
+}
+
+function reasonText(reason: unknown): string {
+  const { code, message } = (reason ?? {}) as { readonly code?: string; readonly message?: string };
+  return code === undefined ? (message ?? "Connection lost") : errorCodeText(code);
+}

@@ -1,0 +1,211 @@
+/** The server's `tls-*` directives: loads the certificates, and decides which connections use them. */
+import { readFileSync, statSync } from "node:fs";
+import type { Logger } from "../../base/log.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { directiveNames } from "../../config/directives.ts";
+import { createTlsContext } from "../../tls/context.ts";
+import { expectingNames } from "../../tls/peer-names.ts";
+import {
+  defaultVersions,
+  type OpenSession,
+  type TlsContext,
+  type TlsRole,
+  type TlsSettings,
+  type TlsVersion,
+  tlsVersions,
+} from "../../tls/session.ts";
+import { pathBytes, toLatin1 } from "../files/path.ts";
+
+/** Nodes try to connect ten times a second. */
+const busWarningEveryMs = 10_000;
+
+export class ServerTls {
+  /** The end of each of our certificates, in milliseconds since 1970, by the side that presents it. */
+  readonly expiryMs = new Map<TlsRole["side"], number>();
+  private contexts: Record<TlsRole["side"], TlsContext> | undefined;
+  private nextBusWarningMs = 0;
+  /** For `tls-auto-reload-interval`: the state of the files that are loaded, and when it was last compared. */
+  private loadedFiles = "";
+  private comparedMs = 0;
+
+  constructor(
+    private readonly configuration: Configuration,
+    private readonly log: Logger,
+  ) {}
+
+  /** Opens a session of the TLS port. */
+  readonly forClient: OpenSession = (events) =>
+    this.opener({ side: "server", peerCheck: this.configuration.get("tls-auth-clients") })(events);
+
+  /** Returns undefined if `directive` is off. Servers always check each other, whatever `tls-auth-clients` says. */
+  forPeer(
+    directive: "tls-cluster" | "tls-replication",
+    side: TlsRole["side"],
+  ): OpenSession | undefined {
+    if (!this.configuration.get(directive)) return undefined;
+    const open = this.opener({ side, peerCheck: "yes", neverResumes: true });
+    const names = this.configuration.get("tls-expected-peer-name").match(/[^ ]+/g);
+    return names === null ? open : expectingNames(open, names);
+  }
+
+  private opener(role: TlsRole): OpenSession {
+    return (events) => {
+      if (this.contexts === undefined) throw new Error("TLS is on, but not loaded");
+      return this.contexts[role.side].open(role, events);
+    };
+  }
+
+  /** Without a warning, a cluster with wrong certificates would wait for its nodes for ever and not say why. */
+  logBusFault(address: string, reason: string): void {
+    if (performance.now() < this.nextBusWarningMs) return;
+    this.nextBusWarningMs = performance.now() + busWarningEveryMs;
+    this.log.warning(`TLS error on the cluster bus with ${address}: ${reason}`);
+  }
+
+  /** Makes CONFIG SET read the files again. Open connections are not affected. */
+  watchConfiguration(): void {
+    this.configuration.onChange(
+      directiveNames.filter((name) => name.startsWith("tls-")),
+      () => (this.load() ? undefined : "Unable to update TLS configuration. Check server logs."),
+    );
+  }
+
+  /** Called by the cron. Files that do not load, such as a new certificate with the old key, are tried again. */
+  reloadIfChanged(): void {
+    const intervalMs = this.configuration.get("tls-auto-reload-interval") * 1000;
+    if (intervalMs === 0 || this.contexts === undefined) return;
+    if (performance.now() < this.comparedMs + intervalMs) return;
+    this.comparedMs = performance.now();
+    if (filesState(this.configuration) !== this.loadedFiles) this.load();
+  }
+
+  /** Reads the files if TLS is on. If that fails, logs the reason, keeps the old certificates, and returns false. */
+  load(): boolean {
+    const { configuration, log, contexts: old } = this;
+    if (configuration.get("tls-port") === 0 && !hasTlsPeers(configuration)) return true;
+    // Taken first, so that a file that changes meanwhile is loaded again.
+    const files = filesState(configuration);
+    let server: TlsContext | undefined;
+    try {
+      const settings = serverSettings(configuration);
+      const identity = clientIdentity(configuration, log);
+      server = createTlsContext(settings);
+      const client =
+        identity === undefined ? server : createTlsContext({ ...settings, ...identity });
+      this.contexts = { server, client };
+      this.checkDates("server", settings);
+      this.checkDates("client", identity ?? {});
+    } catch (reason) {
+      server?.close();
+      // The runtime has decoded the path in its messages about files, and the log takes bytes.
+      const { message, path } = reason as NodeJS.ErrnoException;
+      log.warning(path === undefined ? message : toLatin1(message));
+      return false;
+    }
+    this.loadedFiles = files;
+    old?.server.close();
+    old?.client.close();
+    log.notice(`TLS certificates loaded, using ${server.library}`);
+    return true;
+  }
+
+  /** Only warns: as in Redis, peers decide whether they accept a certificate. */
+  private checkDates(side: TlsRole["side"], { certFile }: TlsSettings): void {
+    this.expiryMs.delete(side);
+    if (certFile === undefined) return;
+    // A static import would delay every start.
+    const { X509Certificate } = process.getBuiltinModule("node:crypto");
+    try {
+      const { validFrom, validTo } = new X509Certificate(readFileSync(pathBytes(certFile)));
+      this.expiryMs.set(side, Date.parse(validTo));
+      if (Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo)) return;
+      this.log.warning(
+        `WARNING: The certificate ${certFile} is only valid from ${validFrom} to ${validTo}. Peers will refuse it.`,
+      );
+    } catch (reason) {
+      this.log.warning(`Cannot read the dates of ${certFile}: ${(reason as Error).message}`);
+    }
+  }
+}
+
+const fileDirectives = [
+  "tls-cert-file",
+  "tls-key-file",
+  "tls-client-cert-file",
+  "tls-client-key-file",
+  "tls-dh-params-file",
+  "tls-ca-cert-file",
+  "tls-ca-cert-dir",
+] as const;
+
+/** Returns a text that changes when a file is written or replaced, also behind a symbolic link. */
+function filesState(configuration: Configuration): string {
+  const stateOf = (path: string): string => {
+    try {
+      const { ino, size, ctimeMs } = statSync(pathBytes(path));
+      return `${ino} ${size} ${ctimeMs}`;
+    } catch {
+      return "";
+    }
+  };
+  const paths = fileDirectives.map((name) => configuration.get(name)).filter((path) => path !== "");
+  return paths.map(stateOf).join();
+}
+
+function hasTlsPeers(configuration: Configuration): boolean {
+  return configuration.get("tls-cluster") || configuration.get("tls-replication");
+}
+
+function serverSettings(configuration: Configuration): TlsSettings {
+  for (const name of ["tls-cert-file", "tls-key-file"] as const) {
+    if (configuration.get(name) === "") throw new Error(`No ${name} configured!`);
+  }
+  const caFile = configuration.get("tls-ca-cert-file");
+  const caDirectory = configuration.get("tls-ca-cert-dir");
+  const checksPeers = configuration.get("tls-auth-clients") !== "no" || hasTlsPeers(configuration);
+  if (checksPeers && caFile === "" && caDirectory === "") {
+    throw new Error(
+      "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or " +
+        "tls-auth-clients are enabled!",
+    );
+  }
+  const size = configuration.get("tls-session-cache-size");
+  const timeoutSeconds = configuration.get("tls-session-cache-timeout");
+  return {
+    certFile: configuration.get("tls-cert-file"),
+    keyFile: configuration.get("tls-key-file"),
+    keyPassword: configuration.get("tls-key-file-pass"),
+    caFile,
+    caDirectory,
+    versions: parseVersions(configuration.get("tls-protocols")),
+    ciphers: configuration.get("tls-ciphers"),
+    ciphersuites: configuration.get("tls-ciphersuites"),
+    dhParamsFile: configuration.get("tls-dh-params-file"),
+    preferServerCiphers: configuration.get("tls-prefer-server-ciphers"),
+    sessionCache: configuration.get("tls-session-caching") ? { size, timeoutSeconds } : undefined,
+  };
+}
+
+/** Returns the certificate for connections to other servers; undefined if it is the same as for clients. */
+function clientIdentity(configuration: Configuration, log: Logger): TlsSettings | undefined {
+  const certFile = configuration.get("tls-client-cert-file");
+  const keyFile = configuration.get("tls-client-key-file");
+  if (certFile !== "" && keyFile !== "") {
+    return { certFile, keyFile, keyPassword: configuration.get("tls-client-key-file-pass") };
+  }
+  if (certFile !== "")
+    log.warning("tls-client-cert-file has no effect without tls-client-key-file.");
+  if (keyFile !== "")
+    log.warning("tls-client-key-file has no effect without tls-client-cert-file.");
+  return undefined;
+}
+
+function parseVersions(text: string): readonly TlsVersion[] {
+  if (text === "") return defaultVersions;
+  const words = new Set(text.toLowerCase().split(" "));
+  const versions = tlsVersions.filter((version) => words.has(version.toLowerCase()));
+  if (versions.length === words.size) return versions;
+  throw new Error(
+    "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.",
+  );
+}

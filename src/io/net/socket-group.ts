@@ -1,0 +1,30 @@
+/** `unixsocketgroup`: gives the file of the unix socket to a group. */
+import { FFIType, read } from "bun:ffi";
+import { chownSync } from "node:fs";
+import { systemErrorText } from "../files/disk.ts";
+import { systemFunctions } from "../system-library.ts";
+
+/** `gr_gid` follows two pointers in `struct group`. */
+const groupIdOffset = 16;
+const sameOwner = -1;
+
+/** `group` is a name or a number; an empty one changes nothing. Returns a line for the log if that fails. */
+export function setSocketGroup(file: Buffer, group: string): string | undefined {
+  if (group === "") return undefined;
+  const failed = `Failed to give the Unix socket to the group '${group}' (unixsocketgroup)`;
+  const id = findGroup(group) ?? (/^\d{1,9}$/.test(group) ? Number(group) : undefined);
+  if (id === undefined) return `${failed}: the group was not found. Its number can be given, too.`;
+  try {
+    chownSync(file, sameOwner, id);
+    return undefined;
+  } catch (reason) {
+    return `${failed}: ${systemErrorText(reason)}. The server's user must be a member of it.`;
+  }
+}
+
+/** Asks the C library, which also knows groups that are not in /etc/group. */
+function findGroup(name: string): number | undefined {
+  const system = systemFunctions({ getgrnam: { args: [FFIType.ptr], returns: FFIType.ptr } });
+  const entry = system?.getgrnam(Buffer.from(`${name}\0`, "latin1"));
+  return entry ? read.u32(entry, groupIdOffset) : undefined;
+}

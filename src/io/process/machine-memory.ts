@@ -1,0 +1,106 @@
+/** How much memory the system gives this process: the machine, its cgroups, and `ulimit`. */
+import { readFileSync } from "node:fs";
+import { totalmem } from "node:os";
+import { dirname } from "node:path";
+import { attempt } from "../../base/attempt.ts";
+import type { Logger } from "../../base/log.ts";
+import type { MemoryBound } from "../../node/stats/memory-limit.ts";
+
+/** Returns the text of a file; an empty one if it cannot be read. */
+type ReadText = (path: string) => string;
+
+/** The environment variable that says how many servers share the machine's memory. */
+const sharesVariable = "ATOLL_MEMORY_SHARES";
+
+function readText(path: string): string {
+  return attempt(() => readFileSync(path, "utf8")) ?? "";
+}
+
+/** Returns the memory beyond which the kernel ends or stalls processes, and among how many servers it is shared. */
+export function machineMemory(
+  log: Pick<Logger, "warning">,
+  read = readText,
+  totalBytes = totalmem(),
+): MemoryBound {
+  const shares = shareCount();
+  if (shares === undefined) {
+    log.warning(
+      `${sharesVariable} is ignored: it must be the number of servers that share the memory.`,
+    );
+  }
+  const cgroupBytes = cgroupLimit(read);
+  const source = cgroupBytes < totalBytes ? "cgroup" : "machine";
+  return { source, bytes: Math.min(cgroupBytes, totalBytes), shares: shares ?? 1 };
+}
+
+function shareCount(): number | undefined {
+  const text = process.env[sharesVariable] || "1";
+  return /^[1-9]\d{0,5}$/.test(text) ? Number(text) : undefined;
+}
+
+/** Returns the environment for each of `count` servers that divide this process's share of the memory. */
+export function sharingMemory(count: number): Record<string, string | undefined> {
+  return { ...process.env, [sharesVariable]: String(count * (shareCount() ?? 1)) };
+}
+
+/** Returns the lower of `ulimit -d` and `ulimit -v`; undefined if there is neither. */
+export function addressLimit(read = readText): MemoryBound | undefined {
+  const limits = read("/proc/self/limits");
+  const data = numberAfter("Max data size", limits);
+  const all = numberAfter("Max address space", limits);
+  const bytes = Math.min(data, all);
+  if (bytes === Number.POSITIVE_INFINITY) return undefined;
+  return { source: data < all ? "ulimit-d" : "ulimit-v", bytes, shares: 1 };
+}
+
+/** Returns the number that follows `name` in a line. Infinity if there is none, as in "max" and "unlimited". */
+function numberAfter(name: string, text: string): number {
+  return Number(new RegExp(`^${name} *(\\d+)`, "m").exec(text)?.[1] ?? Number.POSITIVE_INFINITY);
+}
+
+/** For each version of cgroups: its line in /proc/self/cgroup, its mounts in mountinfo, and the files with limits. */
+const cgroupVersions = [
+  {
+    member: /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m,
+    mount: / - cgroup \S* (?:\S*,)?memory(?:,|$)/,
+    // The second includes the parents that a container cannot see.
+    limits: { "memory.limit_in_bytes": "", "memory.stat": "hierarchical_memory_limit" },
+  },
+  { member: /^0::(.*)$/m, mount: / - cgroup2 /, limits: { "memory.max": "", "memory.high": "" } },
+] as const;
+
+/** Returns the lowest limit of this process's cgroup and its parents, in bytes (cgroups(7)). */
+function cgroupLimit(read: ReadText): number {
+  const memberships = read("/proc/self/cgroup");
+  // The memory controller belongs to one version. If both are in use, that is the first.
+  const version = cgroupVersions.find(({ member }) => member.test(memberships));
+  const path = version?.member.exec(memberships)?.[1];
+  let least = Number.POSITIVE_INFINITY;
+  if (version === undefined || path === undefined) return least;
+  for (const line of read("/proc/self/mountinfo").split("\n")) {
+    if (!version.mount.test(line)) continue;
+    for (const directory of directoriesOf(path, line)) {
+      for (const [file, name] of Object.entries(version.limits)) {
+        least = Math.min(least, numberAfter(name, read(`${directory}/${file}`)));
+      }
+    }
+  }
+  return least;
+}
+
+/** Returns the directories of a cgroup and of its parents, as far as a line of mountinfo shows them. */
+function directoriesOf(cgroup: string, mount: string): string[] {
+  const [root = "", point = ""] = mount.split(" ").slice(3, 5).map(unescaped);
+  const prefix = root === "/" ? "" : root;
+  if (!`${cgroup}/`.startsWith(`${prefix}/`) || cgroup.startsWith("/..")) return [];
+  const directories = [point];
+  for (let path = cgroup.slice(prefix.length); path.length > 1; path = dirname(path)) {
+    directories.push(point + path);
+  }
+  return directories;
+}
+
+/** mountinfo has octal escapes for blanks and backslashes. */
+function unescaped(field: string): string {
+  return field.replace(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)));
+}

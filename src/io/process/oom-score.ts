@@ -1,0 +1,51 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import type { Node } from "../../node/node.ts";
+import { systemErrorText } from "../files/disk.ts";
+
+/** See proc(5). */
+const path = "/proc/self/oom_score_adj";
+const scoreMax = 1000;
+
+/**
+ * `oom-score-adj`: tells Linux how readily it may end this process when memory runs out. Of `oom-score-adj-values`, the
+ * first is for a primary and the second for a replica. The third is for child processes, which Atoll does not have.
+ */
+export class OomScore {
+  /** The score from before the first change; undefined while the directive is `no`. */
+  private original: number | undefined;
+  private wasReplica: boolean | undefined;
+
+  constructor(private readonly node: Pick<Node, "configuration" | "log" | "replication">) {
+    node.configuration.onChange(["oom-score-adj", "oom-score-adj-values"], () =>
+      this.apply() ? undefined : "Failed to set current oom_score_adj. Check server logs.",
+    );
+    this.followRole();
+  }
+
+  /** Call this regularly. */
+  followRole(): void {
+    if (this.node.replication.isReplica !== this.wasReplica) this.apply();
+  }
+
+  /** Returns false if the system refuses the score; the reason is in the log. */
+  private apply(): boolean {
+    const { configuration, log, replication } = this.node;
+    const mode = configuration.get("oom-score-adj");
+    this.wasReplica = replication.isReplica;
+    try {
+      if (mode === "no") {
+        if (this.original !== undefined) writeFileSync(path, String(this.original));
+        this.original = undefined;
+        return true;
+      }
+      this.original ??= Number(readFileSync(path, "latin1"));
+      const value = configuration.get("oom-score-adj-values")[this.wasReplica ? 1 : 0] ?? 0;
+      const score = mode === "absolute" ? value : this.original + value;
+      writeFileSync(path, String(Math.max(-scoreMax, Math.min(score, scoreMax))));
+      return true;
+    } catch (reason) {
+      log.warning(`Unable to write oom_score_adj: ${systemErrorText(reason)}`);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,172 @@
+/** The process as the operating system sees it: title, pid file, log output, signals, resource usage. */
+
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { arch, release, totalmem, type } from "node:os";
+import { latin1 } from "../../base/bytes.ts";
+import { processTitleBytesMax } from "../../base/limits.ts";
+import type { NodeSystem, ProcessUsage } from "../../node/node.ts";
+import type { EventLoop } from "../event-loop.ts";
+import { replaceFile, systemErrorText } from "../files/disk.ts";
+import { withFile } from "../files/disk-steps.ts";
+import { pathBytes } from "../files/path.ts";
+import { luaModule } from "../wasm/lua-module.ts";
+import { runAgain } from "./daemon.ts";
+import { loadReleaseMemory, type ReleaseMemory } from "./release-memory.ts";
+import { LoopTurnMeter } from "./turn-meter.ts";
+
+/** Returns the operating system for the node. */
+export function nodeSystem(options: {
+  readonly executable: string;
+  readonly configFile: string;
+  readonly startDirectory: string;
+  readonly loop: EventLoop;
+  readonly supervisor: string;
+  readonly expectLoad: () => void;
+  /** Serves what the loop does not, while a script runs long. */
+  readonly serveDuringScript?: () => void;
+}): NodeSystem {
+  const { loop } = options;
+  return {
+    pid: process.pid,
+    executable: options.executable,
+    configFile: options.configFile,
+    supervisor: options.supervisor,
+    operatingSystem: `${type()} ${release()} ${machineName()}`,
+    randomHex: (length) =>
+      crypto
+        .getRandomValues(new Uint8Array(Math.ceil(length / 2)))
+        .toHex()
+        .slice(0, length),
+    sleepSync: (milliseconds) => Bun.sleepSync(milliseconds),
+    abort: () => process.removeAllListeners("SIGABRT").kill(process.pid, "SIGABRT"),
+    restart: () => runAgain(options.startDirectory),
+    usage: processUsage,
+    replaceFile: (path, text) => replaceFile(path, latin1(text)),
+    soon: (action) => loop.soon(action),
+    after: (milliseconds, action) => loop.after(milliseconds, action),
+    cancelSlack: () => loop.cancelSlack(),
+    expectLoad: options.expectLoad,
+    luaModule,
+    serveClients: () => {
+      options.serveDuringScript?.();
+      loop.serveNow();
+    },
+    releaseMemory: lazyRelease(),
+    turnMeter: new LoopTurnMeter(loop),
+  };
+}
+
+/** Loads the C library only when there is memory to release for the first time. */
+function lazyRelease(): ReleaseMemory {
+  let loaded: ReleaseMemory | undefined;
+  let tried = false;
+  return (memory, address, length) => {
+    if (!tried) loaded = loadReleaseMemory();
+    tried = true;
+    return loaded?.(memory, address, length) ?? false;
+  };
+}
+
+function machineName(): string {
+  return { x64: "x86_64", arm64: "aarch64" }[arch() as string] ?? arch();
+}
+
+function processUsage(): ProcessUsage {
+  const whole = process.cpuUsage();
+  const main = mainThreadTicks();
+  return {
+    residentBytes: process.memoryUsage.rss(),
+    totalMemoryBytes: totalmem(),
+    userSeconds: whole.user / 1e6,
+    systemSeconds: whole.system / 1e6,
+    mainUserSeconds: main.user / 100,
+    mainSystemSeconds: main.system / 100,
+  };
+}
+
+/** Returns the CPU time of the main thread in clock ticks of 10 ms (proc(5), fields 14 and 15). */
+function mainThreadTicks(): { user: number; system: number } {
+  try {
+    const fields = statFields(`/proc/self/task/${process.pid}/stat`);
+    return { user: Number(fields[14 - 3]), system: Number(fields[15 - 3]) };
+  } catch {
+    return { user: 0, system: 0 };
+  }
+}
+
+/** Returns the fields of a stat file from the third on. The second may contain spaces. */
+function statFields(path: string): string[] {
+  const text = readFileSync(path, "latin1");
+  return text.slice(text.lastIndexOf(")") + 2).split(" ");
+}
+
+/**
+ * Sets the title that `ps -o args` shows. Like setproctitle, it overwrites the process's own arguments. They lie
+ * between arg_start and arg_end, directly followed by the environment. A title longer than the arguments may continue
+ * in the environment if the last byte of the arguments is not zero (the kernel's get_mm_cmdline). Does nothing without
+ * /proc, or if it is not allowed.
+ */
+export function setProcessTitle(title: string): void {
+  try {
+    const fields = statFields("/proc/self/stat");
+    const [argStart = 0, argEnd = 0, envStart = 0, envEnd = 0] = fields.slice(48 - 3).map(Number);
+    const argLength = argEnd - argStart;
+    if (argLength <= 1) return;
+    const room = (envStart === argEnd ? envEnd : argEnd) - argStart;
+    const text = Buffer.from(title.slice(0, Math.min(room - 1, processTitleBytesMax)), "latin1");
+    const area = Buffer.alloc(Math.max(argLength, text.length + 1));
+    text.copy(area);
+    const memory = openSync("/proc/self/mem", "r+");
+    try {
+      writeSync(memory, area, 0, area.length, argStart);
+    } finally {
+      closeSync(memory);
+    }
+  } catch {
+    // The server works without a title.
+  }
+}
+
+/** Writes the pid file. Returns the reason if that fails. */
+export function writePidFile(path: string): string | undefined {
+  try {
+    writeFileSync(pathBytes(path), `${process.pid}\n`);
+    return undefined;
+  } catch (reason) {
+    return systemErrorText(reason);
+  }
+}
+
+/**
+ * Returns a function that appends lines to the log file, or to standard output if `path` is empty. It never fails.
+ * Texts are bytes, one per code unit.
+ */
+export function logWriter(path: () => string): (line: string) => void {
+  return (line) => {
+    try {
+      const file = path();
+      if (file === "") {
+        writeSync(1, latin1(line));
+        return;
+      }
+      // Opened for each line, so that the file may be renamed (log rotation), as with Redis.
+      withFile(file, "a", (descriptor) => writeSync(descriptor, latin1(line)));
+    } catch {
+      // A full disk or a closed pipe must not end the server.
+    }
+  };
+}
+
+/**
+ * Handles signals. SIGTERM and SIGINT start an orderly shutdown; a second SIGINT ends the process at once
+ * (sigShutdownHandler in Redis's server.c). SIGHUP is ignored; SIGALRM is logged.
+ */
+export function handleSignals(
+  onSignal: (signal: "SIGTERM" | "SIGINT") => void,
+  onAlarm: () => void,
+): void {
+  process.on("SIGTERM", () => onSignal("SIGTERM"));
+  process.on("SIGINT", () => onSignal("SIGINT"));
+  process.on("SIGHUP", () => undefined);
+  process.on("SIGALRM", onAlarm);
+}
