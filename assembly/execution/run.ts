@@ -1,6 +1,6 @@
 /**
  * Finds the function that runs a command. Types with many commands have a switch in their own file. When a command has
- * a row but no function, these switches reach `unreachable`. `test/compat/differential-coverage.test.ts` runs every
+ * a row but no function, these switches reach `unreachable`. `test/compat/differential/coverage.test.ts` runs every
  * command to exclude that.
  */
 

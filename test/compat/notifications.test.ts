@@ -7,12 +7,12 @@ import { Prng } from "../../src/base/prng.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import type { Reply, RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer } from "../support/server.ts";
-import { genericCommands, stringCommands, withoutSoon } from "./differential-commands.ts";
-import { choose } from "./differential-generate.ts";
-import { tinyEncodings, usualEncodings } from "./differential-settings.ts";
-import type { Source } from "./differential-source.ts";
-import { typeCommands } from "./differential-types.ts";
-import { Values } from "./differential-values.ts";
+import { genericCommands, stringCommands, withoutSoon } from "./differential/commands.ts";
+import { choose } from "./differential/generate.ts";
+import { tinyEncodings, usualEncodings } from "./differential/settings.ts";
+import type { Source } from "./differential/source.ts";
+import { typeCommands } from "./differential/types.ts";
+import { Values } from "./differential/values.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 7);
 const count = Number(process.env["ATOLL_COUNT"] ?? 1500);

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import { startServer, type TestServer } from "../support/server.ts";
-import { encodeStep } from "./differential-step.ts";
-import { Wire } from "./differential-wire.ts";
+import { encodeStep } from "./differential/step.ts";
+import { Wire } from "./differential/wire.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 5);
 const ROUNDS = 20;

@@ -11,7 +11,7 @@ import type { SnapshotSink } from "../../src/node/persistence/snapshots.ts";
 import type { StreamPoint } from "../../src/persistence/aof-marks.ts";
 import { AofScanner } from "../../src/persistence/aof-scan.ts";
 import type { ReplicationCore } from "../../src/replication/core.ts";
-import { newConfiguration } from "../config/fake-environment.ts";
+import { newConfiguration } from "../src/config/fake-environment.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { Disk } from "./disk.ts";
 

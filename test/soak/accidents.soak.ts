@@ -1,5 +1,5 @@
 /**
- * Random accidents under load: see `test/scenarios/accidents.ts`. Each test starts with a new cluster.
+ * Random accidents under load: see `test/servers/cluster/accidents.ts`. Each test starts with a new cluster.
  *
  *   SOAK_CLUSTERS   number of clusters, default 12
  *   SOAK_ROUNDS     accidents of each, default 30
@@ -7,7 +7,7 @@
  */
 import { test } from "bun:test";
 import { Prng } from "../../src/base/prng.ts";
-import { accidents, runAccidents, singleAccidents } from "../scenarios/accidents.ts";
+import { accidents, runAccidents, singleAccidents } from "../servers/cluster/accidents.ts";
 import { soakSeed } from "../support/seed.ts";
 
 const clusters = Number(process.env["SOAK_CLUSTERS"] ?? 12);

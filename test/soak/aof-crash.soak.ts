@@ -5,7 +5,7 @@
  *   ATOLL_SEED    repeats the clients' writes
  */
 import { expect, test } from "bun:test";
-import { runCrashes } from "../persistence/crash-rounds.ts";
+import { runCrashes } from "../servers/persistence/crash-rounds.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 300);

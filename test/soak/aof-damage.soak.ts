@@ -5,7 +5,7 @@
  *   ATOLL_SEED    repeats a run
  */
 import { test } from "bun:test";
-import { loadDamaged } from "../persistence/simulation-process.ts";
+import { loadDamaged } from "../servers/persistence/simulation-process.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 const count = Number(process.env["SOAK_ROUNDS"] ?? 20_000);

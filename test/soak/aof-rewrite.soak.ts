@@ -5,10 +5,10 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { parseCsv } from "../bench/load.ts";
-import { infoFields } from "../server/support.ts";
 import { requireTool } from "../support/oracle.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer } from "../support/server.ts";
+import { infoFields } from "../support/shared-server.ts";
 import { stopMeter } from "../support/turns.ts";
 
 const keys = 1_000_000;

@@ -1,3 +1,3 @@
-import { testApplications } from "../applications/run.ts";
+import { testApplications } from "../servers/applications/run.ts";
 
 testApplications(10_000, 900_000);

@@ -8,7 +8,7 @@
  *   CLUSTERS       of each program, which share the kills; default: 2, and 3 if the node timeout is 3 s or more
  */
 import { expect, test } from "bun:test";
-import { type NodeKind, TestCluster } from "../support/cluster.ts";
+import { type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
 import { keyOfPart } from "../support/hash-slot.ts";
 import { until } from "../support/server.ts";
 

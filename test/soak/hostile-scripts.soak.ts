@@ -1,7 +1,7 @@
 /** Scripts that fill Lua's memory, and many mutated ones. ATOLL_SEED is the seed; default: from the clock. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { bombs, Victim } from "../scripting/hostile.ts";
+import { bombs, Victim } from "../servers/hostile/scripts.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 let victim: Victim;

@@ -5,7 +5,7 @@
  *   SOAK_SEEDS    number of seeds, default 20
  */
 import { test } from "bun:test";
-import { commands, members, primary, replicas } from "../hostile/attacks.ts";
+import { commands, members, primary, replicas } from "../servers/hostile/attacks.ts";
 import { soakSeed as first } from "../support/seed.ts";
 
 const count = Number(process.env["SOAK_SEEDS"] ?? 20);

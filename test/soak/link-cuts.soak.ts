@@ -6,7 +6,7 @@
  *   ATOLL_SEED  repeats a run
  */
 import { test } from "bun:test";
-import { runCuts } from "../replication/link-cuts.ts";
+import { runCuts } from "../servers/replication/link-cuts.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 const cuts = Number(process.env["SOAK_CUTS"] ?? 1000);

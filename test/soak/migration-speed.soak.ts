@@ -7,7 +7,7 @@
  *   PIPELINE   keys of one MIGRATE, default 10 as in redis-cli
  */
 import { expect } from "bun:test";
-import { TestCluster } from "../support/cluster.ts";
+import { TestCluster } from "../support/cluster/cluster.ts";
 import { hashSlot } from "../support/hash-slot.ts";
 import { testWithRedis } from "../support/oracle.ts";
 import { until } from "../support/server.ts";

@@ -6,7 +6,7 @@
  *   WRITERS   default 8; each waits 3 ms between two writes
  */
 import { expect, test } from "bun:test";
-import { type ClusterMember, type NodeKind, TestCluster } from "../support/cluster.ts";
+import { type ClusterMember, type NodeKind, TestCluster } from "../support/cluster/cluster.ts";
 import { until } from "../support/server.ts";
 import { PlainPool, plainWriter, type Writer } from "../support/writers.ts";
 

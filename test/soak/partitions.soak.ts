@@ -1,11 +1,11 @@
 /**
- * Twenty random schedules of network partitions: see `test/scenarios/partitions.ts`. Needs root.
+ * Twenty random schedules of network partitions: see `test/servers/cluster/partitions.ts`. Needs root.
  *
  *   SOAK_SCHEDULES   number of schedules, default 20
  *   ATOLL_SEED       the first one's seed; each later one has the next number
  */
 import { Prng } from "../../src/base/prng.ts";
-import { faults, runPartitions } from "../scenarios/partitions.ts";
+import { faults, runPartitions } from "../servers/cluster/partitions.ts";
 import { testWithNetwork } from "../support/network.ts";
 import { soakSeed } from "../support/seed.ts";
 

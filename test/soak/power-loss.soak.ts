@@ -5,7 +5,7 @@
  *   ATOLL_SEED    the first one
  */
 import { test } from "bun:test";
-import { losePower } from "../persistence/simulation-process.ts";
+import { losePower } from "../servers/persistence/simulation-process.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 const count = Number(process.env["SOAK_ROUNDS"] ?? 2000);

@@ -5,8 +5,8 @@
  *   SOAK_SEEDS    number of seeds, default 20
  */
 import { test } from "bun:test";
-import { startEngines } from "../engine/harness.ts";
-import { loadDamaged } from "../engine/rdb-damage.ts";
+import { loadDamaged } from "../assembly/rdb/damage.ts";
+import { startEngines } from "../support/engine/harness.ts";
 import { soakSeed as first } from "../support/seed.ts";
 
 const count = Number(process.env["SOAK_SEEDS"] ?? 20);

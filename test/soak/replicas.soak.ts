@@ -9,7 +9,7 @@
  */
 
 import { expect, test } from "bun:test";
-import { runConvergence } from "../replication/convergence.ts";
+import { runConvergence } from "../servers/replication/convergence.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 test(

@@ -1,5 +1,5 @@
-/** Moves 4000 slots by `reshard`, and others by `rebalance`, while clients write: see `test/scenarios/resharding.ts`. */
-import { reshardings, runResharding } from "../scenarios/resharding.ts";
+/** Moves 4000 slots by `reshard`, and others by `rebalance`, while clients write: see `test/servers/cluster/resharding.ts`. */
+import { reshardings, runResharding } from "../servers/cluster/resharding.ts";
 import { testWithRedis } from "../support/oracle.ts";
 
 for (const each of reshardings) {

@@ -1,6 +1,6 @@
 /** `repl-diskless-load swapdb` when the old and the new data do not fit into memory together. Needs 8 GB. */
 import { afterEach, expect, test } from "bun:test";
-import { follow, Peers, settled } from "../replication/pair.ts";
+import { follow, Peers, settled } from "../support/replication/pair.ts";
 
 const peers = new Peers();
 afterEach(() => peers.stop());

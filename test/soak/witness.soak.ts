@@ -1,11 +1,11 @@
 /**
- * A hundred kills of one of two data nodes, with a witness as the third node: see `test/scenarios/witness-kills.ts`.
+ * A hundred kills of one of two data nodes, with a witness as the third node: see `test/servers/cluster/witness-kills.ts`.
  *
  *   SOAK_ROUNDS   number of kills, default 100
  *   ATOLL_SEED    repeats a run
  */
 import { test } from "bun:test";
-import { runWitnessKills } from "../scenarios/witness-kills.ts";
+import { runWitnessKills } from "../servers/cluster/witness-kills.ts";
 import { soakSeed as seed } from "../support/seed.ts";
 
 const rounds = Number(process.env["SOAK_ROUNDS"] ?? 100);

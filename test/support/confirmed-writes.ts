@@ -3,7 +3,7 @@
  * that leaves one of the two nodes.
  */
 import { expect } from "bun:test";
-import { type ClusterMember, type TestCluster, within } from "./cluster.ts";
+import { type ClusterMember, type TestCluster, within } from "./cluster/cluster.ts";
 import { hashSlot } from "./hash-slot.ts";
 import { ReplyError, RespClient } from "./resp-client.ts";
 

@@ -1,5 +1,5 @@
 /** Finds out when a node accepts writes to a key, and whether two nodes did at the same time. */
-import type { ClusterMember } from "./cluster.ts";
+import type { ClusterMember } from "./cluster/cluster.ts";
 import { Connections } from "./confirmed-writes.ts";
 import { until } from "./server.ts";
 

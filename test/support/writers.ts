@@ -6,7 +6,7 @@
 import { fileURLToPath } from "node:url";
 import { Cluster } from "ioredis";
 import { createCluster } from "redis";
-import { within } from "./cluster.ts";
+import { within } from "./cluster/cluster.ts";
 import { hashSlot } from "./hash-slot.ts";
 import { ReplyError, RespClient } from "./resp-client.ts";
 import { until } from "./server.ts";

@@ -1,0 +1,89 @@
+/** Records which commands a differential run has sent successfully, and lists those that are missing. */
+import { CommandTable } from "../../../src/commands/table.ts";
+import type { Step } from "./step.ts";
+
+/** Commands of Redis 7.0 that no run sends, with the reason. */
+const leftOut: Readonly<Record<string, string>> = {
+  "acl|genpass": "random: test/compat/acl.test.ts",
+  "acl|log": "shows times and addresses: test/compat/acl.test.ts",
+  subscribe: "its replies are pushes: test/src/node/pubsub/publisher.test.ts",
+  unsubscribe: "as subscribe",
+  punsubscribe: "as subscribe",
+  sunsubscribe: "as subscribe",
+  bgrewriteaof:
+    "what it answers depends on the rewrite before: test/src/node/persistence/append-only.test.ts",
+  bgsave: "what it answers depends on the save before: test/src/node/commands/server.test.ts",
+  migrate: "needs another server: test/src/node/commands/migrate.test.ts",
+  monitor: "shows the time of each command: test/src/node/clients/monitors.test.ts",
+  "latency|doctor": "words of our own: docs/differences.md",
+  "latency|graph": "shows how long commands took: test/src/node/commands/latency.test.ts",
+  "latency|histogram": "as latency|graph",
+  "latency|history": "as latency|graph",
+  "latency|latest": "as latency|graph",
+  "latency|reset": "as latency|graph",
+  "latency|help": "as latency|graph",
+  psync: "makes the client a replica: test/compat/manual-sync.test.ts",
+  sync: "as psync",
+  replconf: "as psync",
+  slaveof: "another name of replicaof",
+  "slowlog|len": "how many calls are slow is chance",
+  "memory|doctor": "words of our own: docs/differences.md",
+  "memory|malloc-stats": "words of our own: docs/differences.md",
+  "memory|stats": "what allocators hold: docs/differences.md",
+  "memory|purge": "has no reply worth comparing",
+  "memory|help": "HELP names the subcommands that there are: docs/differences.md",
+  "client|help": "as memory|help",
+  "module|help": "words of our own: docs/differences.md",
+  "cluster|help": "as memory|help",
+  "script|debug": "must not be a part of a pipeline: test/src/lua/lua.test.ts",
+  "function|dump": "has the code uncompressed: test/src/node/scripts/scripts.test.ts",
+  "function|restore": "as function|dump",
+  "script|help": "also lists SHOW: test/src/commands/table.test.ts",
+  "cluster|bumpepoch": "epochs follow from when pings come: test/src/cluster",
+};
+
+/** Commands that belong to special steps. */
+const stepCommands: Readonly<Record<string, readonly string[]>> = {
+  scan: ["scan"],
+  randomkey: ["keys", "randomkey"],
+  dump: ["dump", "restore"],
+  digest: ["debug"],
+  counters: ["info"],
+};
+
+export class Coverage {
+  private readonly table = new CommandTable();
+  private readonly met = new Set<string>();
+
+  /** Records the command of a step that was generated or has succeeded. */
+  note(step: Step): void {
+    if (step.kind === "command" || step.kind === "inline") {
+      const row = this.table.lookupLine(step.args.map((arg) => Buffer.from(arg, "latin1")));
+      if (row !== undefined) this.met.add(row.fullName);
+    } else for (const name of stepCommands[step.kind] ?? []) this.met.add(name);
+  }
+
+  /** Returns the names of missing commands: of all commands, or only of those that the engine runs. */
+  missing(of: "all" | "data"): string[] {
+    const rows = this.table.rows.flatMap((row) =>
+      row.subcommands.length > 0 ? row.subcommands : [row],
+    );
+    return rows
+      .filter(({ source }) => isOf70(source.since))
+      .filter(({ host, group }) => of === "all" || (!host && group !== "cluster"))
+      .map(({ fullName }) => fullName)
+      .filter((name) => leftOut[name] === undefined && !this.met.has(name));
+  }
+
+  /** Returns the names in `leftOut` that are not needed any more. */
+  needless(): string[] {
+    return Object.keys(leftOut).filter(
+      (name) => this.met.has(name) || this.table.lookup(name) === undefined,
+    );
+  }
+}
+
+function isOf70(version: string): boolean {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  return major < 7 || (major === 7 && minor === 0);
+}

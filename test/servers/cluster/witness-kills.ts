@@ -1,0 +1,85 @@
+/** Kills a random data node of a pair with a witness, again and again, while clients write. */
+import { expect } from "bun:test";
+import { Prng } from "../../../src/base/prng.ts";
+import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
+import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
+import { until } from "../../support/server.ts";
+import { WriteProbe } from "../../support/write-probe.ts";
+
+const SERVED_WITHIN_MS = NODE_TIMEOUT_MS + 2000;
+const RETURNS_WITHIN_MS = 20_000;
+
+export interface KillOptions {
+  readonly rounds: number;
+  readonly seed: number;
+}
+
+/** Returns the milliseconds until the other node accepted writes, of each kill of a primary. */
+export async function runWitnessKills({ rounds, seed }: KillOptions): Promise<number[]> {
+  const random = new Prng(seed);
+  const cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll", "atoll"],
+    ownArgs: { 2: ["--cluster-witness", "yes"] },
+  });
+  const times: number[] = [];
+  let writes: ConfirmedWrites | undefined;
+  let probes: WriteProbe[] = [];
+  try {
+    await cluster.form(1, (index) => (index === 1 ? 0 : null));
+    const pair = [cluster.member(0), cluster.member(1)] as const;
+    writes = new ConfirmedWrites(cluster);
+    probes = pair.map((member) => new WriteProbe(member, "probe"));
+    for (let round = 0; round < rounds; round++) {
+      const what = `round ${round}, seed ${seed}`;
+      const before = writes.values.size;
+      await until(() => writes!.values.size > before + 20);
+      await Bun.sleep(random.below(NODE_TIMEOUT_MS));
+      // The first one is a primary, so that there is at least one failover.
+      const first = (await isPrimary(pair[0])) ? 0 : 1;
+      const victim = round === 0 ? first : random.below(2);
+      const [lost, left] = [pair[victim]!, pair[1 - victim]!];
+      const wasPrimary = await isPrimary(lost);
+      const sinceMs = performance.now();
+      await lost.kill();
+      // Sometimes the node is back before the others suspect it. It has lost its data, so it must not stay the primary.
+      const isQuick = random.chance(0.25) && round > 0;
+      if (isQuick) await Bun.sleep(random.below(NODE_TIMEOUT_MS));
+      else {
+        const servedMs = await probes[1 - victim]!.untilAccepted(
+          sinceMs,
+          RETURNS_WITHIN_MS,
+          () => `${what}: a write at ${left.port}; its log:\n${left.log}`,
+        );
+        expect(servedMs, `${what}; its log:\n${left.log.slice(-3000)}`).toBeLessThanOrEqual(
+          SERVED_WITHIN_MS,
+        );
+        if (wasPrimary) times.push(Math.round(servedMs));
+        expect((await left.fields("cluster")).get("cluster_slots_ok")).toBe("16384");
+        await Bun.sleep(random.below(2 * NODE_TIMEOUT_MS));
+      }
+      await lost.start();
+      await until(
+        () => replicates(lost, left),
+        RETURNS_WITHIN_MS,
+        () => `${what}: ${lost.port} to replicate ${left.port}; its log:\n${lost.log}`,
+      );
+      await cluster.untilOk();
+      await writes.expectKept(what);
+      expect(probes[0]!.sideBySideMs(probes[1]!), what).toBeLessThanOrEqual(NODE_TIMEOUT_MS);
+    }
+  } finally {
+    await Promise.all([writes?.stop(), ...probes.map((probe) => probe.stop())]);
+    await cluster.stop();
+  }
+  return times.sort((left, right) => left - right);
+}
+
+async function isPrimary(member: ClusterMember): Promise<boolean> {
+  return (await member.fields("replication")).get("role") === "master";
+}
+
+async function replicates(member: ClusterMember, primary: ClusterMember): Promise<boolean> {
+  const fields = await member.fields("replication").catch(() => new Map<string, string>());
+  const follows = fields.get("master_port") === String(primary.port);
+  return follows && fields.get("master_link_status") === "up";
+}

@@ -1,0 +1,100 @@
+/** An append-only file on a disk that becomes full, and has room again later. */
+import { describe, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Reply, ReplyError, type RespClient } from "../../support/resp-client.ts";
+import { startServer, type TestServer, until } from "../../support/server.ts";
+import { infoFields } from "../../support/shared-server.ts";
+
+const diskBytes = 4 * 1024 * 1024;
+const valueBytes = 5000;
+
+/** Mounts a small file system. Returns its directory; undefined where that is not allowed. */
+function mountDisk(): string | undefined {
+  const directory = mkdtempSync(join(tmpdir(), "atoll-disk-full-"));
+  const mount = ["mount", "-t", "tmpfs", "-o", `size=${diskBytes}`, "tmpfs", directory];
+  try {
+    if (Bun.spawnSync(mount).exitCode === 0) return directory;
+  } catch {
+    // There is no such program.
+  }
+  rmSync(directory, { recursive: true });
+  return undefined;
+}
+
+function unmount(directory: string): void {
+  Bun.spawnSync(["umount", directory]);
+  rmSync(directory, { recursive: true });
+}
+
+const probe = mountDisk();
+if (probe === undefined) {
+  process.stderr.write("disk-full.test.ts: skipped, this user may not mount a tmpfs\n");
+} else unmount(probe);
+
+/** Writes until the disk is full. Returns how many writes were acknowledged. */
+async function fillDisk(server: TestServer): Promise<number> {
+  for (let count = 0; ; count++) {
+    const client = await server.connect();
+    const reply = await client
+      .call("SET", `key:${count}`, "x".repeat(valueBytes))
+      .catch(() => null);
+    client.close();
+    // With `always`, the first client whose write does not fit is disconnected.
+    if (reply !== "OK") return count;
+  }
+}
+
+async function refusal(client: RespClient): Promise<Reply> {
+  const reply = await client.call("SET", "refused", "1");
+  return reply instanceof ReplyError ? reply.message : reply;
+}
+
+describe.skipIf(probe === undefined)("a full disk", () => {
+  for (const policy of ["always", "everysec"]) {
+    test(`refuses writes until there is room, and loses none, appendfsync ${policy}`, async () => {
+      const directory = mountDisk() as string;
+      const args = ["--appendonly", "yes", "--appendfsync", policy, "--save", ""];
+      const filler = join(directory, "filler");
+      writeFileSync(filler, Buffer.alloc(diskBytes / 2));
+      let server = await startServer({ directory, args });
+      try {
+        const count = await fillDisk(server);
+        expect(count).toBeGreaterThan(100);
+        let client = await server.connect();
+        await until(async () => String(await refusal(client)).startsWith("MISCONF Errors writing"));
+        expect(await client.must("STRLEN", `key:${count - 1}`)).toBe(valueBytes);
+
+        // The old files stay.
+        await client.must("BGREWRITEAOF");
+        await until(async () => {
+          const fields = infoFields(String(await client.must("INFO", "persistence")));
+          return fields.get("aof_last_bgrewrite_status") === "err";
+        });
+        if (policy === "always") {
+          await server.signal("SIGKILL");
+          server = await startServer({ directory, args });
+          client = await server.connect();
+          await until(async () => !((await client.call("DBSIZE")) instanceof Error));
+          expect(await client.must("EXISTS", `key:0`, `key:${count - 1}`)).toBe(2);
+          await fillDisk(server);
+        }
+
+        rmSync(filler);
+        await until(async () => (await refusal(client)) === "OK");
+        await client.must("SET", "later", "1");
+        await client.must("WAITAOF", 1, 0, 0);
+        await server.signal("SIGKILL");
+        server = await startServer({ directory, args });
+        client = await server.connect();
+        await until(async () => (await client.call("GET", "later")) === "1");
+        const keys = Array.from({ length: count }, (_, index) => `key:${index}`);
+        expect(await client.must("EXISTS", ...keys)).toBe(count);
+      } finally {
+        await server.signal("SIGKILL");
+        unmount(directory);
+      }
+    }, 60_000);
+  }
+});

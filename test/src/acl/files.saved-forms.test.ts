@@ -1,0 +1,94 @@
+/** ACL files as people save them, and as Redis 8 and Valkey 9 write them. */
+import { heapStats } from "bun:jsc";
+import { expect, test } from "bun:test";
+import { compileSelectors } from "../../../src/acl/compile.ts";
+import { aclFileLines, parseAclFile } from "../../../src/acl/files.ts";
+import { packUser, unpackUser } from "../../../src/acl/packed-user.ts";
+import { acceptsPassword, newUser, type User, withRules } from "../../../src/acl/user.ts";
+import { Prng } from "../../../src/base/prng.ts";
+import { AccessControl, type AccessHost } from "../../../src/node/access/access.ts";
+import { commandRule, nameRule } from "../../compat/differential/acl.ts";
+import { bytesOf, savedForms } from "../../support/saved-forms.ts";
+
+function read(text: string) {
+  const warnings: string[] = [];
+  const file = parseAclFile("a.acl", text, "resetchannels", (line) => warnings.push(line));
+  const users = file.ok ? file.value : new Map<string, User>();
+  return { users, lines: aclFileLines(users), warnings, error: file.ok ? "" : file.error };
+}
+
+test.each(savedForms)("%s gives the same users", (_, save) => {
+  const clean = bytesOf("user default off ~it's\n# ours\nuser ann on >o'ä ~a* (+get ~b*) +set\n");
+  const { lines } = read(clean);
+  expect(lines).toHaveLength(2);
+  expect(read(save(clean))).toMatchObject({ lines, warnings: [], error: "" });
+});
+
+test.each([
+  [bytesOf("“hunter2”"), "typographic quotes"],
+  [bytesOf("hunter2\u00a0~*"), "no-break space"],
+  ["my\thunter2", "tab"],
+])("the password %j keeps its meaning, with a warning", (password, cause) => {
+  const { users, warnings } = read(`\nuser ann on >${password} +get\n`);
+  expect(acceptsPassword(users.get("ann"), password)).toBe(true);
+  expect(warnings).toEqual([expect.stringMatching(new RegExp(`line 2 of a.acl .*${cause}`))]);
+  expect(warnings[0]).not.toContain("hunter2");
+});
+
+test.each([
+  ["on >hunter2 # ours", "comment after the value"],
+  ["on >hunter2 //ours", "comment after the value"],
+  ["on “>hunter2”", "typographic quotes"],
+  ["on +get\u00a0>hunter2", "no-break space"],
+  ["on +@all –flushall", "typographic dash"],
+  ["on +@all -flushal", "Unknown command"],
+  ["on +@all -@jsno", "Unknown command"],
+  ["on >hunter2 db=1,2 +@all", "cannot restrict a user to some databases"],
+  ["on resetdbs +@all", "cannot restrict a user to some databases"],
+  ["on alldbs (~* DB=1 +get)", "cannot restrict a user to some databases"],
+])("%j is refused with its cause", (rules, cause) => {
+  const { error } = read(bytesOf(`\nuser ann ${rules}\n`));
+  expect(error).toMatch(new RegExp(`^a.acl:2: .*${cause}`));
+  expect(error).not.toContain("hunter2");
+});
+
+test("rules of later servers are kept, and change nothing else", () => {
+  const later = "-hgetex +@json -@array +json.get +ft.config|get -client|capa +hotkeys|start +vadd";
+  const line = (more: string, databases = "") =>
+    `user ann on sanitize-payload ~* &* ${databases}-@all +@hash ${more}(~a resetchannels ${databases}-@all +get)`;
+  const theirs = read(line(`${later} `, "alldbs "));
+  expect(theirs.lines).toEqual([line(`${later} `)]);
+  const compiled = ({ users }: typeof theirs) => compileSelectors(users.get("ann")!.selectors);
+  expect(compiled(theirs)).toEqual(compiled(read(line(""))));
+});
+
+test("a packed user is the same user, and rules change only the copy, seed 1", () => {
+  const prng = new Prng(1);
+  let user = newUser("resetchannels");
+  for (let round = 0; round < 1000; round++) {
+    const others = [">\xff\0", "nopass", "on", "reset", "%RW~*", `(${commandRule(prng)} ~a)`];
+    const rule = prng.pick([nameRule(prng), commandRule(prng), prng.pick(others)]);
+    const before = packUser(user);
+    const changed = withRules(user, [rule], "resetchannels");
+    expect(unpackUser(before)).toEqual(user);
+    if (changed.ok) user = changed.value;
+  }
+});
+
+test("a stored user needs less than 600 bytes of the host's heap", () => {
+  const permissions = { setKeyPermits: () => {}, add: () => 8 };
+  const access = new AccessControl({ engine: { permissions } } as unknown as AccessHost);
+  const heapBytes = (): number => {
+    Bun.gc(true);
+    return heapStats().heapSize;
+  };
+  const count = 10_000;
+  const before = heapBytes();
+  for (let i = 0; i < count; i++) {
+    const rules = ["on", `>pw${i}`, `~k${i}:*`, "+@read", "+set"];
+    const user = withRules(newUser("resetchannels"), rules, "resetchannels");
+    if (user.ok) access.setUser(`u${i}`, user.value);
+  }
+  expect((heapBytes() - before) / count).toBeLessThan(600);
+  expect(acceptsPassword(access.user("u77"), "pw77")).toBe(true);
+});

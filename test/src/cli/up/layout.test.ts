@@ -1,0 +1,155 @@
+import { afterEach, beforeEach, describe, expect, test } from "bun:test";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import {
+  clearUnfinished,
+  findLayout,
+  type LayoutResult,
+  readLayout,
+  saveRecord,
+  updateDirectories,
+  writeLayout,
+} from "../../../../src/cli/up/layout.ts";
+import { lineThatExplains } from "../../../../src/cli/up/node.ts";
+import { parseUpArguments } from "../../../../src/cli/up/options.ts";
+
+let directory: string;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "atoll-layout-"));
+});
+
+afterEach(() => rmSync(directory, { recursive: true, force: true }));
+
+function read(...argv: string[]): LayoutResult {
+  const parsed = parseUpArguments(["--dir", directory, ...argv]);
+  if (parsed.kind !== "options") throw new Error("bad arguments in the test");
+  return readLayout(parsed.options);
+}
+
+/** Writes the directory as a start with these arguments leaves it, with or without a complete cluster. */
+function write(formed: boolean, ...argv: string[]): void {
+  const found = read(...argv);
+  if (!found.ok) throw new Error(found.reason);
+  writeLayout(directory, found.layout, 5000);
+  if (formed) saveRecord(directory, { ...found.layout, formed });
+}
+
+describe("the directory of a cluster", () => {
+  test("of a new cluster has the given options and a configuration file per node", () => {
+    expect(read("--port", "7100")).toMatchObject({ ok: true, isUnfinished: false });
+    write(true, "--port", "7100");
+    const text = readFileSync(join(directory, "7105", "redis.conf"), "utf8");
+    expect(text).toContain(`port 7105\nbind 127.0.0.1\ndir "${join(directory, "7105")}"\n`);
+    expect(text).not.toContain("protected-mode");
+  });
+
+  test("of an existing cluster needs no options", () => {
+    write(true, "--nodes", "8", "--port", "7100");
+    expect(read()).toMatchObject({ ok: true, layout: { nodes: 8, port: 7100, formed: true } });
+    expect(read("--nodes", "8")).toMatchObject({ ok: true });
+  });
+
+  test("refuses options of a different cluster", () => {
+    write(true);
+    expect(read("--nodes", "8")).toEqual({
+      ok: false,
+      reason: `${directory} contains a cluster that was created with --nodes 6, not --nodes 8; omit these options or choose another --dir`,
+    });
+  });
+
+  test("with a missing node directory is refused", () => {
+    write(true);
+    rmSync(join(directory, "7003"), { recursive: true });
+    expect(read()).toMatchObject({ ok: false, reason: expect.stringContaining("node 7003") });
+  });
+
+  test("of another program is refused and not changed", () => {
+    mkdirSync(join(directory, "7002"));
+    expect(read()).toMatchObject({ ok: false, reason: expect.stringContaining("7002") });
+  });
+
+  test("with a damaged record is refused", () => {
+    write(true);
+    writeFileSync(join(directory, "atoll-up.json"), '{"nodes": 6');
+    expect(read()).toMatchObject({ ok: false, reason: expect.stringContaining("damaged") });
+  });
+
+  test("of an unfinished start is cleared, that of a complete cluster is not", () => {
+    write(false);
+    expect(read("--nodes", "9")).toMatchObject({ ok: true, isUnfinished: true });
+    clearUnfinished(directory);
+    expect(existsSync(join(directory, "7000"))).toBe(false);
+
+    write(true);
+    clearUnfinished(directory);
+    expect(existsSync(join(directory, "7000"))).toBe(true);
+  });
+
+  test("that was moved or copied refers to its new path", () => {
+    write(true);
+    const config = (home: string, port: number): string =>
+      readFileSync(join(home, String(port), "redis.conf"), "utf8");
+    appendFileSync(join(directory, "7001", "redis.conf"), "maxmemory 1mb\n");
+    writeFileSync(join(directory, "7002", "redis.conf"), "dir /elsewhere\n");
+    writeFileSync(join(directory, "7003", "redis.conf"), "port 7003\n");
+    const copy = `${directory}-copy`;
+    cpSync(directory, copy, { recursive: true });
+    const found = findLayout(copy);
+    if (found === undefined) throw new Error("the copy holds no cluster");
+    updateDirectories(copy, found);
+    expect(config(copy, 7001)).toBe(config(directory, 7001).replaceAll(directory, copy));
+    expect(config(copy, 7001)).toContain(copy);
+    expect(config(copy, 7002)).toBe("dir /elsewhere\n");
+    expect(config(copy, 7003)).toBe(`dir "${join(copy, "7003")}"\nport 7003\n`);
+    rmSync(copy, { recursive: true });
+  });
+
+  test("that cannot be created is an error with the reason", () => {
+    writeFileSync(join(directory, "file"), "");
+    expect(read("--dir", join(directory, "file", "deep"))).toEqual({
+      ok: false,
+      reason: `cannot write to ${join(directory, "file", "deep")}: a part of the path is not a directory`,
+    });
+  });
+});
+
+describe("the log line that explains a node's end", () => {
+  test("is the configuration error", () => {
+    const log = [
+      "",
+      "*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***",
+      "Reading the configuration file, at line 9",
+      ">>> 'bogus \"3\"'",
+      "Bad directive or wrong number of arguments",
+      "",
+    ].join("\n");
+    expect(lineThatExplains(log)).toBe(
+      "Reading the configuration file, at line 9: >>> 'bogus \"3\"': Bad directive or wrong number of arguments",
+    );
+  });
+
+  test("is the wrong option, with its advice", () => {
+    const lines = ["Reading the options", ">>> 'prot'", "Bad directive", "Did you mean '--port'?"];
+    const log = `\n*** FATAL COMMAND LINE ERROR (Redis 7.0.15) ***\n${lines.join("\n")}\n`;
+    expect(lineThatExplains(log)).toBe(lines.join(": "));
+  });
+
+  test("is the last line that looks like an error, else the last line", () => {
+    expect(lineThatExplains("1:M # Could not create lock\n1:M # bye\n")).toBe(
+      "1:M # Could not create lock",
+    );
+    expect(lineThatExplains("starting\nbye\n\n")).toBe("bye");
+    expect(lineThatExplains("")).toBe("");
+  });
+});

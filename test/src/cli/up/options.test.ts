@@ -1,0 +1,78 @@
+import { describe, expect, test } from "bun:test";
+import { parseUpArguments, passwordOf, type UpArguments } from "../../../../src/cli/up/options.ts";
+
+function reasonOf(...argv: string[]): string {
+  const parsed: UpArguments = parseUpArguments(argv);
+  return parsed.kind === "error" ? parsed.reason : `no error: ${parsed.kind}`;
+}
+
+test("without arguments there are six nodes from port 7000 on", () => {
+  expect(parseUpArguments([])).toEqual({
+    kind: "options",
+    options: {
+      nodes: 6,
+      replicas: 1,
+      port: 7000,
+      host: "127.0.0.1",
+      tls: false,
+      directory: "atoll-data",
+      nodeTimeoutMs: 5000,
+      detach: false,
+      serverArguments: [],
+      given: new Set(),
+    },
+  });
+});
+
+test("given options are remembered, and arguments after -- are passed to the servers", () => {
+  const parsed = parseUpArguments(["--nodes=9", "--replicas", "2", "--", "--maxmemory", "1mb"]);
+  expect(parsed).toMatchObject({
+    kind: "options",
+    options: {
+      nodes: 9,
+      replicas: 2,
+      serverArguments: ["--maxmemory", "1mb"],
+      given: new Set(["nodes", "replicas"]),
+    },
+  });
+});
+
+test("--help has priority over other options", () =>
+  expect(parseUpArguments(["--help"])).toEqual({ kind: "help" }));
+
+describe("a short error for", () => {
+  test.each([
+    [["--node", "6"], "unknown option --node; see atoll up --help"],
+    [["--nodes", "six"], '--nodes must be a whole number from 1 to 100, not "six"'],
+    [["--nodes", "101"], '--nodes must be a whole number from 1 to 100, not "101"'],
+    [["--port", "0"], '--port must be a whole number from 1 to 55535, not "0"'],
+    [["--port", "60000"], '--port must be a whole number from 1 to 55535, not "60000"'],
+    [["--host", "localhost"], '--host must be an IP address, not "localhost"'],
+    [
+      ["--host", "0.0.0.0"],
+      "--host must be an address that nodes and clients can connect to, not 0.0.0.0",
+    ],
+    [
+      ["--port", "55535"],
+      "6 nodes starting at port 55535 need bus ports up to 65540; the last port is 65535",
+    ],
+    [
+      ["--nodes", "4"],
+      "4 nodes with 1 replicas for each primary make 2 primaries; a cluster needs 3, so at least 6 nodes; use --replicas 0 or --nodes 6",
+    ],
+  ])("%j", (argv, reason) => expect(reasonOf(...argv)).toBe(reason));
+
+  test("an unexpected argument and a missing value are errors", () => {
+    expect(reasonOf("start")).toContain("start");
+    expect(reasonOf("--nodes")).toContain("--nodes");
+  });
+});
+
+test("the servers' password is also used by replicas and by atoll up", () => {
+  const parsed = parseUpArguments(["--", "--requirepass", "first", "--requirepass", "last"]);
+  if (parsed.kind !== "options") throw new Error(parsed.kind);
+  const { serverArguments } = parsed.options;
+  expect(serverArguments.slice(-2)).toEqual(["--masterauth", "last"]);
+  expect(passwordOf(serverArguments)).toBe("last");
+  expect(passwordOf(["--maxmemory", "1mb"])).toBeUndefined();
+});

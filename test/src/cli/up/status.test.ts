@@ -1,0 +1,90 @@
+import { expect, test } from "bun:test";
+import { StatusLine } from "../../../../src/cli/status-line.ts";
+import {
+  commandRate,
+  describeHealth,
+  describeLoad,
+  type NodeReading,
+  readNodeStatus,
+  sumStatus,
+} from "../../../../src/cli/up/status.ts";
+
+const info = [
+  "# Stats",
+  "total_commands_processed:100",
+  "# Replication",
+  "role:master",
+  "connected_slaves:1",
+  "# Memory",
+  "used_memory:2097152",
+  "# Keyspace",
+  "db0:keys=7,expires=0,avg_ttl=0",
+  "db3:keys=2,expires=0,avg_ttl=0",
+].join("\r\n");
+const clusterInfo = "cluster_state:ok\r\ncluster_slots_ok:16384\r\n";
+
+function reading(changes: Partial<NodeReading> = {}): NodeReading {
+  return { ...readNodeStatus(info, clusterInfo), operationsPerSecond: 10, ...changes };
+}
+
+test("parses INFO and CLUSTER INFO", () => {
+  expect(readNodeStatus(info, clusterInfo)).toEqual({
+    role: "primary",
+    isLinked: true,
+    clusterState: "ok",
+    slotsOk: 16384,
+    keys: 9,
+    commandsProcessed: 100,
+    replicasConnected: 1,
+    memoryBytes: 2097152,
+  });
+  const replica = readNodeStatus("role:slave\r\nmaster_link_status:down\r\n", clusterInfo);
+  expect(replica).toMatchObject({ role: "replica", isLinked: false });
+});
+
+test("sums up a cluster without counting keys and commands of replicas", () => {
+  const replica = reading({ role: "replica" });
+  const status = sumStatus([reading(), reading(), reading(), replica, replica, replica]);
+  expect(describeHealth(status)).toBe("cluster ok | 3 primaries, 3 replicas | 16384 slots");
+  expect(describeLoad(status)).toBe("27 keys | 30 ops/s | 12.0 MB");
+});
+
+test("reports nodes that are down or not in sync", () => {
+  const lost = reading({ role: "replica", isLinked: false });
+  expect(describeHealth(sumStatus([reading(), reading(), undefined, lost]))).toBe(
+    "cluster ok | 2 primaries, 1 replicas (1 not in sync), 1 down | 16384 slots",
+  );
+  const failing = reading({ clusterState: "fail", slotsOk: 10923 });
+  expect(describeHealth(sumStatus([reading(), failing]))).toContain("cluster inconsistent");
+  expect(describeHealth(sumStatus([undefined]))).toBe(
+    "cluster down | 0 primaries, 0 replicas, 1 down | 0 slots",
+  );
+});
+
+test("the command rate excludes acknowledgements and the tool's own commands", () => {
+  expect(commandRate(reading(), reading({ commandsProcessed: 100 + 3 }), 1000)).toBe(0);
+  expect(commandRate(reading(), reading({ commandsProcessed: 100 + 2004 }), 2000)).toBe(1000);
+  expect(commandRate(reading(), reading({ commandsProcessed: 5 }), 1000)).toBe(0);
+});
+
+test("a terminal's status line is updated and cut to its width; other outputs get new lines", () => {
+  let text = "";
+  const write = (each: string): void => {
+    text += each;
+  };
+  let columns = 5;
+  const line = new StatusLine(write, () => columns);
+  line.set("abcdefgh");
+  line.print("said\n");
+  expect(text).toBe("\r\x1b[Jabcd\r\x1b[Jsaid\n");
+  text = "";
+  columns = 9;
+  line.set("abcdefgh");
+  // The terminal now shows the eight characters on three lines.
+  columns = 3;
+  line.set("abcdefgh");
+  expect(text).toBe("\r\x1b[Jabcdefgh\r\x1b[2A\x1b[Jab");
+  text = "";
+  new StatusLine(write, () => undefined).set("abcdefgh");
+  expect(text).toBe("abcdefgh\n");
+});

@@ -1,0 +1,137 @@
+import { describe, expect, test } from "bun:test";
+import { concat } from "../../../../src/base/bytes.ts";
+import { Prng } from "../../../../src/base/prng.ts";
+import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
+import { BusFramer, busMessageBytesMax } from "../../../../src/cluster/bus/framer.ts";
+import { plainMessage, randomMessage } from "../../../support/cluster/messages.ts";
+
+/** Returns the frames as hex digests, so that thousands compare fast, and the reason why the link must be closed. */
+function outcome(framer: BusFramer, chunks: readonly Uint8Array[]): string[] {
+  const seen: string[] = [];
+  for (const chunk of chunks) {
+    // The socket reuses a chunk's memory after `push` has returned.
+    const lent = chunk.slice();
+    const { frames, reason } = framer.push(lent);
+    for (const frame of frames) seen.push(digest(frame));
+    lent.fill(0xee);
+    if (reason !== undefined) return [...seen, reason];
+  }
+  return seen;
+}
+
+function digest(bytes: Uint8Array): string {
+  return `${bytes.length}:${Bun.hash(bytes)}`;
+}
+
+/** Returns the first bytes of a message with this length. */
+function prefix(length: number): Uint8Array {
+  const bytes = Uint8Array.of(0x52, 0x43, 0x6d, 0x62, 0, 0, 0, 0);
+  new DataView(bytes.buffer).setUint32(4, length);
+  return bytes;
+}
+
+describe("a stream that arrives in pieces", () => {
+  const random = new Prng(11);
+  const messages = Array.from({ length: 3 }, () => encodeMessage(randomMessage(random)));
+  const stream = concat(messages);
+  const whole = messages.map(digest);
+
+  test("cut into two at every byte", () => {
+    for (let cut = 0; cut <= stream.length; cut++) {
+      const parts = [stream.subarray(0, cut), stream.subarray(cut)];
+      expect(outcome(new BusFramer(), parts), `cut at ${cut}`).toEqual(whole);
+    }
+  });
+
+  test("one byte at a time", () => {
+    const parts = Array.from(stream, (byte) => Uint8Array.of(byte));
+    expect(outcome(new BusFramer(), parts)).toEqual(whole);
+  });
+
+  test("random pieces, messages of all sizes", () => {
+    for (let seed = 1; seed <= 60; seed++) {
+      const dice = new Prng(seed);
+      const sent = Array.from({ length: 12 }, () =>
+        dice.chance(0.1) ? publish(dice.below(100_000)) : encodeMessage(randomMessage(dice)),
+      );
+      const bytes = concat(sent);
+      const parts: Uint8Array[] = [];
+      for (let at = 0; at < bytes.length; ) {
+        const length = 1 + dice.below(dice.pick([4, 40, 3000, 70_000]));
+        parts.push(bytes.subarray(at, at + length));
+        at += length;
+      }
+      expect(outcome(new BusFramer(), parts), `seed ${seed}`).toEqual(sent.map(digest));
+    }
+  });
+});
+
+describe("links that must be closed", () => {
+  const good = encodeMessage(plainMessage({ type: "mfStart" }));
+
+  test("a wrong signature, detected at the eighth byte", () => {
+    const framer = new BusFramer();
+    expect(framer.push(new TextEncoder().encode("GET / H"))).toEqual({ frames: [] });
+    expect(framer.push(new TextEncoder().encode("T"))).toEqual({
+      frames: [],
+      reason: "no RCmb signature",
+    });
+  });
+
+  test("a length below that of the header or above the limit", () => {
+    expect(outcome(new BusFramer(), [prefix(2255)])[0]).toContain("below the header's");
+    expect(outcome(new BusFramer(), [prefix(0)])[0]).toContain("below the header's");
+    expect(outcome(new BusFramer(), [prefix(busMessageBytesMax + 1)])[0]).toContain("is above");
+    expect(outcome(new BusFramer(), [prefix(0xffff_ffff)])[0]).toContain("is above");
+    expect(outcome(new BusFramer(), [prefix(busMessageBytesMax)])).toEqual([]);
+    expect(outcome(new BusFramer(3000), [prefix(3001)])[0]).toContain("is above 3000");
+  });
+
+  test("messages before invalid bytes are still returned, however the stream is cut", () => {
+    const stream = concat([good, good, new Uint8Array(20)]);
+    for (let cut = 0; cut <= stream.length; cut++) {
+      const parts = [stream.subarray(0, cut), stream.subarray(cut)];
+      const seen = outcome(new BusFramer(), parts);
+      expect(seen, `cut at ${cut}`).toEqual([digest(good), digest(good), "no RCmb signature"]);
+    }
+  });
+});
+
+describe("memory", () => {
+  test("an announced length does not allocate memory", () => {
+    const framer = new BusFramer();
+    framer.push(prefix(busMessageBytesMax));
+    expect(framer.bufferBytes).toBeLessThanOrEqual(4096);
+    framer.push(new Uint8Array(100_000));
+    expect(framer.bufferBytes).toBeLessThan(250_000);
+  });
+
+  test("the buffer of a large message is freed when it is complete", () => {
+    const framer = new BusFramer();
+    const large = publish(5_000_000);
+    const parts: Uint8Array[] = [];
+    for (let at = 0; at < large.length; at += 65_536) parts.push(large.subarray(at, at + 65_536));
+    expect(outcome(framer, parts)).toEqual([digest(large)]);
+    expect(framer.bufferBytes).toBe(0);
+  });
+
+  test("garbage never uses more memory than its own length", () => {
+    for (let seed = 1; seed <= 200; seed++) {
+      const random = new Prng(seed);
+      const framer = new BusFramer();
+      let arrived = 0;
+      for (let i = 0; i < 20; i++) {
+        const chunk = random.bytes(random.below(5000));
+        if (random.chance(0.2)) chunk.set(prefix(random.below(10_000)).subarray(0, chunk.length));
+        arrived += chunk.length;
+        if (framer.push(chunk).reason !== undefined) break;
+        expect(framer.bufferBytes, `seed ${seed}`).toBeLessThanOrEqual(2 * arrived + 4096);
+      }
+    }
+  });
+});
+
+function publish(length: number): Uint8Array {
+  const message = new Uint8Array(length).fill(length & 0xff);
+  return encodeMessage(plainMessage({ type: "publish", channel: Uint8Array.of(1), message }));
+}

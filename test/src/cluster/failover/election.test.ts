@@ -1,0 +1,462 @@
+/** Tests votes, elections and manual failovers. Names in brackets are sections of the Redis Cluster Specification. */
+import { beforeEach, describe, expect, test } from "bun:test";
+import { type BusMessage, MessageFlag, NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import type { ClusterEffect } from "../../../../src/cluster/effects.ts";
+import type { ClusterOptions } from "../../../../src/cluster/options.ts";
+import {
+  a,
+  about,
+  b,
+  c,
+  kinds,
+  logs,
+  me,
+  ping,
+  record,
+  replica,
+  rival,
+  slotsOf,
+  Teller,
+  threePrimaries,
+} from "../../../support/cluster/core.ts";
+
+describe("votes (Replica election and promotion)", () => {
+  let teller: Teller;
+  const request = (
+    sender: string,
+    currentEpoch: number,
+    changes: Partial<BusMessage> = {},
+  ): ClusterEffect[] =>
+    teller.hear(sender, { type: "failoverAuthRequest" }, { currentEpoch, ...changes });
+
+  beforeEach(() => {
+    teller = new Teller(threePrimaries()).connect();
+    teller.hear(b, { type: "fail", nodeId: a });
+  });
+
+  test("a vote is saved before it is sent", () => {
+    const effects = request(replica, 6);
+    expect(kinds(effects)).toEqual(["saveConfig", "send failoverAuthAck"]);
+    const [saved] = effects;
+    expect(saved?.kind === "saveConfig" && saved.config.lastVoteEpoch).toBe(6);
+    expect(logs(effects)).toEqual([`Failover auth granted to ${replica} for epoch 6`]);
+  });
+
+  test("a vote is sent although we have no link of our own to the replica", () => {
+    teller.handle({ kind: "linkClosed", linkId: teller.links.get(replica)!, reason: "reset" });
+    expect(kinds(request(replica, 6))).toEqual(["saveConfig", "send failoverAuthAck"]);
+  });
+
+  test("votes once per epoch, also after a restart", () => {
+    const [saved] = request(replica, 6);
+    expect(logs(request(rival, 6))).toEqual([
+      `Failover auth denied to ${rival}: already voted for epoch 6`,
+    ]);
+    teller = new Teller(saved?.kind === "saveConfig" ? saved.config : null).connect();
+    expect(logs(request(rival, 6))).toEqual([
+      `Failover auth denied to ${rival}: already voted for epoch 6`,
+    ]);
+  });
+
+  test("refuses votes with the reason", () => {
+    expect(logs(request(replica, 4))).toEqual([
+      `Failover auth denied to ${replica}: reqEpoch (4) < curEpoch(5)`,
+    ]);
+    expect(logs(request(b, 6))).toEqual([`Failover auth denied to ${b}: it is a master node`]);
+    const stale = request(replica, 7, { configEpoch: 1 });
+    expect(logs(stale)).toEqual([
+      `Failover auth denied to ${replica}: slot 100 epoch (2) > reqEpoch (1)`,
+    ]);
+    request(replica, 8);
+    teller.nowMs += 500;
+    expect(logs(request(rival, 9))).toEqual([
+      `Failover auth denied to ${rival}: can't vote about this master before 1500 milliseconds`,
+    ]);
+  });
+
+  test("the replica that got the last vote gets the next one without a pause", () => {
+    request(replica, 6);
+    expect(kinds(request(replica, 7))).toContain("send failoverAuthAck");
+  });
+
+  test("a replica that has won and was replaced again waits for that pause", () => {
+    request(replica, 6);
+    teller.hear(replica, ping("ping"), { primaryId: "", currentEpoch: 6 });
+    teller.hear(replica, ping("ping"), { primaryId: a, currentEpoch: 6 });
+    expect(logs(request(replica, 7)).join()).toContain("can't vote about this master before");
+  });
+
+  test("a failed replica that takes over is not a failed primary", () => {
+    teller.hear(b, { type: "fail", nodeId: replica });
+    const claim = { primaryId: "", currentEpoch: 6, configEpoch: 6 };
+    expect(logs(teller.hear(replica, ping("pong"), claim))).toContain(
+      `Clear FAIL state for node ${replica}: it has taken over.`,
+    );
+    teller.hear(rival, ping("ping"), { primaryId: replica });
+    expect(logs(request(rival, 7))).toEqual([`Failover auth denied to ${rival}: its master is up`]);
+  });
+
+  test("a primary that is up is replaced only with FORCEACK", () => {
+    teller = new Teller(threePrimaries()).connect();
+    expect(logs(request(replica, 6))).toEqual([
+      `Failover auth denied to ${replica}: its master is up`,
+    ]);
+    const forced = request(replica, 7, { messageFlags: MessageFlag.forceAck });
+    expect(kinds(forced)).toEqual(["saveConfig", "send failoverAuthAck"]);
+  });
+
+  test("a replica and a primary without slots have no vote", () => {
+    const config = threePrimaries();
+    config.nodes[0] = record(me, { flags: NodeFlag.myself | NodeFlag.primary });
+    teller = new Teller(config).connect();
+    teller.hear(b, { type: "fail", nodeId: a });
+    teller.hear(replica, ping("ping"));
+    expect(kinds(request(replica, 6))).toEqual([]);
+  });
+});
+
+describe("a replica", () => {
+  /** Returns a core that replicates A. `replica` replicates A too. */
+  function replicaOfA(options: Partial<ClusterOptions> = {}, id = me): Teller {
+    const config = threePrimaries();
+    config.nodes[0] = record(id, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
+    config.nodes.push(
+      record(c, { configEpoch: 1, slots: slotsOf([0, 99]), port: 7005, busPort: 17_005 }),
+    );
+    config.nodes.splice(4, 1);
+    const teller = new Teller(config, options).connect();
+    report(teller, teller.nowMs);
+    return teller;
+  }
+
+  function report(teller: Teller, lastContactMs: number): ClusterEffect[] {
+    const facts = { offset: teller.offset, lastContactMs, linkUp: true, loading: false };
+    return teller.handle({ kind: "replication", facts });
+  }
+
+  test("starts to replicate when it knows the primary's address", () => {
+    const config = threePrimaries();
+    config.nodes[0] = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
+    const teller = new Teller(config);
+    expect(teller.handle({ kind: "start" })).toContainEqual({
+      kind: "replicate",
+      primaryId: a,
+      ip: "10.0.0.1",
+      port: 7001,
+    });
+    expect(kinds(teller.tick())).not.toContain("replicate");
+  });
+
+  test("reports the offset 0 while it loads its data, so that clients do not read from it", () => {
+    const teller = replicaOfA();
+    const shownToClients = (): boolean =>
+      teller.core.queries.slots(true).some(({ nodes }) => nodes.some(({ id }) => id === me));
+    const sentOffset = (): unknown => {
+      const sent = teller.hear(b, ping("ping")).find(({ kind }) => kind === "send");
+      return sent?.kind === "send" && sent.message.replicationOffset;
+    };
+    expect([sentOffset(), shownToClients()]).toEqual([100, true]);
+    const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: true };
+    teller.handle({ kind: "replication", facts });
+    expect([sentOffset(), shownToClients()]).toEqual([0, false]);
+  });
+
+  test("wins an election with two of three votes", () => {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+    teller.hear(b, { type: "fail", nodeId: a });
+    expect(logs(teller.wait(100))).toEqual([
+      expect.stringMatching(
+        /^Start of election delayed for \d+ milliseconds \(rank #0, offset 100\)\.$/,
+      ),
+    ]);
+    const started = teller.wait(1000);
+    expect(logs(started)).toContain("Starting a failover election for epoch 6.");
+    expect(kinds(started).filter((kind) => kind === "send failoverAuthRequest").length).toBe(4);
+    const vote = { type: "failoverAuthAck" } as const;
+    expect(logs(teller.hear(replica, vote, { currentEpoch: 6 }))).toEqual([]);
+    teller.hear(b, vote, { currentEpoch: 6 });
+    const won = teller.hear(c, vote, { currentEpoch: 6 });
+    expect(logs(won)).toEqual([
+      "Failover election won: I'm the new master.",
+      "configEpoch set to 6 after successful failover",
+    ]);
+    expect(kinds(won).slice(0, 4)).toEqual([
+      "saveConfig",
+      "becomePrimary",
+      "slotsChanged",
+      "send pong",
+    ]);
+    expect(teller.core.queries.claim?.slots).toEqual(slotsOf([100, 199]));
+  });
+
+  test("asks again on a new link, while that vote is missing and can still count", () => {
+    const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+    const sentOnNewLink = (id: string): string[] => {
+      teller.handle({ kind: "linkClosed", linkId: teller.links.get(id)!, reason: "reset" });
+      return kinds(teller.openLinks());
+    };
+    teller.hear(b, { type: "fail", nodeId: a });
+    expect(sentOnNewLink(c)).toEqual(["send ping"]);
+    teller.wait(1100);
+    teller.hear(b, { type: "failoverAuthAck" }, { currentEpoch: 6 });
+    expect(sentOnNewLink(b)).toEqual(["send ping"]);
+    expect(sentOnNewLink(c)).toEqual(["send ping", "send fail", "send failoverAuthRequest"]);
+    teller.hear(replica, ping("ping"), { currentEpoch: 7 });
+    expect(sentOnNewLink(c)).toEqual(["send ping"]);
+  });
+
+  test("counts the reports at once when it is the last to suspect its primary", () => {
+    const teller = replicaOfA();
+    teller.wait(900);
+    for (const id of [b, c]) {
+      teller.hear(id, ping("ping", [about(a, NodeFlag.primary | NodeFlag.pfail)]));
+    }
+    expect(logs(teller.wait(200))).toContain(`Marking node ${a} as failing (quorum reached).`);
+  });
+
+  test("counts each vote once, and only in the election that requested it", () => {
+    const teller = replicaOfA();
+    const vote = { type: "failoverAuthAck" } as const;
+    for (const id of [b, c]) teller.hear(id, vote, { currentEpoch: 6 });
+    teller.hear(b, { type: "fail", nodeId: a });
+    expect(logs(teller.wait(1100))).toContain("Starting a failover election for epoch 7.");
+    for (const id of [b, c]) teller.hear(id, vote, { currentEpoch: 6 });
+    for (const id of [b, b]) teller.hear(id, vote, { currentEpoch: 7 });
+    expect(teller.core.queries.isPrimary).toBe(false);
+    teller.hear(c, vote, { currentEpoch: 7 });
+    expect(teller.core.queries.isPrimary).toBe(true);
+  });
+
+  test("waits one second longer for each other replica with more data", () => {
+    const teller = replicaOfA();
+    teller.hear(replica, ping("ping"), { replicationOffset: 200 });
+    teller.hear(b, { type: "fail", nodeId: a });
+    const [line] = logs(teller.wait(100));
+    expect(line).toMatch(/ \(rank #1, offset 100\)\.$/);
+    const delay = Number(/\d+/.exec(line ?? "")?.[0]);
+    expect(delay).toBeGreaterThanOrEqual(1500);
+    expect(delay).toBeLessThan(2000);
+  });
+
+  // Otherwise the two nodes replicate each other, and their slots have no owner.
+  test.each(["an election", "TAKEOVER"])(
+    "does not follow the primary that it replaced by %s when an old message of that one arrives late",
+    (how) => {
+      const teller = replicaOfA();
+      if (how === "TAKEOVER") teller.admin({ kind: "failover", mode: "takeover" });
+      else {
+        teller.hear(b, { type: "fail", nodeId: a });
+        teller.wait(1100);
+        const vote = { type: "failoverAuthAck" } as const;
+        for (const id of [b, c]) teller.hear(id, vote, { currentEpoch: 6 });
+      }
+      const slots = slotsOf([100, 199]);
+      teller.hear(a, ping("pong"), { primaryId: me, configEpoch: 6, currentEpoch: 6, slots });
+      teller.hear(a, ping("ping"), { primaryId: "", configEpoch: 6, currentEpoch: 6, slots });
+      expect(teller.core.queries.isPrimary).toBe(true);
+    },
+  );
+
+  // Both would ask at the same moment, and split the votes.
+  test.each([
+    ["0", 0],
+    ["f", 1],
+  ])(
+    "of several with the same data, the one with the smallest ID goes first (%s)",
+    (digit, rank) => {
+      const teller = replicaOfA({}, digit.repeat(40));
+      teller.hear(replica, ping("ping"), { replicationOffset: 100 });
+      teller.hear(b, { type: "fail", nodeId: a });
+      expect(logs(teller.wait(100))[0]).toContain(`(rank #${rank}, offset 100)`);
+    },
+  );
+
+  test("with data that is too old does not start an election, and logs the reason", () => {
+    const teller = replicaOfA({ replicaValidityFactor: 1, replicaPingPeriodMs: 1000 });
+    report(teller, teller.nowMs - 60_000);
+    teller.hear(b, { type: "fail", nodeId: a });
+    const seen = [];
+    for (let i = 0; i < 8; i++) {
+      seen.push(...logs(teller.wait(1000)));
+      for (const id of [b, c, replica]) teller.pong(id);
+    }
+    expect(seen.filter((text) => !text.startsWith("Cluster state"))).toEqual([
+      "Currently unable to failover: Disconnected from master for longer than allowed. " +
+        "Please check the 'cluster-replica-validity-factor' configuration option.",
+    ]);
+  });
+
+  // Before a slot moves, the connected replicas of its new owner have its keys.
+  test.each([
+    [500, "Start of election delayed for"],
+    [
+      1500,
+      "Currently unable to failover: This replica has not received the data of its master yet.",
+    ],
+  ])("whose primary got slots %d ms after the last contact", (silentMs, expected) => {
+    const teller = replicaOfA();
+    const lastContactMs = teller.nowMs - silentMs;
+    const facts = { offset: 100, lastContactMs, linkUp: false, loading: false };
+    teller.handle({ kind: "replication", facts });
+    teller.hear(a, ping("ping"), { slots: slotsOf([100, 250]), configEpoch: 6 });
+    teller.hear(b, { type: "fail", nodeId: a });
+    const seen = [];
+    for (let i = 0; i < 8; i++) {
+      seen.push(...logs(teller.wait(1000)));
+      for (const id of [b, c, replica]) teller.pong(id);
+    }
+    expect(seen.find((text) => !text.startsWith("Cluster state"))).toContain(expected);
+  });
+
+  test("with cluster-replica-no-failover stays a replica, and announces that", () => {
+    const teller = replicaOfA({ replicaNoFailover: true });
+    teller.hear(b, { type: "fail", nodeId: a });
+    expect(logs(teller.wait(3000)).filter((text) => text.includes("election"))).toEqual([]);
+    expect(teller.core.queries.nodes(false)).toContain(" myself,slave,nofailover ");
+  });
+
+  // In the second case (164), the paused primary has sent a PING after its last write.
+  test.each([150, 164])("manual failover: waits for all data of the paused primary (%d)", (end) => {
+    const teller = replicaOfA();
+    expect(kinds(teller.admin({ kind: "failover", mode: "normal" }))).toEqual([
+      "send mfStart",
+      "reply",
+    ]);
+    const paused = { messageFlags: MessageFlag.paused, replicationOffset: 150 };
+    expect(logs(teller.hear(a, ping("ping"), paused))).toEqual([
+      "Received replication offset for paused master manual failover: 150",
+    ]);
+    teller.offset = 149;
+    expect(logs(report(teller, teller.nowMs))).toEqual([]);
+    teller.offset = end;
+    expect(logs(report(teller, teller.nowMs))).toEqual([
+      "All master replication stream processed, manual failover can start.",
+      `Start of election delayed for 0 milliseconds (rank #0, offset ${end}).`,
+      "Starting a failover election for epoch 6.",
+    ]);
+  });
+
+  test.each([
+    [4400, true],
+    [4600, false],
+  ])(
+    "manual failover: takes over only while its primary pauses writes (%d ms)",
+    (afterMs, isPrimary) => {
+      const teller = replicaOfA({ nodeTimeoutMs: 5000 });
+      teller.admin({ kind: "failover", mode: "normal" });
+      teller.hear(a, ping("ping"), { messageFlags: MessageFlag.paused, replicationOffset: 100 });
+      teller.nowMs += afterMs;
+      for (const id of [b, c]) teller.hear(id, { type: "failoverAuthAck" }, { currentEpoch: 6 });
+      expect(teller.core.queries.isPrimary).toBe(isPrimary);
+    },
+  );
+
+  test("whose primary is a replica follows that one's primary", () => {
+    const teller = replicaOfA();
+    const effects = [
+      ...teller.hear(a, ping("ping"), {
+        primaryId: b,
+        slots: slotsOf([200, 16_383]),
+        configEpoch: 3,
+      }),
+      ...teller.hear(b, ping("ping"), { slots: slotsOf([100, 16_383]), configEpoch: 7 }),
+    ];
+    expect(logs(effects)).toContain(
+      `I'm a sub-replica! Reconfiguring myself as a replica of grandmaster ${b}`,
+    );
+    expect(teller.core.queries.primaryId).toBe(b);
+  });
+
+  test("whose primary became a replica without a claim follows that one's primary with the next tick", () => {
+    const teller = replicaOfA();
+    const known = { configEpoch: 3, slots: slotsOf([200, 16_383]) };
+    teller.hear(a, ping("ping"), { primaryId: b, ...known });
+    teller.tick();
+    expect(teller.core.queries.primaryId).toBe(b);
+  });
+});
+
+test("a slot that is being imported follows a failover of its source", () => {
+  const teller = new Teller(threePrimaries()).connect();
+  const owners = (): string => teller.core.queries.nodes(false);
+  teller.admin({ kind: "setSlot", slot: "150", action: ["IMPORTING", a], keysInSlot: 0 });
+  const claim = { primaryId: "", configEpoch: 6, slots: slotsOf([100, 199]) };
+  teller.hear(replica, ping("ping"), claim);
+  expect(owners()).toContain(` 100-149 151-199\n`);
+  expect(owners()).toContain(` connected 0-99 [150-<-${a}]\n`);
+  teller.hear(b, { type: "fail", nodeId: a });
+  teller.hear(replica, ping("ping"), claim);
+  expect(owners()).toContain(` 100-199\n`);
+  expect(owners()).toContain(` connected 0-99 [150-<-${replica}]\n`);
+});
+
+test("a primary that failed before our start is well when it replies, and is not announced as failed", () => {
+  const config = threePrimaries();
+  config.nodes[0] = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
+  config.nodes[1] = record(a, {
+    flags: NodeFlag.primary | NodeFlag.fail,
+    ...{ configEpoch: 2, slots: slotsOf([100, 199]), port: 7001, busPort: 17_001 },
+  });
+  const teller = new Teller(config, { nodeTimeoutMs: 5000 }).connect();
+  const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
+  teller.handle({ kind: "replication", facts });
+  const sent = kinds(teller.wait(1200));
+  expect(sent).toContain("send failoverAuthRequest");
+  expect(sent).not.toContain("send fail");
+  expect(logs(teller.pong(a))).toContain(
+    `Clear FAIL state for node ${a}: is reachable again and nobody is serving its slots after some time.`,
+  );
+});
+
+test("a primary that is reported as failed accepts no writes for a while, if it has a replica", () => {
+  const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 5000 }).connect();
+  for (const id of [a, b]) teller.pong(id);
+  expect(logs(teller.wait(2100))).toContain("Cluster state changed: ok");
+  expect(logs(teller.hear(b, { type: "fail", nodeId: me }))).toEqual([]);
+  teller.hear(replica, ping("ping"), { primaryId: me });
+  expect(logs(teller.hear(b, { type: "fail", nodeId: me }))).toEqual([
+    `Node ${b} reports that this node has failed.`,
+    "Cluster state changed: fail",
+  ]);
+  expect(logs(teller.wait(2000))).toEqual([]);
+  for (const id of [a, b, replica]) teller.pong(id);
+  expect(logs(teller.wait(3000))).toContain("Cluster state changed: ok");
+});
+
+describe("a primary in a manual failover", () => {
+  test("pauses writes, sends its offset, and resumes writes if the failover times out", () => {
+    const teller = new Teller(threePrimaries()).connect();
+    teller.hear(replica, ping("ping"), { primaryId: me });
+    const effects = teller.hear(replica, { type: "mfStart" }, { primaryId: me });
+    expect(kinds(effects)).toEqual(["pauseWrites", "send ping"]);
+    expect(logs(effects)).toEqual([`Manual failover requested by replica ${replica}.`]);
+    const sent = effects.find((effect) => effect.kind === "send");
+    expect(sent?.message.messageFlags).toBe(MessageFlag.paused | MessageFlag.extensions);
+    const later = teller.wait(5200);
+    expect(logs(later)).toContain("Manual failover timed out.");
+    expect(kinds(later)).toContain("resumeWrites");
+  });
+
+  test("lets only the first of two replicas take over", () => {
+    const teller = new Teller(threePrimaries()).connect();
+    const ours = { primaryId: me };
+    teller.hear(replica, { type: "mfStart" }, ours);
+    expect(kinds(teller.hear(rival, { type: "mfStart" }, ours))).not.toContain("pauseWrites");
+    const flagsFor = (id: string) =>
+      teller.hear(id, ping("ping"), ours).find((it) => it.kind === "send")?.message.messageFlags;
+    expect(flagsFor(rival)).toBe(MessageFlag.extensions);
+    expect(flagsFor(replica)).toBe(MessageFlag.extensions | MessageFlag.paused);
+  });
+
+  test("accepts the request of a replica that has not announced its role yet", () => {
+    const teller = new Teller(threePrimaries()).connect();
+    const effects = teller.hear(replica, { type: "mfStart" }, { primaryId: me });
+    expect(kinds(effects)).toContain("pauseWrites");
+  });
+
+  test("accepts the request only from its own replicas", () => {
+    const teller = new Teller(threePrimaries()).connect();
+    teller.hear(replica, ping("ping"));
+    expect(kinds(teller.hear(replica, { type: "mfStart" }))).toEqual([]);
+  });
+});

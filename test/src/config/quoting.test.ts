@@ -1,0 +1,33 @@
+import { expect, test } from "bun:test";
+import { Prng } from "../../../src/base/prng.ts";
+import { quote, splitArguments } from "../../../src/config/quoting.ts";
+
+test("words end at whitespace; quoted ones may contain whitespace, escapes and any byte", () => {
+  expect(splitArguments("")).toEqual([]);
+  expect(splitArguments("  a \t b\v")).toEqual(["a", "b\v"]);
+  expect(splitArguments("set \"k y\" 'v \\' w'")).toEqual(["set", "k y", "v ' w"]);
+  expect(splitArguments('"\\x41\\xfF\\x4g\\n\\r\\t\\b\\a\\q\\"\\\\"')).toEqual([
+    'A\xffx4g\n\r\t\b\x07q"\\',
+  ]);
+  expect(splitArguments('a"b c"')).toEqual(["ab c"]);
+  expect(splitArguments("\"\" ''")).toEqual(["", ""]);
+  expect(splitArguments("a\0b c")).toEqual(["a"]);
+});
+
+test("unbalanced quotes and text directly after a closing quote are errors", () => {
+  for (const line of ['"a', "'a", '"a"b', "'a'b", '"a\\', '"a\\"', '"', "x '"]) {
+    expect([line, splitArguments(line)]).toEqual([line, undefined]);
+  }
+});
+
+test("quoted text is split back into the same text", () => {
+  const seed = 20250131;
+  const prng = new Prng(seed);
+  for (let round = 0; round < 500; round++) {
+    let text = "";
+    for (let length = prng.below(20); length > 0; length--) {
+      text += String.fromCharCode(prng.below(256));
+    }
+    expect([seed, splitArguments(`x ${quote(text)} y`)]).toEqual([seed, ["x", text, "y"]]);
+  }
+});

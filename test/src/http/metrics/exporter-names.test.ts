@@ -1,0 +1,75 @@
+/** Compares `/metrics` with what redis_exporter makes of the same server. */
+import { afterEach, expect, test } from "bun:test";
+import { freePort } from "../../../support/ports.ts";
+import { until } from "../../../support/server.ts";
+import { HttpNode, parseMetrics } from "../support.ts";
+
+afterEach(() => HttpNode.stopAll());
+
+/** Debian has a package of this name. */
+const exporter = Bun.which("prometheus-redis-exporter") ?? "";
+const aboutExporter = /redis_(exporter_|target_|last_key_groups)/;
+/** Values that change with time, or by the exporter's own connection and commands. */
+const changing =
+  /cmd="(client|config|info|latency|slowlog|cluster|replconf|ping)|_(cpu|allocator|mem|memory_used|net|client_recent)_|processed|connected_clients|(uptime_in|start_time|lag|ttl|io)_seconds/;
+
+/** Returns the exporter's types and series that we lack, or have with another value. */
+async function differences(node: HttpNode, exporterPort: number): Promise<string[]> {
+  const response = await fetch(
+    `http://127.0.0.1:${exporterPort}/scrape?target=127.0.0.1:${node.port}`,
+  );
+  const [theirs, ours] = [await response.text(), await node.page()];
+  expect(theirs).toContain("\nredis_up 1\n");
+  const values = parseMetrics(ours);
+  const types = theirs
+    .split("\n")
+    .filter((line) => line.startsWith("# TYPE") && !ours.includes(line));
+  const series = Object.entries(parseMetrics(theirs))
+    .filter(([name, value]) => (changing.test(name) ? !(name in values) : values[name] !== value))
+    .map(([name, value]) => `${name} ${value}, not ${values[name]}`);
+  return [...types, ...series].filter((line) => !aboutExporter.test(line));
+}
+
+test.skipIf(exporter === "")(
+  "names, types, labels and values are those of redis_exporter",
+  async () => {
+    const primary = await HttpNode.start(
+      "--appendonly",
+      "yes",
+      "--repl-diskless-sync-delay",
+      "0",
+      "--enable-debug-command",
+      "yes",
+    );
+    const replica = await HttpNode.start("--replicaof", "127.0.0.1", String(primary.port));
+    const member = await HttpNode.start("--cluster-enabled", "yes");
+    await replica.untilReadiness("200 ok\n");
+    await primary.set("latency-monitor-threshold", 10, "maxmemory", "100mb");
+    await primary.client.pipeline([
+      ["SET", "a", "b", "EX", 999],
+      ["INCR", "a"],
+      ["GET"],
+      ["GET", "c"],
+      ["DEBUG", "SLEEP", 0.02],
+    ]);
+    await primary.set("latency-monitor-threshold", 0);
+    const port = freePort();
+    const options = [
+      "-web.listen-address",
+      `127.0.0.1:${port}`,
+      "-redis-only-metrics",
+      "-include-system-metrics",
+    ];
+    await using _exporter = Bun.spawn([exporter, ...options], { stderr: "ignore" });
+    for (const node of [primary, replica, member]) {
+      await node.set("slowlog-log-slower-than", -1);
+      let found: string[] = [];
+      // It is repeated because offsets may move between the two requests.
+      const isEqual = async (): Promise<boolean> => {
+        found = await differences(node, port).catch((reason) => [String(reason)]);
+        return found.length === 0;
+      };
+      await until(isEqual, 20_000, () => `equal metrics:\n${found.join("\n")}`);
+    }
+  },
+);

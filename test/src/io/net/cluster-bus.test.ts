@@ -1,0 +1,46 @@
+/** Tests when bus messages are sent: after the replies of the same turn, and before their link is closed. */
+import { expect, test } from "bun:test";
+import { HEADER_BYTES } from "../../../../src/cluster/bus/layout.ts";
+import { TcpClusterBus } from "../../../../src/io/net/cluster-bus.ts";
+import type { BusEvents } from "../../../../src/node/cluster/ports.ts";
+import { plainMessage } from "../../../support/cluster/messages.ts";
+
+const nothing = (): void => undefined;
+
+test("messages are sent at the end of the turn, or before their link is closed", async () => {
+  const turnEnd: (() => void)[] = [];
+  const bus = new TcpClusterBus({ soon: (action) => turnEnd.push(action) });
+  const opened = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<void>();
+  const received: Uint8Array[] = [];
+  const events: BusEvents = {
+    onLinkOpened: () => opened.resolve(),
+    onInboundOpened: nothing,
+    onLinkClosed: nothing,
+    onMessages: nothing,
+    onBadMessage: nothing,
+    onSendBufferExceeded: nothing,
+    sendBufferLimit: () => 0,
+  };
+  const peer = Bun.listen({
+    hostname: "127.0.0.1",
+    port: 0,
+    socket: {
+      data: (_socket, bytes) => void received.push(bytes.slice()),
+      close: () => ended.resolve(),
+    },
+  });
+  expect(bus.listen(["127.0.0.1"], 0, events)).toBeUndefined();
+  bus.open(1, "127.0.0.1", peer.port);
+  await opened.promise;
+  bus.send(1, plainMessage({ type: "mfStart" }));
+  bus.send(1, plainMessage({ type: "mfStart" }));
+  expect(turnEnd).toHaveLength(1);
+  turnEnd[0]?.();
+  bus.send(1, plainMessage({ type: "mfStart" }));
+  bus.closeLink(1);
+  await ended.promise;
+  expect(Buffer.concat(received)).toHaveLength(3 * HEADER_BYTES);
+  bus.close();
+  peer.stop(true);
+});

@@ -1,0 +1,88 @@
+/** Reading the limits of cgroups and of `ulimit` from the files that Linux has for them. */
+import { expect, test } from "bun:test";
+import { addressLimit, machineMemory } from "../../../../src/io/process/machine-memory.ts";
+
+const total = 8000;
+const log = { warning: () => {} };
+const v2 = "30 24 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n";
+const v1 = (root: string): string =>
+  `37 36 0:33 ${root} /sys/fs/cgroup/cpu rw - cgroup cgroup rw,cpu\n` +
+  `40 36 0:36 ${root} /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory\n`;
+
+/** Name, /proc/self/cgroup, mountinfo, files below /sys/fs/cgroup, and the limit. */
+const cases: [string, string, string, Record<string, string>, number][] = [
+  ["no cgroups", "", "", {}, total],
+  ["v2 without a limit", "0::/a\n", v2, { "a/memory.max": "max\n" }, total],
+  ["v2 above the machine's memory", "0::/a\n", v2, { "a/memory.max": "9000\n" }, total],
+  ["v2 in a container", "0::/\n", v2, { "memory.max": "512\n" }, 512],
+  ["v2 with MemoryHigh", "0::/a\n", v2, { "a/memory.max": "512\n", "a/memory.high": "400\n" }, 400],
+  [
+    "v2 with a lower limit in a parent",
+    "0::/a.slice/b.slice/c:d.service\n",
+    v2,
+    { "a.slice/b.slice/c:d.service/memory.max": "900\n", "a.slice/memory.max": "700\n" },
+    700,
+  ],
+  ["v2 outside of the namespace", "0::/../a\n", v2, { "memory.max": "512\n" }, total],
+  [
+    "v2 mounted at a path with a blank",
+    "0::/a\n",
+    v2.replace("/sys/fs/cgroup", "/sys/fs/cgroup/x\\040y"),
+    { "x y/a/memory.max": "512\n" },
+    512,
+  ],
+  [
+    "v1 beside v2, with a limit in a parent",
+    "4:memory:/a/b\n1:cpu:/\n0::/\n",
+    v2 + v1("/"),
+    {
+      "memory/a/b/memory.limit_in_bytes": "9223372036854771712\n",
+      "memory/a/memory.limit_in_bytes": "600\n",
+    },
+    600,
+  ],
+  [
+    "v1 in a container, whose mount begins at its own cgroup",
+    "4:cpu,memory:/docker/f00\n",
+    v1("/docker/f00"),
+    { "memory/memory.limit_in_bytes": "512\n" },
+    512,
+  ],
+  [
+    "v1 in a container, with a limit in a parent that it cannot see",
+    "4:memory:/pod/f00\n",
+    v1("/pod/f00"),
+    {
+      "memory/memory.stat": "cache 4\nhierarchical_memory_limit 300\nhierarchical_memsw_limit 9\n",
+    },
+    300,
+  ],
+  [
+    "v1 with the mount of another cgroup",
+    "4:memory:/docker/f00d\n",
+    v1("/docker/f00"),
+    { "memory/memory.limit_in_bytes": "512\n" },
+    total,
+  ],
+];
+
+test.each(cases)("%s", (_, cgroup, mountinfo, limits, bytes) => {
+  const proc: Record<string, string> = { cgroup, mountinfo };
+  const read = (path: string): string =>
+    proc[path.replace("/proc/self/", "")] ?? limits[path.replace("/sys/fs/cgroup/", "")] ?? "";
+  const source = bytes === total ? "machine" : "cgroup";
+  expect(machineMemory(log, read, total)).toMatchObject({ source, bytes });
+});
+
+test("the lower soft limit of ulimit -d and -v counts", () => {
+  const limitOf = (data: string, all: string) =>
+    addressLimit(
+      () =>
+        `Max data size             ${data}            9999            bytes\n` +
+        "Max stack size            8              unlimited            bytes\n" +
+        `Max address space         ${all}            unlimited            bytes\n`,
+    );
+  expect(limitOf("unlimited", "unlimited")).toBeUndefined();
+  expect(limitOf("500", "600")).toMatchObject({ source: "ulimit-d", bytes: 500 });
+  expect(limitOf("unlimited", "600")).toMatchObject({ source: "ulimit-v", bytes: 600 });
+});

@@ -1,0 +1,49 @@
+/** Tests how a cluster node tells restored data files from its own. */
+import { expect, test } from "bun:test";
+import { fileVariable } from "../../../../src/cluster/file/nodes-conf.ts";
+import { StartFiles } from "../../../../src/node/cluster/start-files.ts";
+import type { DataKind, DataPrint } from "../../../../src/node/persistence/data-files.ts";
+
+const own = (digest: string): DataPrint => ({ digest, modifiedMs: 1000 });
+const copied = (digest: string): DataPrint => ({ digest, modifiedMs: 1001 });
+
+function startFiles(disk: Partial<Record<DataKind, DataPrint>>, record = "aa,bb,1000"): StartFiles {
+  const node = { configuration: { get: () => true }, log: { warning: () => undefined } };
+  const files = { describe: (kind: DataKind) => disk[kind] };
+  return new StartFiles(
+    node as never,
+    files as never,
+    fileVariable("stoppedwith", record) as never,
+  );
+}
+
+test.each([
+  ["the same files", { rdb: own("aa"), aof: own("bb") }, undefined],
+  ["no files", {}, undefined],
+  ["a lost append-only file", { rdb: own("aa") }, undefined],
+  [
+    "a touched RDB file beside the append-only file",
+    { rdb: copied("aa"), aof: own("bb") },
+    undefined,
+  ],
+  ["an equal RDB file that was written again", { rdb: copied("aa") }, "rdb"],
+  [
+    "an equal append-only file that was written again",
+    { rdb: own("aa"), aof: copied("bb") },
+    "aof",
+  ],
+  ["another RDB file with an old time", { rdb: own("cc"), aof: copied("bb") }, "rdb"],
+  ["two other files", { rdb: own("cc"), aof: own("dd") }, "aof"],
+] as const)("a start with %s", (_, disk, restored) => {
+  expect(startFiles(disk).inspect()).toBe(restored);
+});
+
+test("a damaged record counts as none", () => {
+  expect(startFiles({ rdb: copied("cc") }, "aa,bb").inspect()).toBeUndefined();
+});
+
+test("a stop during the load keeps the record of the stop before", () => {
+  const files = startFiles({ rdb: copied("cc") });
+  files.onStopped();
+  expect(files.records.stoppedWith).toEqual({ rdb: "aa", aof: "bb", timeMs: 1000 });
+});

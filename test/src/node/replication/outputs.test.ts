@@ -1,0 +1,33 @@
+/** What is kept in memory for replicas that do not read. */
+import { expect, test } from "bun:test";
+import type { Client } from "../../../../src/node/clients/client.ts";
+import type { Node } from "../../../../src/node/node.ts";
+import { ReplicaOutputs } from "../../../../src/node/replication/outputs.ts";
+
+test("a thousand replicas that do not read their snapshot hold less than 100 MB", () => {
+  const node = {
+    execution: { flushOutput: () => undefined },
+    engine: { setClientFlag: () => undefined },
+  } as unknown as Node;
+  const ignore = (): undefined => undefined;
+  const modules = { dispatch: ignore, onWritable: ignore };
+  const outputs = new ReplicaOutputs(
+    node,
+    modules as unknown as ConstructorParameters<typeof ReplicaOutputs>[1],
+  );
+  const ids = Array.from({ length: 1000 }, (_, id) => id);
+  for (const id of ids) {
+    const link = {
+      pendingBytes: 0,
+      send(_bytes: Uint8Array, _from: number, length: number) {
+        this.pendingBytes += length;
+      },
+    };
+    outputs.attach({ id, link } as unknown as Client);
+  }
+  const sink = outputs.streamSink(1, ids);
+  const step = new Uint8Array(64 * 1024);
+  while (sink.ready) sink.write(step);
+  expect(outputs.heldBytes).toBeGreaterThan(0);
+  expect(outputs.heldBytes).toBeLessThan(100_000_000);
+});

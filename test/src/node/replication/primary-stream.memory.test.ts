@@ -1,0 +1,47 @@
+/** Tests the end of a primary's stream when the replica has no memory for a command's input. */
+import { beforeAll, expect, test } from "bun:test";
+import {
+  type PrimarySocket,
+  PrimaryStream,
+} from "../../../../src/node/replication/primary-stream.ts";
+import { bareNode } from "../../../support/bare-node.ts";
+import { encode, startEngines } from "../../../support/engine/harness.ts";
+import { entry, loadBuilds } from "../../../support/engine/unit-module.ts";
+
+const ignore = (): void => undefined;
+const socket: PrimarySocket = {
+  remoteAddress: "10.0.0.1:6379",
+  localAddress: "10.0.0.2:50000",
+  fileDescriptor: -1,
+  unsentBytes: 0,
+  write: ignore,
+  pauseReading: ignore,
+  resumeReading: ignore,
+  close: ignore,
+};
+
+beforeAll(async () => {
+  await loadBuilds();
+}, 120_000);
+
+test("it ends as damaged, because a partial resync would bring the same command again", async () => {
+  for (const { build, engine } of await startEngines()) {
+    const events: string[] = [];
+    const stream = new PrimaryStream(bareNode(engine), {
+      onApplied: ignore,
+      onKilled: () => events.push("killed"),
+      onBroken: () => events.push("broken"),
+      onError: (text) => events.push(text),
+      onIdle: ignore,
+    });
+    expect(stream.begin(socket)).toBe(true);
+    entry(build, "limitMemory")(2048);
+    const value = "v".repeat(3_000_000);
+    for (let index = 0; events.length === 0; index++) {
+      expect(index).toBeLessThan(60);
+      stream.execute(encode(["SET", `k${index}`, value]), true);
+      while (events.length === 0 && stream.hasWaitingInput) await Bun.sleep(0);
+    }
+    expect(events).toEqual(["broken"]);
+  }
+});

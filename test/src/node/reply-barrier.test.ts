@@ -1,0 +1,73 @@
+import { expect, test } from "bun:test";
+import type { Client } from "../../../src/node/clients/client.ts";
+import { ReplyBarrier } from "../../../src/node/reply-barrier.ts";
+
+/** A barrier over a log whose disk may be full. Returns what happened, in order. */
+function setUp() {
+  const events: string[] = [];
+  const engine = { journalLength: 0 };
+  const clock = { nowMs: 0, monotonicMs: (): number => clock.nowMs };
+  const log = {
+    isDirty: false,
+    hasFailed: false,
+    isFull: false,
+    syncNow() {
+      events.push("sync");
+      clock.nowMs += 2;
+      this.hasFailed = this.isFull;
+      this.isDirty = this.isFull;
+      return !this.isFull;
+    },
+  };
+  const barrier = new ReplyBarrier({
+    engine,
+    modules: { clock },
+    takeJournal: () => {
+      engine.journalLength = 0;
+      log.isDirty = true;
+    },
+    drop: (client) => events.push(`drop ${client.id}`),
+  });
+  barrier.isActive = true;
+  barrier.log = log;
+  const client = (id: number) => ({ id, link: {} }) as unknown as Client;
+  return { barrier, engine, log, events, client, clock };
+}
+
+test("replies wait for a sync also if a command had emptied the journal before", () => {
+  const { barrier, engine, events } = setUp();
+  engine.journalLength = 10;
+  barrier.pass();
+  expect(events).toEqual(["sync"]);
+  barrier.pass();
+  expect(events).toEqual(["sync"]);
+});
+
+test("when the disk is full, only clients that have written are dropped, and reads do not wait", () => {
+  const { barrier, log, events, client } = setUp();
+  log.isFull = true;
+  log.isDirty = true;
+  barrier.noteWriter(client(1));
+  barrier.pass();
+  expect(events).toEqual(["sync", "drop 1"]);
+  barrier.pass();
+  expect(events).toEqual(["sync", "drop 1"]);
+});
+
+test("a sync waits for the writers of the last one, if they were many, and not longer than that took", () => {
+  const { barrier, engine, client, clock } = setUp();
+  const clients = [1, 2, 3, 4].map(client);
+  const expectsAfter = (count: number): boolean => {
+    for (const each of clients.slice(0, count)) barrier.noteWriter(each);
+    engine.journalLength = count;
+    return barrier.expectsWriters;
+  };
+  expect(expectsAfter(4)).toBe(false);
+  barrier.pass();
+  expect([0, 1, 3, 4].map(expectsAfter)).toEqual([false, true, true, false]);
+  barrier.pass();
+  clock.nowMs += 2;
+  expect(expectsAfter(3)).toBe(false);
+  barrier.pass();
+  expect(expectsAfter(1)).toBe(false);
+});

@@ -1,0 +1,38 @@
+import { expect, test } from "bun:test";
+import { latin1, latin1Text } from "../../../src/base/bytes.ts";
+import { AofMarks, reachedPoint } from "../../../src/persistence/aof-marks.ts";
+
+const replid = "a".repeat(40);
+
+/** Returns a file with these writes, each given with the stream's offset before it. */
+function written(...writes: (readonly [offset: number, text: string])[]): string {
+  const marks = new AofMarks();
+  let file = "";
+  for (const [offset, text] of writes) {
+    file += latin1Text(marks.at(file.length, replid, offset, true) ?? new Uint8Array()) + text;
+  }
+  return file;
+}
+
+function offsetOf(file: string): number | undefined {
+  const read = (at: number, max: number) => latin1(file.slice(at, at + max));
+  return reachedPoint({ length: file.length, read })?.offset;
+}
+
+test("a mark is written only when the stream has grown by other bytes than the file", () => {
+  const file = written([100, "abc"], [103, "de"], [119, "f"], [120, "gh"]);
+  expect(file).toBe(`#REPL:${replid}:100:0\r\nabcde#REPL:${replid}:119:59\r\nfgh`);
+  expect(offsetOf(file)).toBe(122);
+  expect(offsetOf(file.slice(0, 57))).toBe(103);
+});
+
+test("a value that contains another file's mark is no mark", () => {
+  const other = written([9000, ""]);
+  expect(offsetOf(written([100, other]))).toBe(100 + other.length);
+  expect(offsetOf(`x${other}`)).toBeUndefined();
+});
+
+test.each([-60, -30, 0, 30])("a mark is found 2 MiB + %d bytes before the end", (more) => {
+  const length = 2 * 1024 * 1024 + more;
+  expect(offsetOf(written([7, "x".repeat(length)]))).toBe(7 + length);
+});

@@ -1,0 +1,403 @@
+/**
+ * Clusters for tests: nodes of the built executable, of `redis-server`, or of both, on 127.0.0.1 with a short node
+ * timeout. Waits poll until a deadline. Nodes are ended by process id, and their directories are removed.
+ */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buildExecutable } from "../../../build/executable.ts";
+import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster-nodes.ts";
+import { freePorts } from "../ports.ts";
+import { type Argument, type Reply, ReplyError, RespClient } from "../resp-client.ts";
+import { startServer, type TestServer, until } from "../server.ts";
+
+export type NodeKind = "atoll" | "redis";
+
+/** Default node timeout. */
+export const NODE_TIMEOUT_MS = 1000;
+
+const SLOT_COUNT = 16_384;
+/** A stopped node must not block the test that sends it a command. */
+const CALL_TIMEOUT_MS = 5000;
+
+/** Makes tests use the built executable, and builds it if a source is newer. */
+export async function useExecutable(): Promise<string> {
+  process.env["ATOLL_BINARY"] ??= await buildExecutable();
+  return process.env["ATOLL_BINARY"];
+}
+
+/** Where a node runs. */
+export interface Place {
+  readonly host: string;
+  /** If given, the port is a TLS port, and the test connects with these options. */
+  readonly tls?: Bun.TLSOptions;
+  /** See `ServerOptions`. */
+  readonly wrapper?: readonly string[];
+  readonly preload?: string;
+}
+
+const here: Place = { host: "127.0.0.1" };
+
+/** One node. Its process may end and start again, with the same directory and arguments. */
+export class ClusterMember {
+  private server: TestServer | undefined;
+  private client: RespClient | undefined;
+  private earlierLogs = "";
+  /** CLUSTER MYID, set once the node was asked. */
+  id = "";
+
+  constructor(
+    readonly kind: NodeKind,
+    /** May be changed while the process does not run. */
+    public port: number,
+    readonly directory: string,
+    readonly args: readonly string[],
+    readonly place: Place = here,
+  ) {}
+
+  get host(): string {
+    return this.place.host;
+  }
+
+  get address(): string {
+    return `${this.host}:${this.port}`;
+  }
+
+  get log(): string {
+    return this.server?.log ?? "";
+  }
+
+  /** The logs of all processes that this node has had. */
+  get history(): string {
+    return this.earlierLogs + this.log;
+  }
+
+  get pid(): number {
+    return this.running.pid;
+  }
+
+  get isRunning(): boolean {
+    const child = this.server?.process;
+    return child !== undefined && child.exitCode === null && child.signalCode === null;
+  }
+
+  /** The node's server process, which may have ended. */
+  get running(): TestServer {
+    if (this.server === undefined) throw new Error(`node ${this.port} was never started`);
+    return this.server;
+  }
+
+  async start(): Promise<void> {
+    const { port, host, directory, args, kind } = this;
+    this.dropConnection();
+    this.earlierLogs = this.history;
+    this.server = await startServer({
+      port,
+      directory,
+      args,
+      address: { host, port, tls: this.place.tls },
+      wrapper: this.place.wrapper ?? [],
+      preload: this.place.preload,
+      cluster: true,
+      real: kind === "redis",
+    });
+    if (this.id === "") this.id = String(await this.call("CLUSTER", "MYID"));
+  }
+
+  /** Sends a command over a connection that is kept. Connects again after a failure. */
+  async call(...args: Argument[]): Promise<Reply> {
+    const { host, port } = this;
+    if (this.client?.closed !== false)
+      this.client = await RespClient.connect({ host, port, tls: this.place.tls });
+    const { client } = this;
+    try {
+      return await within(
+        client.call(...args),
+        CALL_TIMEOUT_MS,
+        `${args.join(" ")} at ${this.port}`,
+      );
+    } catch (reason) {
+      client.close();
+      this.client = undefined;
+      throw reason;
+    }
+  }
+
+  /** Does the same as `call`, but throws on an error reply. */
+  async must(...args: Argument[]): Promise<Reply> {
+    const reply = await this.call(...args);
+    if (reply instanceof ReplyError) {
+      throw new Error(`${args.join(" ")} at ${this.port}: ${reply.message}`);
+    }
+    return reply;
+  }
+
+  /** Sends a command that has no reply because it ends the process or the connection. */
+  async callWithoutReply(...args: Argument[]): Promise<void> {
+    await this.call(...args).catch(() => null);
+  }
+
+  /** Returns the `field:value` lines of CLUSTER INFO or of a section of INFO. */
+  async fields(section: "cluster" | "replication" | "server" | "clients" | "memory" | "stats") {
+    const text = await (section === "cluster"
+      ? this.must("CLUSTER", "INFO")
+      : this.must("INFO", section));
+    const lines = String(text).split("\r\n");
+    return new Map(lines.map((line) => line.split(":", 2) as [string, string]));
+  }
+
+  async clusterNodes(): Promise<NodeLine[]> {
+    return parseClusterNodes(String(await this.must("CLUSTER", "NODES")));
+  }
+
+  /** Returns this node's line about another one in CLUSTER NODES; undefined if it does not know that ID. */
+  async viewOf(other: ClusterMember): Promise<NodeLine | undefined> {
+    return (await this.clusterNodes()).find((node) => node.id === other.id);
+  }
+
+  get nodesConf(): string {
+    return readFileSync(join(this.directory, "nodes.conf"), "latin1");
+  }
+
+  /** Ends the process by SIGKILL, without an orderly shutdown, and waits for its end. */
+  async kill(): Promise<void> {
+    this.dropConnection();
+    if (this.isRunning) await this.running.signal("SIGKILL");
+  }
+
+  /** Waits until the process has ended for another reason. */
+  async untilEnded(timeoutMs = 10_000): Promise<void> {
+    this.dropConnection();
+    await within(this.running.process.exited, timeoutMs, `the end of ${this.port}`);
+  }
+
+  pause(): void {
+    this.running.process.kill("SIGSTOP");
+  }
+
+  resume(): void {
+    this.running.process.kill("SIGCONT");
+  }
+
+  private dropConnection(): void {
+    this.client?.close();
+    this.client = undefined;
+  }
+}
+
+export interface TestClusterOptions {
+  readonly kinds: readonly NodeKind[];
+  /** Arguments for every node, after the defaults. */
+  readonly args?: readonly string[];
+  /** More arguments for some nodes, by index. */
+  readonly ownArgs?: Readonly<Record<number, readonly string[]>>;
+  readonly nodeTimeoutMs?: number;
+  /** One for each node; by default 127.0.0.1. */
+  readonly places?: readonly Place[];
+}
+
+export class TestCluster {
+  private constructor(
+    readonly members: readonly ClusterMember[],
+    readonly nodeTimeoutMs: number,
+    private readonly directory: string,
+  ) {}
+
+  /** Starts nodes that do not know each other yet. */
+  static async start(options: TestClusterOptions): Promise<TestCluster> {
+    await useExecutable();
+    const { kinds, args = [], ownArgs, nodeTimeoutMs = NODE_TIMEOUT_MS, places } = options;
+    const directory = mkdtempSync(join(tmpdir(), "atoll-cluster-"));
+    const first = freePorts(kinds.length);
+    const members = kinds.map((kind, index) => {
+      const own = mkdtempSync(join(directory, `${index}-`));
+      const place = places?.[index] ?? here;
+      const all = [
+        ...["--bind", place.host, "--cluster-node-timeout", String(nodeTimeoutMs)],
+        ...["--repl-diskless-sync-delay", "0", "--save", ""],
+        ...args,
+        ...(ownArgs?.[index] ?? []),
+      ];
+      return new ClusterMember(kind, first + index, own, all, place);
+    });
+    const cluster = new TestCluster(members, nodeTimeoutMs, directory);
+    try {
+      await Promise.all(members.map((member) => member.start()));
+    } catch (reason) {
+      await cluster.stop();
+      throw reason;
+    }
+    return cluster;
+  }
+
+  /**
+   * Forms a cluster: the first `primaries` members share the slots, and each later one replicates the primary that
+   * `replicaOf` returns (by default in turns; null: none). Returns when all nodes agree and all replicas are in sync.
+   */
+  async form(primaries: number, replicaOf?: (index: number) => number | null): Promise<void> {
+    const { members } = this;
+    for (const [index, member] of members.entries()) {
+      await member.must("CLUSTER", "SET-CONFIG-EPOCH", index + 1);
+      if (index >= primaries) continue;
+      const [start, end] = slotShare(index, primaries);
+      await member.must("CLUSTER", "ADDSLOTSRANGE", start, end);
+    }
+    for (const member of members.slice(1)) {
+      await this.member(0).must("CLUSTER", "MEET", member.host, member.port);
+    }
+    await this.untilAllKnow(members.length);
+    for (let index = primaries; index < members.length; index++) {
+      const target = replicaOf === undefined ? (index - primaries) % primaries : replicaOf(index);
+      if (target === null) continue;
+      await this.member(index).must("CLUSTER", "REPLICATE", this.member(target).id);
+    }
+    await this.untilOk();
+  }
+
+  member(index: number): ClusterMember {
+    const member = this.members[index];
+    if (member === undefined) throw new Error(`no member ${index}`);
+    return member;
+  }
+
+  get runningMembers(): ClusterMember[] {
+    return this.members.filter((member) => member.isRunning);
+  }
+
+  /**
+   * Waits until every running node knows `count` nodes, and has a link to each that runs. Redis drops the votes and
+   * published messages for a node that it has only heard of.
+   */
+  async untilAllKnow(count: number): Promise<void> {
+    await this.untilAll(`${count} known nodes`, async (member) => {
+      const nodes = await member.clusterNodes();
+      const isPending = ({ id, flags, isConnected }: NodeLine): boolean =>
+        flags.includes("handshake") ||
+        (!isConnected && this.runningMembers.some((other) => other.id === id));
+      return nodes.length === count && !nodes.some(isPending);
+    });
+  }
+
+  /**
+   * Waits until every running node reports `cluster_state:ok`, all agree on the owners of slots, and every running
+   * replica is in sync.
+   */
+  async untilOk(timeoutMs = 20_000): Promise<void> {
+    await this.untilAll(
+      "cluster_state:ok",
+      async (member) => (await member.fields("cluster")).get("cluster_state") === "ok",
+      timeoutMs,
+    );
+    await this.untilAgreed(timeoutMs);
+    await this.untilInSync(timeoutMs);
+  }
+
+  /** Waits until all running nodes report the same primaries, replicas and slots. */
+  async untilAgreed(timeoutMs = 20_000): Promise<void> {
+    let views: string[] = [];
+    await until(
+      async () => {
+        // A node that is loading its data shows nothing yet.
+        const view = (member: ClusterMember): Promise<string> =>
+          layoutSeenBy(member).catch((reason) => `${member.port}: ${reason}`);
+        views = await Promise.all(this.runningMembers.map(view));
+        return new Set(views).size === 1;
+      },
+      timeoutMs,
+      () => `agreement; the views:\n${[...new Set(views)].join("\n--\n")}`,
+    );
+  }
+
+  /** Waits until the link of each running replica is up, if its primary is running. */
+  async untilInSync(timeoutMs = 20_000): Promise<void> {
+    await this.untilAll(
+      "replicas in sync",
+      async (member) => {
+        const fields = await member.fields("replication");
+        return fields.get("role") === "master" || fields.get("master_link_status") === "up";
+      },
+      timeoutMs,
+    );
+  }
+
+  async untilAll(
+    what: string,
+    holds: (member: ClusterMember) => Promise<boolean>,
+    timeoutMs = 20_000,
+  ): Promise<void> {
+    for (const member of this.runningMembers) {
+      let last: unknown;
+      await until(
+        () =>
+          holds(member).catch((reason) => {
+            last = reason;
+            return false;
+          }),
+        timeoutMs,
+        () => `${what} at ${member.port} (${last ?? ""}); its log:\n${member.log}`,
+      );
+    }
+  }
+
+  /**
+   * Sends a command like a cluster client: starts at any running node, follows MOVED and ASK, and waits while the
+   * cluster is down.
+   */
+  async callCluster(...args: Argument[]): Promise<Reply> {
+    let target = this.runningMembers[0] as ClusterMember;
+    let asking = false;
+    const deadline = Date.now() + CALL_TIMEOUT_MS;
+    for (let hop = 0; hop < 8; hop++) {
+      if (asking) await target.must("ASKING");
+      const reply = await target.call(...args);
+      if (!(reply instanceof ReplyError)) return reply;
+      if (/^(CLUSTERDOWN|TRYAGAIN) /.test(reply.message) && Date.now() < deadline) {
+        await Bun.sleep(20);
+        hop = -1;
+        continue;
+      }
+      const redirect = /^(MOVED|ASK) \d+ .*:(\d+)$/.exec(reply.message);
+      if (redirect === null) throw new Error(`${args.join(" ")}: ${reply.message}`);
+      asking = redirect[1] === "ASK";
+      const port = Number(redirect[2]);
+      target = this.members.find((member) => member.port === port) ?? target;
+    }
+    throw new Error(`redirected in circles: ${args.join(" ")}`);
+  }
+
+  /** Ends all nodes by process id, including stopped ones, and removes their files. */
+  async stop(): Promise<void> {
+    for (const member of this.members) if (member.isRunning) member.resume();
+    await Promise.all(this.members.map((member) => member.kill()));
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}
+
+/** Returns the first and last slot of part `index` when all slots are divided into `parts` equal parts. */
+export function slotShare(index: number, parts: number): readonly [start: number, end: number] {
+  const border = (part: number): number => Math.round((part * SLOT_COUNT) / parts);
+  return [border(index), border(index + 1) - 1];
+}
+
+/** Returns roles, slots and primaries as a sorted text, which is the same for all nodes once they agree. */
+async function layoutSeenBy(member: ClusterMember): Promise<string> {
+  const nodes = await member.clusterNodes();
+  const lines = nodes.map(({ id, flags, primaryId, slots }) => {
+    const role = flags.filter((flag) => flag !== "myself").join(",");
+    return `${id.slice(0, 8)} ${role} ${primaryId?.slice(0, 8)} ${JSON.stringify(slots)}`;
+  });
+  return lines.sort().join("\n");
+}
+
+/** Rejects if `promise` takes longer than `timeoutMs`. */
+export async function within<T>(promise: Promise<T>, timeoutMs: number, what: string): Promise<T> {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`${what}: nothing in ${timeoutMs} ms`)), timeoutMs);
+  });
+  try {
+    return await Promise.race([promise, late]);
+  } finally {
+    clearTimeout(timer);
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Loads the two test builds of the engine, for tests that call its functions directly. Builds them first if a source
+ * file is newer. Every call returns new instances.
+ */
+import { readFile } from "node:fs/promises";
+import { buildStale, modulePath } from "../../../build/wasm.ts";
+import { memoize } from "../../../src/base/memoize.ts";
+
+/** Results of 64 bits are bigint, all others are numbers; booleans are 0 and 1. */
+type Exported = (...args: (number | bigint)[]) => number;
+type ExportedWide = (...args: (number | bigint)[]) => bigint;
+
+export interface Build {
+  readonly name: "engine-release" | "engine-verify";
+  readonly exports: Record<string, Exported | undefined>;
+  readonly memory: WebAssembly.Memory;
+  /** The start of `SCRATCH_BYTES` of zeroed memory. The engine does not use it before it is started. */
+  readonly scratch: number;
+}
+
+/** Returns an exported function whose result is a double or has at most 32 bits. */
+export function entry(build: Build, name: string): Exported {
+  const found = build.exports[name];
+  if (found === undefined) throw new Error(`${build.name} does not export ${name}`);
+  return found;
+}
+
+/** Returns an exported function whose result has 64 bits. */
+export function wideEntry(build: Build, name: string): ExportedWide {
+  return entry(build, name) as unknown as ExportedWide;
+}
+
+/** Writes a text or bytes to `at` in the build's memory. Returns the length in bytes. */
+export function put(build: Build, at: number, data: string | Uint8Array): number {
+  const bytes = typeof data === "string" ? new TextEncoder().encode(data) : data;
+  new Uint8Array(build.memory.buffer).set(bytes, at);
+  return bytes.length;
+}
+
+/** Returns a copy of `length` bytes of the build's memory. */
+export function take(build: Build, at: number, length: number): Uint8Array {
+  return new Uint8Array(build.memory.buffer).slice(at, at + length);
+}
+
+/** As `take`, but returns a text with one character per byte. */
+export function takeText(build: Build, at: number, length: number): string {
+  return Buffer.from(build.memory.buffer, at, length).toString("latin1");
+}
+
+/** Bytes at the end of the linear memory that a test may overwrite. */
+export const SCRATCH_BYTES = 16 * 1024 * 1024;
+
+/** Instances share their module, so that the runtime optimizes its code only once. */
+const moduleOf = memoize(async (name: Build["name"]) => {
+  await buildStale(["engine-release", "engine-verify"]);
+  return WebAssembly.compile(await readFile(modulePath(name)));
+});
+
+/** Returns new instances of `engine-release` and `engine-verify`. Without `wallMs`, no time passes in a call. */
+export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
+  const builds: Build[] = [];
+  for (const name of ["engine-release", "engine-verify"] as const) {
+    const instance = new WebAssembly.Instance(await moduleOf(name), { clock: { wallMs } });
+    const memory = instance.exports["memory"] as WebAssembly.Memory;
+    builds.push({
+      name,
+      exports: instance.exports as Record<string, Exported>,
+      memory,
+      scratch: memory.buffer.byteLength - SCRATCH_BYTES,
+    });
+  }
+  return builds;
+}
+
+/**
+ * Grows the memory beyond 2 GiB, so that addresses no longer fit into a signed integer. Returns the address at 2 GiB.
+ */
+export function growPastTwoGib(build: Build): number {
+  const pages = build.memory.buffer.byteLength / 65536;
+  build.memory.grow(32768 + 64 - pages);
+  return 32768 * 65536;
+}
+
+/**
+ * Returns a seeded generator of unsigned 32-bit integers (similar to splitmix). Failure messages should contain the
+ * seed.
+ */
+export function seeded(seed: number): () => number {
+  let state = seed >>> 0;
+  return () => {
+    state = (state + 0x9e3779b9) >>> 0;
+    let mixed = state;
+    mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
+    mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
+    return (mixed ^ (mixed >>> 16)) >>> 0;
+  };
+}
