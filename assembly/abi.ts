@@ -1,6 +1,6 @@
 /**
  * The interface between engine and host. It holds integers only, and is valid as TypeScript and as AssemblyScript. Both
- * sides import this file, `command-ids.ts` and `settings.ts`; they share nothing else. `docs/engine.md` describes the
+ * sides import this file, `command-ids.ts` and `settings.ts`; they share nothing else. `docs/contributing/engine.md` describes the
  * course of a call.
  */
 

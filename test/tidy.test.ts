@@ -218,7 +218,7 @@ describe("the cores use no I/O", () => {
 });
 
 test("only the event loop has timers", () => {
-  // The runtime's timers do not wake up the loop that has the clients' sockets: see docs/engine.md, "Sockets".
+  // The runtime's timers do not wake up the loop that has the clients' sockets: see docs/contributing/engine.md, "Sockets".
   const loops = ["src/io/event-loop.ts", "src/io/epoll/loop.ts"];
   const servers = ["node", "io", "server", "replication", "cluster", "persistence", "engine"];
   const found = servers
@@ -271,7 +271,7 @@ describe("form of files", () => {
 
   test("no paths of a particular machine", () => {
     const machinePath = /(?:["'`\s(=])\/(?:work|home|root|Users)\/[A-Za-z]/;
-    const others = ["*.md", "Dockerfile", "docs/*.md", ".ci/run", "package.json"];
+    const others = ["*.md", "Dockerfile", "docs/**/*.md", ".ci/run", "package.json"];
     const files = [...everyFile, ...others.flatMap((pattern) => sources(pattern))];
     const found = files.filter(
       ({ path, text }) => path !== "test/tidy.test.ts" && machinePath.test(text),
@@ -288,7 +288,7 @@ describe("form of files", () => {
 });
 
 describe("documents name what exists", () => {
-  const documents = ["*.md", "docs/*.md"].flatMap((pattern) => sources(pattern));
+  const documents = ["*.md", "docs/**/*.md"].flatMap((pattern) => sources(pattern));
   const file = "(?:assembly|build|src|test)/[\\w./-]*";
 
   test("files and folders", () => {

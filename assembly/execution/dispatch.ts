@@ -1,6 +1,6 @@
 /**
  * The main loop: parses, looks up, checks and runs commands until the input is consumed or the host must act. See
- * docs/engine.md.
+ * docs/contributing/engine.md.
  */
 
 import { ClientFlag, Frame, KeyEvent, Region, Stat, Yield } from "../abi";

@@ -53,7 +53,7 @@ const purgePagesMax = 1024;
 export type ClientHandle = number;
 
 /**
- * The engine for the host: one WASM instance that holds the whole data set. `docs/engine.md` describes a call. Calls
+ * The engine for the host: one WASM instance that holds the whole data set. `docs/contributing/engine.md` describes a call. Calls
  * never wait, and nothing outside this folder accesses the engine's memory.
  */
 export class Engine {

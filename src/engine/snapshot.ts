@@ -4,7 +4,7 @@ import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
 
 /**
- * A snapshot without fork of the data set as it was at `begin`; only one can run at a time. `docs/engine.md` describes
+ * A snapshot without fork of the data set as it was at `begin`; only one can run at a time. `docs/contributing/engine.md` describes
  * it.
  */
 export class Snapshot {

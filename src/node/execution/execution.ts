@@ -15,7 +15,7 @@ import { Timing } from "./timing.ts";
 import { TurnEnd } from "./turn-end.ts";
 
 /**
- * Runs clients' input through the engine and sends the replies: docs/engine.md, "One socket read". There is one current
+ * Runs clients' input through the engine and sends the replies: docs/contributing/engine.md, "One socket read". There is one current
  * client at a time. Work for other clients waits for the end of the turn.
  *
  * Commands that the engine runs alone allocate nothing in the host.
