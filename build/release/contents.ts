@@ -1,5 +1,5 @@
 /** The files that an archive and a Debian package both install. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { toolNames } from "../../src/base/tool-names.ts";
 import { directiveNames } from "../../src/config/directives.ts";
@@ -21,7 +21,7 @@ export function writeContents(
   const fill = (name: string): string => filledIn(name, blanks);
   // Debian keeps the functions of packages apart from those that zsh finds in /usr/local.
   const zsh = prefix === "/usr" ? "vendor-completions" : "site-functions";
-  const documents = readdirSync(join(root, "docs")).map((name) => `docs/${name}`);
+  const documents = [...new Bun.Glob("docs/**/*.md").scanSync(root)].sort();
   writeFiles(directory, 0o755, { "bin/atoll": readFileSync(executable) });
   writeFiles(directory, 0o644, {
     "lib/systemd/system/atoll-server.service": fill("system/atoll-server.service"),

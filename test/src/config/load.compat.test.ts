@@ -13,7 +13,7 @@ import { directiveEntries, findDirective } from "../../../src/config/directives.
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { configEnvironment } from "../../../src/io/files/disk.ts";
 import { requireTool, testWithTools } from "../../support/oracle.ts";
-import { addedDirectives } from "./added-directives.ts";
+import { addedDirectives } from "../../../build/reference/directive-origins.ts";
 import { withLaterValues } from "./directives/later-versions.ts";
 import { redisFailureText } from "./fake-environment.ts";
 

@@ -8,7 +8,7 @@ import {
   missingFeatureWarnings,
   startProblems,
 } from "../../../../src/node/unsupported-settings.ts";
-import { addedDirectives } from "../added-directives.ts";
+import { addedDirectives } from "../../../../build/reference/directive-origins.ts";
 import { newConfiguration } from "../fake-environment.ts";
 
 /** Their names, also the hidden ones, with the defaults that CONFIG GET shows in the first version that has each. */

@@ -1,0 +1,124 @@
+/** The page of directives, from the directives' table. */
+import type { AnyDirective, ParseContext } from "../../src/config/directive.ts";
+import { clusterDirectives } from "../../src/config/directives/cluster.ts";
+import { generalDirectives, observationDirectives } from "../../src/config/directives/general.ts";
+import { memoryDirectives } from "../../src/config/directives/memory.ts";
+import { httpDirectives, networkDirectives, tlsDirectives } from "../../src/config/directives/network.ts";
+import { persistenceDirectives } from "../../src/config/directives/persistence.ts";
+import { replicationDirectives } from "../../src/config/directives/replication.ts";
+import { securityDirectives } from "../../src/config/directives/security.ts";
+import { typeDirectives } from "../../src/config/directives/types.ts";
+import { type DirectiveName, directiveOf } from "../../src/config/directives.ts";
+import { int32Max, int64Max } from "../../src/config/numbers.ts";
+import { alwaysOn, withoutEffect } from "../../src/node/unsupported-settings.ts";
+import { addedDirectives, ownDirectives } from "./directive-origins.ts";
+import { code, generatedNote, sections, table } from "./markdown.ts";
+
+/** The text of the manual's other pages, by file name. */
+export type Pages = ReadonlyMap<string, string>;
+
+const groups: Readonly<Record<string, object>> = {
+  Network: networkDirectives,
+  TLS: tlsDirectives,
+  HTTP: httpDirectives,
+  "Process and log": generalDirectives,
+  Access: securityDirectives,
+  Memory: memoryDirectives,
+  Persistence: persistenceDirectives,
+  Replication: replicationDirectives,
+  Cluster: clusterDirectives,
+  "Data types": typeDirectives,
+  Observation: observationDirectives,
+};
+
+/** The values of the kinds that are no single number or choice. */
+const forms: Readonly<Record<string, string>> = {
+  boolean: "`yes`, `no`",
+  string: "text",
+  octal: "permissions, in octal",
+  "memory-or-percent": "bytes, or a part of `maxmemory` such as `5%`",
+  "slot-measures": "`no`, `yes`, or some of `cpu`, `net`, `mem`",
+  "save-points": "pairs of seconds and changes",
+  "buffer-limits": "class, hard limit, soft limit, seconds",
+  "oom-scores": "three scores",
+  addresses: "addresses",
+  "primary-address": "host and port, or `no one`",
+  directory: "a directory",
+  percentiles: "percentiles",
+  "exit-modifiers": "`default`, or options of `SHUTDOWN`",
+  "event-classes": "letters of event classes",
+};
+
+export function directivesPage(pages: Pages): string {
+  const tableOf = (names: readonly DirectiveName[]): string =>
+    table(
+      ["directive", "values", "default", "notes"],
+      [...names].sort().map((name) => lineOf(name, pages)),
+    );
+  const working = Object.entries(groups).map(([title, group]): [string, string] => {
+    const names = Object.keys(group) as DirectiveName[];
+    return [title, tableOf(names.filter((name) => !alwaysOn.includes(name)))];
+  });
+  const ignored = `They are checked, stored and shown. One warning lists those whose values are not the defaults. None of them
+protects data or access: they tune what Atoll does not have, or allow what does not exist here.`;
+  return `# Directives
+
+${generatedNote}
+
+A directive without a mark means what it means in Redis 7.0. "Later" marks those of a later Redis or Valkey. **Atoll's own** are
+unknown to both: remove them from a file that goes back. "Start only" means that \`CONFIG SET\` refuses the directive, and
+"protected" that it needs \`enable-protected-configs\`. Bytes may have a unit, such as \`100mb\`.
+
+Files may also have \`include\`, \`user\` and \`rename-command\` lines. How files are read, and which values work in part or stop
+the start, is in [configuration.md](configuration.md).
+
+${sections([
+  ...working,
+  ["Always on", `Atoll behaves as with \`yes\`, whatever they say.\n\n${tableOf(alwaysOn)}`],
+  ["Without effect", `${ignored}\n\n${tableOf(withoutEffect)}`],
+])}
+`;
+}
+
+function lineOf(name: DirectiveName, pages: Pages): string[] {
+  const directive = directiveOf(name);
+  const { alias, immutable, protected: isProtected } = directive.flags;
+  const initial = directive.format(directive.initial);
+  const isNew = addedDirectives.has(name);
+  const links = [...pages]
+    .filter(([, text]) => isNew && new RegExp(`\`${name}[\` ]`).test(text))
+    .map(([page]) => `[${page.replace(".md", "")}](${page})`);
+  const notes = [
+    isNew && (ownDirectives.has(name) ? "**Atoll's own**" : "later"),
+    immutable && "start only",
+    isProtected && "protected",
+    links.length > 0 && `see ${links.join(", ")}`,
+  ];
+  return [
+    alias === undefined ? code(name) : `${code(name)}, ${code(alias)}`,
+    forms[directive.kind] ?? acceptedBy(name, directive),
+    initial === "" ? "none" : code(initial),
+    notes.filter(Boolean).join("; "),
+  ];
+}
+
+/** A directive names its choices or its range when it refuses a value. */
+function acceptedBy(name: string, directive: AnyDirective): string {
+  const context = { previous: directive.initial, loading: true } as ParseContext<unknown>;
+  for (const word of [String(-int64Max), String(int64Max), String(2n * int64Max), "0"]) {
+    const parsed = directive.parse([word], context);
+    if (parsed.ok) continue;
+    const { error } = parsed;
+    if (error.code === "not-one-of") return error.choices.map(code).join(", ");
+    if (error.code !== "out-of-range") continue;
+    const { minimum, maximum } = error;
+    if (maximum < int32Max) return `${unitOf(directive)}, ${minimum} to ${maximum}`;
+    return minimum > 0n ? `${unitOf(directive)}, from ${minimum}` : unitOf(directive);
+  }
+  if (directive.unit === undefined) throw new Error(`the values of "${name}" have no description`);
+  return unitOf(directive);
+}
+
+function unitOf({ unit }: AnyDirective): string {
+  return unit === undefined || unit === "count" ? "number" : unit;
+}
