@@ -1,0 +1,35 @@
+/** The tests mirror the source, so that the list of files shows where the test of a file is. */
+import { expect, test } from "bun:test";
+import { existsSync, readdirSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { root } from "../build/tools.ts";
+
+const mirrored = ["assembly", "build", "src"];
+const others = ["bench", "compat", "docs", "install", "servers", "simulator", "soak", "support"];
+
+const filesIn = (pattern) => [...new Bun.Glob(pattern).scanSync(root)].sort();
+const tests = mirrored.flatMap((top) => filesIn(`test/${top}/**/*.test.ts`));
+
+test("test/ has the mirrors and a few other folders", () => {
+  const folders = readdirSync(join(root, "test"), { withFileTypes: true }).filter((each) =>
+    each.isDirectory(),
+  );
+  expect(
+    folders.map(({ name }) => name).filter((name) => ![...mirrored, ...others].includes(name)),
+  ).toEqual([]);
+});
+
+test("a test in a mirror is named after a source file, or after its folder", () => {
+  const strays = tests.filter((path) => {
+    const folder = dirname(path).slice("test/".length);
+    const [name] = basename(path).split(".");
+    return !existsSync(join(root, folder, name === basename(folder) ? "" : `${name}.ts`));
+  });
+  expect(strays).toEqual([]);
+});
+
+test("every folder of the source has a test", () => {
+  const tested = new Set(tests.map((path) => dirname(path).slice("test/".length)));
+  const folders = new Set(filesIn("{assembly,src}/**/*.ts").map((path) => dirname(path)));
+  expect([...folders].filter((folder) => !tested.has(folder))).toEqual([]);
+});
