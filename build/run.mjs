@@ -58,6 +58,10 @@ const tasks = {
     what: "clusters with random faults in one process; see test/simulator/main.ts",
     run: (args) => bun("test/simulator/main.ts", ...args),
   },
+  reference: {
+    what: "write docs/commands.md and docs/directives.md",
+    run: () => bun("build/reference/reference.ts"),
+  },
   check: {
     what: "types and lint, without the tests",
     run: (args) => bun("build/test.ts", "--checks", ...args),

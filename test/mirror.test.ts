@@ -7,7 +7,7 @@ import { root } from "../build/tools.ts";
 const mirrored = ["assembly", "build", "src"];
 const others = ["bench", "compat", "docs", "install", "servers", "simulator", "soak", "support"];
 
-const filesIn = (pattern) => [...new Bun.Glob(pattern).scanSync(root)].sort();
+const filesIn = (pattern: string) => [...new Bun.Glob(pattern).scanSync(root)].sort();
 const tests = mirrored.flatMap((top) => filesIn(`test/${top}/**/*.test.ts`));
 
 test("test/ has the mirrors and a few other folders", () => {

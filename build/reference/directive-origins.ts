@@ -1,5 +1,20 @@
-/** Directives that Redis 7.0 does not have: those of later versions, and our own. */
+/** Where the directives come from that Redis 7.0 does not have. Tests compare all others with redis-server. */
+
+/** Neither Redis nor Valkey has these. */
+export const ownDirectives: ReadonlySet<string> = new Set([
+  "cluster-failover-on-shutdown",
+  "cluster-internal-networks",
+  "cluster-witness",
+  "http-auth",
+  "http-bind",
+  "http-port",
+  "http-token",
+  "rdb-load-unknown",
+]);
+
+/** Our own, and the names and aliases of later versions. */
 export const addedDirectives: ReadonlySet<string> = new Set([
+  ...ownDirectives,
   "active-defrag-cycle-us",
   "aof-load-broken",
   "aof-load-broken-max-size",
@@ -21,8 +36,6 @@ export const addedDirectives: ReadonlySet<string> = new Set([
   "cluster-compatibility-sample-ratio",
   "cluster-config-save-behavior",
   "cluster-databases",
-  "cluster-failover-on-shutdown",
-  "cluster-internal-networks",
   "cluster-manual-failover-timeout",
   "cluster-message-gossip-perc",
   "cluster-ping-interval",
@@ -32,7 +45,6 @@ export const addedDirectives: ReadonlySet<string> = new Set([
   "cluster-slot-migration-sync-buffer-drain-timeout",
   "cluster-slot-migration-write-pause-timeout",
   "cluster-slot-stats-enabled",
-  "cluster-witness",
   "commandlog-execution-slower-than",
   "commandlog-large-reply-max-len",
   "commandlog-large-request-max-len",
@@ -49,10 +61,6 @@ export const addedDirectives: ReadonlySet<string> = new Set([
   "hotkeys-sampling-percentage",
   "hotkeys-top-k",
   "hotkeys-window-seconds",
-  "http-auth",
-  "http-bind",
-  "http-port",
-  "http-token",
   "import-mode",
   "io-threads-always-active",
   "key-memory-histograms",
@@ -72,7 +80,6 @@ export const addedDirectives: ReadonlySet<string> = new Set([
   "prefetch-batch-max-size",
   "primaryauth",
   "primaryuser",
-  "rdb-load-unknown",
   "rdb-version-check",
   "rdma-bind",
   "rdma-completion-vector",

@@ -3,7 +3,11 @@ import type { AnyDirective, ParseContext } from "../../src/config/directive.ts";
 import { clusterDirectives } from "../../src/config/directives/cluster.ts";
 import { generalDirectives, observationDirectives } from "../../src/config/directives/general.ts";
 import { memoryDirectives } from "../../src/config/directives/memory.ts";
-import { httpDirectives, networkDirectives, tlsDirectives } from "../../src/config/directives/network.ts";
+import {
+  httpDirectives,
+  networkDirectives,
+  tlsDirectives,
+} from "../../src/config/directives/network.ts";
 import { persistenceDirectives } from "../../src/config/directives/persistence.ts";
 import { replicationDirectives } from "../../src/config/directives/replication.ts";
 import { securityDirectives } from "../../src/config/directives/security.ts";

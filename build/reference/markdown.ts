@@ -1,6 +1,7 @@
 /** The parts that the generated pages have in common. */
 
-export const generatedNote = "<!-- Written by `npm run reference`, from the tables in the source. -->";
+export const generatedNote =
+  "<!-- Written by `npm run reference`, from the tables in the source. -->";
 
 export function code(text: string): string {
   return `\`${text}\``;
@@ -14,7 +15,11 @@ export function table(head: readonly string[], rows: readonly (readonly string[]
 
 /** Returns a line with links to all sections, then the sections. */
 export function sections(bodies: readonly (readonly [title: string, body: string])[]): string {
-  const anchor = (title: string): string => title.toLowerCase().replace(/[^\w ]/g, "").replaceAll(" ", "-");
+  const anchor = (title: string): string =>
+    title
+      .toLowerCase()
+      .replace(/[^\w ]/g, "")
+      .replaceAll(" ", "-");
   const links = bodies.map(([title]) => `[${title}](#${anchor(title)})`).join(" · ");
   return [links, ...bodies.map(([title, body]) => `## ${title}\n\n${body}`)].join("\n\n");
 }

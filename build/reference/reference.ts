@@ -10,11 +10,16 @@ const lists = ["commands.md", "differences.md", "directives.md", "upgrading.md"]
 
 /** Returns the text that each page should have, by its path. */
 export function referencePages(): Record<string, string> {
-  const names = readdirSync(join(root, "docs")).filter((name) => name.endsWith(".md") && !lists.includes(name));
-  const pages = new Map(names.sort().map((name) => [name, readFileSync(join(root, "docs", name), "utf8")]));
+  const names = readdirSync(join(root, "docs")).filter(
+    (name) => name.endsWith(".md") && !lists.includes(name),
+  );
+  const pages = new Map(
+    names.sort().map((name) => [name, readFileSync(join(root, "docs", name), "utf8")]),
+  );
   return { "docs/commands.md": commandsPage(), "docs/directives.md": directivesPage(pages) };
 }
 
 if (import.meta.main) {
-  for (const [path, text] of Object.entries(referencePages())) writeFileSync(join(root, path), text);
+  for (const [path, text] of Object.entries(referencePages()))
+    writeFileSync(join(root, path), text);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
+import { addedDirectives } from "../../../build/reference/directive-origins.ts";
 import { checked } from "../../../src/config/directive.ts";
 import { directiveNames, directiveOf, findDirective } from "../../../src/config/directives.ts";
-import { addedDirectives } from "../../../build/reference/directive-origins.ts";
 import { newConfiguration } from "./fake-environment.ts";
 
 /** Names and values of `CONFIG GET *`, without `dir`, from redis-server 7.0.15 without a configuration. */

@@ -6,6 +6,7 @@ import { afterAll, describe, expect } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { addedDirectives } from "../../../build/reference/directive-origins.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Configuration } from "../../../src/config/configuration.ts";
@@ -13,7 +14,6 @@ import { directiveEntries, findDirective } from "../../../src/config/directives.
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { configEnvironment } from "../../../src/io/files/disk.ts";
 import { requireTool, testWithTools } from "../../support/oracle.ts";
-import { addedDirectives } from "../../../build/reference/directive-origins.ts";
 import { withLaterValues } from "./directives/later-versions.ts";
 import { redisFailureText } from "./fake-environment.ts";
 

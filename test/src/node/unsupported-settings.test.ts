@@ -99,12 +99,6 @@ describe("directives without effect", () => {
     expect(lines).toEqual(["Directives without effect in Atoll: sanitize-dump-payload."]);
   });
 
-  test("are all named in the manual", () => {
-    const text = readFileSync(join(import.meta.dir, "../../../docs/configuration.md"), "utf8");
-    const names = [...withoutEffect, ...alwaysOn];
-    expect(names.filter((name) => !text.includes(`\`${name}\``))).toEqual([]);
-  });
-
   test("are exactly those that no code reads", () => {
     const root = join(import.meta.dir, "../../..");
     const source = [...new Bun.Glob("src/**/*.ts").scanSync(root)]

@@ -1,5 +1,6 @@
 /** Directives and values that Redis 7.2 to 8.8 and Valkey up to 9.1 have added. */
 import { expect, test } from "bun:test";
+import { addedDirectives } from "../../../../build/reference/directive-origins.ts";
 import { withPrimaryPassword } from "../../../../src/cli/up/options.ts";
 import type { Configuration } from "../../../../src/config/configuration.ts";
 import { loadConfiguration } from "../../../../src/config/load.ts";
@@ -8,7 +9,6 @@ import {
   missingFeatureWarnings,
   startProblems,
 } from "../../../../src/node/unsupported-settings.ts";
-import { addedDirectives } from "../../../../build/reference/directive-origins.ts";
 import { newConfiguration } from "../fake-environment.ts";
 
 /** Their names, also the hidden ones, with the defaults that CONFIG GET shows in the first version that has each. */

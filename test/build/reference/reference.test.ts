@@ -1,0 +1,53 @@
+/** The generated pages of the manual. */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ownDirectives } from "../../../build/reference/directive-origins.ts";
+import { referencePages } from "../../../build/reference/reference.ts";
+import { root } from "../../../build/tools.ts";
+import { originalRows } from "../../../src/commands/table.ts";
+import { directiveEntries } from "../../../src/config/directives.ts";
+
+const pages = referencePages();
+const lineWith = (page: string, start: string) =>
+  pages[`docs/${page}.md`]!.split("\n").find((line) => line.startsWith(`| \`${start}`));
+
+test.each(Object.keys(pages))("%s is current; if not: npm run reference", (path) => {
+  expect(readFileSync(join(root, path), "utf8")).toBe(pages[path]!);
+});
+
+test("every command and every name of a directive is there", () => {
+  const commands = originalRows().map((row) => row.fullName.replace("|", " ").toUpperCase());
+  expect(
+    commands.filter(
+      (name) => !new RegExp(`^\\| \`${name}[ \`]`, "m").test(pages["docs/commands.md"]!),
+    ),
+  ).toEqual([]);
+  const names = [...directiveEntries.keys()];
+  expect(
+    names.filter(
+      (name) => !new RegExp(`^\\| (\`\\S+\`, )?\`${name}\``, "m").test(pages["docs/directives.md"]!),
+    ),
+  ).toEqual([]);
+});
+
+test("a command has its syntax and its origin", () => {
+  expect(lineWith("commands", "MSET ")).toContain("`MSET key value [key value ...]`");
+  expect(lineWith("commands", "EXPIRE ")).toContain("seconds [NX \\| XX \\| GT \\| LT]`");
+  expect(lineWith("commands", "GET ")).toEndWith("|  |");
+  expect(lineWith("commands", "HEXPIRE ")).toEndWith("| Redis 7.4 |");
+  expect(lineWith("commands", "CLUSTER MIGRATESLOTS")).toEndWith("| Valkey 9.0 |");
+  expect(lineWith("commands", "DEBUG")).toContain("**Atoll's own**");
+});
+
+test("a directive has its values and its default", () => {
+  expect(lineWith("directives", "appendfsync`")).toContain(
+    "`everysec`, `always`, `no` | `everysec`",
+  );
+  expect(lineWith("directives", "active-expire-effort`")).toContain("number, 1 to 10 | `1`");
+  expect(lineWith("directives", "cluster-enabled`")).toEndWith("| start only |");
+});
+
+test.each([...ownDirectives])("%s is marked as our own, and a page explains it", (name) => {
+  expect(lineWith("directives", `${name}\``)).toMatch(/\*\*Atoll's own\*\*.*see \[/);
+});
