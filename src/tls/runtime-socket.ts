@@ -7,7 +7,7 @@ import { TlsStream } from "./stream.ts";
 /** Reads and writes plaintext, whether or not the connection uses TLS. */
 export interface Channel {
   /** Returns how many bytes were accepted. The rest must be written again after `drain`. */
-  write(bytes: Uint8Array): number;
+  write(bytes: Uint8Array, offset?: number, length?: number): number;
   pause(): void;
   resume(): void;
   end(): void;
@@ -83,7 +83,7 @@ export function socketHandler<Data = undefined>(
 
 function channelOf(stream: TlsStream): Channel {
   return {
-    write: (bytes) => stream.write(bytes),
+    write: (bytes, offset, length) => stream.write(bytes, offset, length),
     pause: () => stream.pause(),
     resume: () => stream.resume(),
     end: () => stream.abort(),

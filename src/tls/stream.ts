@@ -1,11 +1,10 @@
 /** TLS over one socket: passes bytes between the socket and the session, and keeps what the socket does not accept. */
 import { tlsUnsentBytesMax, tlsWriteBytesMax } from "../base/limits.ts";
+import { type ByteWriter, SendQueue } from "../base/send-queue.ts";
 import type { OpenSession, TlsSession, TlsSessionEvents } from "./session.ts";
 
 /** The socket that carries the encrypted bytes. */
-export interface Transport {
-  /** Returns how many bytes were accepted. */
-  write(bytes: Uint8Array, offset: number, length: number): number;
+export interface Transport extends ByteWriter {
   pause(): void;
   resume(): void;
   end(): void;
@@ -26,7 +25,7 @@ export interface TlsStreamEvents {
 export class TlsStream implements TlsSessionEvents {
   isEstablished = false;
   private readonly session: TlsSession;
-  private unsent: Uint8Array | undefined;
+  private readonly unsent = new SendQueue();
   private isSessionFull = false;
   private isPaused = false;
   private isAborted = false;
@@ -51,10 +50,7 @@ export class TlsStream implements TlsSessionEvents {
 
   get canWrite(): boolean {
     return (
-      this.isEstablished &&
-      this.state === "open" &&
-      this.unsent === undefined &&
-      !this.isSessionFull
+      this.isEstablished && this.state === "open" && this.unsent.bytes === 0 && !this.isSessionFull
     );
   }
 
@@ -98,7 +94,7 @@ export class TlsStream implements TlsSessionEvents {
   }
 
   private closeIfDone(): void {
-    if (this.state !== "flushing" || (this.unsent !== undefined && !this.isAborted)) return;
+    if (this.state !== "flushing" || (this.unsent.bytes > 0 && !this.isAborted)) return;
     this.onTransportClose();
     this.transport.end();
   }
@@ -110,10 +106,8 @@ export class TlsStream implements TlsSessionEvents {
   }
 
   onTransportDrain(): void {
-    const { unsent } = this;
-    if (unsent === undefined) return;
-    this.unsent = undefined;
-    this.onCiphertext(unsent, unsent.length);
+    if (this.unsent.bytes === 0) return;
+    this.unsent.flush(this.transport);
     if (this.canWrite) this.events.onDrain();
     else this.closeIfDone();
   }
@@ -121,7 +115,7 @@ export class TlsStream implements TlsSessionEvents {
   onTransportClose(): void {
     const wasOpen = this.state === "open";
     this.state = "closed";
-    this.unsent = undefined;
+    this.unsent.clear();
     if (wasOpen) this.session.close(() => undefined);
   }
 
@@ -139,11 +133,10 @@ export class TlsStream implements TlsSessionEvents {
   onCiphertext(bytes: Uint8Array, length: number): void {
     if (this.state === "closed") return;
     const { unsent } = this;
-    const taken = unsent === undefined ? Math.max(0, this.transport.write(bytes, 0, length)) : 0;
+    const taken = unsent.bytes === 0 ? Math.max(0, this.transport.write(bytes, 0, length)) : 0;
     if (taken === length) return;
-    const rest = bytes.subarray(taken, length);
-    this.unsent = Buffer.concat(unsent === undefined ? [rest] : [unsent, rest]);
-    if (this.unsent.length > tlsUnsentBytesMax) this.onSessionEnd("the peer does not read");
+    unsent.addCopy(bytes, taken, length - taken);
+    if (unsent.bytes > tlsUnsentBytesMax) this.onSessionEnd("the peer does not read");
   }
 
   onSessionDrain(): void {

@@ -1,4 +1,5 @@
 import type { SocketHandler } from "bun";
+import { SendQueue } from "../../base/send-queue.ts";
 import { decodeMessage } from "../../cluster/bus/decode.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
 import { BusFramer } from "../../cluster/bus/framer.ts";
@@ -19,40 +20,18 @@ class BusLink {
   socket: Channel | undefined;
   readonly framer = new BusFramer();
   /** Bytes that the socket has not accepted yet, or all bytes while it is connecting. */
-  private waiting: Uint8Array[] = [];
-  waitingBytes = 0;
+  readonly unsent = new SendQueue();
   closed = false;
 
   constructor(readonly id: LinkId) {}
 
-  send(bytes: Uint8Array): void {
-    let rest = bytes;
-    if (this.socket !== undefined && this.waitingBytes === 0) {
-      const taken = Math.max(this.socket.write(bytes), 0);
-      if (taken === bytes.length) return;
-      rest = bytes.subarray(taken);
-    }
-    this.waiting.push(rest);
-    this.waitingBytes += rest.length;
-  }
-
   flush(): void {
-    while (this.socket !== undefined && this.waiting.length > 0) {
-      const first = this.waiting[0] as Uint8Array;
-      const taken = Math.max(this.socket.write(first), 0);
-      this.waitingBytes -= taken;
-      if (taken < first.length) {
-        this.waiting[0] = first.subarray(taken);
-        return;
-      }
-      this.waiting.shift();
-    }
+    if (this.socket !== undefined) this.unsent.flush(this.socket);
   }
 
   drop(): void {
     this.closed = true;
-    this.waiting = [];
-    this.waitingBytes = 0;
+    this.unsent.clear();
     // The system still sends the messages that it has accepted; `terminate` would reset the connection.
     this.socket?.end();
   }
@@ -113,12 +92,12 @@ export class TcpClusterBus implements ClusterBus {
 
   get heldBytes(): number {
     let total = 0;
-    for (const link of this.links.values()) total += link.waitingBytes + link.framer.bufferBytes;
+    for (const link of this.links.values()) total += link.unsent.bytes + link.framer.bufferBytes;
     return total;
   }
 
   buffersOf(linkId: LinkId): LinkBuffers {
-    const used = this.links.get(linkId)?.waitingBytes ?? 0;
+    const used = this.links.get(linkId)?.unsent.bytes ?? 0;
     return { allocatedBytes: used, usedBytes: used, connected: this.links.has(linkId) };
   }
 
@@ -160,9 +139,9 @@ export class TcpClusterBus implements ClusterBus {
     const limit = events?.sendBufferLimit() ?? 0;
     for (const { link, message } of queue) {
       if (link.closed) continue;
-      link.send(this.encode(message));
-      if (limit === 0 || link.waitingBytes <= limit) continue;
-      const bytes = link.waitingBytes;
+      link.unsent.send(link.socket, this.encode(message));
+      if (limit === 0 || link.unsent.bytes <= limit) continue;
+      const bytes = link.unsent.bytes;
       // Called later, because the effects of another event may be running now.
       queueMicrotask(() => events?.onSendBufferExceeded(link.id, bytes));
     }

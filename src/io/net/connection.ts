@@ -1,17 +1,9 @@
+import { SendQueue } from "../../base/send-queue.ts";
 import type { InputRegion } from "../../engine/memory.ts";
 import type { Client, ClientLink } from "../../node/clients/client.ts";
 import type { Node } from "../../node/node.ts";
 import { logInByCertificate } from "./certificate-login.ts";
 import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
-
-/** Unsent bytes are kept in blocks of at least this size, so that small replies to a slow peer share one. */
-const blockBytesMin = 16 * 1024;
-
-interface Block {
-  readonly bytes: Uint8Array;
-  start: number;
-  end: number;
-}
 
 /**
  * A client's connection over one socket. Bytes that the socket does not accept at once are copied, and sent when it
@@ -19,9 +11,10 @@ interface Block {
  */
 export class Connection implements ClientLink, ClientSocketEvents {
   client: Client | undefined;
+  /** The length of `unsent`. A field, because it is read after each reply. */
   pendingBytes = 0;
   readonly fileDescriptor: number;
-  private readonly blocks: Block[] = [];
+  private readonly unsent = new SendQueue();
   /** The part of the pending bytes that counts as clients' memory: replicas' output does not. */
   private countedBytes = 0;
   private ending = false;
@@ -39,7 +32,7 @@ export class Connection implements ClientLink, ClientSocketEvents {
   }
 
   get pendingCount(): number {
-    return this.blocks.length;
+    return this.unsent.blockCount;
   }
 
   send(memory: Uint8Array, offset: number, length: number): void {
@@ -68,25 +61,19 @@ export class Connection implements ClientLink, ClientSocketEvents {
   }
 
   private keep(memory: Uint8Array, offset: number, length: number): void {
-    const last = this.blocks[this.blocks.length - 1];
-    let block = last;
-    if (block === undefined || block.bytes.length - block.end < length) {
-      block = { bytes: new Uint8Array(Math.max(length, blockBytesMin)), start: 0, end: 0 };
-      this.blocks.push(block);
-    }
-    block.bytes.set(memory.subarray(offset, offset + length), block.end);
-    block.end += length;
-    this.pendingBytes += length;
-    if (this.client?.kind === "replica") return;
-    this.countedBytes += length;
-    this.node.clientMemory.add(length);
+    this.unsent.addCopy(memory, offset, length);
+    this.countPending();
   }
 
-  /** Subtracts bytes that are no longer kept from clients' memory. */
-  private subtractMemory(length: number): void {
-    const counted = Math.min(length, this.countedBytes);
-    this.countedBytes -= counted;
-    if (counted > 0) this.node.clientMemory.add(-counted);
+  /** Must be called after each change of `unsent`. */
+  private countPending(): void {
+    const { client } = this;
+    const change = this.unsent.bytes - this.pendingBytes;
+    this.pendingBytes += change;
+    if (change > 0 && client?.kind === "replica") return;
+    const counted = Math.max(change, -this.countedBytes);
+    this.countedBytes += counted;
+    if (counted !== 0) this.node.clientMemory.add(counted);
   }
 
   pauseReading(): void {
@@ -113,9 +100,8 @@ export class Connection implements ClientLink, ClientSocketEvents {
   }
 
   private dropPending(): void {
-    this.subtractMemory(this.pendingBytes);
-    this.blocks.length = 0;
-    this.pendingBytes = 0;
+    this.unsent.clear();
+    this.countPending();
   }
 
   // Events of the socket.
@@ -141,18 +127,9 @@ export class Connection implements ClientLink, ClientSocketEvents {
 
   onDrain(): void {
     this.node.replyBarrier.pass();
-    while (this.blocks.length > 0 && !this.socketClosed) {
-      const block = this.blocks[0] as Block;
-      const wanted = block.end - block.start;
-      const taken = this.socket.write(block.bytes, block.start, wanted);
-      if (taken <= 0) return;
-      block.start += taken;
-      this.pendingBytes -= taken;
-      this.subtractMemory(taken);
-      if (taken < wanted) return;
-      this.blocks.shift();
-    }
-    if (this.socketClosed) return;
+    this.unsent.flush(this.socket);
+    this.countPending();
+    if (this.socketClosed || this.pendingBytes > 0) return;
     if (this.ending) this.socket.end();
     else if (this.client !== undefined) this.node.onDrained(this.client);
   }

@@ -1,5 +1,6 @@
 import type { Socket } from "bun";
 import { isIpAddress } from "../../base/identifiers.ts";
+import { SendQueue } from "../../base/send-queue.ts";
 import type { PrimarySocket, PrimarySocketEvents } from "../../node/replication/primary-stream.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
@@ -27,8 +28,7 @@ export class PrimaryConnection implements PrimarySocket {
   fileDescriptor = -1;
   private socket: Socket | undefined;
   private channel: Channel | undefined;
-  unsentBytes = 0;
-  private unsent: Uint8Array[] = [];
+  private readonly unsent = new SendQueue();
   private closed = false;
   /** Reading stops until `resumeReading` is called. */
   private paused = false;
@@ -85,11 +85,12 @@ export class PrimaryConnection implements PrimarySocket {
     });
   }
 
+  get unsentBytes(): number {
+    return this.unsent.bytes;
+  }
+
   write(bytes: Uint8Array): void {
-    if (this.closed) return;
-    this.unsent.push(bytes);
-    this.unsentBytes += bytes.length;
-    this.flush();
+    if (!this.closed) this.unsent.send(this.channel, bytes);
   }
 
   pauseReading(): void {
@@ -147,17 +148,7 @@ export class PrimaryConnection implements PrimarySocket {
   }
 
   private flush(): void {
-    while (this.channel !== undefined && !this.closed) {
-      const bytes = this.unsent[0];
-      if (bytes === undefined) return;
-      const taken = Math.max(0, this.channel.write(bytes));
-      this.unsentBytes -= taken;
-      if (taken < bytes.length) {
-        this.unsent[0] = bytes.subarray(taken);
-        return;
-      }
-      this.unsent.shift();
-    }
+    if (this.channel !== undefined && !this.closed) this.unsent.flush(this.channel);
   }
 }
 
