@@ -11,8 +11,8 @@ import {
 } from "node:fs";
 import { didYouMean } from "../base/spelling.ts";
 import { redisVersion } from "../base/version.ts";
-import { errorCodeText, systemErrorText } from "../io/files/disk.ts";
 import { pathBytes } from "../io/files/path.ts";
+import { errorCodeText, systemErrorText } from "../io/system-error.ts";
 import { writeBytes, writeText } from "./visible.ts";
 
 const chunkBytes = 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
  * All routes of the HTTP port. Each feature has its own file or folder, and is added here together with the right that it
- * needs. This folder knows no sockets; `src/io/net/http-port.ts` loads it when the port is opened.
+ * needs. This folder knows no sockets; it is loaded when `src/io/net/http-port.ts` opens the port.
  */
 import { Hono } from "hono/tiny";
 import { printableUnicode } from "../base/printable.ts";

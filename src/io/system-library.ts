@@ -29,3 +29,14 @@ export function systemFunctions<Functions extends Record<string, FFIFunction>>(
   }
   return undefined;
 }
+
+/** Like `systemFunctions`, but they are loaded at their first use, and only once: each load compiles code that stays. */
+export function systemFunctionsOnDemand<Functions extends Record<string, FFIFunction>>(
+  functions: Functions,
+) {
+  let loaded: { readonly symbols: ReturnType<typeof systemFunctions<Functions>> } | undefined;
+  return () => {
+    loaded ??= { symbols: systemFunctions(functions) };
+    return loaded.symbols;
+  };
+}

@@ -27,6 +27,7 @@ import { findSupervisor, Supervision } from "../io/process/supervision.ts";
 import { mayCompile } from "../io/system-library.ts";
 import { compilerWarning, startEngine } from "../io/wasm/start-engine.ts";
 import { loadUsersAtStart } from "../node/access/stored-users.ts";
+import type { Client } from "../node/clients/client.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
 import { clusterHandlers } from "../node/commands/cluster.ts";
@@ -45,6 +46,7 @@ import { missingFeatureWarnings, watchIgnoredDirectives } from "../node/unsuppor
 import { banner } from "./banner.ts";
 import { logCrashes } from "./crash-log.ts";
 import { type DataServices, loadDataset, openDataServices } from "./data-services.ts";
+import { nodeClients } from "./node-clients.ts";
 import { loadStart, type StartConfiguration, startLogger } from "./start-configuration.ts";
 
 /** Redis's default pid file for a daemon. */
@@ -87,7 +89,7 @@ class Server {
   /** The same loop, unless that is the runtime's. */
   private readonly polledLoop: PolledLoop | undefined;
   private readonly tls: ServerTls;
-  private readonly listener: Listener;
+  private readonly listener: Listener<Client>;
   private readonly data: DataServices;
   private readonly compiler = new CompilerPolicy(() =>
     this.node.engine.counters.stat(Stat.Commands),
@@ -150,7 +152,12 @@ class Server {
     if (polledLoop !== undefined) polledLoop.outbox.barrier = this.node.replyBarrier;
     this.tls = new ServerTls(configuration, this.log);
     this.data = openDataServices(this.node, this.tls);
-    this.listener = new Listener(this.node, polledLoop, this.tls.forClient);
+    this.listener = new Listener(nodeClients(this.node), {
+      configuration,
+      log: this.log,
+      loop: polledLoop,
+      openSession: this.tls.forClient,
+    });
   }
 
   start(): number | undefined {
@@ -178,10 +185,11 @@ class Server {
     }
     if (!this.listener.open() || !this.openCluster()) return 1;
     const cluster = this.cluster?.core.queries;
-    this.http = new HttpPort(
-      { node, cluster, certificateExpiryMs: this.tls.expiryMs },
-      this.polledLoop,
-    );
+    const routeModules = { node, cluster, certificateExpiryMs: this.tls.expiryMs };
+    // Few servers need this code, and a static import would delay every start.
+    const loadRoutes = async () => (await import("../http/app.ts")).createApp(routeModules);
+    const { configuration, loop } = this;
+    this.http = new HttpPort({ configuration, log, loop, loadRoutes }, this.polledLoop);
     if (!this.http.open()) return 1;
     this.logBanner();
     this.writePid();
@@ -394,7 +402,7 @@ class Server {
       garbage.check();
       oomScore.followRole();
       this.tls.reloadIfChanged();
-      this.http?.limitConnections();
+      this.http?.limitConnections(this.node.clients.size + (this.cluster?.linkCount ?? 0));
       this.loop.after(cron.intervalMs, tick, cron.slackMs);
     };
     this.loop.after(cron.intervalMs, tick);

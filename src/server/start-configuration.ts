@@ -8,7 +8,7 @@ import { Configuration } from "../config/configuration.ts";
 import type { ConfigEnvironment, Outcome } from "../config/directive.ts";
 import { type LoadFailure, loadFailureText } from "../config/errors.ts";
 import { loadConfiguration } from "../config/load.ts";
-import { configEnvironment, systemErrorText } from "../io/files/disk.ts";
+import { configEnvironment } from "../io/files/disk.ts";
 import {
   absolutePath,
   isInDeletedDirectory,
@@ -18,6 +18,7 @@ import {
 import { isDaemon, receiveInput, type StartInput } from "../io/process/daemon.ts";
 import { type LogSystem, loadLogSystem } from "../io/process/log-system.ts";
 import { logWriter } from "../io/process/process.ts";
+import { systemErrorText } from "../io/system-error.ts";
 import { startProblems } from "../node/unsupported-settings.ts";
 
 /** A loaded configuration with related results. */

@@ -1,6 +1,7 @@
 /** Checks whether the ports of a cluster are free, before any node is started. */
-import { errorCodeText } from "../../io/files/disk.ts";
+
 import { listenErrorCode } from "../../io/net/listen.ts";
+import { errorCodeText } from "../../io/system-error.ts";
 import { BUS_PORT_OFFSET, PORT_MAX } from "./options.ts";
 
 /** Returns an error text for the first port that cannot be used, or undefined when all are free. */

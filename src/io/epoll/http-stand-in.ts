@@ -1,6 +1,6 @@
 /**
- * Answers health checks while the runtime's HTTP server cannot, because a script has been running for long. A liveness
- * probe would otherwise have the process killed, though SCRIPT KILL can still end the script.
+ * Answers health checks while a long script keeps the runtime's HTTP server from running. Without it a liveness probe
+ * would have the process killed, and its unsaved data lost, though SCRIPT KILL can still end the script.
  */
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { httpIdleSecondsMax } from "../../base/limits.ts";
@@ -66,11 +66,6 @@ export class HttpStandIn {
         this.close(socket);
       },
       onClose: () => waiting.delete(socket),
-      directInput: undefined,
-      onDirectInput: () => undefined,
-      onDrain: () => undefined,
-      onReturned: () => undefined,
-      onPeerDone: () => undefined,
     });
     this.closeLater();
   }

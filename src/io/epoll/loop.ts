@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
+import { descriptorOf } from "../net/socket.ts";
 import { descriptorTargets } from "../process/open-files.ts";
 import { Outbox } from "./socket.ts";
 import { EpollEvent, SystemCalls } from "./system-calls.ts";
@@ -342,9 +343,7 @@ function findRuntimeEpoll(): number | undefined {
   let probe: TCPSocketListener | undefined;
   try {
     probe = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
-    const watched = (probe as unknown as { readonly fd?: number }).fd;
-    if (watched === undefined) return undefined;
-    const line = new RegExp(`^tfd:\\s+${watched} `, "m");
+    const line = new RegExp(`^tfd:\\s+${descriptorOf(probe)} `, "m");
     for (const [descriptor, target] of descriptorTargets()) {
       if (target !== "anon_inode:[eventpoll]") continue;
       if (line.test(readFileSync(`/proc/self/fdinfo/${descriptor}`, "latin1"))) return descriptor;

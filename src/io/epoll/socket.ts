@@ -1,6 +1,6 @@
 /** Clients' sockets in our own loop, and the outbox that collects their short writes. */
 import { type Pointer, ptr } from "bun:ffi";
-import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
+import type { AcceptedSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { EpollEvent, isTemporary, type SystemCalls } from "./system-calls.ts";
 
 /** Maximum length of one read, so that all clients are served. */
@@ -38,7 +38,7 @@ interface SocketLoop {
  * A connected socket in our own loop. It is watched for all events from open to close. Edge-triggered events save the
  * system from checking each socket twice, so this class remembers whether there is something to read.
  */
-export class PolledSocket implements ClientSocket {
+export class PolledSocket implements AcceptedSocket {
   activeIn = 0;
   private events: ClientSocketEvents | undefined;
   private paused = false;
@@ -74,7 +74,7 @@ export class PolledSocket implements ClientSocket {
     if ((events & ~EpollEvent.Out) !== 0) this.readable = true;
     if (this.writing && (events & canWrite) !== 0) {
       this.writing = false;
-      this.events?.onDrain();
+      this.events?.onDrain?.();
     }
     if (this.ended && this.paused) this.reportEnd();
     return this.readable ? this.read() : 0;
@@ -96,7 +96,7 @@ export class PolledSocket implements ClientSocket {
       if (length < wanted && !this.readUntilEmpty) this.readable = false;
       else this.readAgain();
       if (direct === undefined) events.onData(readBuffer.subarray(0, length));
-      else events.onDirectInput(length);
+      else events.onDirectInput?.(length);
       return length;
     }
     this.readable = false;
@@ -153,7 +153,7 @@ export class PolledSocket implements ClientSocket {
     if (this.closed) return;
     const { system } = this.loop;
     const taken = this.taken(system.sendFrom(this.fd, address, length), length);
-    if (taken < length) this.events?.onReturned(bytes, offset + taken, length - taken);
+    if (taken < length) this.events?.onReturned?.(bytes, offset + taken, length - taken);
   }
 
   pause(): void {
@@ -162,7 +162,7 @@ export class PolledSocket implements ClientSocket {
   }
 
   private reportEnd(): void {
-    if (this.ended && this.paused && !this.closed) this.events?.onPeerDone();
+    if (this.ended && this.paused && !this.closed) this.events?.onPeerDone?.();
   }
 
   resume(): void {

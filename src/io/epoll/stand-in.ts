@@ -1,9 +1,12 @@
 /**
- * Serves sockets of the runtime's loop while that loop cannot run, because a script has been running for long. The
- * runtime keeps no input of its own, so the sockets can be read with direct system calls.
+ * Serves the cluster bus while a long script keeps the runtime's loop from running. Without it the node would stop
+ * answering pings and voting, so its cluster would fail it over and lose the script's writes.
+ *
+ * The runtime keeps no input of its own, so its sockets can be read with direct system calls.
  */
 import type { Socket, SocketHandler } from "bun";
 import type { Listening } from "../net/listen.ts";
+import { descriptorOf } from "../net/socket.ts";
 import type { PolledLoop } from "./loop.ts";
 import { PolledSocket } from "./socket.ts";
 
@@ -60,10 +63,6 @@ export class StandIn<Data> {
         onData: (bytes) => handler.data?.(socket, Buffer.from(bytes)),
         onDrain: () => handler.drain?.(socket),
         onClose: () => handler.close?.(socket),
-        directInput: undefined,
-        onDirectInput: () => undefined,
-        onReturned: () => undefined,
-        onPeerDone: () => undefined,
       });
       handler.open?.(socket);
     }
@@ -91,9 +90,4 @@ export class StandIn<Data> {
     };
     return socket as unknown as Socket<Data>;
   }
-}
-
-/** The types of the runtime's sockets and listeners lack the descriptor. */
-function descriptorOf(socket: object): number {
-  return (socket as { readonly fd?: number }).fd ?? -1;
 }

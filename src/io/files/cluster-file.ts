@@ -13,8 +13,8 @@ import { latin1Text } from "../../base/bytes.ts";
 import { slipWarnings } from "../../base/typing-slips.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../cluster/file/nodes-conf-read.ts";
-import { codeOf } from "../net/listen.ts";
-import { failureOf, inBackground, systemErrorText } from "./disk.ts";
+import { codeOf, systemErrorText } from "../system-error.ts";
+import { failureOf, inBackground } from "./disk.ts";
 import {
   closeLater,
   type DiskSteps,

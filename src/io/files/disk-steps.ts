@@ -4,7 +4,7 @@
  */
 import { close, closeSync, fsync, fsyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
-import { codeOf } from "../net/listen.ts";
+import { codeOf } from "../system-error.ts";
 import { pathBytes } from "./path.ts";
 
 /** `yield descriptor` returns when the file is on disk, and throws if the sync fails. */

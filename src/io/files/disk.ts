@@ -1,42 +1,13 @@
-import { FFIType } from "bun:ffi";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { parseUserLine } from "../../acl/files.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { ConfigEnvironment } from "../../config/directive.ts";
 import { failure, type Outcome, success } from "../../config/directive.ts";
-import { systemFunctions } from "../system-library.ts";
+import { systemErrorText } from "../system-error.ts";
 import { type DiskSteps, runLater, runNow, syncNames } from "./disk-steps.ts";
 import { enterDirectory, pathBytes, workingDirectory } from "./path.ts";
 import { expandPattern } from "./path-pattern.ts";
 import { finishReplacement, replaceContent } from "./replace-file.ts";
-
-/** Returns the runtime's table of errors. The large module is loaded only when a system call has failed. */
-function systemErrors(): Map<number, [name: string, text: string]> {
-  return process.getBuiltinModule("node:util").getSystemErrorMap();
-}
-
-/** Returns the C library's text for a failed system call: `No such file or directory`. */
-export function systemErrorText(reason: unknown): string {
-  const { code, message } = reason as { readonly code?: string; readonly message?: string };
-  // The runtime itself refuses an empty path; the system would report that it does not exist.
-  if (code === "ERR_INVALID_ARG_TYPE") return errorCodeText("ENOENT");
-  return code === undefined ? (message ?? String(reason)) : errorCodeText(code);
-}
-
-export function errorCodeText(code: string): string {
-  for (const [number, [name]] of systemErrors()) {
-    if (name === code) return errorNumberText(-number);
-  }
-  return code;
-}
-
-/** Returns the text for an error number of the system. */
-export function errorNumberText(errno: number): string {
-  const library = systemFunctions({ strerror: { args: [FFIType.i32], returns: FFIType.cstring } });
-  if (library !== undefined) return String(library.strerror(errno));
-  const [, text] = systemErrors().get(-errno) ?? ["", `error ${errno}`];
-  return text;
-}
 
 export function readText(path: string): Outcome<string, string> {
   try {

@@ -20,7 +20,7 @@ import {
 } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import { codeOf } from "../net/listen.ts";
+import { codeOf } from "../system-error.ts";
 import { closeLater, type DiskSteps, removeFile, syncName, writeAll } from "./disk-steps.ts";
 import { finishOverwrite, overwriteFromCopy, pendingPath } from "./overwrite-file.ts";
 import { absolutePath, pathBytes } from "./path.ts";

@@ -20,34 +20,38 @@ export interface ClientSocket {
   discard?(): void;
   pause(): void;
   resume(): void;
-  setNoDelay(on: boolean): void;
-  setKeepAlive(on: boolean, milliseconds: number): void;
   /** Sends all accepted bytes, then closes. */
   end(): void;
   /** Closes without waiting for the peer to read. Only sockets whose `end` may wait have this. */
   abort?(): void;
 }
 
+/** A socket of the system, below any TLS. */
+export interface AcceptedSocket extends ClientSocket {
+  setNoDelay(on: boolean): void;
+  setKeepAlive(on: boolean, milliseconds: number): void;
+}
+
 /** Events of a socket, for its connection. */
 export interface ClientSocketEvents {
   /** Called with new input. The chunk is a view that is valid only during the call. */
   onData(chunk: Uint8Array): void;
-  onDrain(): void;
+  onDrain?(): void;
   /**
-   * Called with written bytes that could not be sent. They are valid only during the call and must be written again
+   * Called with bytes from `writeSoon` that could not be sent. They are valid only during the call and must be written again
    * after `onDrain`.
    */
-  onReturned(bytes: Uint8Array, offset: number, length: number): void;
+  onReturned?(bytes: Uint8Array, offset: number, length: number): void;
   onClose(): void;
   /** Called when a TLS handshake has ended, before any input. The function returns the peer's certificate. */
   onSecured?(certificate: () => Uint8Array | undefined): void;
   /** Called while reading is paused: the peer has stopped sending, but what has already arrived is still unread. */
-  onPeerDone(): void;
+  onPeerDone?(): void;
   /**
    * The memory that input may be read into directly: `directInput.bytes` from `offset` on, at most `lengthMax` bytes.
    * If undefined, input is passed to `onData`.
    */
-  readonly directInput: InputRegion | undefined;
+  readonly directInput?: InputRegion | undefined;
   /** Called when `length` bytes have been read into that memory. */
-  onDirectInput(length: number): void;
+  onDirectInput?(length: number): void;
 }

@@ -10,10 +10,9 @@ import { type Channel, type ChannelHandler, socketHandler } from "../../tls/runt
 import type { PolledLoop } from "../epoll/loop.ts";
 import { StandIn } from "../epoll/stand-in.ts";
 import type { EventLoop } from "../event-loop.ts";
-import { errorCodeText } from "../files/disk.ts";
 import { type Listening, listenOnAll } from "./listen.ts";
 import type { ServerTls } from "./server-tls.ts";
-import { connectFrom, isDisconnected, throwLater } from "./socket.ts";
+import { connectFrom, isDisconnected, throwIfBug } from "./socket.ts";
 
 /** One TCP connection of the cluster bus, in either direction. */
 class BusLink {
@@ -71,8 +70,8 @@ export class TcpClusterBus implements ClusterBus {
       port,
       (options) =>
         Bun.listen<BusLink>({ ...options, socket: this.tracked(this.inboundHandlers()) }),
-      (address, code) => {
-        fault = `${address}:${port}: bind: ${errorCodeText(code)}`;
+      (address, reason) => {
+        fault = `${address}: bind: ${reason}`;
       },
     );
     if (opened === undefined || opened.length === 0) return fault;
@@ -224,8 +223,7 @@ export class TcpClusterBus implements ClusterBus {
         this.onEnded(socket.data, tlsFault ?? "connection closed");
       },
       error: (socket, reason) => {
-        // The runtime also reports exceptions of the handlers above here. Those are bugs and fatal.
-        if (!("syscall" in reason)) throwLater(reason);
+        throwIfBug(reason);
         this.onEnded(socket.data, reason.message);
       },
     };

@@ -1,28 +1,27 @@
 import { SendQueue } from "../../base/send-queue.ts";
 import type { InputRegion } from "../../engine/memory.ts";
-import type { Client, ClientLink } from "../../node/clients/client.ts";
-import type { Node } from "../../node/node.ts";
-import { logInByCertificate } from "./certificate-login.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+import type { ClientHost } from "./client-host.ts";
 import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 
 /**
  * A client's connection over one socket. Bytes that the socket does not accept at once are copied, and sent when it
- * drains. When too many wait, the node stops executing the client's commands.
+ * drains. The host must bound them: it stops executing the client's commands, or closes the connection.
  */
-export class Connection implements ClientLink, ClientSocketEvents {
+export class Connection<Client> implements ClientLink, ClientSocketEvents {
   client: Client | undefined;
   /** The length of `unsent`. A field, because it is read after each reply. */
   pendingBytes = 0;
   readonly fileDescriptor: number;
   private readonly unsent = new SendQueue();
-  /** The part of the pending bytes that counts as clients' memory: replicas' output does not. */
+  /** The part of the pending bytes that is in the host's `pendingMemory`. */
   private countedBytes = 0;
   private ending = false;
   private socketClosed = false;
 
   constructor(
     private readonly socket: ClientSocket,
-    private readonly node: Node,
+    private readonly host: ClientHost<Client>,
     readonly remoteAddress: string,
     readonly localAddress: string,
     readonly unixSocket: boolean,
@@ -40,7 +39,7 @@ export class Connection implements ClientLink, ClientSocketEvents {
     let taken = 0;
     if (this.pendingBytes === 0) {
       if (this.socket.writeSoon?.(memory, offset, length) === true) return;
-      this.node.replyBarrier.pass();
+      this.host.replyBarrier?.pass();
       if (this.socketClosed) return;
       taken = this.socket.write(memory, offset, length);
       if (taken === length) return;
@@ -51,7 +50,7 @@ export class Connection implements ClientLink, ClientSocketEvents {
 
   offer(memory: Uint8Array, offset: number, length: number): number {
     if (this.socketClosed || this.ending || this.pendingBytes > 0) return 0;
-    this.node.replyBarrier.pass();
+    this.host.replyBarrier?.pass();
     return Math.max(0, this.socket.write(memory, offset, length));
   }
 
@@ -68,12 +67,14 @@ export class Connection implements ClientLink, ClientSocketEvents {
   /** Must be called after each change of `unsent`. */
   private countPending(): void {
     const { client } = this;
+    const memory = this.host.pendingMemory;
     const change = this.unsent.bytes - this.pendingBytes;
     this.pendingBytes += change;
-    if (change > 0 && client?.kind === "replica") return;
+    if (memory === undefined || client === undefined) return;
+    if (change > 0 && !memory.counts(client)) return;
     const counted = Math.max(change, -this.countedBytes);
     this.countedBytes += counted;
-    if (counted !== 0) this.node.clientMemory.add(counted);
+    if (counted !== 0) memory.add(counted);
   }
 
   pauseReading(): void {
@@ -109,29 +110,28 @@ export class Connection implements ClientLink, ClientSocketEvents {
   get directInput(): InputRegion | undefined {
     return this.client === undefined || this.ending
       ? undefined
-      : this.node.execution.directInput(this.client);
+      : this.host.input.directInput?.(this.client);
   }
 
   onSecured(certificate: () => Uint8Array | undefined): void {
-    const { client } = this;
-    if (client !== undefined && !client.closed) logInByCertificate(this.node, client, certificate);
+    if (this.client !== undefined) this.host.onSecured?.(this.client, certificate);
   }
 
   onDirectInput(length: number): void {
-    if (this.client !== undefined) this.node.execution.receiveDirect(this.client, length);
+    if (this.client !== undefined) this.host.input.receiveDirect?.(this.client, length);
   }
 
   onData(chunk: Uint8Array): void {
-    if (this.client !== undefined && !this.ending) this.node.execution.receive(this.client, chunk);
+    if (this.client !== undefined && !this.ending) this.host.input.receive(this.client, chunk);
   }
 
   onDrain(): void {
-    this.node.replyBarrier.pass();
+    this.host.replyBarrier?.pass();
     this.unsent.flush(this.socket);
     this.countPending();
     if (this.socketClosed || this.pendingBytes > 0) return;
     if (this.ending) this.socket.end();
-    else if (this.client !== undefined) this.node.onDrained(this.client);
+    else if (this.client !== undefined) this.host.onDrained?.(this.client);
   }
 
   /**
@@ -143,17 +143,13 @@ export class Connection implements ClientLink, ClientSocketEvents {
   }
 
   onPeerDone(): void {
-    if (this.client !== undefined) this.node.onPeerDone(this.client);
+    if (this.client !== undefined) this.host.onPeerDone?.(this.client);
   }
 
   onClose(): void {
-    const { client, node } = this;
-    if (client !== undefined && !client.closed && !this.ending && node.log.shows("verbose")) {
-      const description = node.clients.describeForLog(client);
-      node.log.verbose(`Client closed connection ${description}`);
-    }
+    const byPeer = !this.socketClosed && !this.ending;
     this.socketClosed = true;
     this.dropPending();
-    if (client !== undefined) node.removeClient(client);
+    if (this.client !== undefined) this.host.onClosed(this.client, byPeer);
   }
 }

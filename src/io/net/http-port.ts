@@ -1,14 +1,26 @@
-import type { Hono } from "hono/tiny";
 import { httpBodyBytesMax, httpConnectionsMax, httpIdleSecondsMax } from "../../base/limits.ts";
-import type { HttpEnv, HttpModules } from "../../http/context.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Configuration } from "../../config/configuration.ts";
 import { HttpStandIn } from "../epoll/http-stand-in.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
-import { errorCodeText } from "../files/disk.ts";
+import type { EventLoop } from "../event-loop.ts";
 import { usesMoreDescriptors } from "../process/open-files.ts";
 import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
 
 /** A page of metrics leaves much more garbage than a connection. */
 const garbagePerRequest = 50;
+
+interface Routes {
+  fetch(request: Request, peer: { readonly remoteIp: string }): Response | Promise<Response>;
+}
+
+interface HttpPortModules {
+  readonly configuration: Configuration;
+  readonly log: Logger;
+  readonly loop: Pick<EventLoop, "soon">;
+  /** Called whenever the port is opened. */
+  loadRoutes(): Promise<Routes>;
+}
 
 /** The sockets of `http-port`. The runtime's loop serves them; the routes are in `src/http/`. */
 export class HttpPort {
@@ -18,31 +30,29 @@ export class HttpPort {
   private readonly standIn: HttpStandIn | undefined;
 
   constructor(
-    private readonly modules: HttpModules,
-    loop: PolledLoop | undefined,
+    private readonly modules: HttpPortModules,
+    polledLoop: PolledLoop | undefined,
   ) {
-    this.standIn = loop && new HttpStandIn(loop);
-    modules.node.configuration.onChange(["http-port", "http-bind"], () =>
+    this.standIn = polledLoop && new HttpStandIn(polledLoop);
+    modules.configuration.onChange(["http-port", "http-bind"], () =>
       this.open() ? undefined : "Unable to listen on this port. Check server logs.",
     );
   }
 
   /** Changes to the configured port and addresses. Returns false if that fails; the reason is in the log. */
   open(): boolean {
-    const { configuration, log } = this.modules.node.modules;
+    const { configuration, log } = this.modules;
     for (const server of this.servers.splice(0)) server.stop(true);
     this.standIn?.forget();
     const port = configuration.get("http-port");
     if (port === 0) return true;
-    // Few servers need this code, and a static import would delay every start.
-    const app = import("../../http/app.ts").then(({ createApp }) => createApp(this.modules));
+    const app = this.modules.loadRoutes();
     const listen = () =>
       listenOnAll(
         configuration.get("http-bind"),
         port,
         (options) => this.serve(options, app),
-        (address, code) =>
-          log.warning(`Could not listen for HTTP on ${address}:${port}: ${errorCodeText(code)}`),
+        (address, reason) => log.warning(`Could not listen for HTTP on ${address}: ${reason}`),
       );
     const opened = this.standIn === undefined ? listen() : this.standIn.adopt(listen);
     this.servers = opened ?? [];
@@ -51,8 +61,7 @@ export class HttpPort {
     return opened !== undefined;
   }
 
-  private serve(options: ListenOptions, app: Promise<Hono<HttpEnv>>): Listening {
-    const { system } = this.modules.node.modules;
+  private serve(options: ListenOptions, app: Promise<Routes>): Listening {
     return Bun.serve({
       ...options,
       development: false,
@@ -63,11 +72,11 @@ export class HttpPort {
       fetch: async (request, server) => {
         this.garbage += garbagePerRequest;
         const remoteIp = server.requestIP(request)?.address ?? "";
-        const { fetch } = await app;
+        const routes = await app;
         const complete = withHost(request);
         // Our loop serves clients between such actions, so a flood of requests does not stall them.
         return new Promise<Response>((resolve) =>
-          system.soon(() => resolve(fetch(complete, { remoteIp }))),
+          this.modules.loop.soon(() => resolve(routes.fetch(complete, { remoteIp }))),
         );
       },
     });
@@ -82,11 +91,12 @@ export class HttpPort {
    * Closes all HTTP connections if they are too many: clients and files need the descriptors. The runtime neither counts
    * nor limits them, so descriptors that nothing else explains are taken for theirs. Must be called regularly.
    */
-  limitConnections(): void {
+  limitConnections(otherSocketCount: number): void {
     if (this.servers.length === 0) return;
-    const { clients, cluster, log } = this.modules.node;
-    if (!usesMoreDescriptors(clients.size + (cluster?.linkCount ?? 0) + httpConnectionsMax)) return;
-    log.warning(`More than ${httpConnectionsMax} HTTP connections: closing all of them`);
+    if (!usesMoreDescriptors(otherSocketCount + httpConnectionsMax)) return;
+    this.modules.log.warning(
+      `More than ${httpConnectionsMax} HTTP connections: closing all of them`,
+    );
     this.open();
   }
 }

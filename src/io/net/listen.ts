@@ -3,6 +3,7 @@
 import { closeSync, constants, openSync, renameSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathBytes, unicodeText } from "../files/path.ts";
+import { codeOf, errorCodeText } from "../system-error.ts";
 
 export type Listening = { stop(closeActiveConnections?: boolean): void };
 
@@ -29,7 +30,7 @@ export function listenOnAll(
   addresses: readonly string[],
   port: number,
   open: (options: ListenOptions) => Listening,
-  onFault: (address: string, code: string) => void,
+  onFault: (addressAndPort: string, reason: string) => void,
 ): Listening[] | undefined {
   const opened: Listening[] = [];
   for (const entry of addresses) {
@@ -40,7 +41,7 @@ export function listenOnAll(
       opened.push(open({ hostname, port, ipv6Only: hostname.includes(":") }));
     } catch (reason) {
       const code = listenErrorCode(reason, hostname);
-      onFault(address, code);
+      onFault(`${address}:${port}`, errorCodeText(code));
       if ((optional && code === "EADDRNOTAVAIL") || unsupported.has(code)) continue;
       for (const listening of opened) listening.stop();
       return undefined;
@@ -80,9 +81,4 @@ export function listenErrorCode(reason: unknown, hostname: string): string {
     }
   }
   return codeOf(reason);
-}
-
-/** Returns the error code of a failed system call, or the error as text. */
-export function codeOf(reason: unknown): string {
-  return (reason as { readonly code?: string }).code ?? String(reason);
 }

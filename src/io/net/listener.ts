@@ -2,17 +2,19 @@ import { chmodSync, existsSync, unlinkSync } from "node:fs";
 import type { Socket, SocketHandler } from "bun";
 import { latin1 } from "../../base/bytes.ts";
 import { isLoopback } from "../../base/ip.ts";
-import type { Node } from "../../node/node.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Configuration } from "../../config/configuration.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { PolledListener } from "../epoll/listener.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import type { SocketAddress } from "../epoll/system-calls.ts";
-import { errorCodeText, errorNumberText } from "../files/disk.ts";
 import { pathBytes } from "../files/path.ts";
-import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
+import { codeOf, errorCodeText, errorNumberText } from "../system-error.ts";
+import type { ClientHost } from "./client-host.ts";
+import type { AcceptedSocket, ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 import { Connection } from "./connection.ts";
-import { codeOf, type Listening, listenOnAll, listenOnPath } from "./listen.ts";
-import { isDisconnected, throwLater } from "./socket.ts";
+import { type Listening, listenOnAll, listenOnPath } from "./listen.ts";
+import { descriptorOf, endpoint, isDisconnected, throwIfBug } from "./socket.ts";
 import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
@@ -21,24 +23,30 @@ type PortKind = keyof typeof portDirectives;
 type SocketKind = PortKind | "unix";
 const portKinds: readonly PortKind[] = ["TCP", "TLS"];
 
+interface ListenerModules {
+  readonly configuration: Configuration;
+  readonly log: Logger;
+  /** Serves the sockets; if undefined, the runtime's loop does. */
+  readonly loop: PolledLoop | undefined;
+  readonly openSession: OpenSession;
+}
+
 /** The client ports and the unix socket: accepts or refuses connections and creates a `Connection` for each socket. */
-export class Listener {
+export class Listener<Client> {
   /** Number of connections so far, with those that were refused. */
   acceptedCount = 0;
   private readonly tcp: Listening[] = [];
   private unix: Listening | undefined;
   private unixPath: string | undefined;
 
-  /** `loop` serves the sockets; if undefined, the runtime's loop does. */
   constructor(
-    private readonly node: Node,
-    private readonly loop: PolledLoop | undefined,
-    private readonly openSession: OpenSession,
+    private readonly host: ClientHost<Client>,
+    private readonly modules: ListenerModules,
   ) {}
 
   /** Opens the configured ports and unix socket. Returns false if that fails; the reason is in the log. */
   open(): boolean {
-    const { configuration, log } = this.node;
+    const { configuration, log } = this.modules;
     for (const kind of portKinds) {
       if (this.openTcp(kind)) continue;
       const port = configuration.get(portDirectives[kind]);
@@ -66,27 +74,23 @@ export class Listener {
     this.unix?.stop();
     this.unix = undefined;
     if (this.unixPath === undefined) return;
-    this.node.log.notice("Removing the unix socket file.");
+    this.modules.log.notice("Removing the unix socket file.");
     const path = pathBytes(this.unixPath);
     if (existsSync(path)) unlinkSync(path);
     this.unixPath = undefined;
   }
 
   private openTcp(kind: PortKind): boolean {
-    const port = this.node.configuration.get(portDirectives[kind]);
+    const { configuration, log } = this.modules;
+    const port = configuration.get(portDirectives[kind]);
     if (port === 0) return true;
     const opened = listenOnAll(
-      this.node.configuration.get("bind"),
+      configuration.get("bind"),
       port,
-      (options) =>
-        this.polled(
-          Bun.listen<ClientSocketEvents>({ ...options, socket: this.handlers(kind) }),
-          kind,
-        ),
-      (address, code) =>
-        this.node.log.warning(
-          `Warning: Could not create server TCP listening socket ${address}:${port}: ` +
-            `bind: ${errorCodeText(code)}`,
+      (options) => this.polled(Bun.listen({ ...options, socket: this.handlers(kind) }), kind),
+      (address, reason) =>
+        log.warning(
+          `Warning: Could not create server TCP listening socket ${address}: bind: ${reason}`,
         ),
     );
     this.tcp.push(...(opened ?? []));
@@ -94,12 +98,12 @@ export class Listener {
   }
 
   private openUnix(path: string): boolean {
-    const { log, configuration } = this.node;
+    const { log, configuration } = this.modules;
     try {
       const file = pathBytes(path);
       if (existsSync(file)) unlinkSync(file);
       const listening = listenOnPath(path, (unix) =>
-        Bun.listen<ClientSocketEvents>({ unix, socket: this.handlers("unix") }),
+        Bun.listen({ unix, socket: this.handlers("unix") }),
       );
       this.unix = this.polled(listening, "unix");
       this.unixPath = path;
@@ -120,26 +124,22 @@ export class Listener {
   // Sockets in our own loop.
 
   private polled(listening: Listening, kind: SocketKind): Listening {
-    const { loop, node } = this;
-    const descriptor = (listening as { readonly fd?: number }).fd;
-    if (loop === undefined || descriptor === undefined) return listening;
-    const stop = (): void => listening.stop();
+    const { loop, log } = this.modules;
+    const fd = descriptorOf(listening);
+    if (loop === undefined || fd < 0) return listening;
+    const described = { fd, stop: () => listening.stop() };
     const errorText = (): string => errorNumberText(loop.system.errno);
-    const polled = PolledListener.open(
-      loop,
-      { fd: descriptor, stop },
-      {
-        accepted: (socket, remote, local) => {
-          const events = this.accept(socket, { remote, local, kind });
-          if (events === undefined || socket.open(events)) return;
-          node.log.warning(`Error registering fd event for the new client: ${errorText()}`);
-        },
-        onFault: (call, errno) =>
-          node.log.warning(`Accepting client connection: ${call}: ${errorNumberText(errno)}`),
+    const polled = PolledListener.open(loop, described, {
+      accepted: (socket, remote, local) => {
+        const events = this.accept(socket, { remote, local, kind });
+        if (events === undefined || socket.open(events)) return;
+        log.warning(`Error registering fd event for the new client: ${errorText()}`);
       },
-    );
+      onFault: (call, errno) =>
+        log.warning(`Accepting client connection: ${call}: ${errorNumberText(errno)}`),
+    });
     if (polled !== undefined) return polled;
-    node.log.warning(
+    log.warning(
       `Falling back to the runtime's event loop for this listener: epoll_ctl: ${errorText()}`,
     );
     return listening;
@@ -151,12 +151,11 @@ export class Listener {
     return {
       open: (socket) => this.opened(socket, kind),
       data: (socket, chunk) => socket.data?.onData(chunk),
-      drain: (socket) => socket.data?.onDrain(),
+      drain: (socket) => socket.data?.onDrain?.(),
       close: (socket) => socket.data?.onClose(),
       error: (socket, reason) => {
-        // The runtime also reports exceptions of the handlers above here. Those are bugs and fatal.
-        if (!("syscall" in reason)) throwLater(reason);
-        this.node.log.verbose(`Error on a client's connection: ${reason.message}`);
+        throwIfBug(reason);
+        this.modules.log.verbose(`Error on a client's connection: ${reason.message}`);
         socket.data?.onClose();
       },
     };
@@ -169,19 +168,24 @@ export class Listener {
     }
     const remote = { address: socket.remoteAddress, port: socket.remotePort };
     const local = { address: socket.localAddress, port: socket.localPort };
-    const events = this.accept(asClientSocket(socket), { remote, local, kind });
+    // The types of the runtime's sockets lack the descriptor.
+    const events = this.accept(socket as unknown as AcceptedSocket, { remote, local, kind });
     if (events !== undefined) socket.data = events;
   }
 
   /** Returns the receiver of the socket's events; undefined if the connection was refused and closed. */
-  private accept(socket: ClientSocket, ends: ConnectionAddresses): ClientSocketEvents | undefined {
-    const { node } = this;
+  private accept(
+    socket: AcceptedSocket,
+    ends: ConnectionAddresses,
+  ): ClientSocketEvents | undefined {
+    const { host } = this;
+    const { configuration, log } = this.modules;
     const unixSocket = ends.kind === "unix";
     const path = `${this.unixPath}:0`;
     const remote = unixSocket ? path : endpoint(ends.remote.address, ends.remote.port);
     const local = unixSocket ? path : endpoint(ends.local.address, ends.local.port);
     this.acceptedCount++;
-    node.log.verbose(`Accepted ${remote}`);
+    log.verbose(`Accepted ${remote}`);
     const refusal = this.refusal(ends);
     // The reason can only be sent after a handshake. As in Redis, a server with too many clients does not start one.
     if (ends.kind === "TLS" ? this.isFull : refusal !== undefined) {
@@ -194,37 +198,37 @@ export class Listener {
         : undefined;
     const connection = new Connection(
       tls ?? socket,
-      node,
+      host,
       remote,
       local,
       unixSocket,
       tls !== undefined,
     );
-    const client = node.openClient(connection);
+    const client = host.open(connection);
     if (client === undefined) {
-      node.log.warning("Error registering a new client: out of memory");
+      log.warning("Error registering a new client: out of memory");
       connection.destroy();
       return undefined;
     }
     connection.client = client;
-    if (tls === undefined) node.stats.connectionsReceived++;
+    if (tls === undefined) host.stats.connectionsReceived++;
     if (unixSocket) return connection;
     socket.setNoDelay(true);
-    const keepAliveSeconds = node.configuration.get("tcp-keepalive");
+    const keepAliveSeconds = configuration.get("tcp-keepalive");
     if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
     tls?.open(connection);
     return tls ?? connection;
   }
 
   private secure(socket: ClientSocket, addresses: string, refusal: string | undefined): TlsSocket {
-    const { log, stats } = this.node;
+    const { log, loop, openSession } = this.modules;
     // The built-in library starts a session there.
-    this.loop?.yieldToRuntime();
+    loop?.yieldToRuntime();
     const tls: TlsSocket = new TlsSocket(socket, {
-      openSession: this.openSession,
-      outbox: this.loop?.outbox,
+      openSession,
+      outbox: loop?.outbox,
       onEstablished: () => {
-        if (refusal === undefined) stats.connectionsReceived++;
+        if (refusal === undefined) this.host.stats.connectionsReceived++;
         else this.refuse(tls, refusal);
       },
       onFault: (reason, isEstablished) => {
@@ -236,28 +240,27 @@ export class Listener {
   }
 
   private refuse(socket: ClientSocket, reply: string | undefined): void {
-    this.node.stats.connectionsRejected++;
+    this.host.stats.connectionsRejected++;
     if (reply !== undefined) socket.write(latin1(reply), 0, reply.length);
     socket.end();
   }
 
   private get isFull(): boolean {
-    const { clients, cluster, configuration } = this.node;
-    return clients.size + (cluster?.linkCount ?? 0) >= configuration.get("maxclients");
+    const { host, modules } = this;
+    const count = host.clientCount() + (host.busLinkCount?.() ?? 0);
+    return count >= modules.configuration.get("maxclients");
   }
 
   /** Returns the error with which the connection must be refused, or undefined. */
   private refusal({ remote, kind }: ConnectionAddresses): string | undefined {
-    const { node } = this;
+    const { host, modules } = this;
     if (this.isFull) {
-      return node.cluster === undefined
+      return host.busLinkCount?.() === undefined
         ? "-ERR max number of clients reached\r\n"
         : "-ERR max number of clients + cluster connections reached\r\n";
     }
-    const { configuration } = node;
-    const open =
-      configuration.get("protected-mode") && node.access.defaultUser.passwords === "nopass";
-    if (!open || kind === "unix" || isLoopback(remote.address)) return undefined;
+    const isProtected = modules.configuration.get("protected-mode") && host.isOpenToAll();
+    if (!isProtected || kind === "unix" || isLoopback(remote.address)) return undefined;
     return protectedModeText;
   }
 }
@@ -269,11 +272,6 @@ interface ConnectionAddresses {
   readonly kind: SocketKind;
 }
 
-/** Converts the type: the runtime's sockets implement `ClientSocket`, but their types lack the descriptor. */
-function asClientSocket(socket: Socket<ClientSocketEvents>): ClientSocket {
-  return socket as unknown as ClientSocket;
-}
-
 const protectedModeText =
   "-DENIED Redis is running in protected mode because protected mode is enabled and no password is set " +
   "for the default user. Until that changes, only connections from the loopback interface are accepted. " +
@@ -281,8 +279,3 @@ const protectedModeText =
   "(and CONFIG REWRITE to keep it), if the port cannot be reached from the internet. 2) put " +
   "'protected-mode no' into the configuration file and restart. 3) start the server with " +
   "'--protected-mode no'. 4) set a password for the default user.\r\n";
-
-/** Returns `ip:port`, with brackets around an IPv6 address as in Redis's anetFormatAddr. */
-export function endpoint(address: string, port: number): string {
-  return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
-}

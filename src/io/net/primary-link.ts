@@ -4,9 +4,8 @@ import { SendQueue } from "../../base/send-queue.ts";
 import type { PrimarySocket, PrimarySocketEvents } from "../../node/replication/primary-stream.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
-import { errorCodeText } from "../files/disk.ts";
-import { endpoint } from "./listener.ts";
-import { connectFrom, isDisconnected, throwLater } from "./socket.ts";
+import { errorCodeText } from "../system-error.ts";
+import { connectFrom, descriptorOf, endpoint, isDisconnected, throwIfBug } from "./socket.ts";
 
 /** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
 const readBytesMax = 256 * 1024;
@@ -77,8 +76,7 @@ export class PrimaryConnection implements PrimarySocket {
         },
         close: (_, tlsFault) => this.onClose(tlsFault ?? "Connection reset by peer"),
         error: (_, reason) => {
-          // The runtime also reports exceptions of the handlers above here. Those are bugs and fatal.
-          if (!("syscall" in reason)) throwLater(reason);
+          throwIfBug(reason);
           this.onClose(reasonText(reason));
         },
       }),
@@ -134,7 +132,7 @@ export class PrimaryConnection implements PrimarySocket {
     socket.setNoDelay(true);
     this.remoteAddress = endpoint(socket.remoteAddress, socket.remotePort);
     this.localAddress = endpoint(socket.localAddress, socket.localPort);
-    this.fileDescriptor = (socket as unknown as { readonly fd?: number }).fd ?? -1;
+    this.fileDescriptor = descriptorOf(socket);
     this.events.onOpen();
     // What was written before the connection was open.
     this.flush();

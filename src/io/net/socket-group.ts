@@ -1,7 +1,7 @@
 /** `unixsocketgroup`: gives the file of the unix socket to a group. */
 import { FFIType, read } from "bun:ffi";
 import { chownSync } from "node:fs";
-import { systemErrorText } from "../files/disk.ts";
+import { systemErrorText } from "../system-error.ts";
 import { systemFunctions } from "../system-library.ts";
 
 /** `gr_gid` follows two pointers in `struct group`. */

@@ -1,7 +1,7 @@
 /** Helpers for the runtime's sockets, for all listeners and links. */
 import type { Socket, TCPSocketConnectOptions } from "bun";
 import { isIpAddress } from "../../base/identifiers.ts";
-import { codeOf } from "./listen.ts";
+import { codeOf } from "../system-error.ts";
 
 /**
  * Opens a connection from `localAddress`, the value of `bind-source-addr`. If that cannot be used for this peer, the
@@ -31,12 +31,23 @@ export function isDisconnected(socket: Socket<never> | Socket<unknown>): boolean
   return remoteAddress === undefined;
 }
 
+/** Returns the descriptor of a socket or listener of the runtime, whose types lack it; -1 if there is none. */
+export function descriptorOf(socket: object): number {
+  return (socket as { readonly fd?: number }).fd ?? -1;
+}
+
 /**
- * Throws an exception outside of the current callback, which would swallow it, so that the process's last handler gets
- * it.
+ * For a socket's `error` handler, to which the runtime also reports exceptions of the other handlers. Those are bugs and
+ * fatal. They are thrown outside of the callback, which would swallow them.
  */
-export function throwLater(reason: unknown): void {
+export function throwIfBug(reason: Error): void {
+  if ("syscall" in reason) return;
   queueMicrotask(() => {
     throw reason;
   });
+}
+
+/** Returns `ip:port`, with brackets around an IPv6 address as in Redis's anetFormatAddr. */
+export function endpoint(address: string, port: number): string {
+  return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
 }

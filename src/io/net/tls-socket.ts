@@ -18,16 +18,12 @@ interface TlsSocketModules {
  */
 export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket {
   readonly fd: number;
-  readonly directInput = undefined;
   lastGathered = -1;
   private readonly stream: TlsStream;
   private readonly outbox: Outbox | undefined;
   private events: ClientSocketEvents | undefined;
 
-  constructor(
-    private readonly socket: ClientSocket,
-    modules: TlsSocketModules,
-  ) {
+  constructor(socket: ClientSocket, modules: TlsSocketModules) {
     this.fd = socket.fd;
     this.outbox = modules.outbox;
     this.stream = new TlsStream(modules.openSession, socket, {
@@ -36,7 +32,7 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
         this.events?.onSecured?.(() => this.stream.peerCertificate());
       },
       onData: (bytes) => this.events?.onData(bytes),
-      onDrain: () => this.events?.onDrain(),
+      onDrain: () => this.events?.onDrain?.(),
       onFault: (reason) => modules.onFault(reason, this.stream.isEstablished),
       onPeerEnd: () => this.sendNow(),
     });
@@ -67,7 +63,7 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
 
   sendGathered(_address: Pointer, bytes: Uint8Array, offset: number, length: number): void {
     const taken = this.stream.write(bytes, offset, length);
-    if (taken < length) this.events?.onReturned(bytes, offset + taken, length - taken);
+    if (taken < length) this.events?.onReturned?.(bytes, offset + taken, length - taken);
   }
 
   pause(): void {
@@ -76,14 +72,6 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
 
   resume(): void {
     this.stream.resume();
-  }
-
-  setNoDelay(on: boolean): void {
-    this.socket.setNoDelay(on);
-  }
-
-  setKeepAlive(on: boolean, milliseconds: number): void {
-    this.socket.setKeepAlive(on, milliseconds);
   }
 
   end(): void {
@@ -107,19 +95,11 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
   }
 
   onPeerDone(): void {
-    this.events?.onPeerDone();
+    this.events?.onPeerDone?.();
   }
 
   onClose(): void {
     this.stream.onTransportClose();
     this.events?.onClose();
-  }
-
-  onReturned(): void {
-    throw new Error("encrypted bytes do not pass through the outbox");
-  }
-
-  onDirectInput(): void {
-    throw new Error("encrypted bytes are not read into the engine");
   }
 }

@@ -1,10 +1,17 @@
 import { readFileSync, writeFileSync } from "node:fs";
-import type { Node } from "../../node/node.ts";
-import { systemErrorText } from "../files/disk.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { systemErrorText } from "../system-error.ts";
 
 /** See proc(5). */
 const path = "/proc/self/oom_score_adj";
 const scoreMax = 1000;
+
+interface OomModules {
+  readonly configuration: Configuration;
+  readonly log: Logger;
+  readonly replication: { readonly isReplica: boolean };
+}
 
 /**
  * `oom-score-adj`: tells Linux how readily it may end this process when memory runs out. Of `oom-score-adj-values`, the
@@ -15,8 +22,8 @@ export class OomScore {
   private original: number | undefined;
   private wasReplica: boolean | undefined;
 
-  constructor(private readonly node: Pick<Node, "configuration" | "log" | "replication">) {
-    node.configuration.onChange(["oom-score-adj", "oom-score-adj-values"], () =>
+  constructor(private readonly modules: OomModules) {
+    modules.configuration.onChange(["oom-score-adj", "oom-score-adj-values"], () =>
       this.apply() ? undefined : "Failed to set current oom_score_adj. Check server logs.",
     );
     this.followRole();
@@ -24,12 +31,12 @@ export class OomScore {
 
   /** Call this regularly. */
   followRole(): void {
-    if (this.node.replication.isReplica !== this.wasReplica) this.apply();
+    if (this.modules.replication.isReplica !== this.wasReplica) this.apply();
   }
 
   /** Returns false if the system refuses the score; the reason is in the log. */
   private apply(): boolean {
-    const { configuration, log, replication } = this.node;
+    const { configuration, log, replication } = this.modules;
     const mode = configuration.get("oom-score-adj");
     this.wasReplica = replication.isReplica;
     try {

@@ -2,7 +2,7 @@ import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from "no
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { codeOf } from "../net/listen.ts";
+import { codeOf } from "../system-error.ts";
 
 /** Descriptors reserved for files, listeners and the runtime (CONFIG_MIN_RESERVED_FDS). */
 const reserved = 32;

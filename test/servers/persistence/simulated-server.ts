@@ -14,6 +14,7 @@ import type { Clock } from "../../../src/node/clock.ts";
 import { Node, type NodeSystem } from "../../../src/node/node.ts";
 import { applySettings } from "../../../src/node/settings.ts";
 import { type DataServices, openDataServices } from "../../../src/server/data-services.ts";
+import { nodeClients } from "../../../src/server/node-clients.ts";
 import { encodeCommand, parseReply, type Reply } from "../../support/resp-client.ts";
 import { root } from "./volatile-disk.ts";
 
@@ -132,11 +133,9 @@ export function connectClient(node: Node, isDead: () => boolean = () => false): 
     },
     pause: () => undefined,
     resume: () => undefined,
-    setNoDelay: () => undefined,
-    setKeepAlive: () => undefined,
     end: () => undefined,
   };
-  const connection = new Connection(socket, node, "client:1", "server:1", false);
+  const connection = new Connection(socket, nodeClients(node), "client:1", "server:1", false);
   connection.client = node.openClient(connection);
   return (words, done = () => undefined) => {
     waiting.push(done);
