@@ -1,7 +1,7 @@
 /** A lock that lets only one `atoll up` or `atoll down` at a time use a cluster's directory. */
 import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { loadFileLock } from "../../io/files/file-lock.ts";
+import { lockFile } from "../../io/files/file-lock.ts";
 
 const LOCK = "atoll-up.lock";
 
@@ -23,8 +23,7 @@ export function lockDirectory(directory: string): DirectoryLock {
   } catch {
     return { held: true, release: () => undefined };
   }
-  const lock = loadFileLock();
-  if (lock !== undefined && !lock(descriptor)) {
+  if (lockFile(descriptor) === false) {
     closeSync(descriptor);
     const holder = Number(readFileSync(path, "utf8"));
     return { held: false, holder: holder > 1 ? holder : undefined };

@@ -9,6 +9,7 @@ import {
   renameSync,
   statSync,
 } from "node:fs";
+import { attempt } from "../../base/attempt.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { slipWarnings } from "../../base/typing-slips.ts";
 import { type ClusterConfig, serializeClusterConfig } from "../../cluster/file/nodes-conf.ts";
@@ -23,7 +24,7 @@ import {
   syncName,
   writeAll,
 } from "./disk-steps.ts";
-import { type FileLock, loadFileLock } from "./file-lock.ts";
+import { lockFile } from "./file-lock.ts";
 import { pathBytes } from "./path.ts";
 import { createSuccessor, followLinks } from "./replace-file.ts";
 import { TextInPlace } from "./text-in-place.ts";
@@ -52,7 +53,6 @@ export class ClusterFile {
   private readonly path: string;
   private readonly inPlace: TextInPlace;
   private descriptor = -1;
-  private readonly lock: FileLock | undefined = loadFileLock();
   private lastContent: Uint8Array = new Uint8Array();
   /** True if the last save is on disk. */
   private synced = true;
@@ -131,12 +131,9 @@ export class ClusterFile {
   /** Called before the file is replaced by one that is not on disk yet. Returns false if the old one cannot be kept. */
   private keepSyncedVersion(): boolean {
     if (this.hasSyncedVersion) return true;
-    try {
-      linkSync(pathBytes(this.path), pathBytes(this.syncedPath));
-      this.hasSyncedVersion = true;
-    } catch {
-      // Not every file system has links.
-    }
+    // Not every file system has links.
+    const link = (): void => linkSync(pathBytes(this.path), pathBytes(this.syncedPath));
+    this.hasSyncedVersion = failureOf(link) === undefined;
     return this.hasSyncedVersion;
   }
 
@@ -149,13 +146,13 @@ export class ClusterFile {
 
   private openLocked(): string | undefined {
     // The file may be replaced between opening and locking it. Then the lock is on a file without a name.
-    for (let attempt = 0; attempt < 100; attempt++) {
+    for (let count = 0; count < 100; count++) {
       try {
         this.descriptor = openSync(pathBytes(this.path), "a+", 0o644);
       } catch (reason) {
         return `Can't open ${this.path} in order to acquire a lock: ${systemErrorText(reason)}`;
       }
-      if (this.lock !== undefined && !this.lock(this.descriptor)) {
+      if (lockFile(this.descriptor) === false) {
         this.close();
         return (
           `Sorry, the cluster configuration file ${this.path} is already used by a different Redis ` +
@@ -170,11 +167,8 @@ export class ClusterFile {
   }
 
   private isFileAtPath(): boolean {
-    try {
-      return statSync(pathBytes(this.path)).ino === fstatSync(this.descriptor).ino;
-    } catch {
-      return false;
-    }
+    const isSame = () => statSync(pathBytes(this.path)).ino === fstatSync(this.descriptor).ino;
+    return attempt(isSame) === true;
   }
 
   /**
@@ -224,7 +218,7 @@ export class ClusterFile {
     const temporary = `${this.path}.tmp`;
     const descriptor = createSuccessor(temporary, this.path);
     try {
-      this.lock?.(descriptor);
+      lockFile(descriptor);
       writeAll(descriptor, content, 0);
       // If the machine stops, the name may already belong to the new file while its data is not on disk.
       if (durable || !this.keepSyncedVersion()) fsyncSync(descriptor);

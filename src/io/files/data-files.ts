@@ -1,12 +1,10 @@
 import {
-  closeSync,
   copyFileSync,
   existsSync,
   fstatSync,
   fsyncSync,
   linkSync,
   mkdirSync,
-  openSync,
   readFileSync,
   readSync,
   realpathSync,
@@ -20,6 +18,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind, DataPrint } from "../../node/persistence/data-files.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
 import { failureOf, syncDirectory } from "./disk.ts";
+import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
 
 /** A digest covers the length of each file, and so many bytes at both ends: header, checksum, last commands. */
@@ -121,8 +120,7 @@ function isFile(path: string): boolean {
 
 /** Adds a file to a digest. Returns when it was modified. */
 function addEnds(path: string, hasher: Bun.CryptoHasher): number {
-  const descriptor = openSync(pathBytes(path), "r");
-  try {
+  return withFile(path, "r", (descriptor) => {
     const { size, mtimeMs } = fstatSync(descriptor);
     const bytes = new Uint8Array(Math.min(size, endBytes));
     hasher.update(`${size}:`);
@@ -130,9 +128,7 @@ function addEnds(path: string, hasher: Bun.CryptoHasher): number {
       hasher.update(bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, position)));
     }
     return Math.floor(mtimeMs);
-  } finally {
-    closeSync(descriptor);
-  }
+  });
 }
 
 function checkRoom(paths: readonly string[]): void {
@@ -151,10 +147,5 @@ function duplicate(from: string, to: string): void {
   rmSync(target, { force: true });
   if (failureOf(() => linkSync(source, target)) === undefined) return;
   copyFileSync(source, target);
-  const descriptor = openSync(target, "r");
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
+  withFile(to, "r", fsyncSync);
 }

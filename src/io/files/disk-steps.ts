@@ -4,6 +4,7 @@
  */
 import { close, closeSync, fsync, fsyncSync, openSync, unlinkSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { codeOf } from "../system-error.ts";
 import { pathBytes } from "./path.ts";
 
@@ -105,9 +106,5 @@ export function closeLater(descriptor: number): void {
 
 /** Deletes a file. Does nothing if there is none, or if it cannot be deleted. */
 export function removeFile(path: string): void {
-  try {
-    unlinkSync(pathBytes(path));
-  } catch {
-    // No caller depends on it.
-  }
+  attempt(() => unlinkSync(pathBytes(path)));
 }

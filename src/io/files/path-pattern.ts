@@ -1,21 +1,21 @@
 import { FFIType, type Pointer, ptr, read, toArrayBuffer } from "bun:ffi";
-import { systemFunctions } from "../system-library.ts";
+import { systemFunctionsOnDemand } from "../system-library.ts";
 import { pathBytes } from "./path.ts";
 
 const { i32, ptr: pointer, u64 } = FFIType;
 
-const functions = {
+const loadLibrary = systemFunctionsOnDemand({
   glob: { args: [pointer, i32, pointer, pointer], returns: i32 },
   globfree: { args: [pointer], returns: FFIType.void },
   strlen: { args: [pointer], returns: u64 },
-} as const;
+});
 
 /** Larger than `glob_t` in any C library. */
 const globStructureBytes = 256;
 
 /** Returns the paths that match a shell pattern, found and sorted by the C library's glob(3), as in Redis. */
 export function expandPattern(pattern: string): readonly string[] {
-  const library = systemFunctions(functions);
+  const library = loadLibrary();
   // The pattern itself is then a path that does not exist, which stops the start. Skipping the files would be unsafe,
   // because one of them may set a password.
   if (library === undefined) return [pattern];

@@ -7,7 +7,6 @@ import {
   readdirSync,
   readSync,
   unlinkSync,
-  writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
 import { assert } from "../../base/assert.ts";
@@ -15,8 +14,8 @@ import { loadChunkBytes } from "../../base/limits.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../../node/persistence/files.ts";
 import { codeOf, systemErrorText } from "../system-error.ts";
 import { failureOf, inBackground } from "./disk.ts";
-import { closeLater, type DiskSteps, removeFile, runNow } from "./disk-steps.ts";
-import { type FileLock, loadFileLock } from "./file-lock.ts";
+import { closeLater, type DiskSteps, removeFile, runNow, writeAll } from "./disk-steps.ts";
+import { lockFile } from "./file-lock.ts";
 import { absolutePath, pathBytes } from "./path.ts";
 import { createSuccessor, destinationOf, finishReplacement, moveOver } from "./replace-file.ts";
 
@@ -26,7 +25,6 @@ const temporaryName = /^temp-[a-z]+-\d+\.\d+\.rdb$/;
 /** Snapshot files on disk. A temporary one is in the directory of the file that it will replace: `dir` may be on another disk. */
 export class DiskSnapshotFiles implements SnapshotFiles {
   private count = 0;
-  private fileLock: FileLock | undefined;
 
   /** `onWritten` is called with the number of bytes written for a purpose. */
   constructor(private readonly onWritten: (purpose: string, bytes: number) => void = () => {}) {}
@@ -37,7 +35,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
       const path = this.temporaryPath(purpose, dirname(target));
       const descriptor = createSuccessor(path, target);
       // Shows `removeAbandoned` of other processes that the file is in use.
-      this.lock(descriptor);
+      lockFile(descriptor);
       return new TemporaryFile(path, descriptor, (bytes) => this.onWritten(purpose, bytes));
     } catch (reason) {
       return systemErrorText(reason);
@@ -71,11 +69,6 @@ export class DiskSnapshotFiles implements SnapshotFiles {
     });
   }
 
-  private lock(descriptor: number): boolean {
-    this.fileLock ??= loadFileLock() ?? (() => false);
-    return this.fileLock(descriptor);
-  }
-
   /**
    * Deletes the temporary files of processes that were killed: in the working directory, and beside the given files.
    * Returns their names.
@@ -99,7 +92,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
     let descriptor: number | undefined;
     try {
       descriptor = openSync(pathBytes(path), "r");
-      if (!this.lock(descriptor)) return false;
+      if (!lockFile(descriptor)) return false;
       unlinkSync(pathBytes(path));
       return true;
     } catch {
@@ -122,8 +115,7 @@ export class DiskSnapshotFiles implements SnapshotFiles {
       closeSync(descriptor);
       return "Not a regular file";
     } catch (reason) {
-      const { code } = reason as { readonly code?: string };
-      return code === "ENOENT" ? undefined : systemErrorText(reason);
+      return codeOf(reason) === "ENOENT" ? undefined : systemErrorText(reason);
     }
   }
 
@@ -147,14 +139,11 @@ class TemporaryFile implements SnapshotFile {
   ) {}
 
   write(bytes: Uint8Array): string | undefined {
-    try {
-      for (let at = 0; at < bytes.length; ) at += writeSync(this.descriptor, bytes, at);
+    return failureOf(() => {
+      writeAll(this.descriptor, bytes, this.length);
       this.length += bytes.length;
       this.onWritten(bytes.length);
-      return undefined;
-    } catch (reason) {
-      return systemErrorText(reason);
-    }
+    });
   }
 
   commitNow(path: string): string | undefined {

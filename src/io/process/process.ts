@@ -1,18 +1,17 @@
 /** The process as the operating system sees it: title, pid file, log output, signals, resource usage. */
 
-import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { readFileSync, writeFileSync, writeSync } from "node:fs";
 import { arch, release, totalmem, type } from "node:os";
 import { latin1 } from "../../base/bytes.ts";
 import { processTitleBytesMax } from "../../base/limits.ts";
 import type { NodeSystem, ProcessUsage } from "../../node/node.ts";
 import type { EventLoop } from "../event-loop.ts";
-import { replaceFile } from "../files/disk.ts";
+import { failureOf, replaceFile } from "../files/disk.ts";
 import { withFile } from "../files/disk-steps.ts";
 import { pathBytes } from "../files/path.ts";
-import { systemErrorText } from "../system-error.ts";
 import { luaModule } from "../wasm/lua-module.ts";
 import { runAgain } from "./daemon.ts";
-import { loadReleaseMemory, type ReleaseMemory } from "./release-memory.ts";
+import { releaseMemory } from "./release-memory.ts";
 import { LoopTurnMeter } from "./turn-meter.ts";
 
 /** Returns the operating system for the node. */
@@ -52,19 +51,8 @@ export function nodeSystem(options: {
       options.serveDuringScript?.();
       loop.serveNow();
     },
-    releaseMemory: lazyRelease(),
+    releaseMemory,
     turnMeter: new LoopTurnMeter(loop),
-  };
-}
-
-/** Loads the C library only when there is memory to release for the first time. */
-function lazyRelease(): ReleaseMemory {
-  let loaded: ReleaseMemory | undefined;
-  let tried = false;
-  return (memory, address, length) => {
-    if (!tried) loaded = loadReleaseMemory();
-    tried = true;
-    return loaded?.(memory, address, length) ?? false;
   };
 }
 
@@ -117,12 +105,7 @@ export function setProcessTitle(title: string): void {
     const text = Buffer.from(title.slice(0, Math.min(room - 1, processTitleBytesMax)), "latin1");
     const area = Buffer.alloc(Math.max(argLength, text.length + 1));
     text.copy(area);
-    const memory = openSync("/proc/self/mem", "r+");
-    try {
-      writeSync(memory, area, 0, area.length, argStart);
-    } finally {
-      closeSync(memory);
-    }
+    withFile("/proc/self/mem", "r+", (memory) => writeSync(memory, area, 0, area.length, argStart));
   } catch {
     // The server works without a title.
   }
@@ -130,12 +113,7 @@ export function setProcessTitle(title: string): void {
 
 /** Writes the pid file. Returns the reason if that fails. */
 export function writePidFile(path: string): string | undefined {
-  try {
-    writeFileSync(pathBytes(path), `${process.pid}\n`);
-    return undefined;
-  } catch (reason) {
-    return systemErrorText(reason);
-  }
+  return failureOf(() => writeFileSync(pathBytes(path), `${process.pid}\n`));
 }
 
 /**

@@ -1,28 +1,25 @@
 import { FFIType, type Pointer, ptr } from "bun:ffi";
-import { systemFunctions } from "../system-library.ts";
+import { systemFunctionsOnDemand } from "../system-library.ts";
 
 /** madvise(2): frees the pages; when they are used again they are zero. */
 const MADV_DONTNEED = 4;
 /** Linux has pages of 4, 16 or 64 KiB on x64 and arm64. A multiple of the largest is a multiple of each. */
 const pageBytesMax = 65_536;
 
-export type ReleaseMemory = (memory: Uint8Array, address: number, length: number) => boolean;
+const library = systemFunctionsOnDemand({
+  madvise: { args: [FFIType.ptr, FFIType.u64, FFIType.i32], returns: FFIType.i32 },
+});
 
 /**
- * Returns a function that returns pages of the engine's memory to the operating system. WASM memory cannot shrink, but
- * unused pages can be freed. Returns undefined if the C library cannot be loaded; then the process keeps all memory
- * that it has used.
+ * Returns pages of the engine's memory to the operating system. WASM memory cannot shrink, but unused pages can be
+ * freed. Returns false if that fails: without the C library, the process keeps all memory that it has used.
  */
-export function loadReleaseMemory(): ReleaseMemory | undefined {
-  const symbols = systemFunctions({
-    madvise: { args: [FFIType.ptr, FFIType.u64, FFIType.i32], returns: FFIType.i32 },
-  });
-  if (symbols === undefined) return undefined;
-  return (memory, address, length) => {
-    // The kernel refuses a start inside a page, and rounds the length up, which would zero the bytes after the range.
-    const first = ptr(memory, address);
-    const start = Math.ceil(first / pageBytesMax) * pageBytesMax;
-    const end = Math.floor((first + length) / pageBytesMax) * pageBytesMax;
-    return end <= start || symbols.madvise(start as Pointer, end - start, MADV_DONTNEED) === 0;
-  };
+export function releaseMemory(memory: Uint8Array, address: number, length: number): boolean {
+  const symbols = library();
+  if (symbols === undefined) return false;
+  // The kernel refuses a start inside a page, and rounds the length up, which would zero the bytes after the range.
+  const first = ptr(memory, address);
+  const start = Math.ceil(first / pageBytesMax) * pageBytesMax;
+  const end = Math.floor((first + length) / pageBytesMax) * pageBytesMax;
+  return end <= start || symbols.madvise(start as Pointer, end - start, MADV_DONTNEED) === 0;
 }

@@ -7,7 +7,7 @@ let disk: VolatileDisk | undefined;
 const functions = fileFunctions({ ...fileSystem }, () => disk as VolatileDisk);
 mock.module("node:fs", () => functions);
 // The lock is a function of the system, which does not know these files.
-mock.module("../../../src/io/files/file-lock.ts", () => ({ loadFileLock: () => () => true }));
+mock.module("../../../src/io/files/file-lock.ts", () => ({ lockFile: () => true }));
 
 export function useDisk(next: VolatileDisk): void {
   disk = next;
