@@ -1,7 +1,11 @@
-/** Connections to a primary that is given by its name. */
+/** Connections to a primary: by its name, and with more output than the socket accepts. */
 import { expect, test } from "bun:test";
 import { createServer, type Server } from "node:net";
 import { PrimaryConnection } from "../../../../src/io/net/primary-link.ts";
+import { createTlsContext } from "../../../../src/tls/context.ts";
+import type { OpenSession } from "../../../../src/tls/session.ts";
+import { until } from "../../../support/server.ts";
+import { TestAuthority } from "../../../support/tls.ts";
 
 const port = await listenOn("127.0.0.1", 0);
 await listenOn("127.0.0.2", port);
@@ -43,4 +47,42 @@ test("all addresses of the name are tried", async () => {
 test("a name that does not exist", async () => {
   expect(await connect("no-such-host.invalid")).toMatch(/\w/);
   expect(await connect("a b\r\n")).toMatch(/\w/);
+});
+
+test.each(["TCP", "TLS"])("over %s, bytes that had to wait arrive in order", async (kind) => {
+  const authority = new TestAuthority();
+  const context = createTlsContext({ caFile: authority.path("ca.crt") });
+  authority.remove();
+  const tls: OpenSession = (events) => context.open({ side: "client", peerCheck: "yes" }, events);
+  const received: Buffer[] = [];
+  let receivedBytes = 0;
+  using peer = Bun.listen({
+    hostname: "127.0.0.1",
+    port: 0,
+    ...(kind === "TLS" && { tls: { cert: authority.node.cert, key: authority.node.key } }),
+    socket: {
+      data: (_, bytes) => {
+        received.push(Buffer.from(bytes));
+        receivedBytes += bytes.length;
+      },
+    },
+  });
+  const sent = Buffer.alloc(8 << 20, "a text of a prime length, 29.");
+  let drained = false;
+  const link = new PrimaryConnection(
+    { host: "127.0.0.1", port: peer.port },
+    {
+      onOpen: () => link.write(sent.subarray(100)),
+      onData: () => undefined,
+      onDrained: () => (drained = true),
+      onClose: () => undefined,
+    },
+    { soon: setImmediate, tls: kind === "TLS" ? tls : undefined },
+  );
+  link.write(sent.subarray(0, 100));
+  expect(link.unsentBytes).toBe(100);
+  await until(() => drained && receivedBytes >= sent.length);
+  expect([link.unsentBytes, Buffer.concat(received).equals(sent)]).toEqual([0, true]);
+  link.close();
+  context.close();
 });
