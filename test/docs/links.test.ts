@@ -1,0 +1,44 @@
+/** Checks that a reader can reach every page, and that no link leads nowhere. */
+import { expect, test } from "bun:test";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { anchorsOf, linksOf, readPages, root } from "./markdown.ts";
+
+const pages = readPages("*.md", "docs/**/*.md");
+const texts = new Map(pages.map(({ path, text }) => [path, text]));
+
+function resolves(from: string, link: string): boolean {
+  const [file = "", anchor] = link.split("#");
+  const path = file === "" ? from : join(dirname(from), file);
+  if (anchor === undefined) return existsSync(join(root, path));
+  return anchorsOf(texts.get(path) ?? "").includes(anchor);
+}
+
+test("links lead to files and headings that exist", () => {
+  const broken = pages.flatMap(({ path, text }) =>
+    linksOf(text)
+      .filter((link) => !resolves(path, link))
+      .map((link) => `${path}: ${link}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test("the pages that sources name exist", () => {
+  const sources = readPages(
+    "{src,assembly,test}/**/*.ts",
+    "build/*.*",
+    "build/{docker,release}/**",
+  );
+  const broken = sources.flatMap(({ path, text }) =>
+    (text.match(/\bdocs\/[\w/-]+\.md\b/g) ?? [])
+      .filter((named) => !texts.has(named))
+      .map((named) => `${path}: ${named}`),
+  );
+  expect(broken).toEqual([]);
+});
+
+test("the table at the end of the README has every page", () => {
+  const table = /(?:^\|.*\n)+(?![\s\S])/m.exec(texts.get("README.md") ?? "")?.[0] ?? "";
+  const listed = ["README.md", ...linksOf(table)];
+  expect([...texts.keys()].filter((path) => !listed.includes(path))).toEqual([]);
+});
