@@ -238,8 +238,9 @@ export enum SelectorFlag {
 
 /** Offsets in a compiled selector, in bytes. */
 export enum SelectorLayout {
+  /** One bit for each of `CommandLimit.Rows`. */
   Commands = 8,
-  Rules = 72,
+  Rules = 88,
 }
 
 /** Who receives a script's writes: the bits of `redis.set_repl`. */

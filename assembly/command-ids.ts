@@ -277,6 +277,11 @@ export enum Command {
   Count,
 }
 
+export enum CommandLimit {
+  /** Commands and subcommands for which the engine has a row, counters and bits in ACL rules. A multiple of 32. */
+  Rows = 640,
+}
+
 /** Command flags. The first 22 are those of COMMAND INFO, the others are our own. */
 export enum CommandFlag {
   Write = 1,
@@ -300,7 +305,6 @@ export enum CommandFlag {
   MovableKeys = 262144,
   AllowBusy = 524288,
   Protected = 1048576,
-  SortForScript = 2097152,
   /** The host runs the command. */
   Host = 4194304,
   /** Runs at once, also between MULTI and EXEC. */

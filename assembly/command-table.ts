@@ -1,7 +1,9 @@
 /** The engine's copy of the command table. The host fills it at the start. Names are found in any case. */
 import { ensureReplySpace, replyAt, setReplyAt } from "./base/frame";
+import { alloc, canAllocate, free } from "./base/memory";
+import { Command, CommandLimit } from "./command-ids";
 
-/** 128 bytes. The fields that every call reads are in the first cache line. */
+/** One cache line. */
 @unmanaged
 export class CommandRow {
   id: u32;
@@ -12,6 +14,8 @@ export class CommandRow {
   step: i32;
   /** The first eight bytes of the name in upper case, as one word. */
   head: u64;
+  /** The name as the host has given it. */
+  name: usize;
   nameLength: u32;
   /** Of a container: the row of its first subcommand. 0: the command is no container. */
   firstChild: usize;
@@ -24,11 +28,6 @@ export class CommandRow {
   short: bool;
   /** `CommandGroup` */
   group: u8;
-  /** +54: the name as the host has given it, up to 74 bytes. */
-
-  @inline get name(): usize {
-    return changetype<usize>(this) + 54;
-  }
 
   /** Appends the full name to the reply: `get`, `config|get`. */
   writeName(): void {
@@ -38,25 +37,37 @@ export class CommandRow {
       store<u8>(replyAt, 124);
       setReplyAt(replyAt + 1);
     }
-    ensureReplySpace(128);
-    memory.copy(replyAt, this.name, this.nameLength);
-    setReplyAt(replyAt + this.nameLength);
+    const length = min(this.nameLength, SHOWN_NAME_MAX);
+    ensureReplySpace(length);
+    memory.copy(replyAt, this.name, length);
+    setReplyAt(replyAt + length);
   }
 }
-if (offsetof<CommandRow>("group") != 53) ERROR("CommandRow's name follows at 54");
 
-const ROW_BYTES: usize = 128;
-const NAME_MAX: u32 = 74;
-const ROWS_MAX: u32 = 512;
-/** Open addressing, with twice as many cells as rows. */
+const ROW_BYTES: i32 = 64;
+if (offsetof<CommandRow>() > <usize>ROW_BYTES) ERROR("a CommandRow must fit in its place");
+/** How much of a name an error shows. */
+const SHOWN_NAME_MAX: u32 = 128;
+/** Open addressing, for top-level commands. */
 const CELLS: u32 = 1024;
-const cells: usize = memory.data(1024 * 4, 16);
-const rows: usize = memory.data(512 * 128, 64);
-let rowCount: u32 = 0;
+if (<u32>Command.Count * 2 > CELLS) ERROR("half of the cells must stay empty");
+const cells: usize = memory.data(CELLS * 4, 16);
+const rows: usize = memory.data(CommandLimit.Rows * ROW_BYTES, 64);
+let rowCount: i32 = 0;
+/** The names are here, unless rename-command has made them too long. */
+const USUAL_NAMES_BYTES: u32 = 8192;
+const usualNames: usize = memory.data(USUAL_NAMES_BYTES, 16);
+let longNames: usize = 0;
 
-export function clearCommands(): void {
+/** Empties the table. Returns the address for the names of all new rows; 0 when memory is short. */
+export function clearCommands(nameBytes: u32): usize {
   rowCount = 0;
   memory.fill(cells, 0, CELLS << 2);
+  free(longNames);
+  longNames = 0;
+  if (nameBytes <= USUAL_NAMES_BYTES) return usualNames;
+  if (canAllocate(nameBytes)) longNames = alloc(nameBytes);
+  return longNames;
 }
 
 /** Returns the first eight bytes with letters in upper case, padded with zeros. */
@@ -71,9 +82,13 @@ function cellOf(head: u64, length: u32): u32 {
   return <u32>(mixed >> 54);
 }
 
-/** Adds a row and returns its address. Returns 0 when there are 512 rows already, or the name exceeds 74 bytes. */
+/**
+ * Adds a row and returns its address. `parentPtr` is the row of a subcommand's container, or 0. `stat` is the index of
+ * the row's counters, which for a top-level command is its id.
+ */
 export function addCommand(
-  id: u32,
+  parentPtr: usize,
+  stat: u32,
   group: u32,
   namePtr: usize,
   nameLength: u32,
@@ -83,71 +98,39 @@ export function addCommand(
   lastKey: i32,
   step: i32,
 ): usize {
-  const ptr = addRow(id, namePtr, nameLength, arity, flags, firstKey, lastKey, step);
-  if (ptr == 0) return 0;
-  const row = changetype<CommandRow>(ptr);
-  row.group = <u8>group;
-  let cell = cellOf(row.head, nameLength);
-  while (load<usize>(cells + ((<usize>cell) << 2)) != 0) cell = (cell + 1) & (CELLS - 1);
-  store<usize>(cells + ((<usize>cell) << 2), ptr);
-  return ptr;
-}
-
-/**
- * Adds a subcommand to the container at `parentPtr`. It has the container's id, and its counters are at index `stat`.
- */
-export function addSubcommand(
-  parentPtr: usize,
-  stat: u32,
-  namePtr: usize,
-  nameLength: u32,
-  arity: i32,
-  flags: u32,
-  firstKey: i32,
-  lastKey: i32,
-  step: i32,
-): void {
-  if (parentPtr == 0) return;
-  const parent = changetype<CommandRow>(parentPtr);
-  const ptr = addRow(parent.id, namePtr, nameLength, arity, flags, firstKey, lastKey, step);
-  if (ptr == 0) return;
+  assert(rowCount < CommandLimit.Rows);
+  const ptr = rows + <usize>(rowCount++ * ROW_BYTES);
   const row = changetype<CommandRow>(ptr);
   row.stat = stat;
-  row.group = parent.group;
-  row.parent = parentPtr;
-  row.nextSibling = parent.firstChild;
-  parent.firstChild = ptr;
-}
-
-function addRow(
-  id: u32,
-  namePtr: usize,
-  nameLength: u32,
-  arity: i32,
-  flags: u32,
-  firstKey: i32,
-  lastKey: i32,
-  step: i32,
-): usize {
-  if (rowCount == ROWS_MAX || nameLength > NAME_MAX) return 0;
-  const ptr = rows + <usize>rowCount * ROW_BYTES;
-  rowCount++;
-  const row = changetype<CommandRow>(ptr);
-  row.id = id;
-  row.stat = id;
   row.flags = flags;
   row.arity = arity;
   row.firstKey = firstKey;
   row.lastKey = lastKey;
   row.step = step == 0 ? 1 : step;
   row.head = headOf(namePtr, nameLength);
+  row.name = namePtr;
   row.nameLength = nameLength;
-  row.firstChild = 0;
-  row.parent = 0;
-  row.nextSibling = 0;
-  memory.copy(row.name, namePtr, nameLength);
   row.short = nameLength <= 8 && !hasPunctuation(row);
+  row.firstChild = 0;
+  row.parent = parentPtr;
+  if (parentPtr == 0) enterCommand(row, group);
+  else enterSubcommand(row, changetype<CommandRow>(parentPtr));
   return ptr;
+}
+
+function enterCommand(row: CommandRow, group: u32): void {
+  row.id = row.stat;
+  row.group = <u8>group;
+  let cell = cellOf(row.head, row.nameLength);
+  while (load<usize>(cells + ((<usize>cell) << 2)) != 0) cell = (cell + 1) & (CELLS - 1);
+  store<usize>(cells + ((<usize>cell) << 2), changetype<usize>(row));
+}
+
+function enterSubcommand(row: CommandRow, container: CommandRow): void {
+  row.id = container.id;
+  row.group = container.group;
+  row.nextSibling = container.firstChild;
+  container.firstChild = changetype<usize>(row);
 }
 
 /** Returns the row of the container's subcommand with that name, or 0. */

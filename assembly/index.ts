@@ -14,7 +14,7 @@ export {
 } from "./base/frame";
 export { isMemoryLimited, limitMemory, purgeLength, takePurgeable } from "./base/pages";
 export { commandStatsPtr, errorStatsPtr, resetErrorStats, statsPtr } from "./base/stats";
-export { addCommand, addSubcommand, clearCommands } from "./command-table";
+export { addCommand, clearCommands } from "./command-table";
 export { slotStatesPtr } from "./execution/checks";
 export { execute, resume, serveBlocked, skipBlocked } from "./execution/dispatch";
 export { park } from "./execution/input";

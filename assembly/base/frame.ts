@@ -8,8 +8,8 @@ import { exemptFromBudget } from "./ceiling";
 import { alloc, canAllocate, free, resize } from "./memory";
 import { releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
 
-const framePointer: usize = memory.data(80, 16);
-const settingsPointer: usize = memory.data(64 * 8, 16);
+const framePointer: usize = memory.data(Frame.Size * 4, 16);
+const settingsPointer: usize = memory.data(Setting.Size * 8, 16);
 /** Space for strings that the host passes in. */
 const SCRATCH_BYTES: usize = 65536;
 const OUTPUT_START: usize = 65536;

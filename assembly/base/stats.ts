@@ -1,8 +1,9 @@
 /** Counters that the host reads: `Stat`, `CommandStat` and the error codes of INFO errorstats. */
-import { CommandStat } from "../abi";
+import { CommandStat, Stat } from "../abi";
+import { CommandLimit } from "../command-ids";
 
-const statsPointer: usize = memory.data(32 * 8, 16);
-const commandStatsPointer: usize = memory.data(512 * 32, 16);
+const statsPointer: usize = memory.data(Stat.Size * 8, 16);
+const commandStatsPointer: usize = memory.data(CommandLimit.Rows * CommandStat.Size * 8, 16);
 /**
  * Counts per error code: 64 records of 32 bytes (u32 length, 20 bytes of code, f64 count). Records are never freed,
  * so their number is limited; Redis stops counting new codes at 128.

@@ -10,7 +10,7 @@ import { bytesEqual, equalsWord } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { Arg, argc, argv, client, clientFlags, setArguments } from "../base/frame";
 import { alloc, canAllocate, free } from "../base/memory";
-import { Command, CommandFlag } from "../command-ids";
+import { Command, CommandFlag, CommandLimit } from "../command-ids";
 import { CommandRow, findCommand, findSubcommand, sameIgnoringCase } from "../command-table";
 import { globMatch } from "../protocol/glob";
 import { Keys } from "./command-keys";
@@ -35,6 +35,10 @@ class Selector {
   }
 }
 
+if ((SelectorLayout.Rules - SelectorLayout.Commands) * 8 < CommandLimit.Rows) {
+  ERROR("SelectorLayout must have a bit for each of CommandLimit.Rows");
+}
+
 @unmanaged
 class Rule {
   permits: u16;
@@ -53,7 +57,7 @@ class Rule {
 }
 
 /** Two bytes for each command: the `Permit` bits that its first key needs, and its other keys. 0: it has no keys. */
-const keyPermitsPointer: usize = memory.data(512 * 2, 16);
+const keyPermitsPointer: usize = memory.data(CommandLimit.Rows * 2, 16);
 
 export function keyPermitsPtr(): usize {
   return keyPermitsPointer;

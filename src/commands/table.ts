@@ -1,6 +1,6 @@
 /** The command table: all commands that Atoll supports, by name. */
 
-import { Command, CommandFlag, CommandGroup } from "../../assembly/command-ids.ts";
+import { Command, CommandFlag, CommandGroup, CommandLimit } from "../../assembly/command-ids.ts";
 import { assert } from "../base/assert.ts";
 import { latin1, latin1Text } from "../base/bytes.ts";
 import { memoize } from "../base/memoize.ts";
@@ -81,7 +81,6 @@ export interface EngineRow {
   /** Index of the last key in argv. A negative one counts from the end. */
   readonly lastKey: number;
   readonly step: number;
-  readonly host: boolean;
   /**
    * The index of its counters in the engine. A top-level command's is its ID; those of subcommands follow after all
    * IDs.
@@ -177,24 +176,13 @@ const quickNames: ReadonlySet<string> = new Set(
 );
 
 function engineRow(name: string, row: CommandRow): EngineRow {
-  const { arity, host } = row;
   const isHeavy = (row.flags & CommandFlag.Fast) === 0 && !quickNames.has(row.name);
   const flags = isHeavy ? row.flags | CommandFlag.Heavy : row.flags;
   const { first: firstKey, last: lastKey, step } = row.range;
   const group = engineGroups[row.group] ?? CommandGroup.Other;
   const subcommands = row.subcommands.map((child) => engineRow(child.name, child));
-  return {
-    name,
-    arity,
-    flags,
-    firstKey,
-    lastKey,
-    step,
-    host,
-    stat: statIndex(row),
-    group,
-    subcommands,
-  };
+  const stat = statIndex(row);
+  return { name, arity: row.arity, flags, firstKey, lastKey, step, stat, group, subcommands };
 }
 
 /** Returns the `Command` member of a top-level command, by its original name. */
@@ -222,6 +210,10 @@ subcommandRows.forEach((row, index) => {
 
 /** The number of commands and subcommands that the engine counts. */
 export const statCount = Command.Count + subcommandRows.length;
+assert(
+  statCount <= CommandLimit.Rows,
+  `${statCount} commands and subcommands exceed CommandLimit.Rows in assembly/command-ids.ts`,
+);
 
 export function arityFits(row: CommandRow, count: number): boolean {
   return row.arity < 0 ? count >= -row.arity : count === row.arity;

@@ -10,6 +10,7 @@ import {
 import type { Setting } from "../../assembly/settings.ts";
 import { latin1Text, utf8Text, writeLatin1 } from "../base/bytes.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
+import type { EngineRow } from "../commands/table.ts";
 import { EngineCounters } from "./counters.ts";
 import { DebugCalls } from "./debug-calls.ts";
 import type { EngineExports } from "./exports.ts";
@@ -24,24 +25,6 @@ import { ScriptCalls } from "./script-calls.ts";
 import { Snapshot } from "./snapshot.ts";
 import { TrackingTable } from "./tracking-table.ts";
 
-/** A row of the command table, as the engine needs it. */
-export interface EngineCommandRow {
-  /** `CommandGroup` */
-  readonly group: number;
-  /** In lower case. rename-command changes it. */
-  readonly name: string;
-  /** As in COMMAND INFO: a negative number means "at least". */
-  readonly arity: number;
-  /** Sum of `CommandFlag` bits. */
-  readonly flags: number;
-  readonly firstKey: number;
-  readonly lastKey: number;
-  readonly step: number;
-  /** Index of the command's counters for `commandStat`; for a top-level command, its id. */
-  readonly stat: number;
-  readonly subcommands: readonly EngineCommandRow[];
-}
-
 /**
  * Runs of free pages (4 KiB) to return to the operating system: small runs are not worth the call, and large ones would
  * take too long at once.
@@ -54,7 +37,7 @@ export type ClientHandle = number;
 
 /**
  * The engine for the host: one WASM instance that holds the whole data set. `docs/contributing/engine.md` describes a call. Calls
- * never wait, and nothing outside this folder accesses the engine's memory.
+ * never wait.
  */
 export class Engine {
   readonly memory: EngineMemory;
@@ -126,33 +109,39 @@ export class Engine {
 
   // Commands and settings.
 
-  /** Replaces the whole command table: at the start and after rename-command. */
-  setCommands(rows: readonly EngineCommandRow[]): void {
-    this.wasm.clearCommands();
-    for (const row of rows) this.addCommand(row, 0);
-  }
-
-  /** `parent` is the engine's record of the top-level command; 0 if this is one. */
-  private addCommand(row: EngineCommandRow, parent: number): void {
-    const { wasm, scratch } = this;
-    const { name, stat, group, arity, flags, firstKey, lastKey, step } = row;
-    writeLatin1(this.memory.bytes, name, scratch);
-    if (parent !== 0) {
-      wasm.addSubcommand(parent, stat, scratch, name.length, arity, flags, firstKey, lastKey, step);
-      return;
+  /** Replaces the whole command table. Throws `RangeError` when memory is too small for the names. */
+  setCommands(rows: readonly EngineRow[]): void {
+    let nameBytes = 0;
+    for (const row of rows) {
+      nameBytes += row.name.length;
+      for (const child of row.subcommands) nameBytes += child.name.length;
     }
-    const top = wasm.addCommand(
-      stat,
-      group,
-      scratch,
-      name.length,
-      arity,
-      flags,
-      firstKey,
-      lastKey,
-      step,
-    );
-    if (top !== 0) for (const child of row.subcommands) this.addCommand(child, top);
+    let at = this.wasm.clearCommands(nameBytes) >>> 0;
+    if (at === 0) throw new RangeError("not enough memory for the names of the commands");
+    const { wasm } = this;
+    const { bytes } = this.memory;
+    const add = (row: EngineRow, parent: number): number => {
+      const { name, stat, group, arity, flags, firstKey: first, lastKey: last, step } = row;
+      const from = at;
+      writeLatin1(bytes, name, from);
+      at += name.length;
+      return wasm.addCommand(
+        parent,
+        stat,
+        group,
+        from,
+        name.length,
+        arity,
+        flags,
+        first,
+        last,
+        step,
+      );
+    };
+    for (const row of rows) {
+      const container = add(row, 0);
+      for (const child of row.subcommands) add(child, container);
+    }
   }
 
   setSetting(setting: Setting, value: number): void {

@@ -44,9 +44,11 @@ export interface EngineExports {
   deniedArgument(): number;
   clientSetPermissions(client: number, permissions: number): void;
 
-  clearCommands(): void;
+  /** Returns the address for the names of all rows; 0 when memory is short. */
+  clearCommands(nameBytes: number): number;
   addCommand(
-    id: number,
+    parent: number,
+    stat: number,
     group: number,
     namePtr: number,
     nameLength: number,
@@ -56,17 +58,6 @@ export interface EngineExports {
     lastKey: number,
     step: number,
   ): number;
-  addSubcommand(
-    parent: number,
-    stat: number,
-    namePtr: number,
-    nameLength: number,
-    arity: number,
-    flags: number,
-    firstKey: number,
-    lastKey: number,
-    step: number,
-  ): void;
 
   /**
    * Frees memory down to `maxmemory` as the eviction policy says, for as long as one call may take. Returns 1 if more

@@ -107,7 +107,8 @@ test("the engine's row of a container contains its subcommands with their own fl
   expect(childOf("config", "set").flags & CommandFlag.Admin).toBeTruthy();
   expect(childOf("config", "help").flags & CommandFlag.Admin).toBe(0);
   expect(childOf("cluster", "addslots").flags & CommandFlag.NoAsyncLoading).toBeTruthy();
-  expect(childOf("object", "encoding")).toMatchObject({ arity: 3, firstKey: 2, host: false });
+  expect(childOf("object", "encoding")).toMatchObject({ arity: 3, firstKey: 2 });
+  expect(childOf("object", "encoding").flags & CommandFlag.Host).toBe(0);
   expect(rowOf("object").firstKey).toBe(0);
   expect(rowOf("mset")).toMatchObject({ arity: -3, firstKey: 1, lastKey: -1, step: 2 });
   expect(rowOf("copy")).toMatchObject({ firstKey: 1, lastKey: 2, step: 1 });
