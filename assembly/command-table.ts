@@ -1,4 +1,6 @@
 /** The engine's copy of the command table. The host fills it at the start. Names are found in any case. */
+
+import { lower } from "./base/bytes";
 import { ensureReplySpace, replyAt, setReplyAt } from "./base/frame";
 import { alloc, canAllocate, free } from "./base/memory";
 import { Command, CommandLimit } from "./command-ids";
@@ -140,10 +142,6 @@ export function findSubcommand(container: CommandRow, ptr: usize, length: u32): 
     if (row.nameLength == length && sameIgnoringCase(row.name, ptr, length)) return at;
   }
   return 0;
-}
-
-function lower(byte: u32): u32 {
-  return byte >= 65 && byte <= 90 ? byte | 32 : byte;
 }
 
 /** Returns the row of the command with that name, or 0. Always reads 8 bytes from `ptr`, whatever the length. */

@@ -82,3 +82,13 @@ export function writeText(target: usize, text: string): u32 {
   }
   return length;
 }
+
+/** As `isspace` of C. */
+export function isBlank(byte: u32): bool {
+  return byte == 32 || (byte >= 9 && byte <= 13);
+}
+
+/** As `tolower` of C. */
+export function lower(byte: u32): u32 {
+  return byte - 0x41 < 26 ? byte | 0x20 : byte;
+}

@@ -4,6 +4,7 @@
  */
 import { Client, Frame, Region } from "../abi";
 import { Gate, Setting } from "../settings";
+import { equalsWord } from "./bytes";
 import { exemptFromBudget } from "./ceiling";
 import { alloc, canAllocate, free, resize } from "./memory";
 import { releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
@@ -75,6 +76,10 @@ export class Arg {
   }
   @inline static length(index: u32): u32 {
     return load<u32>(argv + ((<usize>index) << 3), 4);
+  }
+  /** Returns whether the argument is `word`, in any case. `word` must be lower-case ASCII. */
+  @inline static is(index: u32, word: string): bool {
+    return equalsWord(Arg.ptr(index), Arg.length(index), word);
   }
   @inline static byte(index: u32, at: u32): u32 {
     return load<u8>(load<usize>(argv + ((<usize>index) << 3)) + at);

@@ -4,7 +4,7 @@
  * keys.
  */
 
-import { equalsWord } from "../base/bytes";
+import { isBlank } from "../base/bytes";
 import { Arg, argc } from "../base/frame";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
@@ -101,9 +101,9 @@ export class Keys {
     Keys.range(3, 3);
     if (argc <= 3 || Arg.length(3) != 0) return;
     for (let i: u32 = 6; i < argc; i++) {
-      if (isWord(i, "auth")) i++;
-      else if (isWord(i, "auth2")) i += 2;
-      else if (isWord(i, "keys")) {
+      if (Arg.is(i, "auth")) i++;
+      else if (Arg.is(i, "auth2")) i += 2;
+      else if (Arg.is(i, "keys")) {
         Keys.range(<i32>i + 1, <i32>argc - 1);
         return;
       }
@@ -117,19 +117,15 @@ export class Keys {
   static streams(): void {
     Keys.range(0, 0);
     for (let i: u32 = 1; i < argc; i++) {
-      if (isWord(i, "block") || isWord(i, "count")) i++;
-      else if (isWord(i, "group")) i += 2;
-      else if (isWord(i, "streams")) {
+      if (Arg.is(i, "block") || Arg.is(i, "count")) i++;
+      else if (Arg.is(i, "group")) i += 2;
+      else if (Arg.is(i, "streams")) {
         const after = argc - i - 1;
         if (after > 0 && (after & 1) == 0) Keys.range(<i32>i + 1, <i32>(i + after / 2));
         return;
-      } else if (!isWord(i, "noack")) return;
+      } else if (!Arg.is(i, "noack")) return;
     }
   }
-}
-
-function isWord(index: u32, word: string): bool {
-  return equalsWord(Arg.ptr(index), Arg.length(index), word);
 }
 
 /**
@@ -152,19 +148,13 @@ function leadingNumber(ptr: usize, length: u32): i32 {
   return <i32>(sign == 45 ? 0 - value : value);
 }
 
-function isBlank(byte: u32): bool {
-  return byte == 32 || (byte >= 9 && byte <= 13);
-}
-
 /** Returns the index of the key that follows the last STORE, or 0. */
 function sortTarget(): i32 {
   let target: i32 = 0;
   for (let i: u32 = 2; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (equalsWord(ptr, length, "limit")) i += 2;
-    else if (equalsWord(ptr, length, "get") || equalsWord(ptr, length, "by")) i++;
-    else if (equalsWord(ptr, length, "store") && i + 1 < argc) target = <i32>++i;
+    if (Arg.is(i, "limit")) i += 2;
+    else if (Arg.is(i, "get") || Arg.is(i, "by")) i++;
+    else if (Arg.is(i, "store") && i + 1 < argc) target = <i32>++i;
   }
   return target;
 }
@@ -173,9 +163,7 @@ function sortTarget(): i32 {
 function radiusTarget(from: u32): i32 {
   let target: i32 = 0;
   for (let i = from; i + 1 < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (equalsWord(ptr, length, "store") || equalsWord(ptr, length, "storedist")) {
+    if (Arg.is(i, "store") || Arg.is(i, "storedist")) {
       target = <i32>++i;
     }
   }

@@ -6,7 +6,7 @@
  *   rule      │ u16 Permit │ u16 command │ u32 length │ pattern, or the command's first argument │
  */
 import { ClientFlag, Denial, Permit, SelectorFlag, SelectorLayout } from "../abi";
-import { bytesEqual, equalsWord } from "../base/bytes";
+import { bytesEqual } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { Arg, argc, argv, client, clientFlags, setArguments } from "../base/frame";
 import { alloc, canAllocate, free } from "../base/memory";
@@ -160,7 +160,7 @@ function refusedKey(selector: Selector, row: CommandRow): i32 {
 
 function setReturnsValue(): bool {
   for (let i: u32 = 3; i < argc; i++) {
-    if (equalsWord(Arg.ptr(i), Arg.length(i), "get")) return true;
+    if (Arg.is(i, "get")) return true;
   }
   return false;
 }
@@ -168,8 +168,8 @@ function setReturnsValue(): bool {
 function bitFieldOnlyReads(): bool {
   let i: u32 = 2;
   while (i < argc) {
-    if (equalsWord(Arg.ptr(i), Arg.length(i), "get")) i += 3;
-    else if (equalsWord(Arg.ptr(i), Arg.length(i), "overflow")) i += 2;
+    if (Arg.is(i, "get")) i += 3;
+    else if (Arg.is(i, "overflow")) i += 2;
     else break;
   }
   return i == argc;

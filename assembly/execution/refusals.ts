@@ -1,7 +1,6 @@
 /** Results of the checks, and error replies for commands that cannot run. Texts: Redis 7.0 server.c, processCommand. */
 
 import { ClientFlag, CommandStat } from "../abi";
-import { equalsWord } from "../base/bytes";
 import { ClientState } from "../base/client";
 import {
   Arg,
@@ -94,9 +93,7 @@ export function noteRejected(row: CommandRow): void {
  * closed without a reply, as in Redis.
  */
 export function isHttp(): bool {
-  const name = Arg.ptr(0);
-  const length = Arg.length(0);
-  return equalsWord(name, length, "post") || equalsWord(name, length, "host:");
+  return Arg.is(0, "post") || Arg.is(0, "host:");
 }
 
 /**

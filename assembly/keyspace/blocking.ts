@@ -19,10 +19,11 @@ import {
   setFrameNumber,
 } from "../base/frame";
 import { alloc, canAllocate, free } from "../base/memory";
+import { ParseArg } from "../protocol/arguments";
 import { keySlot } from "../protocol/crc16";
 import { parseDouble, parsedDouble } from "../protocol/double";
 import { isLongDouble } from "../protocol/long-double";
-import { parsedInt64, parseInt64 } from "../protocol/number";
+import { parsedInt64 } from "../protocol/number";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { databaseAt, databaseExists, find } from "./database";
 import { Entry } from "./entry";
@@ -334,10 +335,7 @@ export function parseSecondsTimeout(index: u32): f64 {
 
 /** Parses a timeout in whole milliseconds. Returns 0 for no timeout, and -1 after an error reply. */
 export function parseMillisecondsTimeout(index: u32): f64 {
-  if (!parseInt64(Arg.ptr(index), <i32>Arg.length(index))) {
-    replyError("ERR timeout is not an integer or out of range");
-    return -1;
-  }
+  if (!ParseArg.integerOr(index, "ERR timeout is not an integer or out of range")) return -1;
   const ms = parsedInt64();
   if (ms < 0) {
     replyError("ERR timeout is negative");

@@ -7,6 +7,7 @@
  * Only the last `*` is retried: whatever an earlier one could match by taking more text, the last one can match too.
  * So the time is at most the product of both lengths.
  */
+import { lower } from "../base/bytes";
 
 const STAR: u32 = 0x2a;
 const QUESTION: u32 = 0x3f;
@@ -15,10 +16,6 @@ const CLOSE: u32 = 0x5d;
 const CARET: u32 = 0x5e;
 const DASH: u32 = 0x2d;
 const BACKSLASH: u32 = 0x5c;
-
-function lower(byte: u32): u32 {
-  return byte - 0x41 < 26 ? byte | 0x20 : byte;
-}
 
 /** Returns whether the whole text matches the pattern. `noCase` ignores the case of ASCII letters. */
 export function globMatch(

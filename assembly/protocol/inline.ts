@@ -1,5 +1,6 @@
 /** Inline commands: a line that is split into words. Behaviour: Redis 7.0, processInlineBuffer in networking.c. */
 import { ClientFlag } from "../abi";
+import { isBlank } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { setArguments } from "../base/frame";
 import { LINE_MAX, Parse, protocolError, pushArgument } from "./query";
@@ -39,10 +40,6 @@ export function parseInline(client: ClientState): Parse {
   }
   setArguments(client.parsedCount, client.parsed);
   return Parse.Command;
-}
-
-function isBlank(byte: u32): bool {
-  return byte == 32 || (byte >= 9 && byte <= 13);
 }
 
 function hexDigit(byte: u32): i32 {

@@ -241,3 +241,11 @@ export function replyWrongType(): void {
 export function replyStringTooLong(): void {
   replyError("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
 }
+
+export function replyInvalidExpiry(command: string): void {
+  beginError();
+  errorText("ERR invalid expire time in '");
+  errorText(command);
+  errorText("' command");
+  endError();
+}

@@ -3,18 +3,17 @@
  * them and to find the last byte that is written, then to run the operations.
  */
 import { Notify } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
 import { notify } from "../../keyspace/notify";
 import { StringView } from "../../keyspace/string-value";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
   cTextLength,
   replyArray,
   replyError,
   replyInt,
-  replyNotInteger,
   replyNull,
   replySyntaxError,
 } from "../../protocol/reply";
@@ -48,13 +47,11 @@ class Operation {
 
   /** Parses the operation at argument `index`. Returns the index of the next one, or 0 after an error reply. */
   static read(index: u32): u32 {
-    const ptr = Arg.ptr(index);
-    const length = Arg.length(index);
     const left = argc - index - 1;
-    if (equalsWord(ptr, length, "overflow") && left >= 1) return Operation.readOverflow(index + 1);
-    if (equalsWord(ptr, length, "get") && left >= 2) Operation.action = Action.Get;
-    else if (equalsWord(ptr, length, "set") && left >= 3) Operation.action = Action.Set;
-    else if (equalsWord(ptr, length, "incrby") && left >= 3) Operation.action = Action.IncrBy;
+    if (Arg.is(index, "overflow") && left >= 1) return Operation.readOverflow(index + 1);
+    if (Arg.is(index, "get") && left >= 2) Operation.action = Action.Get;
+    else if (Arg.is(index, "set") && left >= 3) Operation.action = Action.Set;
+    else if (Arg.is(index, "incrby") && left >= 3) Operation.action = Action.IncrBy;
     else {
       replySyntaxError();
       return 0;
@@ -62,21 +59,16 @@ class Operation {
     if (!Operation.readType(index + 1) || !parseBitOffset(index + 2, Operation.width)) return 0;
     Operation.offset = bitOffset;
     if (Operation.action == Action.Get) return index + 3;
-    if (!parseInt64(Arg.ptr(index + 3), <i32>Arg.length(index + 3))) {
-      replyNotInteger();
-      return 0;
-    }
+    if (!ParseArg.integer(index + 3)) return 0;
     Operation.value = parsedInt64();
     return index + 4;
   }
 
   private static readOverflow(index: u32): u32 {
-    const ptr = Arg.ptr(index);
-    const length = Arg.length(index);
     Operation.action = Action.Overflow;
-    if (equalsWord(ptr, length, "wrap")) Operation.overflow = Overflow.Wrap;
-    else if (equalsWord(ptr, length, "sat")) Operation.overflow = Overflow.Saturate;
-    else if (equalsWord(ptr, length, "fail")) Operation.overflow = Overflow.Fail;
+    if (Arg.is(index, "wrap")) Operation.overflow = Overflow.Wrap;
+    else if (Arg.is(index, "sat")) Operation.overflow = Overflow.Saturate;
+    else if (Arg.is(index, "fail")) Operation.overflow = Overflow.Fail;
     else {
       replyError("ERR Invalid OVERFLOW type specified");
       return 0;

@@ -1,6 +1,5 @@
 /** BITOP: AND, OR, XOR and NOT of whole strings, 16 bytes at a time. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
 import { alloc, canAllocate } from "../../base/memory";
 import { Vector } from "../../base/vector";
@@ -33,12 +32,10 @@ enum Operation {
 const FIRST_SOURCE: u32 = 3;
 
 function parseOperation(): Operation {
-  const ptr = Arg.ptr(1);
-  const length = Arg.length(1);
-  if (equalsWord(ptr, length, "and")) return Operation.And;
-  if (equalsWord(ptr, length, "or")) return Operation.Or;
-  if (equalsWord(ptr, length, "xor")) return Operation.Xor;
-  if (equalsWord(ptr, length, "not")) return Operation.Not;
+  if (Arg.is(1, "and")) return Operation.And;
+  if (Arg.is(1, "or")) return Operation.Or;
+  if (Arg.is(1, "xor")) return Operation.Xor;
+  if (Arg.is(1, "not")) return Operation.Not;
   return Operation.None;
 }
 

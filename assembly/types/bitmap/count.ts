@@ -1,9 +1,9 @@
 /** BITCOUNT and BITPOS, for ranges of bytes or bits of a string. */
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
 import { StringView } from "../../keyspace/string-value";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
-import { replyError, replyInt, replyNotInteger, replySyntaxError } from "../../protocol/reply";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
+import { replyError, replyInt, replySyntaxError } from "../../protocol/reply";
 import { SourceBits } from "./target";
 
 /** A range of bits that includes both ends. It is empty when `first` is greater than `last`. */
@@ -32,19 +32,10 @@ class Range {
 
 /** Parses argument `index`. Returns 1 for BIT, 0 for BYTE, and -1 after an error reply. */
 function parseUnit(index: u32): i32 {
-  const ptr = Arg.ptr(index);
-  const length = Arg.length(index);
-  if (equalsWord(ptr, length, "bit")) return 1;
-  if (equalsWord(ptr, length, "byte")) return 0;
+  if (Arg.is(index, "bit")) return 1;
+  if (Arg.is(index, "byte")) return 0;
   replySyntaxError();
   return -1;
-}
-
-/** Parses argument `index` as an integer, which `parsedInt64` returns. Returns false after an error reply. */
-function parseEnd(index: u32): bool {
-  if (parseInt64(Arg.ptr(index), <i32>Arg.length(index))) return true;
-  replyNotInteger();
-  return false;
 }
 
 export function bitCount(): void {
@@ -55,9 +46,9 @@ export function bitCount(): void {
   }
   if (argc == 2) Range.set(0, -1, false);
   else if (argc == 4 || argc == 5) {
-    if (!parseEnd(2)) return;
+    if (!ParseArg.integer(2)) return;
     const first = parsedInt64();
-    if (!parseEnd(3)) return;
+    if (!ParseArg.integer(3)) return;
     const last = parsedInt64();
     if (first < 0 && last < 0 && first > last) {
       replyInt(0);
@@ -95,7 +86,7 @@ function onesIn(base: usize, first: i64, last: i64): i64 {
 }
 
 export function bitPosition(): void {
-  if (!parseEnd(2)) return;
+  if (!ParseArg.integer(2)) return;
   const bit = parsedInt64();
   if (bit != 0 && bit != 1) {
     replyError("ERR The bit argument must be 1 or 0.");
@@ -109,11 +100,11 @@ export function bitPosition(): void {
   const endGiven = argc >= 5;
   if (argc == 3) Range.set(0, -1, false);
   else if (argc <= 6) {
-    if (!parseEnd(3)) return;
+    if (!ParseArg.integer(3)) return;
     const first = parsedInt64();
     const unit = argc == 6 ? parseUnit(5) : 0;
     if (unit < 0) return;
-    if (endGiven && !parseEnd(4)) return;
+    if (endGiven && !ParseArg.integer(4)) return;
     Range.set(first, endGiven ? parsedInt64() : -1, unit == 1);
   } else {
     replySyntaxError();

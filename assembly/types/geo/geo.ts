@@ -1,6 +1,5 @@
 /** Geo commands. Behaviour: Redis 7.0 geo.c. */
 
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, argv, setArguments } from "../../base/frame";
 import { alloc, canAllocate, free } from "../../base/memory";
 import { Command } from "../../command-ids";
@@ -55,11 +54,9 @@ function geoAdd(): void {
   let onlyNew = false;
   let onlyOld = false;
   for (; first < argc; first++) {
-    const ptr = Arg.ptr(first);
-    const length = Arg.length(first);
-    if (equalsWord(ptr, length, "nx")) onlyNew = true;
-    else if (equalsWord(ptr, length, "xx")) onlyOld = true;
-    else if (!equalsWord(ptr, length, "ch")) break;
+    if (Arg.is(first, "nx")) onlyNew = true;
+    else if (Arg.is(first, "xx")) onlyOld = true;
+    else if (!Arg.is(first, "ch")) break;
   }
   if ((argc - first) % 3 != 0 || (onlyNew && onlyOld)) {
     replySyntaxError();

@@ -1,8 +1,10 @@
 /** The arguments of GEOSEARCH, GEORADIUS and related commands. Behaviour: Redis 7.0 geo.c, georadiusGeneric. */
+
 import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
+import { ParseArg } from "../../protocol/arguments";
 import { parseDouble, parsedDouble } from "../../protocol/double";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { parsedInt64 } from "../../protocol/number";
 import {
   beginError,
   cTextLength,
@@ -10,7 +12,6 @@ import {
   errorBytes,
   errorText,
   replyError,
-  replyNotInteger,
   replySyntaxError,
 } from "../../protocol/reply";
 import { CurrentSortedSet } from "../../structures/sorted-set/sorted-set";
@@ -161,10 +162,7 @@ function plainOption(ptr: usize, length: u32): bool {
 }
 
 function parseCount(argument: u32): bool {
-  if (!parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) {
-    replyNotInteger();
-    return false;
-  }
+  if (!ParseArg.integer(argument)) return false;
   SearchOptions.count = parsedInt64();
   if (SearchOptions.count > 0) return true;
   replyError("ERR COUNT must be > 0");
@@ -176,25 +174,23 @@ function parseCount(argument: u32): bool {
  * error reply.
  */
 function shapeOption(i: u32, rest: u32, there: bool): i32 {
-  const ptr = Arg.ptr(i);
-  const length = Arg.length(i);
-  if (rest >= 1 && !SearchOptions.fromPlace && equalsWord(ptr, length, "frommember")) {
+  if (rest >= 1 && !SearchOptions.fromPlace && Arg.is(i, "frommember")) {
     if (there && !centerOnMember(i + 1)) return -1;
     SearchOptions.fromMember = true;
     return 1;
   }
-  if (rest >= 2 && !SearchOptions.fromMember && equalsWord(ptr, length, "fromlonlat")) {
+  if (rest >= 2 && !SearchOptions.fromMember && Arg.is(i, "fromlonlat")) {
     if (!parsePlace(i + 1)) return -1;
     centerOnGeo();
     SearchOptions.fromPlace = true;
     return 2;
   }
-  if (rest >= 2 && !SearchOptions.byBox && equalsWord(ptr, length, "byradius")) {
+  if (rest >= 2 && !SearchOptions.byBox && Arg.is(i, "byradius")) {
     if (!parseRadius(i + 1)) return -1;
     SearchOptions.byRadius = true;
     return 2;
   }
-  if (rest >= 3 && !SearchOptions.byRadius && equalsWord(ptr, length, "bybox")) {
+  if (rest >= 3 && !SearchOptions.byRadius && Arg.is(i, "bybox")) {
     if (!parseBox(i + 1)) return -1;
     SearchOptions.byBox = true;
     return 3;

@@ -1,5 +1,4 @@
 /** Parses places and units, and replies places and distances. Behaviour: Redis 7.0 geo.c. */
-import { equalsWord } from "../../base/bytes";
 import { Arg, ensureReplySpace, replyAt, resp3, setReplyAt } from "../../base/frame";
 import { parseDouble, parsedDouble } from "../../protocol/double";
 import { writeHumanDouble } from "../../protocol/long-double";
@@ -83,12 +82,10 @@ export function parsePlace(argument: u32): bool {
 
 /** Returns the length of the unit in meters, or -1 after an error reply. */
 export function parseUnit(argument: u32): f64 {
-  const ptr = Arg.ptr(argument);
-  const length = Arg.length(argument);
-  if (equalsWord(ptr, length, "m")) return 1;
-  if (equalsWord(ptr, length, "km")) return 1000;
-  if (equalsWord(ptr, length, "ft")) return 0.3048;
-  if (equalsWord(ptr, length, "mi")) return 1609.34;
+  if (Arg.is(argument, "m")) return 1;
+  if (Arg.is(argument, "km")) return 1000;
+  if (Arg.is(argument, "ft")) return 0.3048;
+  if (Arg.is(argument, "mi")) return 1609.34;
   replyError("ERR unsupported unit provided. please use M, KM, FT, MI");
   return -1;
 }

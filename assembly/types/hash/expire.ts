@@ -1,6 +1,5 @@
 /** Expiry times of hash fields. Behaviour: Redis 7.4 t_hash.c. */
 import { ClientFlag, Notify } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, clientFlags, isReplica, journalOn, now, slot } from "../../base/frame";
 import { Database, noteFieldExpiry } from "../../keyspace/database";
 import { setPointer } from "../../keyspace/entry";
@@ -9,16 +8,9 @@ import { Journal } from "../../keyspace/journal";
 import { currentDatabase, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { noteReplicaField } from "../../keyspace/writable-replica-keys";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
-import {
-  beginError,
-  endError,
-  errorText,
-  replyArray,
-  replyError,
-  replyInt,
-  replyNotInteger,
-} from "../../protocol/reply";
+import { replyArray, replyError, replyInt, replyInvalidExpiry } from "../../protocol/reply";
 import { CurrentHash } from "../../structures/hash/fields";
 import { DirtyCount } from "../dirty";
 import { openHash, openHashForWrite, refused } from "./read";
@@ -45,18 +37,16 @@ enum Condition {
 const LATEST: i64 = (1 << 46) - 1;
 
 function conditionAt(argument: u32): Condition {
-  const ptr = Arg.ptr(argument);
-  const length = Arg.length(argument);
-  if (equalsWord(ptr, length, "nx")) return Condition.IfNone;
-  if (equalsWord(ptr, length, "xx")) return Condition.IfSome;
-  if (equalsWord(ptr, length, "gt")) return Condition.IfLater;
-  if (equalsWord(ptr, length, "lt")) return Condition.IfEarlier;
+  if (Arg.is(argument, "nx")) return Condition.IfNone;
+  if (Arg.is(argument, "xx")) return Condition.IfSome;
+  if (Arg.is(argument, "gt")) return Condition.IfLater;
+  if (Arg.is(argument, "lt")) return Condition.IfEarlier;
   return Condition.None;
 }
 
 /** Parses FIELDS and the number of fields, beginning at argument `at`. Returns false after an error reply. */
 function parseFields(at: u32, forExpire: bool): bool {
-  if (at >= argc || !equalsWord(Arg.ptr(at), Arg.length(at), "fields")) {
+  if (at >= argc || !Arg.is(at, "fields")) {
     replyError("ERR Mandatory argument FIELDS is missing or not at the right position");
     return false;
   }
@@ -78,10 +68,7 @@ function parseFields(at: u32, forExpire: bool): bool {
 
 /** Parses the time. Returns milliseconds since 1970, or -1 after an error reply. */
 export function parseTime(argument: u32, base: i64, seconds: bool, name: string): i64 {
-  if (!parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) {
-    replyNotInteger();
-    return -1;
-  }
+  if (!ParseArg.integer(argument)) return -1;
   const time = parsedInt64();
   if (time < 0) {
     replyError("ERR invalid expire time, must be >= 0");
@@ -90,11 +77,7 @@ export function parseTime(argument: u32, base: i64, seconds: bool, name: string)
   const unit: i64 = seconds ? 1000 : 1;
   // For a field, 0 means no expiry time, so the first possible one is 1.
   if (time <= LATEST / unit && time * unit <= LATEST - base) return max<i64>(time * unit + base, 1);
-  beginError();
-  errorText("ERR invalid expire time in '");
-  errorText(name);
-  errorText("' command");
-  endError();
+  replyInvalidExpiry(name);
   return -1;
 }
 

@@ -11,16 +11,10 @@ import { deleteEmptyHash, findField, isVisible } from "../../keyspace/field-expi
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
+import { ParseArg } from "../../protocol/arguments";
 import { incrByFloatText, isLongDouble, LONG_DOUBLE_TEXT_MAX } from "../../protocol/long-double";
 import { parsedInt64, parseInt64, writeInt64 } from "../../protocol/number";
-import {
-  replyBulk,
-  replyError,
-  replyInt,
-  replyNotInteger,
-  replyOk,
-  replyOutOfMemory,
-} from "../../protocol/reply";
+import { replyBulk, replyError, replyInt, replyOk, replyOutOfMemory } from "../../protocol/reply";
 import { CurrentHash, HashText, prepareHashGrowth } from "../../structures/hash/fields";
 import { DirtyCount } from "../dirty";
 import {
@@ -215,10 +209,7 @@ function storeNumber(database: Database, known: usize, length: u32, event: strin
 }
 
 function hIncrBy(): void {
-  if (!parseInt64(Arg.ptr(3), <i32>Arg.length(3))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(3)) return;
   const amount = parsedInt64();
   const database = currentDatabase();
   const e = openHashForWrite(database);

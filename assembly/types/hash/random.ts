@@ -1,18 +1,11 @@
 /** HRANDFIELD. Behaviour: Redis 7.0 t_hash.c. */
-import { equalsWord } from "../../base/bytes";
-import { Arg, argc, replyLost, resp3, Streams } from "../../base/frame";
+import { argc, replyLost, resp3, Streams } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { randomBelow } from "../../base/random";
 import { allVisible, isVisible } from "../../keyspace/field-expiry";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
-import {
-  replyArray,
-  replyError,
-  replyNotInteger,
-  replyNull,
-  replyOutOfMemory,
-  replySyntaxError,
-} from "../../protocol/reply";
+import { parseRandomCount } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
+import { replyArray, replyNull, replyOutOfMemory } from "../../protocol/reply";
 import { CurrentHash } from "../../structures/hash/fields";
 import { openHash, refused, visibleCount } from "./read";
 
@@ -29,26 +22,9 @@ export function hRandField(): void {
     replyOne();
     return;
   }
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!parseRandomCount("withvalues")) return;
   const count = parsedInt64();
-  if (count == i64.MIN_VALUE) {
-    replyError(
-      "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807",
-    );
-    return;
-  }
   withValues = argc == 4;
-  if (argc > 4 || (withValues && !equalsWord(Arg.ptr(3), Arg.length(3), "withvalues"))) {
-    replySyntaxError();
-    return;
-  }
-  if (withValues && (count > i64.MAX_VALUE / 2 || count < -(i64.MAX_VALUE / 2))) {
-    replyError("ERR value is out of range");
-    return;
-  }
   const e = openHash();
   if (refused) return;
   const size = e == 0 ? 0 : visibleCount();

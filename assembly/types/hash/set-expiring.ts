@@ -3,7 +3,6 @@
  * files.
  */
 import { Notify } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, isReplica, now, slot } from "../../base/frame";
 import { Database, noteFieldExpiry } from "../../keyspace/database";
 import { deleteEmptyHash, findField, isVisible } from "../../keyspace/field-expiry";
@@ -44,10 +43,6 @@ let keepsExpiry: bool = false;
 /** Milliseconds since 1970; 0 if no time is given. */
 let expireAt: i64 = 0;
 
-function isWord(at: u32, word: string): bool {
-  return equalsWord(Arg.ptr(at), Arg.length(at), word);
-}
-
 function refuse(error: string): u32 {
   replyError(error);
   return 0;
@@ -68,18 +63,18 @@ function parseFields(at: u32): u32 {
 }
 
 function parseOption(at: u32): u32 {
-  if (isWord(at, "fields")) return parseFields(at);
-  if (isWord(at, "fnx") || isWord(at, "fxx")) {
+  if (Arg.is(at, "fields")) return parseFields(at);
+  if (Arg.is(at, "fnx") || Arg.is(at, "fxx")) {
     if (onlyNew || onlyExisting) {
       return refuse("ERR Only one of FXX or FNX arguments can be specified");
     }
-    onlyNew = isWord(at, "fnx");
+    onlyNew = Arg.is(at, "fnx");
     onlyExisting = !onlyNew;
     return at + 1;
   }
-  const isRelative = isWord(at, "ex") || isWord(at, "px");
-  const hasTime = isRelative || isWord(at, "exat") || isWord(at, "pxat");
-  if (!hasTime && !isWord(at, "keepttl")) {
+  const isRelative = Arg.is(at, "ex") || Arg.is(at, "px");
+  const hasTime = isRelative || Arg.is(at, "exat") || Arg.is(at, "pxat");
+  if (!hasTime && !Arg.is(at, "keepttl")) {
     beginError();
     errorText("ERR unknown argument: ");
     errorBytes(Arg.ptr(at), min<u32>(Arg.length(at), 128));
@@ -92,7 +87,7 @@ function parseOption(at: u32): u32 {
   keepsExpiry = !hasTime;
   if (keepsExpiry) return at + 1;
   if (at + 1 == argc) return refuse("ERR missing expire time");
-  const seconds = isWord(at, "ex") || isWord(at, "exat");
+  const seconds = Arg.is(at, "ex") || Arg.is(at, "exat");
   expireAt = parseTime(at + 1, isRelative ? now : 0, seconds, "hsetex");
   return expireAt < 0 ? 0 : at + 2;
 }

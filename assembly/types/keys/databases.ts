@@ -1,6 +1,5 @@
 /** Commands on whole databases, and RANDOMKEY. Behaviour: Redis 7.0 db.c. */
 
-import { equalsWord } from "../../base/bytes";
 import { ClientState } from "../../base/client";
 import { Arg, argc, client, clusterEnabled, Settings } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
@@ -21,12 +20,12 @@ import { notifyFlushed } from "../../keyspace/notify";
 import { invalidateDatabase } from "../../keyspace/tracking";
 import { randomEntry } from "../../keyspace/walk";
 import { exchangeWatchers, touchDatabase } from "../../keyspace/watch";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
   replyBulk,
   replyError,
   replyInt,
-  replyNotInteger,
   replyNull,
   replyOk,
   replyOutOfMemory,
@@ -44,10 +43,7 @@ export function hasOneDatabase(): bool {
 
 /** Parses a database index. Returns -1 after an error reply. */
 export function parseDatabase(argument: u32): i32 {
-  if (!parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) {
-    replyNotInteger();
-    return -1;
-  }
+  if (!ParseArg.integer(argument)) return -1;
   const index = parsedInt64();
   if (index < i32.MIN_VALUE || index > i32.MAX_VALUE) {
     replyError("ERR value is out of range, value must between -2147483648 and 2147483647");
@@ -67,10 +63,7 @@ export function parseDatabase(argument: u32): i32 {
 }
 
 export function select(): void {
-  if (!parseInt64(Arg.ptr(1), <i32>Arg.length(1))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(1)) return;
   const wanted = parsedInt64();
   if (wanted < i32.MIN_VALUE || wanted > i32.MAX_VALUE) {
     replyError("ERR value is out of range, value must between -2147483648 and 2147483647");
@@ -93,8 +86,8 @@ export function dbSize(): void {
 /** Returns 0 for SYNC, 1 for ASYNC, and -1 after an error reply. */
 function parseFlush(): i32 {
   if (argc == 1) return Settings.isOn(Setting.LazyUserFlush) ? 1 : 0;
-  if (argc == 2 && equalsWord(Arg.ptr(1), Arg.length(1), "sync")) return 0;
-  if (argc == 2 && equalsWord(Arg.ptr(1), Arg.length(1), "async")) return 1;
+  if (argc == 2 && Arg.is(1, "sync")) return 0;
+  if (argc == 2 && Arg.is(1, "async")) return 1;
   replySyntaxError();
   return -1;
 }

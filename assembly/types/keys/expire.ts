@@ -13,7 +13,8 @@ import {
   setExpiry,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   beginError,
   cTextLength,
@@ -22,7 +23,7 @@ import {
   errorText,
   replyError,
   replyInt,
-  replyNotInteger,
+  replyInvalidExpiry,
 } from "../../protocol/reply";
 import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
@@ -65,22 +66,11 @@ function parseConditions(): i32 {
   return bits;
 }
 
-function replyInvalidExpiry(name: string): void {
-  beginError();
-  errorText("ERR invalid expire time in '");
-  errorText(name);
-  errorText("' command");
-  endError();
-}
-
 /** EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT. `base` is the current time for relative times, and 0 for absolute ones. */
 export function expire(base: i64, seconds: bool, name: string): void {
   const conditions = parseConditions();
   if (conditions < 0) return;
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   let at = parsedInt64();
   if (seconds) {
     if (at > i64.MAX_VALUE / 1000 || at < i64.MIN_VALUE / 1000) {

@@ -1,6 +1,5 @@
 /** Commands on keys of any type. Behaviour: Redis 7.0 db.c. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, slot } from "../../base/frame";
 import { databaseAt, find } from "../../keyspace/database";
 import { duplicate, Entry, renameEntry } from "../../keyspace/entry";
@@ -135,8 +134,8 @@ export function copy(): void {
   const source = currentDatabase();
   let targetIndex = <i32>source.index;
   for (let i: u32 = 3; i < argc; i++) {
-    if (equalsWord(Arg.ptr(i), Arg.length(i), "replace")) replace = true;
-    else if (equalsWord(Arg.ptr(i), Arg.length(i), "db") && i + 1 < argc) {
+    if (Arg.is(i, "replace")) replace = true;
+    else if (Arg.is(i, "db") && i + 1 < argc) {
       targetIndex = parseDatabase(++i);
       if (targetIndex < 0) return;
     } else {

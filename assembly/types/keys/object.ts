@@ -1,6 +1,5 @@
 /** OBJECT, and the properties of values that it replies. Behaviour: Redis 7.0 object.c. */
 import { Encoding } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, now, Settings, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
 import {
@@ -72,17 +71,15 @@ export function idleSeconds(e: usize): u32 {
 }
 
 export function object(): void {
-  const ptr = Arg.ptr(1);
-  const length = Arg.length(1);
-  if (equalsWord(ptr, length, "help")) {
+  if (Arg.is(1, "help")) {
     objectHelp();
     return;
   }
   const e = lookupNoNotify(currentDatabase(), slot, Arg.ptr(2), Arg.length(2));
   if (e == 0) replyNull();
-  else if (equalsWord(ptr, length, "refcount")) replyInt(referenceCount(e));
-  else if (equalsWord(ptr, length, "encoding")) replyBulkText(encodingName(e));
-  else if (equalsWord(ptr, length, "idletime")) {
+  else if (Arg.is(1, "refcount")) replyInt(referenceCount(e));
+  else if (Arg.is(1, "encoding")) replyBulkText(encodingName(e));
+  else if (Arg.is(1, "idletime")) {
     if (lfuPolicy()) {
       replyError(
         "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.",

@@ -5,7 +5,6 @@
  * continues at `Restoring`. There is one such value at a time; another RESTORE waits for it.
  */
 import { ClientFlag, LoadStatus, Notify } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, client, clientFlags, isReplica, now, Settings, slot } from "../../base/frame";
 import { LongCommand } from "../../base/long-command";
 import { Database, find } from "../../keyspace/database";
@@ -13,14 +12,9 @@ import { Entry, freeEntry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, deleteFound, insertEntry, lookupWrite } from "../../keyspace/keyspace";
 import { notify, notifyRefused } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
-import {
-  replyError,
-  replyNotInteger,
-  replyOk,
-  replyOutOfMemory,
-  replySyntaxError,
-} from "../../protocol/reply";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
+import { replyError, replyOk, replyOutOfMemory, replySyntaxError } from "../../protocol/reply";
 import { crc64 } from "../../rdb/crc64";
 import { RdbType, VALKEY_TYPES, VALKEY_TYPES_FIRST, VALKEY_VERSION } from "../../rdb/format";
 import { loadsFile } from "../../rdb/load";
@@ -56,17 +50,15 @@ function parseOptions(): bool {
   idle = -1;
   frequency = -1;
   for (let i: u32 = 4; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
     const more = i + 1 < argc;
-    if (equalsWord(ptr, length, "replace")) replace = true;
-    else if (equalsWord(ptr, length, "absttl")) absolute = true;
-    else if (more && frequency == -1 && equalsWord(ptr, length, "idletime")) {
-      if (!parseCount(++i)) return false;
+    if (Arg.is(i, "replace")) replace = true;
+    else if (Arg.is(i, "absttl")) absolute = true;
+    else if (more && frequency == -1 && Arg.is(i, "idletime")) {
+      if (!ParseArg.integer(++i)) return false;
       idle = parsedInt64();
       if (idle < 0) return refuse("ERR Invalid IDLETIME value, must be >= 0");
-    } else if (more && idle == -1 && equalsWord(ptr, length, "freq")) {
-      if (!parseCount(++i)) return false;
+    } else if (more && idle == -1 && Arg.is(i, "freq")) {
+      if (!ParseArg.integer(++i)) return false;
       const value = parsedInt64();
       if (value < 0 || value > 255) {
         return refuse("ERR Invalid FREQ value, must be >= 0 and <= 255");
@@ -78,12 +70,6 @@ function parseOptions(): bool {
     }
   }
   return true;
-}
-
-function parseCount(argument: u32): bool {
-  if (parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) return true;
-  replyNotInteger();
-  return false;
 }
 
 function refuse(text: string): bool {
@@ -100,7 +86,7 @@ export function restore(): void {
     replyError("BUSYKEY Target key name already exists.");
     return;
   }
-  if (!parseCount(2)) return;
+  if (!ParseArg.integer(2)) return;
   const expireAt = parsedInt64();
   if (expireAt < 0) {
     replyError("ERR Invalid TTL value, must be >= 0");

@@ -2,16 +2,15 @@
  * Cursor, options and start of the reply, shared by SCAN, SSCAN, HSCAN and ZSCAN (scanGenericCommand in Redis 7.0's
  * db.c).
  */
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
+import { ParseArg } from "../../protocol/arguments";
 import { globMatch } from "../../protocol/glob";
-import { parsedInt64, parseInt64, writeUint64 } from "../../protocol/number";
+import { parsedInt64, writeUint64 } from "../../protocol/number";
 import {
   cTextLength,
   replyArray,
   replyBulk,
   replyError,
-  replyNotInteger,
   replySyntaxError,
 } from "../../protocol/reply";
 
@@ -73,25 +72,20 @@ export function parseScanOptions(first: u32, allowType: bool): bool {
   ScanOptions.type = 0;
   ScanOptions.count = 10;
   for (let i = first; i < argc; i += 2) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
     if (i + 1 == argc) {
       replySyntaxError();
       return false;
     }
-    if (equalsWord(ptr, length, "count")) {
-      if (!parseInt64(Arg.ptr(i + 1), <i32>Arg.length(i + 1))) {
-        replyNotInteger();
-        return false;
-      }
+    if (Arg.is(i, "count")) {
+      if (!ParseArg.integer(i + 1)) return false;
       if (parsedInt64() < 1) {
         replySyntaxError();
         return false;
       }
       ScanOptions.count = <u64>parsedInt64();
-    } else if (equalsWord(ptr, length, "match")) {
+    } else if (Arg.is(i, "match")) {
       ScanOptions.pattern = matchesAll(Arg.ptr(i + 1), Arg.length(i + 1)) ? 0 : i + 1;
-    } else if (allowType && equalsWord(ptr, length, "type")) ScanOptions.type = i + 1;
+    } else if (allowType && Arg.is(i, "type")) ScanOptions.type = i + 1;
     else {
       replySyntaxError();
       return false;

@@ -1,6 +1,5 @@
 /** KEYS and SCAN. */
 import { Stat } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, closeReplyGap, openReplyGap, Streams } from "../../base/frame";
 import { Stats } from "../../base/stats";
 import { SLOT_COUNT } from "../../keyspace/database";
@@ -100,7 +99,7 @@ function replyScan(cursor: u64): void {
       // Redis looks up the key to find its type, and counts that.
       Stats.add(isExpired(e) ? Stat.KeyspaceMisses : Stat.KeyspaceHits, 1);
       const name = typeName(Entry.type(e));
-      if (!equalsWord(Arg.ptr(wanted), Arg.length(wanted), name)) continue;
+      if (!Arg.is(wanted, name)) continue;
     }
     if (isExpired(e)) {
       // This deletes the key where the node may do so.

@@ -12,12 +12,12 @@ import {
   willChange,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyError,
   replyInt,
-  replyNotInteger,
   replyNull,
   replyNullArray,
   replyOk,
@@ -130,10 +130,7 @@ function pop(tail: bool): void {
   const hasCount = argc == 3;
   let wanted: i64 = 1;
   if (hasCount) {
-    if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2)) || parsedInt64() < 0) {
-      replyError("ERR value is out of range, must be positive");
-      return;
-    }
+    if (!ParseArg.atLeast(2, 0, "ERR value is out of range, must be positive")) return;
     wanted = parsedInt64();
   }
   const database = currentDatabase();
@@ -186,10 +183,7 @@ function index(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   if (seekSigned(Entry.pointer(e), parsedInt64())) replyHere();
   else replyNull();
 }
@@ -199,15 +193,11 @@ let lastIndex: i64 = 0;
 
 /** Parses the second and third argument. Returns false after an error reply. */
 function parseRange(): bool {
-  if (parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    firstIndex = parsedInt64();
-    if (parseInt64(Arg.ptr(3), <i32>Arg.length(3))) {
-      lastIndex = parsedInt64();
-      return true;
-    }
-  }
-  replyNotInteger();
-  return false;
+  if (!ParseArg.integer(2)) return false;
+  firstIndex = parsedInt64();
+  if (!ParseArg.integer(3)) return false;
+  lastIndex = parsedInt64();
+  return true;
 }
 
 /** Limits the range to a list of `count` elements. Returns false when the range is empty. */
@@ -239,10 +229,7 @@ function setAt(): void {
     return;
   }
   if (rejectType(e, ValueType.List)) return;
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   const list = Entry.pointer(e);
   if (!seekSigned(list, parsedInt64())) {
     replyError("ERR index out of range");

@@ -1,6 +1,5 @@
 /** List commands that pop from one of several keys or move an element to another key, and their blocking forms. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, slot } from "../../base/frame";
 import { alloc, canAllocate, free } from "../../base/memory";
 import { Command } from "../../command-ids";
@@ -22,11 +21,11 @@ import {
   willChange,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
-import { INT64_TEXT_MAX, parsedInt64, parseInt64, writeInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { INT64_TEXT_MAX, parsedInt64, writeInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
-  replyError,
   replyNull,
   replyNullArray,
   replyOutOfMemory,
@@ -46,8 +45,8 @@ let namedTail: bool = false;
 
 /** Parses LEFT or RIGHT and sets `namedTail`. Returns false after an error reply. */
 function parseEnd(argument: u32): bool {
-  namedTail = equalsWord(Arg.ptr(argument), Arg.length(argument), "right");
-  if (namedTail || equalsWord(Arg.ptr(argument), Arg.length(argument), "left")) return true;
+  namedTail = Arg.is(argument, "right");
+  if (namedTail || Arg.is(argument, "left")) return true;
   replySyntaxError();
   return false;
 }
@@ -201,7 +200,7 @@ let wanted: i64 = 1;
  * reply.
  */
 function parseMany(first: u32): bool {
-  if (!parsePositive(first, "ERR numkeys should be greater than 0")) return false;
+  if (!ParseArg.atLeast(first, 1, "ERR numkeys should be greater than 0")) return false;
   if (parsedInt64() >= <i64>argc - <i64>first - 1) {
     replySyntaxError();
     return false;
@@ -211,20 +210,14 @@ function parseMany(first: u32): bool {
   if (!parseEnd(end)) return false;
   wanted = 1;
   if (end + 1 == argc) return true;
-  if (end + 2 == argc || !equalsWord(Arg.ptr(end + 1), Arg.length(end + 1), "count")) {
+  if (end + 2 == argc || !Arg.is(end + 1, "count")) {
     replySyntaxError();
     return false;
   }
-  if (!parsePositive(end + 2, "ERR count should be greater than 0")) return false;
+  if (!ParseArg.atLeast(end + 2, 1, "ERR count should be greater than 0")) return false;
   wanted = parsedInt64();
   if (end + 3 == argc) return true;
   replySyntaxError();
-  return false;
-}
-
-function parsePositive(argument: u32, refusal: string): bool {
-  if (parseInt64(Arg.ptr(argument), <i32>Arg.length(argument)) && parsedInt64() > 0) return true;
-  replyError(refusal);
   return false;
 }
 

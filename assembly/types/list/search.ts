@@ -1,6 +1,5 @@
 /** List commands that search for an element. Behaviour: Redis 7.0 t_list.c. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, closeReplyGap, openReplyGap, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -12,12 +11,12 @@ import {
   willChange,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyError,
   replyInt,
-  replyNotInteger,
   replyNull,
   replySyntaxError,
 } from "../../protocol/reply";
@@ -34,8 +33,8 @@ import { deleteEmptyList, ensureElementMemory } from "./common";
 
 /** LINSERT key BEFORE|AFTER pivot element */
 export function insert(): void {
-  const after = equalsWord(Arg.ptr(2), Arg.length(2), "after");
-  if (!after && !equalsWord(Arg.ptr(2), Arg.length(2), "before")) {
+  const after = Arg.is(2, "after");
+  if (!after && !Arg.is(2, "before")) {
     replySyntaxError();
     return;
   }
@@ -64,10 +63,7 @@ export function insert(): void {
 
 /** LREM key count element */
 export function remove(): void {
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   const wanted = parsedInt64();
   const database = currentDatabase();
   const key = Arg.ptr(1);
@@ -105,25 +101,13 @@ let rank: i64 = 1;
 let most: i64 = -1;
 let lookAt: i64 = 0;
 
-/** Parses a number that must not be negative. Returns false after an error reply. */
-function parseNatural(argument: u32, refusal: string): bool {
-  if (parseInt64(Arg.ptr(argument), <i32>Arg.length(argument)) && parsedInt64() >= 0) return true;
-  replyError(refusal);
-  return false;
-}
-
 function parsePositionOptions(): bool {
   rank = 1;
   most = -1;
   lookAt = 0;
   for (let i: u32 = 3; i < argc; i += 2) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (i + 1 < argc && equalsWord(ptr, length, "rank")) {
-      if (!parseInt64(Arg.ptr(i + 1), <i32>Arg.length(i + 1))) {
-        replyNotInteger();
-        return false;
-      }
+    if (i + 1 < argc && Arg.is(i, "rank")) {
+      if (!ParseArg.integer(i + 1)) return false;
       rank = parsedInt64();
       if (rank == 0) {
         replyError(
@@ -131,11 +115,11 @@ function parsePositionOptions(): bool {
         );
         return false;
       }
-    } else if (i + 1 < argc && equalsWord(ptr, length, "count")) {
-      if (!parseNatural(i + 1, "ERR COUNT can't be negative")) return false;
+    } else if (i + 1 < argc && Arg.is(i, "count")) {
+      if (!ParseArg.atLeast(i + 1, 0, "ERR COUNT can't be negative")) return false;
       most = parsedInt64();
-    } else if (i + 1 < argc && equalsWord(ptr, length, "maxlen")) {
-      if (!parseNatural(i + 1, "ERR MAXLEN can't be negative")) return false;
+    } else if (i + 1 < argc && Arg.is(i, "maxlen")) {
+      if (!ParseArg.atLeast(i + 1, 0, "ERR MAXLEN can't be negative")) return false;
       lookAt = parsedInt64();
     } else {
       replySyntaxError();

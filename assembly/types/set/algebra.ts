@@ -1,10 +1,10 @@
 /** Unions, intersections and differences of sets. Behaviour: Redis 7.0 t_set.c. */
 import { ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, closeSetGap, openReplyGap, replyLost, Streams, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
 import { currentDatabase, lookupRead, rejectType, slotOf } from "../../keyspace/keyspace";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyBulk,
   replyError,
@@ -137,10 +137,7 @@ function addMember(): bool {
 }
 
 export function sInterCard(): void {
-  if (!parseInt64(Arg.ptr(1), <i32>Arg.length(1)) || parsedInt64() < 1) {
-    replyError("ERR numkeys should be greater than 0");
-    return;
-  }
+  if (!ParseArg.atLeast(1, 1, "ERR numkeys should be greater than 0")) return;
   if (parsedInt64() > <i64>argc - 2) {
     replyError("ERR Number of keys can't be greater than number of args");
     return;
@@ -148,14 +145,11 @@ export function sInterCard(): void {
   const count = <u32>parsedInt64();
   let limit: i64 = 0;
   for (let i = count + 2; i < argc; i += 2) {
-    if (!equalsWord(Arg.ptr(i), Arg.length(i), "limit") || i + 1 == argc) {
+    if (!Arg.is(i, "limit") || i + 1 == argc) {
       replySyntaxError();
       return;
     }
-    if (!parseInt64(Arg.ptr(i + 1), <i32>Arg.length(i + 1)) || parsedInt64() < 0) {
-      replyError("ERR LIMIT can't be negative");
-      return;
-    }
+    if (!ParseArg.atLeast(i + 1, 0, "ERR LIMIT can't be negative")) return;
     limit = parsedInt64();
   }
   if (!Sources.read(2, count)) return;

@@ -13,12 +13,11 @@ import {
 } from "../../keyspace/keyspace";
 import { discardValue } from "../../keyspace/lazy-free";
 import { notify } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg, parseRandomCount } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
-  replyError,
-  replyNotInteger,
   replyNull,
   replyOutOfMemory,
   replySet,
@@ -80,10 +79,7 @@ function journalRemoval(database: Database): void {
 }
 
 function popMany(): void {
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2)) || parsedInt64() < 0) {
-    replyError("ERR value is out of range, must be positive");
-    return;
-  }
+  if (!ParseArg.atLeast(2, 0, "ERR value is out of range, must be positive")) return;
   const wanted = <u64>parsedInt64();
   const database = currentDatabase();
   const e = lookupWrite(database, slot, Arg.ptr(1), Arg.length(1));
@@ -202,17 +198,8 @@ export function sRandMember(): void {
 }
 
 function randomMany(): void {
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!parseRandomCount("")) return;
   const asked = parsedInt64();
-  if (asked == i64.MIN_VALUE) {
-    replyError(
-      "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807",
-    );
-    return;
-  }
   const e = lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
   if (e == 0) {
     replyArray(0);

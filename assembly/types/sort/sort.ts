@@ -1,6 +1,6 @@
 /** SORT and SORT_RO. Behaviour: Redis 7.0 sort.c. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
+import { isBlank } from "../../base/bytes";
 import { Arg, argc, clusterEnabled, isScripting, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { Database, find } from "../../keyspace/database";
@@ -10,8 +10,9 @@ import { currentDatabase, deleteFound, lookupRead, slotOf } from "../../keyspace
 import { notify } from "../../keyspace/notify";
 import { StringView } from "../../keyspace/string-value";
 import { valueCount } from "../../keyspace/value";
+import { ParseArg } from "../../protocol/arguments";
 import { parseDouble, parsedDouble } from "../../protocol/double";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { parsedInt64 } from "../../protocol/number";
 import {
   beginError,
   cTextLength,
@@ -21,7 +22,6 @@ import {
   replyBulk,
   replyError,
   replyInt,
-  replyNotInteger,
   replyNull,
   replyOutOfMemory,
   replySyntaxError,
@@ -83,21 +83,19 @@ function parseOptions(mayStore: bool, mayReadAllKeys: bool): bool {
   SortOrder.descending = false;
   SortOrder.alpha = false;
   for (let i: u32 = 2; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
     const left = argc - i - 1;
-    if (equalsWord(ptr, length, "asc")) SortOrder.descending = false;
-    else if (equalsWord(ptr, length, "desc")) SortOrder.descending = true;
-    else if (equalsWord(ptr, length, "alpha")) SortOrder.alpha = true;
-    else if (left >= 2 && equalsWord(ptr, length, "limit")) {
+    if (Arg.is(i, "asc")) SortOrder.descending = false;
+    else if (Arg.is(i, "desc")) SortOrder.descending = true;
+    else if (Arg.is(i, "alpha")) SortOrder.alpha = true;
+    else if (left >= 2 && Arg.is(i, "limit")) {
       if (!parseLimit(i)) return false;
       i += 2;
-    } else if (mayStore && left >= 1 && equalsWord(ptr, length, "store")) Options.store = ++i;
-    else if (left >= 1 && equalsWord(ptr, length, "by")) {
+    } else if (mayStore && left >= 1 && Arg.is(i, "store")) Options.store = ++i;
+    else if (left >= 1 && Arg.is(i, "by")) {
       Options.by = ++i;
       if (!hasStar(i)) Options.unsorted = true;
       else if (clusterEnabled || !mayReadAllKeys) return denyPattern("ERR BY");
-    } else if (left >= 1 && equalsWord(ptr, length, "get")) {
+    } else if (left >= 1 && Arg.is(i, "get")) {
       if (clusterEnabled || !mayReadAllKeys) return denyPattern("ERR GET");
       Options.gets++;
       i++;
@@ -111,10 +109,7 @@ function parseOptions(mayStore: bool, mayReadAllKeys: bool): bool {
 
 function parseLimit(index: u32): bool {
   for (let i = index + 1; i <= index + 2; i++) {
-    if (!parseInt64(Arg.ptr(i), <i32>Arg.length(i))) {
-      replyNotInteger();
-      return false;
-    }
+    if (!ParseArg.integer(i)) return false;
     if (i == index + 1) Options.offset = parsedInt64();
     else Options.count = parsedInt64();
   }
@@ -124,11 +119,9 @@ function parseLimit(index: u32): bool {
 /** Returns the index of the next GET pattern after argument `after`. There must be one. */
 function nextGet(after: u32): u32 {
   for (let i = after + 1; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (equalsWord(ptr, length, "get")) return i + 1;
-    if (equalsWord(ptr, length, "limit")) i += 2;
-    else if (equalsWord(ptr, length, "store") || equalsWord(ptr, length, "by")) i++;
+    if (Arg.is(i, "get")) return i + 1;
+    if (Arg.is(i, "limit")) i += 2;
+    else if (Arg.is(i, "store") || Arg.is(i, "by")) i++;
   }
   return unreachable();
 }
@@ -244,10 +237,6 @@ function readWeight(ptr: usize, textLength: u32): bool {
   if (!parseDouble(ptr, <i32>length)) return false;
   weight = parsedDouble();
   return weight == 0 || abs(weight) >= NORMAL_MIN;
-}
-
-function isBlank(byte: u32): bool {
-  return byte == 32 || (byte >= 9 && byte <= 13);
 }
 
 function replyResult(first: u32, end: u32): void {

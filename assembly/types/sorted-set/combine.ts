@@ -3,21 +3,20 @@
  * zunionInterDiffGenericCommand.
  */
 import { ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, Settings } from "../../base/frame";
 import { alloc, canAllocate, free } from "../../base/memory";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead, slotOf } from "../../keyspace/keyspace";
+import { ParseArg } from "../../protocol/arguments";
 import { parseDouble, parsedDouble } from "../../protocol/double";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { parsedInt64 } from "../../protocol/number";
 import {
   beginError,
   endError,
   errorText,
   replyError,
   replyInt,
-  replyNotInteger,
   replyOutOfMemory,
   replySyntaxError,
   replyWrongType,
@@ -75,10 +74,7 @@ function sourceAt(index: u32): Source {
  * the target.
  */
 export function combine(operation: SetOperation, countAt: u32, stores: bool, name: string): void {
-  if (!parseInt64(Arg.ptr(countAt), <i32>Arg.length(countAt))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(countAt)) return;
   const count = parsedInt64();
   if (count < 1) {
     beginError();
@@ -139,23 +135,18 @@ function parseOptions(operation: SetOperation, first: u32, stores: bool): bool {
   const scored = operation == SetOperation.Union || operation == SetOperation.Inter;
   let i = first;
   while (i < argc) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
     const rest = argc - i;
-    if (scored && rest > sourceCount && equalsWord(ptr, length, "weights")) {
+    if (scored && rest > sourceCount && Arg.is(i, "weights")) {
       if (!parseWeights(i + 1)) return false;
       i += sourceCount + 1;
-    } else if (scored && rest >= 2 && equalsWord(ptr, length, "aggregate")) {
+    } else if (scored && rest >= 2 && Arg.is(i, "aggregate")) {
       if (!parseAggregate(i + 1)) return false;
       i += 2;
-    } else if (!stores && operation != SetOperation.Card && equalsWord(ptr, length, "withscores")) {
+    } else if (!stores && operation != SetOperation.Card && Arg.is(i, "withscores")) {
       withScores = true;
       i++;
-    } else if (operation == SetOperation.Card && rest >= 2 && equalsWord(ptr, length, "limit")) {
-      if (!parseInt64(Arg.ptr(i + 1), <i32>Arg.length(i + 1)) || parsedInt64() < 0) {
-        replyError("ERR LIMIT can't be negative");
-        return false;
-      }
+    } else if (operation == SetOperation.Card && rest >= 2 && Arg.is(i, "limit")) {
+      if (!ParseArg.atLeast(i + 1, 0, "ERR LIMIT can't be negative")) return false;
       limit = parsedInt64();
       i += 2;
     } else {
@@ -178,11 +169,9 @@ function parseWeights(first: u32): bool {
 }
 
 function parseAggregate(argument: u32): bool {
-  const ptr = Arg.ptr(argument);
-  const length = Arg.length(argument);
-  if (equalsWord(ptr, length, "sum")) aggregate = Aggregate.Sum;
-  else if (equalsWord(ptr, length, "min")) aggregate = Aggregate.Min;
-  else if (equalsWord(ptr, length, "max")) aggregate = Aggregate.Max;
+  if (Arg.is(argument, "sum")) aggregate = Aggregate.Sum;
+  else if (Arg.is(argument, "min")) aggregate = Aggregate.Min;
+  else if (Arg.is(argument, "max")) aggregate = Aggregate.Max;
   else {
     replySyntaxError();
     return false;

@@ -1,6 +1,5 @@
 /** ZPOPMIN, ZPOPMAX, ZMPOP and their blocking forms. Behaviour: Redis 7.0 t_zset.c, genericZpopCommand. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, resp3 } from "../../base/frame";
 import {
   blockOn,
@@ -12,12 +11,12 @@ import {
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite, slotOf, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
   replyDouble,
-  replyError,
   replyNullArray,
   replySyntaxError,
 } from "../../protocol/reply";
@@ -124,10 +123,7 @@ export function zPop(highest: bool): void {
   }
   let count: i64 = -1;
   if (argc == 3) {
-    if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2)) || parsedInt64() < 0) {
-      replyError("ERR value is out of range, must be positive");
-      return;
-    }
+    if (!ParseArg.atLeast(2, 0, "ERR value is out of range, must be positive")) return;
     count = parsedInt64();
   }
   const found = firstKey(1, 1);
@@ -142,19 +138,15 @@ export function zPop(highest: bool): void {
 
 /** ZMPOP and BZMPOP. The number of keys is at argument `countAt`. */
 export function zMPop(countAt: u32, blocks: bool): void {
-  const valid = parseInt64(Arg.ptr(countAt), <i32>Arg.length(countAt));
-  if (!valid || parsedInt64() < 1) {
-    replyError("ERR numkeys should be greater than 0");
-    return;
-  }
+  if (!ParseArg.atLeast(countAt, 1, "ERR numkeys should be greater than 0")) return;
   if (parsedInt64() >= <i64>(argc - countAt - 1)) {
     replySyntaxError();
     return;
   }
   const keys = <u32>parsedInt64();
   const where = countAt + keys + 1;
-  const highest = equalsWord(Arg.ptr(where), Arg.length(where), "max");
-  if (!highest && !equalsWord(Arg.ptr(where), Arg.length(where), "min")) {
+  const highest = Arg.is(where, "max");
+  if (!highest && !Arg.is(where, "min")) {
     replySyntaxError();
     return;
   }
@@ -181,15 +173,12 @@ export function zMPop(countAt: u32, blocks: bool): void {
 function parseCount(first: u32): i64 {
   let count: i64 = -1;
   for (let i = first; i < argc; i++) {
-    if (count != -1 || i + 1 >= argc || !equalsWord(Arg.ptr(i), Arg.length(i), "count")) {
+    if (count != -1 || i + 1 >= argc || !Arg.is(i, "count")) {
       replySyntaxError();
       return -1;
     }
     i++;
-    if (!parseInt64(Arg.ptr(i), <i32>Arg.length(i)) || parsedInt64() < 1) {
-      replyError("ERR count should be greater than 0");
-      return -1;
-    }
+    if (!ParseArg.atLeast(i, 1, "ERR count should be greater than 0")) return -1;
     count = parsedInt64();
   }
   return count == -1 ? 1 : count;

@@ -1,18 +1,15 @@
 /** ZRANDMEMBER and ZSCAN. Behaviour: Redis 7.0 t_zset.c and db.c. */
-import { equalsWord } from "../../base/bytes";
-import { Arg, argc, closeReplyGap, openReplyGap, replyLost, Streams } from "../../base/frame";
+import { argc, closeReplyGap, openReplyGap, replyLost, Streams } from "../../base/frame";
 import { randomBelow } from "../../base/random";
+import { parseRandomCount } from "../../protocol/arguments";
 import { writeDouble17 } from "../../protocol/double";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
   replyBulkInt,
-  replyError,
-  replyNotInteger,
   replyNull,
   replyOutOfMemory,
-  replySyntaxError,
 } from "../../protocol/reply";
 import { Dict } from "../../structures/dict/layout";
 import { DICT_SCAN_MAX, dictScan } from "../../structures/dict/walk";
@@ -29,8 +26,6 @@ import {
 import { Opened, openKey } from "./common";
 import { replyMember, replyMembers } from "./range";
 
-const COUNT_MAX: i64 = i64.MAX_VALUE;
-
 export function zRandMember(): void {
   if (argc == 2) {
     const state = openKey(1, false);
@@ -44,26 +39,9 @@ export function zRandMember(): void {
     replyBulk(SortedSetWalk.member, SortedSetWalk.length);
     return;
   }
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!parseRandomCount("withscores")) return;
   const wanted = parsedInt64();
-  if (wanted < -COUNT_MAX) {
-    replyError(
-      "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807",
-    );
-    return;
-  }
-  const scores = argc > 3;
-  if (argc > 4 || (scores && !equalsWord(Arg.ptr(3), Arg.length(3), "withscores"))) {
-    replySyntaxError();
-    return;
-  }
-  if (scores && (wanted < -(COUNT_MAX / 2) || wanted > COUNT_MAX / 2)) {
-    replyError("ERR value is out of range");
-    return;
-  }
+  const scores = argc == 4;
   const state = openKey(1, false);
   if (state == Opened.Wrong) return;
   if (state == Opened.Missing || wanted == 0) replyArray(0);

@@ -1,18 +1,18 @@
 /** Ranges of sorted sets by rank, score and member. Behaviour: Redis 7.0 t_zset.c, zrangeGenericCommand and others. */
 
-import { compareBytes, equalsWord } from "../../base/bytes";
+import { compareBytes } from "../../base/bytes";
 import { Arg, argc, resp3, Settings, slot } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead, slotOf, willChange } from "../../keyspace/keyspace";
+import { ParseArg } from "../../protocol/arguments";
 import { parseBound, parsedDouble } from "../../protocol/double";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
   replyDouble,
   replyError,
   replyInt,
-  replyNotInteger,
   replyOutOfMemory,
   replySyntaxError,
 } from "../../protocol/reply";
@@ -65,12 +65,6 @@ class Range {
   /** First rank of the range, and the rank after its last. */
   static start: u32 = 0;
   static end: u32 = 0;
-}
-
-function parseLong(argument: u32): bool {
-  if (parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) return true;
-  replyNotInteger();
-  return false;
 }
 
 /**
@@ -140,9 +134,9 @@ function parseLex(min: u32, max: u32): bool {
 function parseRange(by: RangeBy, min: u32, max: u32): bool {
   if (by == RangeBy.Score) return parseScores(min, max);
   if (by == RangeBy.Lex) return parseLex(min, max);
-  if (!parseLong(min)) return false;
+  if (!ParseArg.integer(min)) return false;
   Range.first = parsedInt64();
-  if (!parseLong(max)) return false;
+  if (!ParseArg.integer(max)) return false;
   Range.last = parsedInt64();
   return true;
 }
@@ -247,21 +241,19 @@ function parseRangeOptions(first: u32, free: bool, stores: bool): bool {
   limit = -1;
   let saidReverse = false;
   for (let i = first; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (!stores && equalsWord(ptr, length, "withscores")) withScores = true;
-    else if (i + 2 < argc && equalsWord(ptr, length, "limit")) {
-      if (!parseLong(i + 1)) return false;
+    if (!stores && Arg.is(i, "withscores")) withScores = true;
+    else if (i + 2 < argc && Arg.is(i, "limit")) {
+      if (!ParseArg.integer(i + 1)) return false;
       offset = parsedInt64();
-      if (!parseLong(i + 2)) return false;
+      if (!ParseArg.integer(i + 2)) return false;
       limit = parsedInt64();
       i += 2;
-    } else if (free && !saidReverse && equalsWord(ptr, length, "rev")) {
+    } else if (free && !saidReverse && Arg.is(i, "rev")) {
       saidReverse = true;
       chosenReverse = true;
-    } else if (chosenBy == RangeBy.Unspecified && equalsWord(ptr, length, "bylex")) {
+    } else if (chosenBy == RangeBy.Unspecified && Arg.is(i, "bylex")) {
       chosenBy = RangeBy.Lex;
-    } else if (chosenBy == RangeBy.Unspecified && equalsWord(ptr, length, "byscore")) {
+    } else if (chosenBy == RangeBy.Unspecified && Arg.is(i, "byscore")) {
       chosenBy = RangeBy.Score;
     } else {
       replySyntaxError();

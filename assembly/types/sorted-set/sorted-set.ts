@@ -297,7 +297,7 @@ function zRank(reverse: bool): void {
     return;
   }
   const withScore = argc == 4;
-  if (withScore && !equalsWord(Arg.ptr(3), Arg.length(3), "withscore")) {
+  if (withScore && !Arg.is(3, "withscore")) {
     replySyntaxError();
     return;
   }

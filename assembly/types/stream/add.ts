@@ -16,6 +16,7 @@ import {
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { beforeQuietWrite } from "../../keyspace/watch";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import {
   replyError,
@@ -34,7 +35,7 @@ import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
 import { journalId } from "./effects";
 import { ID_MAX, isMark, ParsedId, parseId, parseNewId } from "./ids";
-import { parseInteger, streamOf } from "./lookup";
+import { streamOf } from "./lookup";
 import { lookupRemoval, noteRemoval } from "./removal";
 
 const STAR: u32 = 42;
@@ -76,7 +77,7 @@ function parseOptions(adds: bool): u32 {
       i = parseThreshold(i, false);
       if (i == 0) return 0;
     } else if (more && equalsWord(ptr, length, "limit")) {
-      if (!parseInteger(++i)) return 0;
+      if (!ParseArg.integer(++i)) return 0;
       TrimOptions.limit = parsedInt64();
       if (TrimOptions.limit < 0) return refuse("ERR The LIMIT argument must be >= 0.");
       limitGiven = true;
@@ -112,7 +113,7 @@ function parseThreshold(i: u32, byLength: bool): u32 {
   }
   i++;
   if (byLength) {
-    if (!parseInteger(i)) return 0;
+    if (!ParseArg.integer(i)) return 0;
     if (parsedInt64() < 0) return refuse("ERR The MAXLEN argument must be >= 0.");
     TrimOptions.lengthMax = <u64>parsedInt64();
   } else {

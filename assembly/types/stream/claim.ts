@@ -1,6 +1,5 @@
 /** XPENDING, XCLAIM and XAUTOCLAIM. Behaviour: Redis 7.0 t_stream.c. */
 import { ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import {
   Arg,
   argc,
@@ -19,6 +18,7 @@ import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
 import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import {
   beginError,
@@ -59,16 +59,7 @@ import { findEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
 import { journalClaim, journalGroup, reserveEffect } from "./effects";
 import { ParsedId, parseEnd, parseId, parseStart, readId } from "./ids";
-import {
-  consumerOf,
-  errorArgument,
-  parseCount,
-  parsedCount,
-  parseInteger,
-  parseIntegerOr,
-  replyNoKeyOrGroup,
-  streamOf,
-} from "./lookup";
+import { consumerOf, errorArgument, parsedCount, replyNoKeyOrGroup, streamOf } from "./lookup";
 
 // XPENDING.
 
@@ -84,8 +75,8 @@ let consumerArgument: u32 = 0;
 function parseRange(): bool {
   minIdle = 0;
   let at: u32 = 3;
-  if (equalsWord(Arg.ptr(3), Arg.length(3), "idle")) {
-    if (!parseInteger(4)) return false;
+  if (Arg.is(3, "idle")) {
+    if (!ParseArg.integer(4)) return false;
     minIdle = parsedInt64();
     if (argc < 8) {
       replySyntaxError();
@@ -93,7 +84,7 @@ function parseRange(): bool {
     }
     at = 5;
   }
-  if (!parseCount(at + 2)) return false;
+  if (!ParseArg.integer(at + 2)) return false;
   wanted = parsedCount();
   if (!parseStart(at)) return false;
   fromMs = ParsedId.ms;
@@ -220,21 +211,20 @@ function parseClaim(i: u32): bool {
   lastMs = 0;
   lastSeq = 0;
   for (; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
     const more = i + 1 < argc;
-    if (equalsWord(ptr, length, "force")) force = true;
-    else if (equalsWord(ptr, length, "justid")) justId = true;
-    else if (more && equalsWord(ptr, length, "idle")) {
-      if (!parseIntegerOr(++i, "ERR Invalid IDLE option argument for XCLAIM")) return false;
+    if (Arg.is(i, "force")) force = true;
+    else if (Arg.is(i, "justid")) justId = true;
+    else if (more && Arg.is(i, "idle")) {
+      if (!ParseArg.integerOr(++i, "ERR Invalid IDLE option argument for XCLAIM")) return false;
       deliveredAt = now - parsedInt64();
-    } else if (more && equalsWord(ptr, length, "time")) {
-      if (!parseIntegerOr(++i, "ERR Invalid TIME option argument for XCLAIM")) return false;
+    } else if (more && Arg.is(i, "time")) {
+      if (!ParseArg.integerOr(++i, "ERR Invalid TIME option argument for XCLAIM")) return false;
       deliveredAt = parsedInt64();
-    } else if (more && equalsWord(ptr, length, "retrycount")) {
-      if (!parseIntegerOr(++i, "ERR Invalid RETRYCOUNT option argument for XCLAIM")) return false;
+    } else if (more && Arg.is(i, "retrycount")) {
+      if (!ParseArg.integerOr(++i, "ERR Invalid RETRYCOUNT option argument for XCLAIM"))
+        return false;
       retryCount = parsedInt64();
-    } else if (more && equalsWord(ptr, length, "lastid")) {
+    } else if (more && Arg.is(i, "lastid")) {
       if (!parseId(++i)) return false;
       lastMs = ParsedId.ms;
       lastSeq = ParsedId.seq;
@@ -255,7 +245,7 @@ export function xClaim(): void {
   if (ptr == 0) return;
   const group = Group.at(ptr);
   const stream = Stream.at(found);
-  if (!parseIntegerOr(4, "ERR Invalid min-idle-time argument for XCLAIM")) return;
+  if (!ParseArg.integerOr(4, "ERR Invalid min-idle-time argument for XCLAIM")) return;
   minIdle = max<i64>(parsedInt64(), 0);
   let end: u32 = 5;
   while (end < argc && isId(end)) end++;
@@ -367,14 +357,14 @@ function parseAuto(): bool {
   wanted = 100;
   justId = false;
   for (let i: u32 = 6; i < argc; i++) {
-    if (i + 1 < argc && equalsWord(Arg.ptr(i), Arg.length(i), "count")) {
-      if (!parseIntegerOr(++i, "ERR COUNT must be > 0")) return false;
+    if (i + 1 < argc && Arg.is(i, "count")) {
+      if (!ParseArg.integerOr(++i, "ERR COUNT must be > 0")) return false;
       wanted = parsedInt64();
       if (wanted < 1 || wanted > COUNT_MAX) {
         replyError("ERR COUNT must be > 0");
         return false;
       }
-    } else if (equalsWord(Arg.ptr(i), Arg.length(i), "justid")) justId = true;
+    } else if (Arg.is(i, "justid")) justId = true;
     else {
       replySyntaxError();
       return false;
@@ -386,7 +376,7 @@ function parseAuto(): bool {
 export function xAutoClaim(): void {
   // Redis looks up the key first, which affects its counters.
   const e = lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
-  if (!parseIntegerOr(4, "ERR Invalid min-idle-time argument for XAUTOCLAIM")) return;
+  if (!ParseArg.integerOr(4, "ERR Invalid min-idle-time argument for XAUTOCLAIM")) return;
   minIdle = max<i64>(parsedInt64(), 0);
   if (!parseStart(5)) return;
   fromMs = ParsedId.ms;

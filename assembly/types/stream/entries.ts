@@ -1,11 +1,11 @@
 /** XLEN, XRANGE, XREVRANGE, XDEL and XSETID. Behaviour: Redis 7.0 t_stream.c. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, closeReplyGap, openReplyGap, replyLost, slot } from "../../base/frame";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { beforeQuietWrite } from "../../keyspace/watch";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
@@ -21,7 +21,7 @@ import { removeCurrentEntry, updateFirstId } from "../../structures/stream/trim"
 import { edgeEntry, findEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
 import { ID_MAX, ParsedId, parseEnd, parseId, parseStart } from "./ids";
-import { parseCount, parsedCount, parseInteger, streamOf } from "./lookup";
+import { parsedCount, streamOf } from "./lookup";
 import { lookupRemoval, noteRemoval } from "./removal";
 
 export function xLen(): void {
@@ -39,11 +39,11 @@ export function xRange(reverse: bool): void {
   const toSeq = ParsedId.seq;
   let count: i64 = -1;
   for (let i: u32 = 4; i < argc; i++) {
-    if (i + 1 == argc || !equalsWord(Arg.ptr(i), Arg.length(i), "count")) {
+    if (i + 1 == argc || !Arg.is(i, "count")) {
       replySyntaxError();
       return;
     }
-    if (!parseCount(++i)) return;
+    if (!ParseArg.integer(++i)) return;
     count = parsedCount();
   }
   const e = lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
@@ -122,14 +122,14 @@ function parseCounters(ms: u64, seq: u64): bool {
   deletedSeq = 0;
   for (let i: u32 = 3; i < argc; i += 2) {
     const more = i + 1 < argc;
-    if (more && equalsWord(Arg.ptr(i), Arg.length(i), "entriesadded")) {
-      if (!parseInteger(i + 1)) return false;
+    if (more && Arg.is(i, "entriesadded")) {
+      if (!ParseArg.integer(i + 1)) return false;
       entriesAdded = parsedInt64();
       if (entriesAdded < 0) {
         replyError("ERR entries_added must be positive");
         return false;
       }
-    } else if (more && equalsWord(Arg.ptr(i), Arg.length(i), "maxdeletedid")) {
+    } else if (more && Arg.is(i, "maxdeletedid")) {
       if (!parseId(i + 1)) return false;
       deletedMs = ParsedId.ms;
       deletedSeq = ParsedId.seq;

@@ -1,6 +1,5 @@
 /** XGROUP and XACK. Behaviour: Redis 7.0 t_stream.c. */
 import { Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, now, slot } from "../../base/frame";
 import { signalReady } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
@@ -8,6 +7,7 @@ import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { replyArray, replyError, replyInt, replyOk, replySimple } from "../../protocol/reply";
 import {
@@ -26,14 +26,7 @@ import {
 import { DirtyCount } from "../dirty";
 import { createStream } from "./add";
 import { isMark, ParsedId, parseAnyId, parseId } from "./ids";
-import {
-  groupOf,
-  parseInteger,
-  refused,
-  replyNoGroup,
-  replyWrongSubcommand,
-  streamOf,
-} from "./lookup";
+import { groupOf, refused, replyNoGroup, replyWrongSubcommand, streamOf } from "./lookup";
 
 enum Sub {
   Create = 0,
@@ -49,12 +42,10 @@ let makeStream: bool = false;
 let entriesRead: i64 = -1;
 
 function subcommand(): Sub {
-  const ptr = Arg.ptr(1);
-  const length = Arg.length(1);
-  if (equalsWord(ptr, length, "create")) return Sub.Create;
-  if (equalsWord(ptr, length, "setid")) return Sub.SetId;
-  if (equalsWord(ptr, length, "destroy")) return Sub.Destroy;
-  if (equalsWord(ptr, length, "createconsumer")) return Sub.CreateConsumer;
+  if (Arg.is(1, "create")) return Sub.Create;
+  if (Arg.is(1, "setid")) return Sub.SetId;
+  if (Arg.is(1, "destroy")) return Sub.Destroy;
+  if (Arg.is(1, "createconsumer")) return Sub.CreateConsumer;
   return Sub.DelConsumer;
 }
 
@@ -63,11 +54,9 @@ function parseOptions(sub: Sub): bool {
   makeStream = false;
   entriesRead = ENTRIES_READ_UNKNOWN;
   for (let i: u32 = 5; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (sub == Sub.Create && equalsWord(ptr, length, "mkstream")) makeStream = true;
-    else if (sub <= Sub.SetId && i + 1 < argc && equalsWord(ptr, length, "entriesread")) {
-      if (!parseInteger(++i)) return false;
+    if (sub == Sub.Create && Arg.is(i, "mkstream")) makeStream = true;
+    else if (sub <= Sub.SetId && i + 1 < argc && Arg.is(i, "entriesread")) {
+      if (!ParseArg.integer(++i)) return false;
       entriesRead = parsedInt64();
       if (entriesRead < 0 && entriesRead != ENTRIES_READ_UNKNOWN) {
         replyError("ERR value for ENTRIESREAD must be positive or -1");
@@ -82,7 +71,7 @@ function parseOptions(sub: Sub): bool {
 }
 
 export function xGroup(): void {
-  if (equalsWord(Arg.ptr(1), Arg.length(1), "help")) {
+  if (Arg.is(1, "help")) {
     help();
     return;
   }

@@ -1,8 +1,8 @@
 /** XINFO. Behaviour: Redis 7.0 t_stream.c. */
 import { ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import { Arg, argc, closeReplyGap, now, openReplyGap, replyLost, slot } from "../../base/frame";
 import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
@@ -20,16 +20,14 @@ import { idBelow, replyId } from "../../structures/stream/id";
 import { Consumer, findGroup, Group, Nack, Names, Stream } from "../../structures/stream/stream";
 import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { replyWalk, walkAll } from "./entries";
-import { parseInteger, replyNoGroup, replyWrongSubcommand, streamOf } from "./lookup";
+import { replyNoGroup, replyWrongSubcommand, streamOf } from "./lookup";
 
 /** Default number of entries and deliveries that XINFO STREAM FULL shows. */
 const FULL_COUNT: i64 = 10;
 const KEY_BYTES: u32 = 16;
 
 export function xInfo(): void {
-  const ptr = Arg.ptr(1);
-  const length = Arg.length(1);
-  if (equalsWord(ptr, length, "help")) {
+  if (Arg.is(1, "help")) {
     help();
     return;
   }
@@ -40,8 +38,8 @@ export function xInfo(): void {
   }
   if (rejectType(e, ValueType.Stream)) return;
   const stream = streamOf(e);
-  if (equalsWord(ptr, length, "consumers")) consumers(stream);
-  else if (equalsWord(ptr, length, "groups")) groups(stream);
+  if (Arg.is(1, "consumers")) consumers(stream);
+  else if (Arg.is(1, "groups")) groups(stream);
   else streamInfo(stream);
 }
 
@@ -120,15 +118,13 @@ function streamInfo(stream: Stream): void {
   const full = argc > 3;
   if (full) {
     const shaped =
-      (argc == 4 || argc == 6) &&
-      equalsWord(Arg.ptr(3), Arg.length(3), "full") &&
-      (argc == 4 || equalsWord(Arg.ptr(4), Arg.length(4), "count"));
+      (argc == 4 || argc == 6) && Arg.is(3, "full") && (argc == 4 || Arg.is(4, "count"));
     if (!shaped) {
       replyWrongSubcommand("XINFO");
       return;
     }
     if (argc == 6) {
-      if (!parseInteger(5)) return;
+      if (!ParseArg.integer(5)) return;
       count = parsedInt64();
       if (count < 0) count = FULL_COUNT;
     }

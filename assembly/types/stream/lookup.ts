@@ -5,16 +5,8 @@ import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { lookupRead, rejectType } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
-import {
-  beginError,
-  cTextLength,
-  endError,
-  errorBytes,
-  errorText,
-  replyError,
-  replyNotInteger,
-} from "../../protocol/reply";
+import { parsedInt64 } from "../../protocol/number";
+import { beginError, cTextLength, endError, errorBytes, errorText } from "../../protocol/reply";
 import {
   addConsumer,
   Consumer,
@@ -83,25 +75,7 @@ export function replyWrongSubcommand(help: string): void {
   endError();
 }
 
-/** Parses the argument as an integer, which `parsedInt64` returns. Returns false after an error reply. */
-export function parseInteger(index: u32): bool {
-  if (parseInt64(Arg.ptr(index), <i32>Arg.length(index))) return true;
-  replyNotInteger();
-  return false;
-}
-
-/** As `parseInteger`, with another error text. */
-export function parseIntegerOr(index: u32, text: string): bool {
-  if (parseInt64(Arg.ptr(index), <i32>Arg.length(index))) return true;
-  replyError(text);
-  return false;
-}
-
-/** As `parseInteger`. `parsedCount` returns the result, with 0 for negative numbers. */
-export function parseCount(index: u32): bool {
-  return parseInteger(index);
-}
-
+/** Returns the integer that was parsed last, with 0 for negative numbers. */
 export function parsedCount(): i64 {
   return max<i64>(parsedInt64(), 0);
 }

@@ -1,6 +1,5 @@
 /** XREAD and XREADGROUP. Behaviour: Redis 7.0 t_stream.c, and blocked.c for clients that are served after blocking. */
 import { ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
 import {
   Arg,
   argc,
@@ -33,6 +32,7 @@ import {
   slotOf,
 } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
+import { ParseArg } from "../../protocol/arguments";
 import {
   beginError,
   endError,
@@ -61,14 +61,7 @@ import { edgeEntry, findEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
 import { journalClaim, journalConsumer, journalGroup, reserveEffect } from "./effects";
 import { ID_MAX, isMark, ParsedId, parseId } from "./ids";
-import {
-  consumerCreated,
-  consumerOf,
-  parseCount,
-  parsedCount,
-  replyNoKeyOrGroup,
-  streamOf,
-} from "./lookup";
+import { consumerCreated, consumerOf, parsedCount, replyNoKeyOrGroup, streamOf } from "./lookup";
 
 const DOLLAR: u32 = 36;
 const GREATER: u32 = 62;
@@ -106,21 +99,19 @@ function parseOptions(): bool {
   noAck = false;
   firstKey = 0;
   for (let i: u32 = 1; i < argc && firstKey == 0; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
     const more = argc - i - 1;
-    if (more >= 1 && equalsWord(ptr, length, "block")) {
+    if (more >= 1 && Arg.is(i, "block")) {
       if (isScripting) return refuseInScript();
       timeoutMs = parseMillisecondsTimeout(++i);
       if (timeoutMs < 0) return false;
-    } else if (more >= 1 && equalsWord(ptr, length, "count")) {
-      if (!parseCount(++i)) return false;
+    } else if (more >= 1 && Arg.is(i, "count")) {
+      if (!ParseArg.integer(++i)) return false;
       limit = parsedCount();
-    } else if (more >= 1 && equalsWord(ptr, length, "streams")) {
+    } else if (more >= 1 && Arg.is(i, "streams")) {
       firstKey = i + 1;
       if ((more & 1) != 0) return unbalanced();
       keyCount = more >> 1;
-    } else if (more >= 2 && equalsWord(ptr, length, "group")) {
+    } else if (more >= 2 && Arg.is(i, "group")) {
       if (!ofGroup) {
         return refuse(
           "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.",
@@ -128,7 +119,7 @@ function parseOptions(): bool {
       }
       groupArgument = i + 1;
       i += 2;
-    } else if (equalsWord(ptr, length, "noack")) {
+    } else if (Arg.is(i, "noack")) {
       if (!ofGroup) {
         return refuse(
           "ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.",

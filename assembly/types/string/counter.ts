@@ -18,8 +18,9 @@ import {
   viewInteger,
   viewString,
 } from "../../keyspace/string-value";
+import { ParseArg } from "../../protocol/arguments";
 import { incrByFloatText, LONG_DOUBLE_TEXT_MAX } from "../../protocol/long-double";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { parsedInt64 } from "../../protocol/number";
 import { replyBulk, replyError, replyInt, replyNotInteger } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
 
@@ -55,10 +56,7 @@ export function incrBy(amount: i64): void {
 
 /** INCRBY, or DECRBY with `negative`. */
 export function incrByArgument(negative: bool): void {
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   const amount = parsedInt64();
   if (!negative) {
     incrBy(amount);

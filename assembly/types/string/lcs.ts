@@ -8,7 +8,6 @@
  * LEN needs only two rows of the table.
  */
 
-import { equalsWord } from "../../base/bytes";
 import {
   Arg,
   argc,
@@ -21,7 +20,8 @@ import {
 import { alloc, canAllocate, free } from "../../base/memory";
 import { currentDatabase, isString, lookupRead, slotOf } from "../../keyspace/keyspace";
 import { StringView, viewString } from "../../keyspace/string-value";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
@@ -29,7 +29,6 @@ import {
   replyError,
   replyInt,
   replyMap,
-  replyNotInteger,
   replyOutOfMemory,
   replySyntaxError,
 } from "../../protocol/reply";
@@ -52,17 +51,12 @@ function parseOptions(): bool {
   withMatchLength = false;
   matchLengthMin = 0;
   for (let i: u32 = 3; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    if (equalsWord(ptr, length, "idx")) wantRanges = true;
-    else if (equalsWord(ptr, length, "len")) wantLength = true;
-    else if (equalsWord(ptr, length, "withmatchlen")) withMatchLength = true;
-    else if (i + 1 < argc && equalsWord(ptr, length, "minmatchlen")) {
+    if (Arg.is(i, "idx")) wantRanges = true;
+    else if (Arg.is(i, "len")) wantLength = true;
+    else if (Arg.is(i, "withmatchlen")) withMatchLength = true;
+    else if (i + 1 < argc && Arg.is(i, "minmatchlen")) {
       i++;
-      if (!parseInt64(Arg.ptr(i), <i32>Arg.length(i))) {
-        replyNotInteger();
-        return false;
-      }
+      if (!ParseArg.integer(i)) return false;
       matchLengthMin = max<i64>(parsedInt64(), 0);
     } else {
       replySyntaxError();

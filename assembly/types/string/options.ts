@@ -1,14 +1,10 @@
 /** The options of SET and GETEX, and expiry times in arguments. Behaviour: Redis 7.0 t_string.c. */
+
 import { equalsWord } from "../../base/bytes";
 import { Arg, argc, now } from "../../base/frame";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
-import {
-  beginError,
-  endError,
-  errorText,
-  replyNotInteger,
-  replySyntaxError,
-} from "../../protocol/reply";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
+import { replyInvalidExpiry, replySyntaxError } from "../../protocol/reply";
 
 /** Option bits of SET and GETEX. */
 export enum Option {
@@ -86,10 +82,7 @@ function expiryOption(ptr: usize, length: u32): u32 {
  * error.
  */
 export function parseExpiry(argument: u32, kind: u32, name: string): i64 {
-  if (!parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) {
-    replyNotInteger();
-    return -1;
-  }
+  if (!ParseArg.integer(argument)) return -1;
   let at = parsedInt64();
   const seconds = (kind & Option.Seconds) != 0;
   let valid = at > 0 && !(seconds && at > i64.MAX_VALUE / 1000);
@@ -101,10 +94,6 @@ export function parseExpiry(argument: u32, kind: u32, name: string): i64 {
     }
   }
   if (valid) return at;
-  beginError();
-  errorText("ERR invalid expire time in '");
-  errorText(name);
-  errorText("' command");
-  endError();
+  replyInvalidExpiry(name);
   return -1;
 }

@@ -35,13 +35,13 @@ import {
   stringLength,
   viewString,
 } from "../../keyspace/string-value";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
+import { ParseArg } from "../../protocol/arguments";
+import { parsedInt64 } from "../../protocol/number";
 import {
   replyArray,
   replyBulk,
   replyError,
   replyInt,
-  replyNotInteger,
   replyNull,
   replyOk,
   replyOutOfMemory,
@@ -240,15 +240,9 @@ export function strLen(): void {
 }
 
 export function getRange(): void {
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   let start = parsedInt64();
-  if (!parseInt64(Arg.ptr(3), <i32>Arg.length(3))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(3)) return;
   let end = parsedInt64();
   const e = lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
   if (e == 0) {
@@ -371,10 +365,7 @@ export function append(): void {
 }
 
 export function setRange(): void {
-  if (!parseInt64(Arg.ptr(2), <i32>Arg.length(2))) {
-    replyNotInteger();
-    return;
-  }
+  if (!ParseArg.integer(2)) return;
   const offset = parsedInt64();
   if (offset < 0) {
     replyError("ERR offset is out of range");
