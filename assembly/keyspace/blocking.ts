@@ -63,37 +63,14 @@ let waitedKeys: u32 = 0;
  * type. This affects the order in which keys become ready, and what happens when a value is overwritten by one of
  * another type.
  */
-let waitingForLists: u32 = 0;
-let waitingForSortedSets: u32 = 0;
-let waitingForStreams: u32 = 0;
+const waitingByType: usize = memory.data(16 * 4, 16);
 
 function waitingFor(type: u32): u32 {
-  switch (type) {
-    case ValueType.List:
-      return waitingForLists;
-    case ValueType.SortedSet:
-      return waitingForSortedSets;
-    case ValueType.Stream:
-      return waitingForStreams;
-    default:
-      return 0;
-  }
+  return load<u32>(waitingByType + ((<usize>type) << 2));
 }
 
 function countWaiting(type: u32, change: i32): void {
-  switch (type) {
-    case ValueType.List:
-      waitingForLists += change;
-      return;
-    case ValueType.SortedSet:
-      waitingForSortedSets += change;
-      return;
-    case ValueType.Stream:
-      waitingForStreams += change;
-      return;
-    default:
-      unreachable();
-  }
+  store<u32>(waitingByType + ((<usize>type) << 2), waitingFor(type) + change);
 }
 
 /** A key for which clients wait was reported as ready. The host must serve them before the next command. */
@@ -166,7 +143,7 @@ function reportReady(waited: WaitedKey): void {
  * `replacement` is the index of the database that takes its place, or -1.
  */
 export function signalDatabase(database: u32, isRemoved: bool, replacement: i32): void {
-  if (waitedKeys == 0 || (isRemoved && waitingForStreams == 0)) return;
+  if (waitedKeys == 0 || (isRemoved && waitingFor(ValueType.Stream) == 0)) return;
   for (let bucket: u32 = 0; bucket < BUCKETS; bucket++) {
     let ptr = load<usize>(chainOf(bucket));
     for (; ptr != 0; ptr = WaitedKey.at(ptr).next) {

@@ -213,10 +213,12 @@ function evictFound(database: Database, slot: u32, e: usize): bool {
   const key = Entry.keyPtr(e);
   const length = Entry.keyLength(e);
   if (!Journal.reserve(length)) return false;
-  if (Journal.begin(database.index, 2)) {
-    Journal.word(Settings.isOn(Setting.LazyEviction) ? "UNLINK" : "DEL");
-    Journal.bytes(key, length);
-  }
+  Journal.keyed(
+    database.index,
+    Settings.isOn(Setting.LazyEviction) ? "UNLINK" : "DEL",
+    key,
+    length,
+  );
   notify(Notify.Evicted, "evicted", database.index, key, length);
   Stats.add(Stat.EvictedKeys, 1);
   deleteFound(database, slot, e);

@@ -133,8 +133,7 @@ const REPLICA_HASH_BUDGET: i32 = 1000;
 
 /** Hashes of one bucket that have expired fields. */
 const dueHashes: usize = memory.data(16 * 4, 16);
-const scanned: usize = memory.data(4096 * 4, 16);
-if (DICT_SCAN_MAX != 4096) ERROR("scanned must hold what dictScan reports");
+const scanned: usize = memory.data(DICT_SCAN_MAX * 4, 16);
 
 /**
  * Examines about `budget` fields and deletes the expired ones. Continues where the last call ended. Returns how many it

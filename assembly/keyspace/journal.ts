@@ -169,6 +169,13 @@ export class Journal {
     }
   }
 
+  /** Appends a command whose only argument is a key. */
+  @inline static keyed(database: i32, name: string, key: usize, length: u32): void {
+    if (!Journal.begin(database, 2)) return;
+    Journal.word(name);
+    Journal.bytes(key, length);
+  }
+
   /** Appends the current command unchanged. */
   static verbatim(database: i32): void {
     if (!Journal.begin(database, argc)) return;

@@ -3,7 +3,7 @@
  * has it. The payload of a large value is written in steps, and the value does not change meanwhile (`moving-keys.ts`).
  */
 import { MoveStatus, Notify, Stat } from "../abi";
-import { journalOn, publishFrame, Streams, setNow } from "../base/frame";
+import { publishFrame, Streams, setNow } from "../base/frame";
 import { canAllocate } from "../base/memory";
 import { Stats } from "../base/stats";
 import { Database, databaseAt, databaseExists, find } from "../keyspace/database";
@@ -117,10 +117,7 @@ export function moveEnd(ptr: usize, removes: i32, nowMs: f64): i32 {
 }
 
 function deleteMoved(database: Database, moving: MovingKey, e: usize): void {
-  if (journalOn && Journal.begin(database.index, 2)) {
-    Journal.word("DEL");
-    Journal.bytes(moving.key, moving.keyLength);
-  }
+  Journal.keyed(database.index, "DEL", moving.key, moving.keyLength);
   deleteFound(database, moving.slot, e);
   notify(Notify.Generic, "del", database.index, moving.key, moving.keyLength);
   Stats.add(Stat.Dirty, 1);

@@ -70,8 +70,7 @@ let rowEnd: usize = 0;
 /** The number of snapshots since the last complete one that have left marks on entries. */
 let leftMarks: u32 = 0;
 
-const cells: usize = memory.data(4096 * 4, 16);
-if (SCAN_MAX != 4096) ERROR("cells must hold what scanBucket reports");
+const cells: usize = memory.data(SCAN_MAX * 4, 16);
 
 /**
  * Starts a snapshot. The `headerLength` bytes at `header` are the start of the file: signature, auxiliary fields,

@@ -3,12 +3,11 @@ import { Notify, ValueType } from "../../abi";
 import { Arg, argc } from "../../base/frame";
 import { alloc, canAllocate } from "../../base/memory";
 import { Vector } from "../../base/vector";
-import { Database, find } from "../../keyspace/database";
+import { Database } from "../../keyspace/database";
 import { RAW_HEADER } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
-  deleteFound,
   lookupNoStats,
   lookupRead,
   lookupWrite,
@@ -19,6 +18,7 @@ import { notify } from "../../keyspace/notify";
 import { StringView, setRaw, stringLength, viewString } from "../../keyspace/string-value";
 import { replyError, replyInt, replyOutOfMemory, replySyntaxError } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
+import { dropTarget } from "../keys/target";
 
 enum Operation {
   None = 0,
@@ -59,7 +59,7 @@ export function bitOperation(): void {
     longest = max(longest, stringLength(e));
   }
   if (longest == 0) {
-    dropTarget(database);
+    dropTarget(database, slotOf(Arg.ptr(2), Arg.length(2)), Arg.ptr(2), Arg.length(2));
     replyInt(0);
     return;
   }
@@ -82,19 +82,6 @@ export function bitOperation(): void {
   notify(Notify.String, "set", database.index, key, length);
   DirtyCount.increment();
   replyInt(longest);
-}
-
-/** Deletes the target because the result is empty. This includes a target that has expired but still exists. */
-function dropTarget(database: Database): void {
-  const key = Arg.ptr(2);
-  const length = Arg.length(2);
-  const slot = slotOf(key, length);
-  const e = find(database, slot, key, length);
-  if (e == 0) return;
-  deleteFound(database, slot, e);
-  Journal.verbatim(database.index);
-  notify(Notify.Generic, "del", database.index, key, length);
-  DirtyCount.increment();
 }
 
 function viewSource(database: Database, index: u32): void {

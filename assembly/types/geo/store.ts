@@ -97,9 +97,7 @@ function journalDistances(replaced: bool): void {
 }
 
 function journalDeletion(database: i32): void {
-  if (!Journal.begin(database, 2)) return;
-  Journal.word("DEL");
-  Journal.bytes(Arg.ptr(SearchOptions.store), Arg.length(SearchOptions.store));
+  Journal.keyed(database, "DEL", Arg.ptr(SearchOptions.store), Arg.length(SearchOptions.store));
 }
 
 export function storeNothing(): void {

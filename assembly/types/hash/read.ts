@@ -1,15 +1,14 @@
 /** Hash commands that read. Behaviour: Redis 7.0 t_hash.c. */
 
 import { ValueType } from "../../abi";
-import { Arg, argc, Streams, slot } from "../../base/frame";
+import { Arg, argc, closeReplyGap, openReplyGap, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { allVisible, findField, isVisible } from "../../keyspace/field-expiry";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { replyArray, replyInt, replyMap, replyNull } from "../../protocol/reply";
-import { Dict } from "../../structures/dict/layout";
-import { DICT_SCAN_MAX, dictScan } from "../../structures/dict/walk";
 import { CurrentHash, HashText } from "../../structures/hash/fields";
+import { collectedRecord, collectRecords, releaseCollected } from "../keys/scan-members";
 import {
   parseScanCursor,
   parseScanOptions,
@@ -122,11 +121,6 @@ export function hGetAll(part: HashPart): void {
 
 // HSCAN.
 
-const scanCells: usize = memory.data(4096 * 4, 16);
-if (DICT_SCAN_MAX != 4096) ERROR("scanCells must hold what dictScan reports");
-/** Redis examines up to ten times COUNT buckets per call. */
-const SCAN_EFFORT: u64 = 10;
-
 export function hScan(): void {
   if (!parseScanCursor(2)) return;
   const e = openHash();
@@ -164,35 +158,16 @@ function scanPacked(): void {
 }
 
 function scanTable(): void {
-  const found = Streams.output;
-  found.length = 0;
-  let cursor = ScanOptions.cursor;
-  let seen: u64 = 0;
-  let buckets: u64 = 0;
-  const wanted = ScanOptions.count;
-  do {
-    const count = dictScan(CurrentHash.dict(), cursor, scanCells);
-    const bytes = (<usize>count) << 2;
-    // Without more memory, reply what was found so far.
-    if (!found.canHold(bytes)) break;
-    cursor = Dict.cursor;
-    let at = found.spaceFor(bytes);
-    for (let i: u32 = 0; i < count; i++) {
-      const record = load<usize>(scanCells + ((<usize>i) << 2));
-      if (!isVisibleMatch(record)) continue;
-      store<usize>(at, record);
-      at += 4;
-    }
-    found.length = at - found.base;
-    seen += count;
-    buckets++;
-  } while (cursor != 0 && seen < wanted && buckets < wanted * SCAN_EFFORT);
-  replyScanCursor(cursor);
-  replyArray(<i64>(found.length >> 1));
-  for (let at: usize = 0; at < found.length; at += 4) {
-    const record = load<usize>(found.base + at);
+  const collected = collectRecords(CurrentHash.dict());
+  const gap = openReplyGap();
+  let count: u32 = 0;
+  for (let i: u32 = 0; i < collected; i++) {
+    const record = collectedRecord(i);
+    if (!isVisibleMatch(record)) continue;
     CurrentHash.replyField(record);
     CurrentHash.replyValue(record);
+    count += 2;
   }
-  found.clear();
+  closeReplyGap(gap, count);
+  releaseCollected();
 }

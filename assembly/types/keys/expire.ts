@@ -94,10 +94,12 @@ export function expire(base: i64, seconds: bool, name: string): void {
   if (at <= now && !isReplica && (clientFlags & ClientFlag.Internal) == 0) {
     deleteFound(database, slot, e);
     notify(Notify.Generic, "del", database.index, Arg.ptr(1), Arg.length(1));
-    if (Journal.begin(database.index, 2)) {
-      Journal.word(Settings.isOn(Setting.LazyExpire) ? "UNLINK" : "DEL");
-      Journal.bytes(Arg.ptr(1), Arg.length(1));
-    }
+    Journal.keyed(
+      database.index,
+      Settings.isOn(Setting.LazyExpire) ? "UNLINK" : "DEL",
+      Arg.ptr(1),
+      Arg.length(1),
+    );
     replyInt(1);
     return;
   }

@@ -219,10 +219,7 @@ function put(database: Database, e: usize, expires: bool, expireAt: i64): void {
     if (old != 0) {
       notify(Notify.Generic, "del", database.index, key, length);
       DirtyCount.increment();
-      if (Journal.begin(database.index, 2)) {
-        Journal.word("DEL");
-        Journal.bytes(key, length);
-      }
+      Journal.keyed(database.index, "DEL", key, length);
     }
     freeEntry(e);
     replyOk();

@@ -2,19 +2,17 @@
 import { Streams } from "../../base/frame";
 import { Dict } from "../../structures/dict/layout";
 import { DICT_SCAN_MAX, dictScan } from "../../structures/dict/walk";
-import { ScanOptions } from "./scan-options";
+import { replyScanCursor, ScanOptions } from "./scan-options";
 
-const cells: usize = memory.data(4096 * 4, 16);
+const cells: usize = memory.data(DICT_SCAN_MAX * 4, 16);
 /** Redis examines up to ten times COUNT buckets per call. */
 const SCAN_EFFORT: u64 = 10;
 const COUNT_MAX: u64 = 1 << 32;
 
-/** The cursor to reply. */
-export let nextCursor: u64 = 0;
-
 /**
- * Writes the addresses of about COUNT records to the output region, beginning at the parsed cursor. Returns their
- * number. Read them with `collectedRecord` before anything changes, then call `releaseCollected`.
+ * Writes the addresses of about COUNT records to the output region, beginning at the parsed cursor, and replies the
+ * next cursor. Returns their number. Read them with `collectedRecord` before anything changes, then call
+ * `releaseCollected`.
  */
 export function collectRecords(d: usize): u32 {
   const found = Streams.output;
@@ -32,8 +30,8 @@ export function collectRecords(d: usize): u32 {
     found.length += bytes;
     count += some;
     cursor = Dict.cursor;
-  } while (cursor != 0 && effort-- > 0 && count < wanted);
-  nextCursor = cursor;
+  } while (cursor != 0 && --effort > 0 && count < wanted);
+  replyScanCursor(cursor);
   return <u32>count;
 }
 
@@ -44,5 +42,3 @@ export function collectedRecord(index: u32): usize {
 export function releaseCollected(): void {
   Streams.output.clear();
 }
-
-if (DICT_SCAN_MAX != 4096) ERROR("cells must hold what dictScan reports");

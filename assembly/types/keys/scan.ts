@@ -45,7 +45,7 @@ export function keys(): void {
 
 // SCAN. The cursor is slot << 32 | hash, the position at which the walk in order of hash continues.
 
-const cellsPointer: usize = memory.data(4096 * 4, 16);
+const cellsPointer: usize = memory.data(SCAN_MAX * 4, 16);
 /** Redis examines up to ten times COUNT buckets per call. */
 const SCAN_EFFORT: u64 = 10;
 
@@ -111,5 +111,3 @@ function replyScan(cursor: u64): void {
   }
   closeReplyGap(gap, count);
 }
-
-if (SCAN_MAX != 4096) ERROR("cellsPointer must hold SCAN_MAX entries");

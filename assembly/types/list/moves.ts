@@ -183,9 +183,7 @@ export function blockingPop(tail: bool): void {
     deleteHere(list);
     notifyPopped(database, keySlot, key, length, tail, Quicklist.at(list).count == 0);
     DirtyCount.increment();
-    if (!Journal.begin(database.index, 2)) return;
-    Journal.word(tail ? "RPOP" : "LPOP");
-    Journal.bytes(key, length);
+    Journal.keyed(database.index, tail ? "RPOP" : "LPOP", key, length);
     return;
   }
   if (mayBlock()) blockOn(ValueType.List, 1, argc - 2, timeout);

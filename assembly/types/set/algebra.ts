@@ -14,8 +14,9 @@ import {
   replySyntaxError,
 } from "../../protocol/reply";
 import { Member, setHas, setNext } from "../../structures/set-value";
+import { dropTarget } from "../keys/target";
 import { memberCount } from "./common";
-import { deleteStored, SetResult } from "./result";
+import { SetResult } from "./result";
 
 /** The source sets. Their entries are in the output region; 0: the key does not exist. */
 class Sources {
@@ -77,8 +78,10 @@ export function sInter(stores: bool): void {
   const first: u32 = stores ? 2 : 1;
   if (!Sources.read(first, argc - first)) return;
   if (Sources.missing > 0) {
-    if (stores) deleteStored(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
-    else replySet(0);
+    if (stores) {
+      dropTarget(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
+      replyInt(0);
+    } else replySet(0);
     return;
   }
   Sources.smallestFirst();

@@ -106,10 +106,7 @@ function popAll(database: Database, e: usize, size: u32): void {
   if (replyLost) return;
   notify(Notify.Set, "spop", database.index, key, length);
   DirtyCount.add(size);
-  if (Journal.begin(database.index, 2)) {
-    Journal.word("DEL");
-    Journal.bytes(key, length);
-  }
+  Journal.keyed(database.index, "DEL", key, length);
   deleteEmptySet(database, slot, key, length);
 }
 

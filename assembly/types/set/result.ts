@@ -2,10 +2,10 @@
 import { Encoding, Notify, ValueType } from "../../abi";
 import { replyLost, Settings } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
-import { Database, find } from "../../keyspace/database";
+import { Database } from "../../keyspace/database";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
-import { addEntry, deleteFound, lookupWrite, rebuildFound } from "../../keyspace/keyspace";
+import { addEntry, lookupWrite, rebuildFound } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { replyBulk, replyInt, replySet } from "../../protocol/reply";
 import { Setting } from "../../settings";
@@ -22,6 +22,7 @@ import {
   setRemoveFound,
 } from "../../structures/set-value";
 import { DirtyCount } from "../dirty";
+import { dropTarget } from "../keys/target";
 
 /** The set that is being built. There is only one at a time. It begins as an array of integers, as in Redis. */
 export class SetResult {
@@ -93,7 +94,8 @@ export class SetResult {
     const count = SetResult.count();
     if (count == 0) {
       SetResult.drop();
-      deleteStored(database, slot, key, length);
+      dropTarget(database, slot, key, length);
+      replyInt(0);
       return;
     }
     let e = lookupWrite(database, slot, key, length);
@@ -106,18 +108,6 @@ export class SetResult {
     Journal.verbatim(database.index);
     replyInt(count);
   }
-}
-
-/** Deletes the target key because the result is empty, and replies 0. */
-export function deleteStored(database: Database, slot: u32, key: usize, length: u32): void {
-  const e = find(database, slot, key, length);
-  if (e != 0) {
-    deleteFound(database, slot, e);
-    notify(Notify.Generic, "del", database.index, key, length);
-    DirtyCount.increment();
-    Journal.verbatim(database.index);
-  }
-  replyInt(0);
 }
 
 function replyEach(encoding: u32, ptr: usize): void {

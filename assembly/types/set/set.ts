@@ -32,12 +32,7 @@ import {
   setNext,
 } from "../../structures/set-value";
 import { DirtyCount } from "../dirty";
-import {
-  collectedRecord,
-  collectRecords,
-  nextCursor,
-  releaseCollected,
-} from "../keys/scan-members";
+import { collectedRecord, collectRecords, releaseCollected } from "../keys/scan-members";
 import {
   parseScanCursor,
   parseScanOptions,
@@ -246,7 +241,6 @@ function sScan(): void {
     return;
   }
   const collected = collectRecords(set);
-  replyScanCursor(nextCursor);
   const gap = openReplyGap();
   for (let i: u32 = 0; i < collected; i++) {
     const record = collectedRecord(i);

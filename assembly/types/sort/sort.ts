@@ -3,10 +3,9 @@ import { Notify, ValueType } from "../../abi";
 import { isBlank } from "../../base/bytes";
 import { Arg, argc, clusterEnabled, isScripting, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
-import { Database, find } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
-import { currentDatabase, deleteFound, lookupRead, slotOf } from "../../keyspace/keyspace";
+import { currentDatabase, lookupRead, slotOf } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { StringView } from "../../keyspace/string-value";
 import { valueCount } from "../../keyspace/value";
@@ -28,6 +27,7 @@ import {
   replyWrongType,
 } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
+import { dropTarget } from "../keys/target";
 import { collect, prepare, StoredList } from "./elements";
 import { beginLookups, hasStar, Lookup, lookupPattern } from "./lookup";
 import { SortOrder, sortRows, sortSomeRows } from "./order";
@@ -292,13 +292,4 @@ function addValues(row: Row): void {
     if (lookupPattern(at, row) == Lookup.Found) StoredList.add(StringView.ptr, StringView.length);
     else StoredList.add(0, 0);
   }
-}
-
-function dropTarget(database: Database, keySlot: u32, key: usize, length: u32): void {
-  const e = find(database, keySlot, key, length);
-  if (e == 0) return;
-  deleteFound(database, keySlot, e);
-  Journal.verbatim(database.index);
-  notify(Notify.Generic, "del", database.index, key, length);
-  DirtyCount.increment();
 }

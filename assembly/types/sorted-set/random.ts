@@ -11,12 +11,11 @@ import {
   replyNull,
   replyOutOfMemory,
 } from "../../protocol/reply";
-import { Dict } from "../../structures/dict/layout";
-import { DICT_SCAN_MAX, dictScan } from "../../structures/dict/walk";
 import { isIntegerScore } from "../../structures/sorted-set/redis-listpack";
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { MemberRecord } from "../../structures/sorted-set/tree-node";
 import { BigSortedSet } from "../../structures/sorted-set/value";
+import { collectedRecord, collectRecords, releaseCollected } from "../keys/scan-members";
 import {
   parseScanCursor,
   parseScanOptions,
@@ -119,10 +118,6 @@ function replyDistinct(wanted: i64, scores: bool): void {
 // ZSCAN.
 
 const scoreText: usize = memory.data(32, 16);
-const cells: usize = memory.data(4096 * 4, 16);
-if (DICT_SCAN_MAX != 4096) ERROR("cells must hold what one call of dictScan reports");
-/** Redis examines up to ten times COUNT buckets per call. */
-const SCAN_EFFORT: u64 = 10;
 
 /**
  * Replies a member and its score if the member matches. Returns the number of replies. `asStored`: formats whole
@@ -163,27 +158,11 @@ export function zScan(): void {
 }
 
 function scanBig(dict: usize): void {
-  const found = Streams.output;
-  found.length = 0;
-  let seen: u64 = 0;
-  let buckets: u64 = 0;
-  let cursor = ScanOptions.cursor;
-  const wanted = ScanOptions.count;
-  do {
-    if (!found.canHold((<usize>DICT_SCAN_MAX) << 2)) break;
-    const count = dictScan(dict, cursor, cells);
-    const bytes = (<usize>count) << 2;
-    memory.copy(found.spaceFor(bytes), cells, bytes);
-    found.length += bytes;
-    seen += count;
-    buckets++;
-    cursor = Dict.cursor;
-  } while (cursor != 0 && seen < wanted && buckets / SCAN_EFFORT < wanted);
-  replyScanCursor(cursor);
+  const collected = collectRecords(dict);
   const gap = openReplyGap();
   let count: u32 = 0;
-  for (let at: usize = 0; at < found.length; at += 4) {
-    const record = load<usize>(found.base + at);
+  for (let i: u32 = 0; i < collected; i++) {
+    const record = collectedRecord(i);
     count += replyScanned(
       MemberRecord.member(record),
       MemberRecord.length(record),
@@ -192,5 +171,5 @@ function scanBig(dict: usize): void {
     );
   }
   closeReplyGap(gap, count);
-  found.clear();
+  releaseCollected();
 }

@@ -176,10 +176,7 @@ export function getDel(): void {
   deleteFound(database, slot, e);
   notifyKey(Notify.Generic, "del", database);
   DirtyCount.increment();
-  if (Journal.begin(database.index, 2)) {
-    Journal.word("DEL");
-    Journal.bytes(Arg.ptr(1), Arg.length(1));
-  }
+  Journal.keyed(database.index, "DEL", Arg.ptr(1), Arg.length(1));
 }
 
 export function getEx(): void {
@@ -203,10 +200,7 @@ export function getEx(): void {
     setExpiry(database, slot, e, -1);
     notifyKey(Notify.Generic, "persist", database);
     DirtyCount.increment();
-    if (Journal.begin(database.index, 2)) {
-      Journal.word("PERSIST");
-      Journal.bytes(Arg.ptr(1), Arg.length(1));
-    }
+    Journal.keyed(database.index, "PERSIST", Arg.ptr(1), Arg.length(1));
   }
 }
 
@@ -219,9 +213,12 @@ function applyExpiry(database: Database, slot: u32, e: usize, expireAt: i64, abs
   if (absolute && expireAt <= now && !isReplica) {
     deleteFound(database, slot, e);
     notifyKey(Notify.Generic, "del", database);
-    if (!Journal.begin(database.index, 2)) return;
-    Journal.word(Settings.isOn(Setting.LazyExpire) ? "UNLINK" : "DEL");
-    Journal.bytes(Arg.ptr(1), Arg.length(1));
+    Journal.keyed(
+      database.index,
+      Settings.isOn(Setting.LazyExpire) ? "UNLINK" : "DEL",
+      Arg.ptr(1),
+      Arg.length(1),
+    );
     return;
   }
   setExpiry(database, slot, e, expireAt);
