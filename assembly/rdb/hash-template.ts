@@ -3,7 +3,6 @@
  * such hash the number of the template and the values in the order of the names. Atoll needs the templates only while
  * it loads a file.
  */
-import { LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ByteStream } from "../base/frame";
 import { alloc, canAllocate, free, usableSize } from "../base/memory";
@@ -23,11 +22,6 @@ const currentPointer: usize = memory.data(16, 16);
 let number: u64 = 0;
 let namesLeft: u64 = 0;
 
-function outOfMemory(): bool {
-  RdbReader.status = LoadStatus.OutOfMemory;
-  return false;
-}
-
 export class HashTemplates {
   /** Whether names of the current template are still to be read. */
   @inline static get reading(): bool {
@@ -42,7 +36,7 @@ export class HashTemplates {
     if (RdbReader.value == 0 || RdbReader.value > <u64>u32.MAX_VALUE) return RdbReader.corrupt();
     const current = changetype<ByteStream>(currentPointer);
     current.length = 0;
-    if (!current.canHold(4)) return outOfMemory();
+    if (!current.canHold(4)) return RdbReader.outOfMemory();
     store<u32>(current.spaceFor(4), <u32>RdbReader.value);
     current.length = 4;
     number = id;
@@ -84,7 +78,7 @@ export class HashTemplates {
 function keepName(): bool {
   const current = changetype<ByteStream>(currentPointer);
   const size = <usize>RdbString.length + 4;
-  if (!current.canHold(size)) return outOfMemory();
+  if (!current.canHold(size)) return RdbReader.outOfMemory();
   const at = current.spaceFor(size);
   store<u32>(at, RdbString.length);
   copyBytes(at + 4, RdbString.ptr, RdbString.length);
@@ -94,7 +88,7 @@ function keepName(): bool {
 
 function keepTemplate(): bool {
   const current = changetype<ByteStream>(currentPointer);
-  if (!canAllocate(current.length + NODES_BYTES)) return outOfMemory();
+  if (!canAllocate(current.length + NODES_BYTES)) return RdbReader.outOfMemory();
   const template = alloc(current.length);
   copyBytes(template, current.base, <u32>current.length);
   if (treeInsert(templates, 0, number, template)) return true;

@@ -6,8 +6,6 @@ import { Encoding } from "../abi";
 import { writeText } from "../base/bytes";
 import { canAllocate, free } from "../base/memory";
 import { mix, xor } from "../snapshot/digest-sum";
-import { Dict } from "../structures/dict/layout";
-import { dictNext } from "../structures/dict/walk";
 import { ExpiringTable } from "../structures/hash/expiring-fields";
 import { CurrentHash, HashText } from "../structures/hash/fields";
 import { FieldRecord } from "../structures/hash/record";
@@ -73,10 +71,7 @@ export function saveHash(cursor: SaveCursor): bool {
 }
 
 function seekSoonest(cursor: SaveCursor, dict: usize): bool {
-  while (true) {
-    const record = dictNext(dict, cursor.at);
-    if (record == 0) break;
-    cursor.at = Dict.at;
+  for (let record = cursor.next(dict); record != 0; record = cursor.next(dict)) {
     if (FieldRecord.expires(record)) {
       cursor.soonest = min(cursor.soonest, FieldRecord.expireAt(record));
     }
@@ -96,10 +91,7 @@ function beginFields(cursor: SaveCursor, dict: usize): void {
 /** Writes all fields with their values. If any field expires, each is preceded by its expiry time. */
 function saveFields(cursor: SaveCursor, dict: usize): bool {
   const soonest = cursor.soonest;
-  while (true) {
-    const record = dictNext(dict, cursor.at);
-    if (record == 0) return true;
-    cursor.at = Dict.at;
+  for (let record = cursor.next(dict); record != 0; record = cursor.next(dict)) {
     if (soonest != 0) {
       const at = FieldRecord.expireAt(record);
       RdbWriter.length64(at == 0 ? 0 : <u64>(at - soonest) + 1);
@@ -108,6 +100,7 @@ function saveFields(cursor: SaveCursor, dict: usize): bool {
     RdbWriter.string(FieldRecord.valuePtr(record), FieldRecord.valueLength(record));
     if (StepLimits.countElement()) return false;
   }
+  return true;
 }
 
 /** Does the same as `saveHash` for a hash with expiring fields, as `RdbType.ValkeyHash`. */
@@ -124,15 +117,13 @@ export function saveValkeyHash(cursor: SaveCursor): bool {
   }
   const dict = dictOf(cursor.encoding, ptr);
   if (cursor.step == Saving.Begin) beginFields(cursor, dict);
-  while (true) {
-    const record = dictNext(dict, cursor.at);
-    if (record == 0) return true;
-    cursor.at = Dict.at;
+  for (let record = cursor.next(dict); record != 0; record = cursor.next(dict)) {
     RdbWriter.string(FieldRecord.fieldPtr(record), FieldRecord.fieldLength(record));
     RdbWriter.string(FieldRecord.valuePtr(record), FieldRecord.valueLength(record));
     writeValkeyExpiry(FieldRecord.expireAt(record));
     if (StepLimits.countElement()) return false;
   }
+  return true;
 }
 
 function writeValkeyExpiry(atMs: i64): void {

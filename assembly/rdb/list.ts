@@ -1,5 +1,5 @@
 /** List values in RDB files and in digests. Formats: Redis 7.0 rdb.c; digest: debug.c. */
-import { Encoding, LoadStatus } from "../abi";
+import { Encoding } from "../abi";
 import { canAllocate, free } from "../base/memory";
 import { mix } from "../snapshot/digest-sum";
 import { completeListpack, QuickNode } from "../structures/list/node";
@@ -52,16 +52,11 @@ export function beginList(type: u32): bool {
 }
 
 function beginElements(count: u64): bool {
-  if (!canAllocate(4096)) return outOfMemory();
+  if (!canAllocate(4096)) return RdbReader.outOfMemory();
   Loading.left = count;
   Loading.ptr = newQuicklist();
   Loading.encoding = Encoding.Quicklist;
   return true;
-}
-
-function outOfMemory(): bool {
-  RdbReader.status = LoadStatus.OutOfMemory;
-  return false;
 }
 
 /** Reads one more element, or one more node. */
@@ -85,7 +80,7 @@ export function continueList(): bool {
 function takeText(plain: bool): bool {
   const ptr = RdbString.ptr;
   const length = RdbString.length;
-  if (!canAllocate(<usize>length * 3 + 65536)) return outOfMemory();
+  if (!canAllocate(<usize>length * 3 + 65536)) return RdbReader.outOfMemory();
   if (Loading.rdbType == RdbType.List) pushTail(Loading.ptr, ptr, length);
   else if (plain) appendWhole(Loading.ptr, ptr, length, 1, true);
   else if (Loading.rdbType == RdbType.ListQuicklist) {
@@ -110,7 +105,7 @@ function loadZiplist(): bool {
 }
 
 function takeZiplist(): bool {
-  if (!canAllocate(<usize>RdbString.length * 4 + 65536)) return outOfMemory();
+  if (!canAllocate(<usize>RdbString.length * 4 + 65536)) return RdbReader.outOfMemory();
   const lp = listpackOfZiplist(RdbString.ptr, RdbString.length);
   if (lp == 0) return RdbReader.corrupt();
   beginElements(0);

@@ -120,8 +120,7 @@ export function refuseType(type: u32): bool {
     if (type == RdbType.Module2) {
       if (!RdbReader.length()) return false;
       LoadFault.detail = RdbReader.value;
-      RdbReader.status = LoadStatus.ModuleData;
-      return false;
+      return RdbReader.refuse(LoadStatus.ModuleData);
     }
   } else if (RdbReader.status == LoadStatus.More && RdbReader.value <= <u64>KEY_BYTES_MAX) {
     return false;

@@ -191,25 +191,20 @@ function readNext(): bool {
   }
 }
 
-function refuse(reason: LoadStatus): bool {
-  RdbReader.status = reason;
-  return false;
-}
-
 function readSignature(): bool {
   if (!RdbReader.hasBytes(SIGNATURE_BYTES)) return false;
   const at = RdbReader.at;
   isValkey = load<u32>(at) == VALKEY_HEAD && <u32>load<u16>(at, 4) == VALKEY_TAIL;
   const isRedis = load<u32>(at) == REDIS_HEAD && <u32>load<u8>(at, 4) == REDIS_TAIL;
-  if (!isValkey && !isRedis) return refuse(LoadStatus.BadSignature);
+  if (!isValkey && !isRedis) return RdbReader.refuse(LoadStatus.BadSignature);
   version = 0;
   for (let i: usize = isValkey ? 6 : 5; i < SIGNATURE_BYTES; i++) {
     const digit = <u32>load<u8>(at + i) - 48;
-    if (digit > 9) return refuse(LoadStatus.BadVersion);
+    if (digit > 9) return RdbReader.refuse(LoadStatus.BadVersion);
     version = version * 10 + digit;
   }
   // Whether a newer file can be read depends on what it contains.
-  if (version < 1) return refuse(LoadStatus.BadVersion);
+  if (version < 1) return RdbReader.refuse(LoadStatus.BadVersion);
   part = Part.Records;
   return RdbReader.skip(SIGNATURE_BYTES);
 }
@@ -290,13 +285,13 @@ function forgetKeyFacts(): void {
 function selectDatabase(index: u64): bool {
   if (index >= <u64>countDatabases()) {
     LoadFault.detail = index;
-    return refuse(LoadStatus.NoDatabase);
+    return RdbReader.refuse(LoadStatus.NoDatabase);
   }
   if ((mode & LoadMode.Check) != 0) return true;
   const isAside = (mode & LoadMode.Aside) != 0;
   const exists = isAside ? asideDatabase(<u32>index) != 0 : databaseExists(<u32>index);
   // Another one may be needed when the old data set is replaced.
-  if (!exists && !canAllocate(databaseBytes() * 2)) return refuse(LoadStatus.OutOfMemory);
+  if (!exists && !canAllocate(databaseBytes() * 2)) return RdbReader.outOfMemory();
   if (!isAside) database = changetype<usize>(databaseAt(<u32>index));
   else database = exists ? asideDatabase(<u32>index) : createAside(<u32>index);
   return true;
@@ -336,7 +331,7 @@ let keptKey: usize = 0;
 let keptLength: u32 = 0;
 
 function keepKey(key: usize, length: u32): bool {
-  if (!canAllocate(length)) return refuse(LoadStatus.OutOfMemory);
+  if (!canAllocate(length)) return RdbReader.outOfMemory();
   keptKey = alloc(length);
   keptLength = length;
   copyBytes(keptKey, key, length);
@@ -420,7 +415,7 @@ function insert(target: Database, key: usize, length: u32, e: usize): bool {
   else if (!canAllocate(<usize>table.allBuckets * 96 + 128)) reason = LoadStatus.OutOfMemory;
   if (reason != LoadStatus.More) {
     freeEntry(e);
-    return refuse(reason);
+    return RdbReader.refuse(reason);
   }
   if (known != 0) {
     const kept = beforeRemoval(target, slot, known, false);

@@ -79,6 +79,5 @@ function beginClass(): bool {
 /** Refuses the file: without its module, this data would be missing from the next file. */
 function refuse(module: u64): bool {
   LoadFault.detail = module;
-  RdbReader.status = LoadStatus.ModuleAux;
-  return false;
+  return RdbReader.refuse(LoadStatus.ModuleAux);
 }

@@ -12,7 +12,7 @@
  *   HashTemplateArray     the number of a template, values
  *   ValkeyHash            count, { field, value, i64 expiry or -1 }
  */
-import { Encoding, LoadStatus } from "../abi";
+import { Encoding } from "../abi";
 import { Settings } from "../base/frame";
 import { canAllocate, free } from "../base/memory";
 import { Setting } from "../settings";
@@ -75,7 +75,7 @@ export function beginHash(type: u32): bool {
 
 /** Creates the value. `state` is for `continueHash`: the soonest expiry time, or the next name of the template. */
 function beginFields(count: u64, state: u64): bool {
-  if (!canAllocate(1024)) return outOfMemory();
+  if (!canAllocate(1024)) return RdbReader.outOfMemory();
   Loading.left = count;
   Loading.state = state;
   const type = Loading.rdbType;
@@ -91,11 +91,6 @@ function beginFields(count: u64, state: u64): bool {
     Loading.ptr = dictNew(RECORD_FIELD);
   }
   return true;
-}
-
-function outOfMemory(): bool {
-  RdbReader.status = LoadStatus.OutOfMemory;
-  return false;
 }
 
 /** When the field that is being read expires; 0: never. */
@@ -164,7 +159,7 @@ function addField(
   const bytes = <usize>fieldLength + valueLength + RECORD_SLACK;
   const packed = Loading.encoding == <u32>Encoding.Listpack;
   const have = packed ? lpBytes(Loading.ptr) : 0;
-  if (!canAllocate(bytes + (have << 2))) return outOfMemory();
+  if (!canAllocate(bytes + (have << 2))) return RdbReader.outOfMemory();
   if (packed) {
     const most = Settings.value(Setting.HashMaxListpackValue);
     const fits = <f64>fieldLength <= most && <f64>valueLength <= most;
@@ -202,7 +197,7 @@ function readBlob(): bool {
   const owned = RdbString.owned;
   const whole = canAllocate(<usize>length * 4 + 1024)
     ? takeExpected(RdbString.ptr, length) || (takeBlob(RdbString.ptr, length) && fitBlob())
-    : outOfMemory();
+    : RdbReader.outOfMemory();
   free(owned);
   if (whole) return true;
   // A listpack has no names yet, and may end with an incomplete field.
@@ -250,7 +245,7 @@ function nameValues(values: usize): bool {
   const template = LpElement.isInteger ? HashTemplates.find(<u64>LpElement.value) : 0;
   if (template == 0 || lpCount(values) != load<u32>(template) + 1) return RdbReader.corrupt();
   if (!canAllocate(lpBytes(values) * 2 + (HashTemplates.bytes(template) << 1))) {
-    return outOfMemory();
+    return RdbReader.outOfMemory();
   }
   let lp = newListpack(lpBytes(values) + HashTemplates.bytes(template));
   let name = template + 4;
@@ -286,7 +281,8 @@ function fitBlob(): bool {
 
 /** Converts the listpack to a table, which must have `fields` fields: fewer mean that a field occurs twice. */
 function makeTable(fields: u32): bool {
-  if (!canAllocate(lpBytes(Loading.ptr) * 8 + ((<usize>fields) << 6))) return outOfMemory();
+  if (!canAllocate(lpBytes(Loading.ptr) * 8 + ((<usize>fields) << 6)))
+    return RdbReader.outOfMemory();
   CurrentHash.open(Loading.encoding, Loading.ptr);
   hashToTable();
   Loading.encoding = CurrentHash.encoding;

@@ -14,7 +14,7 @@
  * leaves them out. The list at the end of a group has deliveries that consumers have given back (XNACK). They have no
  * consumer, as which Redis shows an empty name; Atoll gives them to a consumer with that name.
  */
-import { Encoding, LoadStatus } from "../abi";
+import { Encoding } from "../abi";
 import { now } from "../base/frame";
 import { canAllocate, free } from "../base/memory";
 import { treeInsert } from "../structures/id-tree/change";
@@ -91,9 +91,7 @@ export function beginStream(_type: u32): bool {
 }
 
 function hasMemory(bytes: usize): bool {
-  if (canAllocate(bytes)) return true;
-  RdbReader.status = LoadStatus.OutOfMemory;
-  return false;
+  return canAllocate(bytes) || RdbReader.outOfMemory();
 }
 
 /** Reads one more element. */

@@ -75,8 +75,7 @@ export function beginValue(rdbType: u32): bool {
       return beginStream(rdbType);
     default:
       if (canSkip(rdbType)) return beginSkipped(rdbType);
-      RdbReader.status = LoadStatus.UnknownType;
-      return false;
+      return RdbReader.refuse(LoadStatus.UnknownType);
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { LoadStatus } from "../abi";
 import { alloc, canAllocate, free } from "../base/memory";
-import { RAW_HEADER } from "../keyspace/entry";
+import { RAW_HEADER } from "../base/pending-input";
 import { writeInt64 } from "../protocol/number";
 import { StringCode } from "./format";
 import { lzfDecompress } from "./lzf";
@@ -53,9 +53,18 @@ export class RdbReader {
     return false;
   }
 
-  static corrupt(): bool {
-    RdbReader.status = LoadStatus.Corrupt;
+  /** Notes why reading has failed. Returns false, as the next two do. */
+  static refuse(reason: LoadStatus): bool {
+    RdbReader.status = reason;
     return false;
+  }
+
+  static corrupt(): bool {
+    return RdbReader.refuse(LoadStatus.Corrupt);
+  }
+
+  static outOfMemory(): bool {
+    return RdbReader.refuse(LoadStatus.OutOfMemory);
   }
 
   /** Skips `bytes`. */
@@ -154,10 +163,7 @@ export class RdbReader {
     const source = RdbReader.at;
     if (!RdbReader.skip(<usize>compressed)) return false;
     const size = <usize>length + RAW_HEADER;
-    if (!canAllocate(size)) {
-      RdbReader.status = LoadStatus.OutOfMemory;
-      return false;
-    }
+    if (!canAllocate(size)) return RdbReader.outOfMemory();
     const raw = alloc(size);
     store<u32>(raw, <u32>length);
     const made = lzfDecompress(source, <i32>compressed, raw + RAW_HEADER, <i32>length);

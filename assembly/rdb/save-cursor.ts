@@ -4,9 +4,13 @@
  * and returns whether the value is saved completely.
  */
 import { ByteStream } from "../base/frame";
+import { RAW_HEADER } from "../base/pending-input";
+import { Dict } from "../structures/dict/layout";
+import { dictNext } from "../structures/dict/walk";
 import { RdbWriter } from "./writer";
 
-/* SaveCursor, 48 bytes */
+const PIECE_BYTES: u32 = 65536;
+
 @unmanaged
 export class SaveCursor {
   /** Place in a dict. */
@@ -35,6 +39,25 @@ export class SaveCursor {
     this.type = type;
     this.encoding = encoding;
     this.ptr = ptr;
+  }
+
+  /** Returns the next record of a dict; 0 at its end. */
+  @inline next(dict: usize): usize {
+    const record = dictNext(dict, this.at);
+    if (record != 0) this.at = Dict.at;
+    return record;
+  }
+
+  /** Continues writing the bytes of a long string, in pieces. Returns whether all are written. */
+  writeStringPieces(): bool {
+    const length = load<u32>(this.ptr);
+    while (this.index < length) {
+      const piece = min(length - this.index, PIECE_BYTES);
+      RdbWriter.bytes(this.ptr + RAW_HEADER + this.index, piece);
+      this.index += piece;
+      if (StepLimits.countElement()) return false;
+    }
+    return true;
   }
 }
 export const SAVE_CURSOR_BYTES: usize = 56;

@@ -1,10 +1,8 @@
 /** Set values in RDB files and in digests. Formats: Redis 7.0 rdb.c; digest: debug.c. */
-import { Encoding, LoadStatus } from "../abi";
+import { Encoding } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { alloc, canAllocate, free } from "../base/memory";
 import { xor } from "../snapshot/digest-sum";
-import { Dict } from "../structures/dict/layout";
-import { dictNext } from "../structures/dict/walk";
 import { IntSet, intsetValid } from "../structures/intset";
 import { lpFirst, lpNext, lpValid } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
@@ -43,13 +41,11 @@ export function saveSet(cursor: SaveCursor): bool {
     cursor.step = 1;
     RdbWriter.length(setCount(cursor.encoding, ptr));
   }
-  while (true) {
-    const record = dictNext(ptr, cursor.at);
-    if (record == 0) return true;
-    cursor.at = Dict.at;
+  for (let record = cursor.next(ptr); record != 0; record = cursor.next(ptr)) {
     RdbWriter.string(record + MEMBER_HEADER, load<u32>(record));
     if (StepLimits.countElement()) return false;
   }
+  return true;
 }
 
 /** Reads the beginning of a value, or all of it: sets `ptr`, `encoding` and `left` of `Loading`. */
@@ -59,7 +55,7 @@ export function beginSet(rdbType: u32): bool {
   if (!RdbReader.length()) return false;
   const count = RdbReader.value;
   if (count == 0) return true;
-  if (!canAllocate(1024)) return outOfMemory();
+  if (!canAllocate(1024)) return RdbReader.outOfMemory();
   Loading.encoding = <f64>count > intsetMax() ? Encoding.HashTable : Encoding.IntSet;
   Loading.ptr = setNew(Loading.encoding);
   Loading.left = count;
@@ -76,16 +72,11 @@ export function continueSet(): bool {
 
 function addLoaded(member: usize, length: u32): bool {
   if (setHas(Loading.encoding, Loading.ptr, member, length)) return RdbReader.corrupt();
-  if (!setCanInsert(Loading.encoding, Loading.ptr, length)) return outOfMemory();
+  if (!setCanInsert(Loading.encoding, Loading.ptr, length)) return RdbReader.outOfMemory();
   setInsertSearched(Loading.encoding, Loading.ptr, member, length);
   Loading.encoding = SetValue.encoding;
   Loading.ptr = SetValue.ptr;
   return true;
-}
-
-function outOfMemory(): bool {
-  RdbReader.status = LoadStatus.OutOfMemory;
-  return false;
 }
 
 /** Reads an array of integers, which has the same format in memory. */
@@ -98,12 +89,12 @@ function readIntset(): bool {
 
 function takeIntset(bytes: usize, length: u32): bool {
   if (!intsetValid(bytes, length)) return RdbReader.corrupt();
-  if (!canAllocate(length)) return outOfMemory();
+  if (!canAllocate(length)) return RdbReader.outOfMemory();
   const ptr = alloc(length);
   copyBytes(ptr, bytes, length);
   if (!setCanInsert(Encoding.IntSet, ptr, 0)) {
     free(ptr);
-    return outOfMemory();
+    return RdbReader.outOfMemory();
   }
   setConvertIfLarge(Encoding.IntSet, ptr);
   Loading.encoding = SetValue.encoding;
@@ -123,7 +114,7 @@ function readListpack(): bool {
 
 function takeListpack(lp: usize, length: u32): bool {
   if (!lpValid(lp, length, true)) return RdbReader.corrupt();
-  if (!canAllocate(1024)) return outOfMemory();
+  if (!canAllocate(1024)) return RdbReader.outOfMemory();
   Loading.encoding = Encoding.IntSet;
   Loading.ptr = setNew(Encoding.IntSet);
   for (let p = lpFirst(lp); p != 0; p = lpNext(lp, p)) {

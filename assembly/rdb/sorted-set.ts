@@ -1,5 +1,5 @@
 /** Sorted set values in RDB files and in digests. Formats: Redis 7.0 rdb.c; digest: debug.c. */
-import { Encoding, LoadStatus } from "../abi";
+import { Encoding } from "../abi";
 import { Settings } from "../base/frame";
 import { canAllocate, free } from "../base/memory";
 import { parseDouble, parsedDouble, writeDouble17 } from "../protocol/double";
@@ -91,11 +91,6 @@ function savePack(pack: usize): void {
   free(lp);
 }
 
-function outOfMemory(): bool {
-  RdbReader.status = LoadStatus.OutOfMemory;
-  return false;
-}
-
 /** Begins reading a value of the RDB type: see `Loading` in read-value-state.ts. */
 export function beginSortedSet(type: u32): bool {
   if (type == RdbType.ZSetListpack || type == RdbType.ZSetZiplist) {
@@ -109,7 +104,7 @@ export function beginSortedSet(type: u32): bool {
   Loading.left = RdbReader.value;
   Loading.state = 0;
   if (Loading.left == 0) return true;
-  if (!canAllocate(4096)) return outOfMemory();
+  if (!canAllocate(4096)) return RdbReader.outOfMemory();
   Loading.ptr = newBig();
   Loading.encoding = Encoding.SkipList;
   return true;
@@ -118,7 +113,7 @@ export function beginSortedSet(type: u32): bool {
 /** Creates a set from the listpack or ziplist in `RdbString`: a big one if it has too many members for a small one. */
 function loadPacked(ziplist: bool): bool {
   const length = <usize>RdbString.length;
-  if (!canAllocate(length * 3 + 64)) return outOfMemory();
+  if (!canAllocate(length * 3 + 64)) return RdbReader.outOfMemory();
   let lp: usize = 0;
   if (ziplist) lp = listpackOfZiplist(RdbString.ptr, length);
   else if (lpValid(RdbString.ptr, length, true)) lp = lpCopy(RdbString.ptr, length);
@@ -157,7 +152,7 @@ function keepSmall(lp: usize): bool {
 function convert(lp: usize, keep: bool): bool {
   if (!canAllocate(lpBytes(lp) * 2 + <usize>lpCount(lp) * 32)) {
     free(lp);
-    return outOfMemory();
+    return RdbReader.outOfMemory();
   }
   const ptr = newBig();
   const big = BigSortedSet.of(ptr);
@@ -224,7 +219,7 @@ export function continueSortedSet(): bool {
 }
 
 function addLoaded(ptr: usize, length: u32): bool {
-  if (!canAddMember(length)) return outOfMemory();
+  if (!canAddMember(length)) return RdbReader.outOfMemory();
   const big = BigSortedSet.of(Loading.ptr);
   if (dictFind(big.dict, ptr, length) != 0) return RdbReader.corrupt();
   addSearched(big, ptr, length, readScore);

@@ -1,7 +1,8 @@
 /** Writes the RDB record of an entry: its attributes, type, key and value. The file of each type writes its values. */
 import { Encoding, ValueType } from "../abi";
 import { now, Settings } from "../base/frame";
-import { Entry, RAW_HEADER } from "../keyspace/entry";
+import { RAW_HEADER } from "../base/pending-input";
+import { Entry } from "../keyspace/entry";
 import { lfuDecayed, lfuPolicy } from "../keyspace/keyspace";
 import { writeInt64 } from "../protocol/number";
 import { MaxMemoryPolicy, Setting } from "../settings";
@@ -14,7 +15,6 @@ import { saveSortedSet, sortedSetRdbType } from "./sorted-set";
 import { saveStream, streamRdbType } from "./stream";
 import { RdbWriter } from "./writer";
 
-const PIECE_BYTES: u32 = 65536;
 const integerText: usize = memory.data(32, 16);
 
 /** Writes the whole record of an entry at once. */
@@ -79,18 +79,11 @@ export function writeSome(cursor: SaveCursor): bool {
 
 /** Writes a long string in pieces, without compression. */
 function writeStringSome(cursor: SaveCursor): bool {
-  const length = load<u32>(cursor.ptr);
   if (cursor.step == 0) {
     cursor.step = 1;
-    RdbWriter.length(length);
+    RdbWriter.length(load<u32>(cursor.ptr));
   }
-  while (cursor.index < length) {
-    const piece = min(length - cursor.index, PIECE_BYTES);
-    RdbWriter.bytes(cursor.ptr + RAW_HEADER + cursor.index, piece);
-    cursor.index += piece;
-    if (StepLimits.countElement()) return false;
-  }
-  return true;
+  return cursor.writeStringPieces();
 }
 
 /** Returns the RDB type of an entry's value. */

@@ -11,6 +11,7 @@ import { writeDouble17 } from "../protocol/double";
 import { writeInt64, writeUint64 } from "../protocol/number";
 import { StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
+import { LpElement, lpRead } from "../structures/listpack-element";
 import { ID_TEXT_MAX, writeId } from "../structures/stream/id";
 
 const CRLF: u16 = 0x0a0d;
@@ -50,6 +51,11 @@ export class CommandWriter {
   /** Writes the key of the current entry. */
   static key(): void {
     CommandWriter.bytes(Entry.keyPtr(CommandWriter.entry), Entry.keyLength(CommandWriter.entry));
+  }
+
+  static listpackElement(p: usize): void {
+    lpRead(p);
+    CommandWriter.bytes(LpElement.ptr, LpElement.length);
   }
 
   /** Continues the open command, or begins another one for the key, with this name. */

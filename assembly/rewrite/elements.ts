@@ -6,8 +6,6 @@ import { Encoding } from "../abi";
 import { canAllocate, free } from "../base/memory";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
-import { Dict } from "../structures/dict/layout";
-import { dictNext } from "../structures/dict/walk";
 import { FieldRecord } from "../structures/hash/record";
 import { plainBytesMax, plainListpack } from "../structures/hash/small-hash";
 import { dictOf, hashNextExpiry } from "../structures/hash/value";
@@ -21,12 +19,6 @@ import { listpackBytesMax, listpackOfPack } from "../structures/sorted-set/redis
 import { MemberRecord, OrderedSet } from "../structures/sorted-set/tree-node";
 import { lastLeaf, leafBefore, leafCount, recordAt } from "../structures/sorted-set/tree-search";
 import { CommandWriter } from "./command-writer";
-
-/** Writes the element of a listpack as an argument. */
-function writeElement(p: usize): void {
-  lpRead(p);
-  CommandWriter.bytes(LpElement.ptr, LpElement.length);
-}
 
 export function rewriteList(cursor: SaveCursor): bool {
   if (cursor.step == 0) {
@@ -54,7 +46,7 @@ function writeListNode(node: QuickNode): bool {
   let ends = false;
   for (let p = lpFirst(lp); p != 0; p = lpNext(lp, p)) {
     CommandWriter.element("RPUSH");
-    writeElement(p);
+    CommandWriter.listpackElement(p);
     ends = CommandWriter.endElement() || ends;
   }
   return ends;
@@ -70,9 +62,8 @@ export function rewriteSet(cursor: SaveCursor): bool {
       CommandWriter.int(IntSet.get(ptr, cursor.index));
       cursor.index++;
     } else {
-      const record = dictNext(ptr, cursor.at);
+      const record = cursor.next(ptr);
       if (record == 0) break;
-      cursor.at = Dict.at;
       CommandWriter.element("SADD");
       CommandWriter.bytes(record + MEMBER_HEADER, load<u32>(record));
     }
@@ -118,8 +109,8 @@ function writePack(pack: usize): void {
   while (p != 0) {
     const score = lpNext(lp, p);
     CommandWriter.element("ZADD");
-    writeElement(score);
-    writeElement(p);
+    CommandWriter.listpackElement(score);
+    CommandWriter.listpackElement(p);
     CommandWriter.endElement();
     p = lpNext(lp, score);
   }
@@ -151,10 +142,7 @@ export function rewriteHash(cursor: SaveCursor): bool {
 }
 
 function writeFields(cursor: SaveCursor, dict: usize): bool {
-  while (true) {
-    const record = dictNext(dict, cursor.at);
-    if (record == 0) break;
-    cursor.at = Dict.at;
+  for (let record = cursor.next(dict); record != 0; record = cursor.next(dict)) {
     CommandWriter.element("HMSET");
     CommandWriter.bytes(FieldRecord.fieldPtr(record), FieldRecord.fieldLength(record));
     CommandWriter.bytes(FieldRecord.valuePtr(record), FieldRecord.valueLength(record));
@@ -165,10 +153,7 @@ function writeFields(cursor: SaveCursor, dict: usize): bool {
 }
 
 function writeExpiries(cursor: SaveCursor, dict: usize): bool {
-  while (true) {
-    const record = dictNext(dict, cursor.at);
-    if (record == 0) return true;
-    cursor.at = Dict.at;
+  for (let record = cursor.next(dict); record != 0; record = cursor.next(dict)) {
     const at = FieldRecord.expireAt(record);
     if (at != 0) {
       beginExpiry(at);
@@ -177,6 +162,7 @@ function writeExpiries(cursor: SaveCursor, dict: usize): bool {
     }
     if (StepLimits.countElement()) return false;
   }
+  return true;
 }
 
 function beginExpiry(at: i64): void {
@@ -196,8 +182,8 @@ function writeSmallHash(named: usize, width: u32): void {
   while (p != 0) {
     const value = lpNext(lp, p);
     CommandWriter.element("HMSET");
-    writeElement(p);
-    writeElement(value);
+    CommandWriter.listpackElement(p);
+    CommandWriter.listpackElement(value);
     CommandWriter.endElement();
     p = lpNext(lp, value);
     if (p != 0 && width == 3) p = lpNext(lp, p);
@@ -216,7 +202,7 @@ function writeSmallExpiries(lp: usize): void {
     const expires = LpElement.isInteger && LpElement.value != 0;
     if (expires) {
       beginExpiry(LpElement.value);
-      writeElement(p);
+      CommandWriter.listpackElement(p);
       CommandWriter.end();
     }
     p = lpNext(lp, expiry);

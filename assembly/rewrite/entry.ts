@@ -1,13 +1,12 @@
 /** Writes an entry as the commands that create its key, as BGREWRITEAOF of Redis does without an RDB preamble. */
 import { Encoding, ValueType } from "../abi";
-import { Entry, RAW_HEADER } from "../keyspace/entry";
+import { Entry } from "../keyspace/entry";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
 import { CommandWriter } from "./command-writer";
 import { rewriteHash, rewriteList, rewriteSet, rewriteSortedSet } from "./elements";
 import { rewriteStream } from "./stream";
 
-const PIECE_BYTES: u32 = 65536;
 const wholeCursor: usize = memory.data(64, 16);
 
 /** Writes the whole entry at once. */
@@ -67,19 +66,13 @@ function writeShortString(e: usize): void {
 
 /** Writes a long string in pieces. Other entries may be written between them. */
 function writeLongString(cursor: SaveCursor): bool {
-  const length = load<u32>(cursor.ptr);
   if (cursor.step == 0) {
     cursor.step = 1;
     CommandWriter.beginSet();
-    CommandWriter.beginLong(length);
+    CommandWriter.beginLong(load<u32>(cursor.ptr));
     CommandWriter.endSet();
   }
-  while (cursor.index < length) {
-    const piece = min(length - cursor.index, PIECE_BYTES);
-    RdbWriter.bytes(cursor.ptr + RAW_HEADER + cursor.index, piece);
-    cursor.index += piece;
-    if (StepLimits.countElement()) return false;
-  }
+  if (!cursor.writeStringPieces()) return false;
   CommandWriter.endLong();
   return true;
 }

@@ -1,7 +1,6 @@
 /** Writes streams as the commands that create them: entries, facts, then groups (rewriteStreamObject in Redis's aof.c). */
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { TreeCursor, treeFirst, treeNext } from "../structures/id-tree/id-tree";
-import { LpElement, lpRead } from "../structures/listpack-element";
 import { Consumer, Group, Nack, Names, Stream } from "../structures/stream/stream";
 import { StreamWalk } from "../structures/stream/walk";
 import { CommandWriter } from "./command-writer";
@@ -67,16 +66,11 @@ function writeEntry(): void {
   CommandWriter.id(StreamWalk.ms, StreamWalk.seq);
   StreamWalk.fieldsBegin();
   for (let i: u32 = 0; i < StreamWalk.fields; i++) {
-    writeElement(StreamWalk.field);
-    writeElement(StreamWalk.value);
+    CommandWriter.listpackElement(StreamWalk.field);
+    CommandWriter.listpackElement(StreamWalk.value);
     StreamWalk.fieldsNext();
   }
   CommandWriter.end();
-}
-
-function writeElement(p: usize): void {
-  lpRead(p);
-  CommandWriter.bytes(LpElement.ptr, LpElement.length);
 }
 
 function writeFacts(stream: Stream): void {

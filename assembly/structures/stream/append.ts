@@ -6,7 +6,13 @@ import { Setting } from "../../settings";
 import { treeInsert } from "../id-tree/change";
 import { TreeCursor, treeFind, treeLast } from "../id-tree/id-tree";
 import { LP_EMPTY, LP_HEADER, lpBytes, lpFirst, lpNext, lpReplaceInteger } from "../listpack";
-import { lpEntryBytes, lpEquals, writeIntegerElement, writePlanned } from "../listpack-element";
+import {
+  integerBytes,
+  lpEntryBytes,
+  lpEquals,
+  writeIntegerElement,
+  writePlanned,
+} from "../listpack-element";
 import { idBelow } from "./id";
 import { EntryFlag, entriesOf, integerAt, NODE_BYTES_MAX } from "./node";
 import { Stream } from "./stream";
@@ -14,16 +20,12 @@ import { Stream } from "./stream";
 const LP_COUNT_UNKNOWN: u32 = 0xffff;
 
 /** Returns the size of an integer as an element, with its backlen. */
-function integerBytes(value: i64): u32 {
-  if (<u64>value <= 127) return 2;
-  if (value >= -4096 && value <= 4095) return 3;
-  if (value == <i64>(<i16>value)) return 4;
-  if (value >= -8388608 && value <= 8388607) return 5;
-  return value == <i64>(<i32>value) ? 6 : 10;
+function integerElementBytes(value: i64): u32 {
+  return integerBytes(value) + 1;
 }
 
 function writeInteger(at: usize, value: i64): usize {
-  const bytes = integerBytes(value);
+  const bytes = integerElementBytes(value);
   writeIntegerElement(at, bytes - 1, value);
   return at + bytes;
 }
@@ -121,7 +123,7 @@ function moveTail(stream: Stream, lp: usize): void {
 
 /** Creates a listpack with the master entry for an entry with these fields. The entry itself is not written yet. */
 function newNode(first: u32, pairs: u32, argumentBytes: u64): usize {
-  let bytes: usize = LP_EMPTY + 6 + integerBytes(pairs);
+  let bytes: usize = LP_EMPTY + 6 + integerElementBytes(pairs);
   for (let i: u32 = 0; i < pairs; i++) {
     bytes += lpEntryBytes(Arg.ptr(first + (i << 1)), Arg.length(first + (i << 1)));
   }
@@ -166,8 +168,12 @@ function writeTail(
   const step: u32 = same ? 2 : 1;
   const end = first + (pairs << 1);
   const elements = <u64>(same ? pairs + 3 : (pairs << 1) + 4);
-  let added: usize = 2 + integerBytes(msDelta) + integerBytes(seqDelta) + integerBytes(elements);
-  if (!same) added += integerBytes(pairs);
+  let added: usize =
+    2 +
+    integerElementBytes(msDelta) +
+    integerElementBytes(seqDelta) +
+    integerElementBytes(elements);
+  if (!same) added += integerElementBytes(pairs);
   for (let i = same ? first + 1 : first; i < end; i += step) {
     added += lpEntryBytes(Arg.ptr(i), Arg.length(i));
   }
