@@ -72,17 +72,8 @@ export { inputLackedMemory, inputReserve } from "./protocol/query";
 export { crc64 } from "./rdb/crc64";
 export { moveBegin, moveEnd, moveExpiry, moveHasValkeyForm, moveNext } from "./rdb/key-transfer";
 export { loadLeftOut } from "./rdb/left-out";
-export {
-  loadAdopt,
-  loadBegin,
-  loadChunk,
-  loadEnd,
-  loadedBytes,
-  loadedExpiredKeys,
-  loadedKeys,
-  loadedValueBytes,
-  loadReserve,
-} from "./rdb/load";
+export { loadBegin, loadChunk, loadEnd, loadedBytes, loadReserve } from "./rdb/load";
+export { loadAdopt, loadedExpiredKeys, loadedKeys, loadedValueBytes } from "./rdb/load-keys";
 export { loadAux, loadFault, loadFunctions } from "./rdb/load-report";
 export { digest, digestValue } from "./snapshot/digest";
 export {

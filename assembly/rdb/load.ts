@@ -1,28 +1,11 @@
 /**
  * Loads an RDB file that arrives in chunks of any size. Only complete records are decoded (an opcode with its
- * operands, or a type with key and value); the remaining bytes wait for the next chunk. Keys are stored directly in
- * the databases, which the host has emptied before. Invalid input never traps: it ends in a `LoadStatus`.
+ * operands, or a type with key and value); the remaining bytes wait for the next chunk. `load-keys.ts` reads and stores
+ * the keys. Invalid input never traps: it ends in a `LoadStatus`.
  */
-import { LoadMode, LoadStatus } from "../abi";
-import { copyBytes } from "../base/bytes";
-import { isReplica, publishFrame, Settings, setNow } from "../base/frame";
-import { alloc, canAllocate, free, resize, usedMemory } from "../base/memory";
-import { adoptAside, asideDatabase, createAside, dropAside } from "../keyspace/aside";
-import {
-  countDatabases,
-  Database,
-  databaseAt,
-  databaseBytes,
-  databaseExists,
-  find,
-  insertSearched,
-  removeFound,
-} from "../keyspace/database";
-import { freeEntry } from "../keyspace/entry";
-import { Journal } from "../keyspace/journal";
-import { journalExpired } from "../keyspace/keyspace";
-import { beforeAddition, beforeRemoval } from "../keyspace/watch";
-import { keySlot } from "../protocol/crc16";
+import { LoadStatus } from "../abi";
+import { publishFrame, Settings, setNow } from "../base/frame";
+import { alloc, canAllocate, free, resize } from "../base/memory";
 import { Setting } from "../settings";
 import { crc64 } from "./crc64";
 import {
@@ -36,14 +19,23 @@ import {
 import { HashTemplates } from "./hash-template";
 import { ImportingSlots } from "./importing-slots";
 import { LeftOut } from "./left-out";
-import { forgetReport, keepAux, keepFunction, LoadFault, refuseType } from "./load-report";
+import {
+  beginKeys,
+  dropKey,
+  endValue,
+  loadNow,
+  NextKey,
+  noteExpiry,
+  readElement,
+  readKey,
+  selectDatabase,
+} from "./load-keys";
+import { forgetReport, keepAux, keepFunction, LoadFault } from "./load-report";
 import { ModuleData } from "./module-data";
-import { loadedEntry, readStringEntry, restoredClock } from "./read-entry";
-import { beginValue, continueValue, dropLoading, loadedEmpty, valueTypeOf } from "./read-value";
+import { dropLoading } from "./read-value";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { Restoring } from "./restoring";
-import { canSkip } from "./skip";
 
 /** The next part of the file. */
 enum Part {
@@ -79,19 +71,7 @@ let version: u32 = 0;
 /** Whether the file has the signature of Valkey. */
 let isValkey: bool = false;
 let checksum: u64 = 0;
-let loadNow: i64 = 0;
-/** `LoadMode` */
-let mode: u32 = 0;
 let consumed: f64 = 0;
-let keys: u32 = 0;
-let expiredKeys: u32 = 0;
-let valueBytes: f64 = 0;
-let database: usize = 0;
-// Attributes of the next key, from the records before it.
-let expireAt: i64 = -1;
-let hasExpiry: bool = false;
-let idle: i64 = -1;
-let frequency: i32 = -1;
 
 /**
  * Begins a load. Keys that expired before `nowMs` are skipped, unless this node is a replica or `loadMode` (bits of
@@ -103,17 +83,11 @@ export function loadBegin(nowMs: f64, loadMode: u32): void {
   status = LoadStatus.More;
   part = Part.Signature;
   checksum = 0;
-  loadNow = <i64>nowMs;
-  mode = loadMode;
   consumed = 0;
-  keys = 0;
-  expiredKeys = 0;
-  valueBytes = 0;
-  database = 0;
+  beginKeys(<i64>nowMs, loadMode);
   forgetReport();
   LeftOut.forget();
   ImportingSlots.forget();
-  forgetKeyFacts();
 }
 
 /** Returns whether a file is being loaded. No other value can be read until then (`Loading`). */
@@ -177,7 +151,9 @@ function readNext(): bool {
     case Part.Records:
       return readRecord();
     case Part.Value:
-      return readElement();
+      if (Loading.left > 0) return readElement();
+      part = Part.Records;
+      return endValue();
     case Part.Template:
       if (!HashTemplates.readName()) return false;
       if (!HashTemplates.reading) part = Part.Records;
@@ -224,11 +200,11 @@ function readRecord(): bool {
       return noteExpiry(load<i64>(operand));
     case Opcode.Freq:
       if (!RdbReader.skip(1)) return false;
-      frequency = load<u8>(operand);
+      NextKey.frequency = load<u8>(operand);
       return true;
     case Opcode.Idle:
       if (!RdbReader.length()) return false;
-      idle = <i64>(RdbReader.value & <u64>i64.MAX_VALUE);
+      NextKey.idle = <i64>(RdbReader.value & <u64>i64.MAX_VALUE);
       return true;
     case Opcode.Eof:
       part = Part.Checksum;
@@ -256,176 +232,22 @@ function enter(next: Part): bool {
   return true;
 }
 
+/** The elements of a value follow its key, unless it is a string. */
+function enterKey(type: u32): bool {
+  return readKey(type) && (type == RdbType.String || enter(Part.Value));
+}
+
 // Records and types whose codes differ between the two families.
 
 function readOfRedis(code: u32): bool {
   if (code == Opcode.HashTemplate) return HashTemplates.begin() && enter(Part.Template);
   if (code == Opcode.KeyMeta) return ModuleData.beginKeyMeta() && enter(Part.ModuleData);
-  return readKey(code);
+  return enterKey(code);
 }
 
 function readOfValkey(code: u32): bool {
   if (code == VALKEY_SLOT_IMPORT) return ImportingSlots.read();
-  return readKey(code >= VALKEY_TYPES_FIRST ? code + VALKEY_TYPES : code);
-}
-
-function noteExpiry(at: i64): bool {
-  expireAt = at;
-  hasExpiry = true;
-  return true;
-}
-
-function forgetKeyFacts(): void {
-  expireAt = -1;
-  hasExpiry = false;
-  idle = -1;
-  frequency = -1;
-}
-
-function selectDatabase(index: u64): bool {
-  if (index >= <u64>countDatabases()) {
-    LoadFault.detail = index;
-    return RdbReader.refuse(LoadStatus.NoDatabase);
-  }
-  if ((mode & LoadMode.Check) != 0) return true;
-  const isAside = (mode & LoadMode.Aside) != 0;
-  const exists = isAside ? asideDatabase(<u32>index) != 0 : databaseExists(<u32>index);
-  // Another one may be needed when the old data set is replaced.
-  if (!exists && !canAllocate(databaseBytes() * 2)) return RdbReader.outOfMemory();
-  if (!isAside) database = changetype<usize>(databaseAt(<u32>index));
-  else database = exists ? asideDatabase(<u32>index) : createAside(<u32>index);
-  return true;
-}
-
-/** Reads a key of this type: a string with its value, any other type with the beginning of its value. */
-function readKey(type: u32): bool {
-  if (valueTypeOf(type) < 0 && !(canSkip(type) && Settings.isOn(Setting.RdbLoadUnknown))) {
-    return refuseType(type);
-  }
-  if (database == 0 && !selectDatabase(0)) return false;
-  if (!RdbReader.string(0)) return false;
-  const key = RdbString.ptr;
-  const length = RdbString.length;
-  const owned = RdbString.owned;
-  let done: bool;
-  if (type == RdbType.String) {
-    const e = readStringEntry(key, length, expiryToStore(), restoredClock(frequency, idle));
-    done = e != 0 && putEntry(key, length, e);
-  } else {
-    done = keepKey(key, length) && beginValue(type);
-    if (done) part = Part.Value;
-    else dropKey();
-  }
-  if (!done) LoadFault.note(type, key, length);
-  free(owned);
-  return done;
-}
-
-/** An expiry time before 1970 is in the past as well, but an entry cannot store it. */
-function expiryToStore(): i64 {
-  return hasExpiry ? max<i64>(expireAt, 0) : -1;
-}
-
-/** The key of the value that is being read. It is copied, because the buffer moves in the meantime. */
-let keptKey: usize = 0;
-let keptLength: u32 = 0;
-
-function keepKey(key: usize, length: u32): bool {
-  if (!canAllocate(length)) return RdbReader.outOfMemory();
-  keptKey = alloc(length);
-  keptLength = length;
-  copyBytes(keptKey, key, length);
-  return true;
-}
-
-function dropKey(): void {
-  free(keptKey);
-  keptKey = 0;
-}
-
-/** Reads one more element of the current value, or ends the value. */
-function readElement(): bool {
-  if (Loading.left > 0) {
-    if (!continueValue()) {
-      LoadFault.note(Loading.rdbType, keptKey, keptLength);
-      return false;
-    }
-    Loading.left--;
-    return true;
-  }
-  part = Part.Records;
-  let stored = true;
-  if (loadedEmpty()) {
-    // Redis skips keys without elements, which older versions could leave behind.
-    if (valueTypeOf(Loading.rdbType) >= 0) LeftOut.noteEmpty(keptKey, keptLength);
-    else LeftOut.noteUnknown(Loading.rdbType, keptKey, keptLength);
-    dropLoading();
-    forgetKeyFacts();
-  } else {
-    const e = loadedEntry(keptKey, keptLength, expiryToStore(), restoredClock(frequency, idle));
-    stored = e != 0 && putEntry(keptKey, keptLength, e);
-    if (!stored) LoadFault.note(Loading.rdbType, keptKey, keptLength);
-  }
-  dropKey();
-  return stored;
-}
-
-/**
- * Stores a complete entry in its database. A primary skips expired keys and sends their deletion to its replicas,
- * which have loaded them. If there is no memory for that, the key is stored and expires later.
- */
-function putEntry(key: usize, length: u32, e: usize): bool {
-  let stored = true;
-  if (ImportingSlots.any && ImportingSlots.has(keySlot(key, <i32>length))) {
-    LeftOut.importing++;
-    freeEntry(e);
-    forgetKeyFacts();
-    return true;
-  }
-  if ((mode & LoadMode.Check) != 0) {
-    measureEntry(e);
-    return true;
-  }
-  const expired = hasExpiry && expireAt < loadNow;
-  const kept = isReplica || (mode & LoadMode.KeepExpired) != 0;
-  if (expired && !kept && Journal.reserve(length)) {
-    // When merging, an existing key stays.
-    if ((mode & LoadMode.Merge) == 0) journalExpired(changetype<Database>(database), key, length);
-    freeEntry(e);
-    expiredKeys++;
-  } else stored = insert(changetype<Database>(database), key, length, e);
-  if (stored) forgetKeyFacts();
-  return stored;
-}
-
-function measureEntry(e: usize): void {
-  const usedBefore = usedMemory();
-  freeEntry(e);
-  valueBytes += <f64>(usedBefore - usedMemory());
-  keys++;
-  forgetKeyFacts();
-}
-
-function insert(target: Database, key: usize, length: u32, e: usize): bool {
-  const slot = keySlot(key, <i32>length);
-  const table = target.table(slot);
-  let reason = LoadStatus.More;
-  const known = find(target, slot, key, length);
-  if (known != 0 && (mode & LoadMode.Merge) == 0) reason = LoadStatus.DuplicateKey;
-  else if (!canAllocate(<usize>table.allBuckets * 96 + 128)) reason = LoadStatus.OutOfMemory;
-  if (reason != LoadStatus.More) {
-    freeEntry(e);
-    return RdbReader.refuse(reason);
-  }
-  if (known != 0) {
-    const kept = beforeRemoval(target, slot, known, false);
-    removeFound(target, slot);
-    if (!kept) freeEntry(known);
-    find(target, slot, key, length);
-  } else if (table.interest != 0) beforeAddition(target, slot, key, length);
-  insertSearched(target, slot, e);
-  keys++;
-  return true;
+  return enterKey(code >= VALKEY_TYPES_FIRST ? code + VALKEY_TYPES : code);
 }
 
 function readAux(): bool {
@@ -471,26 +293,6 @@ export function loadEnd(): void {
   filled = 0;
   wanted = 0;
   status = LoadStatus.Done;
-}
-
-/** After `LoadMode.Aside`: replaces the old data set by the loaded one, or frees that. */
-export function loadAdopt(isComplete: i32, lazily: i32): void {
-  if (isComplete != 0) adoptAside(lazily);
-  else dropAside();
-}
-
-export function loadedKeys(): u32 {
-  return keys;
-}
-
-/** Returns how many keys were skipped because they had expired. */
-export function loadedExpiredKeys(): u32 {
-  return expiredKeys;
-}
-
-/** With `LoadMode.Check`: returns the memory that the keys and values would need. */
-export function loadedValueBytes(): f64 {
-  return valueBytes;
 }
 
 /**
