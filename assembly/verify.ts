@@ -3,7 +3,7 @@
 import { Dict } from "./structures/dict/layout";
 import { TreeCursor } from "./structures/id-tree/id-tree";
 
-export { hash32, setHashSeed } from "./base/hash";
+export { hash32 } from "./base/hash";
 export {
   alloc,
   beginCheckedAllocations,
@@ -24,7 +24,7 @@ export { checkDatabases } from "./keyspace/check";
 export { crc16, keySlot } from "./protocol/crc16";
 export { parseDouble, parsedDouble, writeDouble, writeDouble17 } from "./protocol/double";
 export { globMatch } from "./protocol/glob";
-export { incrByFloatText, isLongDouble, writeHumanDouble } from "./protocol/long-double";
+export { incrByFloatText, writeHumanDouble } from "./protocol/long-double";
 export { int64Length, parsedInt64, parseInt64, textOfEight, writeInt64 } from "./protocol/number";
 export { crc64 } from "./rdb/crc64";
 export { lzfCompress, lzfDecompress } from "./rdb/lzf";

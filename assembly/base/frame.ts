@@ -403,7 +403,7 @@ export function scratchPtr(): usize {
  * True while a unit of commands is open. The host does not see their journal yet, because a MULTI may have to be put
  * before them.
  */
-export let journalHeld: bool = false;
+let journalHeld: bool = false;
 export function holdJournal(on: bool): void {
   journalHeld = on;
 }

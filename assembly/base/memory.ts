@@ -73,7 +73,7 @@ export function notePeak(): void {
   if (used > peakBytes) peakBytes = used;
 }
 
-export function classOf(size: usize): u32 {
+function classOf(size: usize): u32 {
   if (size <= 128) return size == 0 ? 0 : <u32>((size + 7) >> 3) - 1;
   if (size <= 512) return <u32>((size + 15) >> 4) + 7;
   const last = <u32>size - 1;
@@ -81,7 +81,7 @@ export function classOf(size: usize): u32 {
   return 40 + ((log - 9) << 2) + ((last >> (log - 2)) & 3);
 }
 
-export function classSize(sizeClass: u32): usize {
+function classSize(sizeClass: u32): usize {
   if (sizeClass < 16) return (sizeClass + 1) << 3;
   if (sizeClass < 40) return (sizeClass - 7) << 4;
   const log = 9 + ((sizeClass - 40) >> 2);

@@ -327,7 +327,7 @@ export enum SlotFault {
  * Decides whether this node may run the command, as Redis 7.0's getNodeByQuery does. Needed only when
  * `isSingleOwnedKey` is false.
  */
-export function checkOwnership(row: CommandRow): Verdict {
+function checkOwnership(row: CommandRow): Verdict {
   switch (slotFaultOf(row)) {
     case SlotFault.None:
       return Verdict.Run;

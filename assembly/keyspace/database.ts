@@ -29,7 +29,7 @@ export const SLOT_COUNT: u32 = 16384;
 
 /** 24 bytes. Data about a slot that is needed only by writes that add, remove or expire keys. */
 @unmanaged
-export class SlotFacts {
+class SlotFacts {
   used: u32;
   expires: u32;
   /** Lower bound of the expiry times of the slot's entries, in milliseconds. */

@@ -22,9 +22,9 @@ import { copyOf, valueSize } from "./value";
 
 /** The values are chosen so that the offset of the key can be calculated from the flags (see `keyPtr`). */
 export const EXPIRES: u32 = 1;
-export const LONG_KEY: u32 = 2;
-export const POINTER: u32 = 4;
-export const INTEGER: u32 = 8;
+const LONG_KEY: u32 = 2;
+const POINTER: u32 = 4;
+const INTEGER: u32 = 8;
 
 export const RAW_HEADER: u32 = 4;
 /** Longest value that is stored inside its entry, in bytes. */
@@ -124,7 +124,7 @@ function payloadFlag(encoding: u32): u32 {
 }
 
 /** Returns the size of an entry in bytes. */
-export function entrySize(keyLength: u32, encoding: u32, expires: bool, inlineLength: u32): usize {
+function entrySize(keyLength: u32, encoding: u32, expires: bool, inlineLength: u32): usize {
   const long: u32 = keyLength > SHORT_KEY_MAX ? 4 : 0;
   return (
     <usize>HEADER + (expires ? 8 : 0) + long + payloadFlag(encoding) + keyLength + inlineLength

@@ -6,7 +6,7 @@
 
 /** 24 bytes. */
 @unmanaged
-export class ExpiryWalk {
+class ExpiryWalk {
   /** Addresses of the slot's `SlotFacts` and `SlotTable`; 0: no walk is in progress. */
   facts: usize;
   table: usize;

@@ -19,7 +19,7 @@ const OPEN_BRACE: u32 = 0x7b;
 const CLOSE_BRACE: u32 = 0x7d;
 
 /** Fills the tables. Runs when the module starts; calling it again does no harm. */
-export function initCrc16(): void {
+function initCrc16(): void {
   for (let byte: u32 = 0; byte < 256; byte++) {
     let crc: u32 = byte << 8;
     for (let bit = 0; bit < 8; bit++) {

@@ -32,12 +32,12 @@ export const NUMBER_NAN: i32 = 4;
 /** A number whose magnitude is too large for any double or long double. */
 export const NUMBER_HUGE: i32 = 5;
 /** A number other than zero whose magnitude is below half of the smallest double or long double. */
-export const NUMBER_TINY: i32 = 6;
+const NUMBER_TINY: i32 = 6;
 /** A decimal of up to 19 digits that is not converted yet: `digits` * 10^`exponent`. See `convertDecimal`. */
 export const NUMBER_DECIMAL: i32 = 7;
 
 export const TAIL_NONE: u32 = 0;
-export const TAIL_BELOW_HALF: u32 = 1;
+const TAIL_BELOW_HALF: u32 = 1;
 export const TAIL_HALF: u32 = 2;
 export const TAIL_ABOVE_HALF: u32 = 3;
 

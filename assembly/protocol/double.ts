@@ -34,9 +34,6 @@ import {
 } from "./decimal";
 import { digitCount, powerOfTen, writeDigits, writeInt64, writeUint64 } from "./number";
 
-/** Space that `writeDouble` and `writeDouble17` need, in bytes. Their texts have at most 24. */
-export const DOUBLE_TEXT_MAX: i32 = 32;
-
 /** The powers of ten that are exact doubles, 10^0 to 10^22. */
 const EXACT_POWERS: usize = memory.data(23 * 8, 16);
 
@@ -148,7 +145,7 @@ function roundToDouble(): f64 {
 const POWER_MIN: i32 = -292;
 const POWER_MAX: i32 = 324;
 /** 10^power as 126 leading bits, rounded up: bits 63..125, then bits 0..62. */
-const SCALES: usize = memory.data(617 * 16, 16);
+const SCALES: usize = memory.data((POWER_MAX - POWER_MIN + 1) * 16, 16);
 const NUMERATOR: usize = memory.data(BIGNUM_BYTES, 16);
 const DENOMINATOR: usize = memory.data(BIGNUM_BYTES, 16);
 
@@ -287,7 +284,8 @@ function shortDecimal(value: f64): bool {
 
 /**
  * Writes a double as Redis 7.2 and later reply with it (`d2string`): `nan`, `inf`, `-inf`, `-0`; an integer up to
- * 2^62 in full; other numbers with the shortest digits that read back the same. Returns the length.
+ * 2^62 in full; other numbers with the shortest digits that read back the same. Returns the length, at most 24.
+ * `out` must have space for 32 bytes, as for `writeDouble17`.
  */
 export function writeDouble(out: usize, value: f64): i32 {
   if (abs(value) <= 4611686018427387904.0 && value == trunc(value)) {

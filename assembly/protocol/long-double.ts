@@ -37,10 +37,10 @@ import { writeDigits, writeUint64 } from "./number";
 /** Redis's MAX_LONG_DOUBLE_CHARS: longer texts are refused, and results need space for this many bytes. */
 export const LONG_DOUBLE_TEXT_MAX: i32 = 5 * 1024;
 
-export const FLOAT_FIRST_INVALID: i32 = -1;
-export const FLOAT_SECOND_INVALID: i32 = -2;
+const FLOAT_FIRST_INVALID: i32 = -1;
+const FLOAT_SECOND_INVALID: i32 = -2;
 /** The sum is infinite or not a number. */
-export const FLOAT_NOT_FINITE: i32 = -3;
+const FLOAT_NOT_FINITE: i32 = -3;
 
 const TOP_BIT: u64 = 0x8000000000000000;
 const EXPONENT_MAX: i32 = 16383;

@@ -75,14 +75,14 @@ export function parseInt64(ptr: usize, length: i32): bool {
 }
 
 /** Returns whether each of the eight bytes is a decimal digit. */
-export function isEightDigits(word: u64): bool {
+function isEightDigits(word: u64): bool {
   const high = word & 0xf0f0f0f0f0f0f0f0;
   const carried = (word + 0x0606060606060606) & 0xf0f0f0f0f0f0f0f0;
   return (high | (carried >> 4)) == 0x3333333333333333;
 }
 
 /** Returns the value of eight decimal digits, the first in the lowest byte. */
-export function eightDigits(word: u64): u64 {
+function eightDigits(word: u64): u64 {
   word -= 0x3030303030303030;
   word = word * 10 + (word >> 8);
   const even = (word & 0x000000ff000000ff) * 0x000f424000000064;

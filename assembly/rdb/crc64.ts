@@ -9,7 +9,7 @@ const TABLE_SIZE: usize = 256 * 8;
 const TABLES: usize = memory.data(8 * 2048, 16);
 
 /** Fills the tables. Runs when the module starts; calling it again does no harm. */
-export function initCrc64(): void {
+function initCrc64(): void {
   for (let byte: u64 = 0; byte < 256; byte++) {
     let crc = byte;
     for (let bit = 0; bit < 8; bit++) crc = (crc >> 1) ^ (crc & 1 ? POLYNOMIAL_REFLECTED : 0);

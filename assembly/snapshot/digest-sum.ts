@@ -2,9 +2,9 @@
  * The sums of which digests are made. `xor` adds the SHA-1 of some bytes to a sum; the order of such calls does not
  * matter. `mix` also hashes the sum, so that the order matters.
  */
-import { SHA1_DIGEST_BYTES, sha1Final, sha1Init, sha1Update } from "../base/sha1";
+import { SHA1_DIGEST_BYTES, SHA1_STATE_BYTES, sha1Final, sha1Init, sha1Update } from "../base/sha1";
 
-const shaState: usize = memory.data(96, 16);
+const shaState: usize = memory.data(SHA1_STATE_BYTES, 16);
 const hashPointer: usize = memory.data(32, 16);
 
 /** Adds the SHA-1 of the bytes to the sum. The order of calls does not matter. */

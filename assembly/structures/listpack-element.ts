@@ -19,7 +19,7 @@ import { parsedInt64, parseInt64, writeInt64 } from "../protocol/number";
 import { replyBulk, replyBulkInt } from "../protocol/reply";
 import { Name } from "./hash/field-names";
 
-export const NAME: u32 = 0xf5;
+const NAME: u32 = 0xf5;
 /** Size of a name's element in bytes. */
 export const NAME_ENTRY: u32 = 4;
 

@@ -223,7 +223,7 @@ export function lpAppendInteger(lp: usize, value: i64): usize {
   return insertPlanned(lp, lp + lpBytes(lp) - 1, size, 0, 0);
 }
 
-export function lpInsertInteger(lp: usize, p: usize, value: i64, where: LpWhere): usize {
+function lpInsertInteger(lp: usize, p: usize, value: i64, where: LpWhere): usize {
   const size = planInteger(value);
   if (where == LpWhere.Replace) return replacePlanned(lp, p, size, 0, 0);
   if (where == LpWhere.After) p += lpEntrySize(p);

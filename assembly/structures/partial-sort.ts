@@ -8,7 +8,7 @@
  * Returns a negative number when `left` belongs before `right`, a positive one when it belongs after, and 0 when they
  * are equal.
  */
-export type Compare = (left: u32, right: u32) => i32;
+type Compare = (left: u32, right: u32) => i32;
 
 /** Partitions shorter than this are sorted by insertion. */
 const PARTITION_MIN: u32 = 7;

@@ -3,7 +3,7 @@
  * interrupted: with the right pattern and text, one call would block the server for years.
  */
 
-export const captureMax = 32;
+const captureMax = 32;
 
 type Repeat = "once" | "?" | "*" | "+" | "-";
 

@@ -139,7 +139,7 @@ export function insertAt(
 }
 
 /** As `insertAt`, for the first entry of a node. Usually there is free space before it. */
-export function insertFirst(list: Quicklist, node: QuickNode, ptr: usize, length: u32): void {
+function insertFirst(list: Quicklist, node: QuickNode, ptr: usize, length: u32): void {
   const size = lpEntryBytes(ptr, length);
   if (<u32>(node.listpack - node.data) >= size) {
     node.listpack -= size;
@@ -151,7 +151,7 @@ export function insertFirst(list: Quicklist, node: QuickNode, ptr: usize, length
 }
 
 /** As `insertAt`, for the end of a node. Usually there is free space after it. */
-export function insertLast(list: Quicklist, node: QuickNode, ptr: usize, length: u32): void {
+function insertLast(list: Quicklist, node: QuickNode, ptr: usize, length: u32): void {
   const size = lpEntryBytes(ptr, length);
   const end = node.end;
   if (end + size < node.data + usableSize(node.data)) {

@@ -35,7 +35,7 @@ export function newBig(): usize {
   return ptr;
 }
 
-export function newMemberRecord(member: usize, length: u32, score: f64): usize {
+function newMemberRecord(member: usize, length: u32, score: f64): usize {
   const record = alloc(RECORD_MEMBER + <usize>length);
   store<u32>(record, length);
   store<f64>(record, score, RECORD_SCORE);

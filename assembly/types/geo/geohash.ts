@@ -42,7 +42,7 @@ export function geoEncode(longitude: f64, latitude: f64, step: u32, limit: f64):
 }
 
 /** The cell of the map that a hash identifies. */
-export class Area {
+class Area {
   static west: f64 = 0;
   static east: f64 = 0;
   static south: f64 = 0;

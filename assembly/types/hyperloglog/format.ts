@@ -30,9 +30,9 @@ export const CARDINALITY_AT: u32 = 8;
 /** The flag is in the last byte of the cardinality. */
 export const STALE_AT: u32 = 15;
 export const STALE: u32 = 128;
-export const REGISTER_BITS: u32 = 6;
+const REGISTER_BITS: u32 = 6;
 export const REGISTER_MAX: u32 = 63;
-export const INDEX_BITS: u32 = 14;
+const INDEX_BITS: u32 = 14;
 export const REGISTER_COUNT: i32 = 16384;
 export const DENSE_BYTES: u32 = 16 + (16384 * 6) / 8;
 /** Bits of the hash in which zeros are counted. */

@@ -27,7 +27,7 @@ export function beginLookups(): void {
 }
 
 /** Returns the position of the star in the pattern at argument `index`, or the pattern's C length when it has none. */
-export function starIn(index: u32): u32 {
+function starIn(index: u32): u32 {
   const ptr = Arg.ptr(index);
   const length = cTextLength(ptr, Arg.length(index));
   let at: u32 = 0;
