@@ -42,8 +42,15 @@ export function isBig(e: usize): bool {
     case Encoding.Quicklist:
     case Encoding.Stream:
       break;
-    default:
+    case Encoding.Int:
+    case Encoding.Inline:
+    case Encoding.InlineRaw:
+    case Encoding.Listpack:
+    case Encoding.ListpackEx:
+    case Encoding.IntSet:
       return false;
+    default:
+      unreachable();
   }
   const type = Entry.type(e);
   const ptr = Entry.pointer(e);
