@@ -1,7 +1,7 @@
 /**
  * Finds the function that runs a command. Types with many commands have a switch in their own file. When a command has
- * a row but no function, these switches reach `unreachable`. `test/compat/differential/coverage.test.ts` runs every
- * command to exclude that.
+ * a row but no function, these switches reach `unreachable`. `test/src/commands/commands.test.ts` runs every command
+ * to exclude that.
  */
 
 import { ClientFlag } from "../abi";
