@@ -5,57 +5,55 @@ import { visibleText } from "./visible.ts";
  * new line.
  */
 export class StatusLine {
-  readonly #write: (text: string) => void;
-  readonly #columns: () => number | undefined;
   /** The length of the text that is shown; 0 when there is none. */
-  #shown = 0;
+  private shown = 0;
 
   /** `columns` returns the terminal's width, or undefined when the output is not a terminal. */
-  constructor(write: (text: string) => void, columns: () => number | undefined) {
-    this.#write = write;
-    this.#columns = columns;
-  }
+  constructor(
+    private readonly write: (text: string) => void,
+    private readonly columns: () => number | undefined,
+  ) {}
 
   get isTerminal(): boolean {
-    return this.#columns() !== undefined;
+    return this.columns() !== undefined;
   }
 
   /** Replaces the status line. */
   set(text: string): void {
-    const columns = this.#columns();
+    const columns = this.columns();
     if (columns === undefined) {
-      this.#write(`${text}\n`);
+      this.write(`${text}\n`);
       return;
     }
     const shown = text.slice(0, Math.max(1, columns - 1));
-    this.#write(`${this.#erasure()}${shown}`);
-    this.#shown = shown.length;
+    this.write(`${this.erasure()}${shown}`);
+    this.shown = shown.length;
   }
 
   /** Prints complete lines. The status line is removed until the next `set`. */
   print(text: string): void {
     this.clear();
-    this.#write(this.isTerminal ? visibleText(text) : text);
+    this.write(this.isTerminal ? visibleText(text) : text);
   }
 
   /** Leaves the status line as it is. What follows is below it. */
   keep(): void {
-    if (this.#shown > 0) this.#write("\n");
-    this.#shown = 0;
+    if (this.shown > 0) this.write("\n");
+    this.shown = 0;
   }
 
   clear(): void {
-    if (this.#shown > 0) this.#write(this.#erasure());
-    this.#shown = 0;
+    if (this.shown > 0) this.write(this.erasure());
+    this.shown = 0;
   }
 
   /**
    * Returns the text that erases the status line. If the window has become narrower, the line now takes up several
    * rows.
    */
-  #erasure(): string {
-    const columns = this.#columns() ?? 1;
-    const above = Math.max(0, Math.ceil(this.#shown / columns) - 1);
+  private erasure(): string {
+    const columns = this.columns() ?? 1;
+    const above = Math.max(0, Math.ceil(this.shown / columns) - 1);
     return `\r${above > 0 ? `\x1b[${above}A` : ""}\x1b[J`;
   }
 }

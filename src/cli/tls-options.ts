@@ -28,9 +28,9 @@ export const tlsOptionNames: readonly string[] = [
 
 export class TlsOptions {
   isOn = false;
-  #isInsecure = false;
-  readonly #settings: TlsSettings & { serverName?: string } = {};
-  #context: TlsContext | undefined;
+  private isInsecure = false;
+  private readonly settings: TlsSettings & { serverName?: string } = {};
+  private context: TlsContext | undefined;
 
   /** Separates the TLS options from all other words. */
   static extract(words: readonly string[]): { tls: TlsOptions; rest: string[] } {
@@ -49,11 +49,11 @@ export class TlsOptions {
     const [word, value] = words.slice(at, at + 2);
     for (const [option, name] of settingOfOption) {
       if (word !== option || value === undefined) continue;
-      this.#settings[name] = Buffer.from(value, encoding).toString("latin1");
+      this.settings[name] = Buffer.from(value, encoding).toString("latin1");
       return 2;
     }
     if (word === "--tls") this.isOn = true;
-    else if (word === "--insecure") this.#isInsecure = true;
+    else if (word === "--insecure") this.isInsecure = true;
     else return 0;
     return 1;
   }
@@ -61,15 +61,15 @@ export class TlsOptions {
   /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */
   load(): OpenSession | undefined {
     if (!this.isOn) return undefined;
-    const { caFile, caDirectory, certFile, keyFile, serverName } = this.#settings;
+    const { caFile, caDirectory, certFile, keyFile, serverName } = this.settings;
     if (!certFile !== !keyFile) throw new Error("--cert and --key must be given together");
-    if (keyFile) this.#settings.keyPassword ??= keyPassword(keyFile);
-    this.#context ??= createTlsContext({
-      ...this.#settings,
+    if (keyFile) this.settings.keyPassword ??= keyPassword(keyFile);
+    this.context ??= createTlsContext({
+      ...this.settings,
       systemAuthorities: !caFile && !caDirectory,
     });
-    const context = this.#context;
-    const peerCheck = this.#isInsecure ? "no" : "yes";
+    const context = this.context;
+    const peerCheck = this.isInsecure ? "no" : "yes";
     return (events) => context.open({ side: "client", peerCheck, serverName }, events);
   }
 }

@@ -74,28 +74,24 @@ export class Configuration {
   };
   /** Lines for the log about what was loaded, but is probably not what its author meant. */
   readonly loadWarnings: string[] = [];
-  readonly #environment: ConfigEnvironment;
-  readonly #stored = new Map<DirectiveName, unknown>();
-  readonly #read = new Map<DirectiveName, unknown>();
-  readonly #seen = new Set<DirectiveName>();
-  readonly #subscriptions: Subscription[] = [];
+  readonly environment: ConfigEnvironment;
+  private readonly values = new Map<DirectiveName, unknown>();
+  private readonly read = new Map<DirectiveName, unknown>();
+  private readonly seen = new Set<DirectiveName>();
+  private readonly subscriptions: Subscription[] = [];
 
   constructor(
     options: { /** The absolute working directory. */ readonly directory: string },
     modules: { readonly environment: ConfigEnvironment },
   ) {
-    this.#environment = modules.environment;
-    for (const name of directiveNames) this.#put(name, directiveOf(name).initial);
-    this.#put("dir", options.directory);
-  }
-
-  get environment(): ConfigEnvironment {
-    return this.#environment;
+    this.environment = modules.environment;
+    for (const name of directiveNames) this.put(name, directiveOf(name).initial);
+    this.put("dir", options.directory);
   }
 
   /** Returns the value of a directive, by its primary name. */
   get<Name extends DirectiveName>(name: Name): ReadOf<Name> {
-    return this.#read.get(name) as ReadOf<Name>;
+    return this.read.get(name) as ReadOf<Name>;
   }
 
   /** The port that the log and INFO show: the TLS port if there is no other. */
@@ -105,12 +101,12 @@ export class Configuration {
 
   /** Returns the value as CONFIG GET shows it. */
   text(name: DirectiveName): string {
-    return directiveOf(name).format(this.#stored.get(name));
+    return directiveOf(name).format(this.values.get(name));
   }
 
   /** Returns the exact value, which `overwrite` accepts and CONFIG REWRITE writes. */
   stored<Name extends DirectiveName>(name: Name): StoredOf<Name> {
-    return this.#stored.get(name) as StoredOf<Name>;
+    return this.values.get(name) as StoredOf<Name>;
   }
 
   /**
@@ -123,7 +119,7 @@ export class Configuration {
   ): Outcome<void, ConfigError> {
     const valid = checked(directiveOf(name).schema(), value);
     if (!valid.ok) return valid;
-    this.#put(name, value);
+    this.put(name, value);
     return success(undefined);
   }
 
@@ -132,7 +128,7 @@ export class Configuration {
    * Listeners run in the order of registration.
    */
   onChange(names: readonly DirectiveName[], listener: ChangeListener): void {
-    this.#subscriptions.push({ names: new Set(names), listener });
+    this.subscriptions.push({ names: new Set(names), listener });
   }
 
   /** Executes CONFIG GET: returns name and value of all directives that match a pattern, each name once. */
@@ -167,27 +163,27 @@ export class Configuration {
     options: SetOptions = {},
   ): Outcome<readonly DirectiveName[], SetFailure> {
     if (words.length % 2 !== 0) return failure({ code: "odd-arguments" });
-    const admitted = this.#findSettable(words, options);
+    const admitted = this.findSettable(words, options);
     if (!admitted.ok) return admitted;
     const before = new Map<DirectiveName, unknown>();
     const changed: DirectiveName[] = [];
     for (const { entry, value } of admitted.value) {
       const { name, directive } = entry;
-      const previous = this.#stored.get(name);
+      const previous = this.values.get(name);
       const parsed = directive.parse(
         directive.multiple ? splitAtSpaces(value) : [value],
-        this.#context(name, false),
+        this.context(name, false),
       );
       if (!parsed.ok) {
-        this.#restore(before);
+        this.restore(before);
         return failure({ code: "failed", name: entry.shownName, error: parsed.error });
       }
       if (!before.has(name)) before.set(name, previous);
-      this.#put(name, directive.normalize(parsed.value));
+      this.put(name, directive.normalize(parsed.value));
       if (directive.flags.volatile || directive.format(previous) !== this.text(name))
         changed.push(name);
     }
-    const refused = this.#notifyListeners(changed, before);
+    const refused = this.notifyListeners(changed, before);
     return refused === undefined ? success(changed) : failure(refused);
   }
 
@@ -201,10 +197,10 @@ export class Configuration {
       // One quoted word may contain all values: --save "3600 1 300 100".
       values = splitArguments(words[0]!) ?? [];
     }
-    const parsed = directive.parse(values, this.#context(name, true));
+    const parsed = directive.parse(values, this.context(name, true));
     if (!parsed.ok) return parsed;
-    this.#put(name, parsed.value);
-    this.#seen.add(name);
+    this.put(name, parsed.value);
+    this.seen.add(name);
     return success(undefined);
   }
 
@@ -213,7 +209,7 @@ export class Configuration {
    * lines CONFIG REWRITE has written take effect.
    */
   endInclude(): void {
-    this.#seen.clear();
+    this.seen.clear();
   }
 
   /**
@@ -223,18 +219,18 @@ export class Configuration {
   finishLoading(): ConfigError | undefined {
     const logFile = this.get("logfile");
     if (logFile !== "") {
-      const reason = this.#environment.logFileFault(logFile);
+      const reason = this.environment.logFileFault(logFile);
       if (reason !== undefined) return { code: "log-file", reason };
     }
     if (this.get("cluster-enabled") && this.get("replicaof") !== undefined) {
       return { code: "replica-in-cluster" };
     }
-    this.#put("hz", directiveOf("hz").normalize(this.stored("hz")));
+    this.put("hz", directiveOf("hz").normalize(this.stored("hz")));
     return undefined;
   }
 
   /** Finds all names and checks whether the client may set them, before any value is parsed. */
-  #findSettable(
+  private findSettable(
     words: readonly string[],
     options: SetOptions,
   ): Outcome<readonly { entry: DirectiveEntry; value: string }[], SetFailure> {
@@ -245,7 +241,7 @@ export class Configuration {
       if (entry === undefined) return failure({ code: "unknown-option", name: given });
       const { flags } = entry.directive;
       if (flags.immutable === true) return refusal(given, "immutable");
-      if (flags.protected === true && !this.#allowsProtected(options)) {
+      if (flags.protected === true && !this.allowsProtected(options)) {
         return refusal(given, "protected");
       }
       if (flags.denyLoading === true && options.loading === true) {
@@ -258,23 +254,23 @@ export class Configuration {
     return success(pairs);
   }
 
-  #allowsProtected(options: SetOptions): boolean {
+  private allowsProtected(options: SetOptions): boolean {
     const allowed = this.get("enable-protected-configs");
     return allowed === "yes" || (allowed === "local" && options.local === true);
   }
 
-  #notifyListeners(
+  private notifyListeners(
     changed: readonly DirectiveName[],
     before: ReadonlyMap<DirectiveName, unknown>,
   ): SetFailure | undefined {
     const notified: Subscription[] = [];
-    for (const subscription of this.#subscriptions) {
+    for (const subscription of this.subscriptions) {
       const theirs = changed.filter((name) => subscription.names.has(name));
       if (theirs.length === 0) continue;
       notified.push(subscription);
       const reason = subscription.listener(theirs);
       if (reason === undefined) continue;
-      this.#restore(before);
+      this.restore(before);
       for (const { names, listener } of notified)
         listener(changed.filter((name) => names.has(name)));
       return { code: "failed", name: theirs[0]!, error: { code: "refused", reason } };
@@ -282,25 +278,25 @@ export class Configuration {
     return undefined;
   }
 
-  #restore(before: ReadonlyMap<DirectiveName, unknown>): void {
+  private restore(before: ReadonlyMap<DirectiveName, unknown>): void {
     for (const [name, value] of before) {
-      this.#put(name, value);
-      if (name === "dir") this.#environment.changeDirectory(this.get("dir"));
+      this.put(name, value);
+      if (name === "dir") this.environment.changeDirectory(this.get("dir"));
     }
   }
 
-  #context(name: DirectiveName, loading: boolean): ParseContext<unknown> {
+  private context(name: DirectiveName, loading: boolean): ParseContext<unknown> {
     return {
-      previous: this.#stored.get(name),
+      previous: this.values.get(name),
       loading,
-      seen: this.#seen.has(name),
-      environment: this.#environment,
+      seen: this.seen.has(name),
+      environment: this.environment,
     };
   }
 
-  #put(name: DirectiveName, value: unknown): void {
-    this.#stored.set(name, value);
-    this.#read.set(name, directiveOf(name).read(value));
+  private put(name: DirectiveName, value: unknown): void {
+    this.values.set(name, value);
+    this.read.set(name, directiveOf(name).read(value));
   }
 }
 

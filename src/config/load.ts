@@ -90,21 +90,18 @@ function readFiles(
 const missingFile = "No such file or directory";
 
 class Loader {
-  readonly #configuration: Configuration;
-  readonly #mode: LoadMode;
-  readonly #mainPath: string | undefined;
   /** The number of `include` lines that lead to the current line. */
-  #depth = 0;
-  readonly #userNames = new Set<string>();
-  readonly #includedUserNames = new Set<string>();
+  private depth = 0;
+  private readonly userNames = new Set<string>();
+  private readonly includedUserNames = new Set<string>();
   /** Whether a command of this name exists, for the names that `rename-command` has changed. */
-  readonly #renamed = new Map<string, boolean>();
+  private readonly renamed = new Map<string, boolean>();
 
-  constructor(configuration: Configuration, mode: LoadMode, mainPath: string | undefined) {
-    this.#configuration = configuration;
-    this.#mode = mode;
-    this.#mainPath = mainPath;
-  }
+  constructor(
+    private readonly configuration: Configuration,
+    private readonly mode: LoadMode,
+    private readonly mainPath: string | undefined,
+  ) {}
 
   run(sources: readonly Source[]): LoadFailure | undefined {
     for (const source of sources) {
@@ -113,31 +110,31 @@ class Loader {
         const line = trimLine(trimEnd(rawLine, "\0 \t\r"));
         if (line === "" || (line.startsWith("#") && !line.includes("\0"))) continue;
         const place = { origin: source.origin, file: source.name, lineNumber: index + 1, line };
-        const failed = this.#line(place);
+        const failed = this.line(place);
         if (failed !== undefined)
-          return isLoadFailure(failed) ? failed : this.#refuse(place, failed);
+          return isLoadFailure(failed) ? failed : this.refuse(place, failed);
         const slip = slipAt(place);
-        if (slip !== undefined) this.#warn(place, slip);
+        if (slip !== undefined) this.warn(place, slip);
       }
     }
-    const error = this.#configuration.finishLoading();
+    const error = this.configuration.finishLoading();
     return error === undefined ? undefined : { code: "whole", error };
   }
 
-  #refuse(place: Place, error: ConfigError): LoadFailure {
+  private refuse(place: Place, error: ConfigError): LoadFailure {
     const { origin, file, lineNumber } = place;
     const line = untilZero(place.line);
     const advice = lineAdvice(place, error);
-    if (origin === "file" && file !== this.#mainPath) advice.push(`The line is in ${file}.`);
+    if (origin === "file" && file !== this.mainPath) advice.push(`The line is in ${file}.`);
     const shown = { redacted: redacted(line), error: redactedError(line, error) };
     return { code: "line", origin, lineNumber, line, ...shown, advice };
   }
 
-  #warn(place: Place, text: string): undefined {
-    this.#configuration.loadWarnings.push(`WARNING: ${placeText(place)} ${text}`);
+  private warn(place: Place, text: string): undefined {
+    this.configuration.loadWarnings.push(`WARNING: ${placeText(place)} ${text}`);
   }
 
-  #line(place: Place): ConfigError | LoadFailure | undefined {
+  private line(place: Place): ConfigError | LoadFailure | undefined {
     // Redis ignores the rest of such a line and joins it with the next one, which may be the one with the password.
     if (place.line.includes("\0")) return { code: "zero-byte" };
     const words = splitArguments(place.line);
@@ -147,26 +144,26 @@ class Loader {
     const values = words.slice(1);
     const entry = findDirective(name);
     if (entry !== undefined) {
-      const loaded = this.#configuration.load(entry, values);
+      const loaded = this.configuration.load(entry, values);
       return loaded.ok ? undefined : loaded.error;
     }
     if (removedDirectives.has(name) && values.length === 1) {
-      return this.#warn(place, `has no effect: '${name}' is obsolete.`);
+      return this.warn(place, `has no effect: '${name}' is obsolete.`);
     }
-    return this.#fileOnly(name, values, place);
+    return this.fileOnly(name, values, place);
   }
 
-  #fileOnly(
+  private fileOnly(
     name: string,
     values: readonly string[],
     place: Place,
   ): ConfigError | LoadFailure | undefined {
-    const { fileOnly } = this.#configuration;
-    if (name === "include" && values.length === 1) return this.#include(values[0]!, place);
+    const { fileOnly } = this.configuration;
+    if (name === "include" && values.length === 1) return this.include(values[0]!, place);
     if (name === "rename-command" && values.length === 2) {
-      return this.#rename(values[0]!, values[1]!);
+      return this.rename(values[0]!, values[1]!);
     }
-    if (name === "user" && values.length >= 1) return this.#user(values);
+    if (name === "user" && values.length >= 1) return this.user(values);
     if (name === "loadmodule" && values.length >= 1) {
       fileOnly.modules.push(values);
       return undefined;
@@ -175,7 +172,7 @@ class Loader {
       if (values.length === 0) return { code: "module-setting" };
       // `replicaof=127.0.0.1` has a dot, too.
       if (!/^[a-z_][\w-]*(?:\.[a-z_][\w-]*)+$/.test(name)) return { code: "bad-directive" };
-      return this.#warn(
+      return this.warn(
         place,
         `has no effect: '${name}' is a setting of a module, and none is loaded.`,
       );
@@ -183,17 +180,17 @@ class Loader {
     if (name === "sentinel") {
       // Without arguments, the line only selects the mode, which happens before any line is read.
       if (values.length === 0) return undefined;
-      if (this.#mode.sentinel !== true) return { code: "sentinel-mode" };
+      if (this.mode.sentinel !== true) return { code: "sentinel-mode" };
       fileOnly.sentinel.push({ words: values, lineNumber: place.lineNumber, line: place.line });
       return undefined;
     }
     return { code: "bad-directive" };
   }
 
-  #user(values: readonly string[]): ConfigError | undefined {
-    const { fileOnly, environment } = this.#configuration;
+  private user(values: readonly string[]): ConfigError | undefined {
+    const { fileOnly, environment } = this.configuration;
     const name = values[0]!;
-    const names = this.#depth === 0 ? this.#userNames : this.#includedUserNames;
+    const names = this.depth === 0 ? this.userNames : this.includedUserNames;
     if (names.has(name)) {
       const reason = "Duplicate user found. A user can only be defined once in config files";
       return { code: "user-declaration", argument: name, reason };
@@ -201,34 +198,33 @@ class Loader {
     const fault = environment.userFault(["user", ...values]);
     if (fault !== undefined) return { code: "user-declaration", ...fault };
     names.add(name);
-    (this.#depth === 0 ? fileOnly.users : fileOnly.includedUsers).push(values);
+    (this.depth === 0 ? fileOnly.users : fileOnly.includedUsers).push(values);
     return undefined;
   }
 
-  #include(path: string, place: Place): ConfigError | LoadFailure | undefined {
-    if (this.#depth >= includeDepthMax) return { code: "include-depth" };
-    const sources = readFiles(this.#configuration, path, false);
+  private include(path: string, place: Place): ConfigError | LoadFailure | undefined {
+    if (this.depth >= includeDepthMax) return { code: "include-depth" };
+    const sources = readFiles(this.configuration, path, false);
     if (!Array.isArray(sources)) {
       const advice = [...(sources.advice ?? []), `It is included by ${placeText(place)}.`];
       return { ...sources, advice };
     }
-    if (sources.length === 0) this.#warn(place, `has no effect: no file matches '${path}'.`);
-    this.#depth++;
+    if (sources.length === 0) this.warn(place, `has no effect: no file matches '${path}'.`);
+    this.depth++;
     const failed = this.run(sources);
-    this.#depth--;
-    this.#configuration.endInclude();
+    this.depth--;
+    this.configuration.endInclude();
     return failed;
   }
 
-  #rename(source: string, target: string): ConfigError | undefined {
-    const { fileOnly, environment } = this.#configuration;
-    const exists = (name: string): boolean =>
-      this.#renamed.get(name) ?? environment.isCommand(name);
+  private rename(source: string, target: string): ConfigError | undefined {
+    const { fileOnly, environment } = this.configuration;
+    const exists = (name: string): boolean => this.renamed.get(name) ?? environment.isCommand(name);
     const [from, to] = [source.toLowerCase(), target.toLowerCase()];
     if (!exists(from)) return { code: "rename-unknown" };
     // The old name is free now, so a command may be renamed to itself.
     if (to !== "" && to !== from && exists(to)) return { code: "rename-taken" };
-    this.#renamed.set(from, false).set(to, true);
+    this.renamed.set(from, false).set(to, true);
     fileOnly.renames.push({ source, target });
     return undefined;
   }

@@ -54,63 +54,61 @@ export function rewriteConfiguration(
 }
 
 class RewrittenFile {
-  readonly #lines: string[] = [];
+  private readonly lines: string[] = [];
   /** The line numbers of each directive in the old file that have not been reused yet, the last one first. */
-  readonly #places = new Map<string, number[]>();
-  readonly #claimed = new Set<string>();
-  #isSigned = false;
+  private readonly places = new Map<string, number[]>();
+  private readonly claimed = new Set<string>();
+  private isSigned = false;
 
   constructor(oldText: string) {
     if (oldText === "") return;
-    for (const rawLine of cleanText(oldText).split("\n")) this.#take(trimLine(untilZero(rawLine)));
-    for (const places of this.#places.values()) places.reverse();
+    for (const rawLine of cleanText(oldText).split("\n")) this.take(trimLine(untilZero(rawLine)));
+    for (const places of this.places.values()) places.reverse();
   }
 
-  #take(line: string): void {
+  private take(line: string): void {
     if (line === "" || line.startsWith("#")) {
-      if (line === signature) this.#isSigned = true;
-      this.#lines.push(line);
+      if (line === signature) this.isSigned = true;
+      this.lines.push(line);
       return;
     }
     const name = splitArguments(line)?.[0]?.toLowerCase();
     const entry = name === undefined ? undefined : findDirective(name);
     if (name === undefined || (entry === undefined && !fileOnlyNames.has(name))) {
-      this.#lines.push(`# ??? ${line}`);
+      this.lines.push(`# ??? ${line}`);
       return;
     }
     const option = entry?.name ?? name;
-    const places = this.#places.get(option) ?? [];
-    places.push(this.#lines.length);
-    this.#places.set(option, places);
-    this.#lines.push(line);
+    const places = this.places.get(option) ?? [];
+    places.push(this.lines.length);
+    this.places.set(option, places);
+    this.lines.push(line);
   }
 
   /** Marks a directive whose remaining old lines must be removed. */
   claim(name: string): void {
-    this.#claimed.add(name);
+    this.claimed.add(name);
   }
 
   write(name: string, line: string, forced: boolean): void {
-    const place = this.#places.get(name)?.pop();
+    const place = this.places.get(name)?.pop();
     if (place !== undefined) {
-      this.#lines[place] = line;
+      this.lines[place] = line;
       return;
     }
     if (!forced) return;
-    if (!this.#isSigned) {
-      this.#lines.push(signature);
-      this.#isSigned = true;
+    if (!this.isSigned) {
+      this.lines.push(signature);
+      this.isSigned = true;
     }
-    this.#lines.push(line);
+    this.lines.push(line);
   }
 
   finish(): string {
-    for (const [name, places] of this.#places) {
-      if (this.#claimed.has(name)) for (const place of places) this.#lines[place] = "";
+    for (const [name, places] of this.places) {
+      if (this.claimed.has(name)) for (const place of places) this.lines[place] = "";
     }
-    const kept = this.#lines.filter(
-      (line, i) => line !== "" || i === 0 || this.#lines[i - 1] !== "",
-    );
+    const kept = this.lines.filter((line, i) => line !== "" || i === 0 || this.lines[i - 1] !== "");
     return kept.map((line) => `${line}\n`).join("");
   }
 }

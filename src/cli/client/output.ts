@@ -16,7 +16,7 @@ const CODE_AFTER_SIGPIPE = 141;
 
 export class Output {
   readonly isTerminal: boolean;
-  #pending = "";
+  private pending = "";
 
   /** `file` is 1 for standard output, or 2 for standard error. */
   constructor(private readonly file: 1 | 2 = 1) {
@@ -41,8 +41,8 @@ export class Output {
 
   /** For our own colours and cursor movements, and for --raw. */
   printVerbatim(text: string): void {
-    this.#pending += text;
-    if (this.#pending.length >= FLUSH_AT) this.flush();
+    this.pending += text;
+    if (this.pending.length >= FLUSH_AT) this.flush();
   }
 
   printError(text: string): void {
@@ -51,8 +51,8 @@ export class Output {
   }
 
   flush(): void {
-    const text = this.#pending;
-    this.#pending = "";
+    const text = this.pending;
+    this.pending = "";
     try {
       writeAll(this.file, latin1(text));
     } catch (error) {

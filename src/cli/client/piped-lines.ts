@@ -6,40 +6,41 @@ import { readSome } from "./input.ts";
 import { asPlainText, type ByteSource } from "./text-input.ts";
 
 export class PipedLines {
-  readonly #warn: ((text: string) => void) | undefined;
-  readonly #read: ByteSource;
-  readonly #reported = new Set<string>();
-  #text = "";
-  #isAtEnd = false;
-  #lineNumber = 0;
+  private readonly read: ByteSource;
+  private readonly reported = new Set<string>();
+  private text = "";
+  private isAtEnd = false;
+  private lineNumber = 0;
 
   /** `warn` is called for the first line with each kind of typing slip. The line is returned as it is. */
-  constructor(warn?: (text: string) => void, read: ByteSource = readSome) {
-    this.#warn = warn;
-    this.#read = asPlainText(read);
+  constructor(
+    private readonly warn?: (text: string) => void,
+    read: ByteSource = readSome,
+  ) {
+    this.read = asPlainText(read);
   }
 
   async next(): Promise<string | undefined> {
     let searchFrom = 0;
     for (;;) {
-      const end = this.#text.indexOf("\n", searchFrom);
-      if (end >= 0) return this.#take(end);
-      if (this.#isAtEnd) return this.#text === "" ? undefined : this.#take(this.#text.length);
-      searchFrom = this.#text.length;
-      const bytes = await this.#read();
-      if (bytes === undefined) this.#isAtEnd = true;
-      else this.#text += latin1Text(bytes);
+      const end = this.text.indexOf("\n", searchFrom);
+      if (end >= 0) return this.take(end);
+      if (this.isAtEnd) return this.text === "" ? undefined : this.take(this.text.length);
+      searchFrom = this.text.length;
+      const bytes = await this.read();
+      if (bytes === undefined) this.isAtEnd = true;
+      else this.text += latin1Text(bytes);
     }
   }
 
-  #take(end: number): string {
-    const line = withoutMark(this.#text.slice(0, end));
-    this.#text = this.#text.slice(end + 1);
-    this.#lineNumber++;
+  private take(end: number): string {
+    const line = withoutMark(this.text.slice(0, end));
+    this.text = this.text.slice(end + 1);
+    this.lineNumber++;
     const slip = commandSlip(line);
-    if (slip !== undefined && !this.#reported.has(slip)) {
-      this.#reported.add(slip);
-      this.#warn?.(`Warning: line ${this.#lineNumber} of the input ${slip}\n`);
+    if (slip !== undefined && !this.reported.has(slip)) {
+      this.reported.add(slip);
+      this.warn?.(`Warning: line ${this.lineNumber} of the input ${slip}\n`);
     }
     return line;
   }

@@ -24,17 +24,17 @@ export class Session {
   isInteractive = false;
   connection: ServerConnection | undefined;
   /** The database of the connection, and the one to select after connecting. */
-  #database = 0;
-  #wantedDatabase: number;
-  #databaseBeforeMulti = 0;
-  #isInMulti = false;
-  #wantsResp3: Options["resp3"];
-  #stream: Stream;
-  #wasInterrupted = false;
+  private database = 0;
+  private wantedDatabase: number;
+  private databaseBeforeMulti = 0;
+  private isInMulti = false;
+  private wantsResp3: Options["resp3"];
+  private stream: Stream;
+  private wasInterrupted = false;
   /** Set by a redirection: where to send the command again, and whether ASKING must precede it. */
-  #redirect: "moved" | "ask" | undefined;
-  #redirectsLeft = REDIRECTS_MAX;
-  #beforeRedirect: [host: string, port: number] = ["", 0];
+  private redirect: "moved" | "ask" | undefined;
+  private redirectsLeft = REDIRECTS_MAX;
+  private beforeRedirect: [host: string, port: number] = ["", 0];
 
   constructor(
     readonly options: Options,
@@ -42,8 +42,8 @@ export class Session {
   ) {
     this.host = options.host;
     this.port = options.port;
-    this.#wantedDatabase = options.database;
-    this.#wantsResp3 = options.resp2 ? false : options.resp3;
+    this.wantedDatabase = options.database;
+    this.wantsResp3 = options.resp2 ? false : options.resp3;
   }
 
   get prompt(): string {
@@ -51,8 +51,8 @@ export class Session {
     const host = this.host.includes(":") ? `[${this.host}]` : this.host;
     const { socketPath } = this.options;
     const address = socketPath === undefined ? `${host}:${this.port}` : `redis ${socketPath}`;
-    const database = this.#database === 0 ? "" : `[${this.#database}]`;
-    return `${address}${database}${this.#isInMulti ? "(TX)" : ""}> `;
+    const database = this.database === 0 ? "" : `[${this.database}]`;
+    return `${address}${database}${this.isInMulti ? "(TX)" : ""}> `;
   }
 
   /** Connects, with AUTH, SELECT, a name and HELLO as the options ask. Returns false if something failed. */
@@ -60,9 +60,9 @@ export class Session {
     this.disconnect();
     const { options } = this;
     try {
-      this.connection = await ServerConnection.open(this.#target());
+      this.connection = await ServerConnection.open(this.target());
     } catch (error) {
-      const where = this.#socketPath ?? `${this.host}:${this.port}`;
+      const where = this.socketPath ?? `${this.host}:${this.port}`;
       const reason = error instanceof Error ? error.message : String(error);
       if (!isQuiet) {
         this.output.printError(`Could not connect to Redis at ${where}: ${reason}\n`);
@@ -72,79 +72,79 @@ export class Session {
     const { user, password } = options;
     if (password !== undefined) {
       const login = user === undefined ? [password] : [user, password];
-      if (!(await this.#prepare("AUTH", ["AUTH", ...login]))) return false;
+      if (!(await this.prepare("AUTH", ["AUTH", ...login]))) return false;
     }
-    if (!(await this.#select())) return false;
+    if (!(await this.select())) return false;
     if (options.clientName !== undefined) {
       const naming = ["CLIENT", "SETNAME", options.clientName];
-      if (!(await this.#prepare("CLIENT SETNAME", naming))) return false;
+      if (!(await this.prepare("CLIENT SETNAME", naming))) return false;
     }
-    if (!this.#wantsResp3) return true;
-    return (await this.#prepare("HELLO 3", ["HELLO", "3"])) || this.#wantsResp3 === "preferred";
+    if (!this.wantsResp3) return true;
+    return (await this.prepare("HELLO 3", ["HELLO", "3"])) || this.wantsResp3 === "preferred";
   }
 
   disconnect(): void {
     this.connection?.close();
     this.connection = undefined;
-    this.#database = 0;
-    this.#isInMulti = false;
+    this.database = 0;
+    this.isInMulti = false;
   }
 
   /** Sends a command `repeat` times (forever if that is negative) and prints the replies. */
   async run(args: readonly string[], repeat: number): Promise<boolean> {
-    this.#redirectsLeft = REDIRECTS_MAX;
+    this.redirectsLeft = REDIRECTS_MAX;
     for (;;) {
       // A lost connection is reported first: its transaction is lost, too.
-      if (this.#redirect !== undefined || this.connection === undefined) {
-        const isAsking = this.#redirect === "ask";
-        const isRedirected = this.#redirect !== undefined;
+      if (this.redirect !== undefined || this.connection === undefined) {
+        const isAsking = this.redirect === "ask";
+        const isRedirected = this.redirect !== undefined;
         const hasConnected = await this.connect();
-        if (!hasConnected && isRedirected) this.#goBack();
-        this.#redirect = undefined;
+        if (!hasConnected && isRedirected) this.goBack();
+        this.redirect = undefined;
         if (!hasConnected) return false;
-        if (isAsking && !(await this.#prepare("ASKING", ["ASKING"]))) return false;
+        if (isAsking && !(await this.prepare("ASKING", ["ASKING"]))) return false;
       }
-      if (!(await this.#sendRepeatedly(args, repeat))) {
-        this.#reportFailure();
+      if (!(await this.sendRepeatedly(args, repeat))) {
+        this.reportFailure();
         this.disconnect();
         return false;
       }
-      if (this.#redirect === undefined) return true;
+      if (this.redirect === undefined) return true;
     }
   }
 
   /** A node that cannot be reached is left, so that the next command has a chance. */
-  #goBack(): void {
+  private goBack(): void {
     this.output.printError(
       "The cluster has named this address. If it is wrong for this machine, 'atoll cluster check' says more.\n",
     );
-    [this.host, this.port] = this.#beforeRedirect;
+    [this.host, this.port] = this.beforeRedirect;
   }
 
   /** For Ctrl-C: ends a stream of messages. Returns false if there is none. */
   interrupt(): boolean {
-    if (this.#stream === undefined) return false;
-    this.#wasInterrupted = true;
+    if (this.stream === undefined) return false;
+    this.wasInterrupted = true;
     this.connection?.close();
     return true;
   }
 
   /** A redirection names a host and port instead. */
-  get #socketPath(): string | undefined {
-    return this.#redirect === undefined ? this.options.socketPath : undefined;
+  private get socketPath(): string | undefined {
+    return this.redirect === undefined ? this.options.socketPath : undefined;
   }
 
-  #target(): Target {
+  private target(): Target {
     const { tls, family } = this.options;
     const target = { host: this.host, port: this.port, tls, family };
     // Without a limit, the system tries an address that leads nowhere for two minutes.
-    const ownLimitMs = this.#redirect === undefined ? 0 : REDIRECTED_WITHIN_MS;
+    const ownLimitMs = this.redirect === undefined ? 0 : REDIRECTED_WITHIN_MS;
     const timeoutMs = this.options.timeoutMs || ownLimitMs;
-    return { ...target, timeoutMs, socketPath: this.#socketPath };
+    return { ...target, timeoutMs, socketPath: this.socketPath };
   }
 
   /** Sends a command that prepares the connection. Prints only failures. */
-  async #prepare(name: string, args: readonly string[]): Promise<boolean> {
+  private async prepare(name: string, args: readonly string[]): Promise<boolean> {
     try {
       const reply = await this.connection!.call(...args);
       if (reply.type !== "error") return true;
@@ -155,64 +155,64 @@ export class Session {
     return false;
   }
 
-  async #select(): Promise<boolean> {
-    if (this.#wantedDatabase === this.#database) return true;
-    const number = String(this.#wantedDatabase);
-    if (!(await this.#prepare(`SELECT ${number}`, ["SELECT", number]))) return false;
-    this.#database = this.#wantedDatabase;
+  private async select(): Promise<boolean> {
+    if (this.wantedDatabase === this.database) return true;
+    const number = String(this.wantedDatabase);
+    if (!(await this.prepare(`SELECT ${number}`, ["SELECT", number]))) return false;
+    this.database = this.wantedDatabase;
     return true;
   }
 
-  async #sendRepeatedly(args: readonly string[], repeat: number): Promise<boolean> {
+  private async sendRepeatedly(args: readonly string[], repeat: number): Promise<boolean> {
     const name = args[0]?.toLowerCase() ?? "";
     for (let count = 0; repeat < 0 || count < repeat; count++) {
       this.connection?.send(args);
       const stream = streamOf(name);
       if (stream !== undefined) {
-        await this.#printStream(stream);
-        if (stream === "monitor" || this.#redirect !== undefined) return true;
+        await this.printStream(stream);
+        if (stream === "monitor" || this.redirect !== undefined) return true;
         continue;
       }
-      const reply = await this.#readReply(name);
+      const reply = await this.readReply(name);
       if (reply === undefined) {
         if (name !== "shutdown") return false;
         this.disconnect();
         return true;
       }
-      this.#print(reply, args);
-      await this.#follow(name, args, reply);
-      if (this.#redirect !== undefined) return true;
+      this.print(reply, args);
+      await this.follow(name, args, reply);
+      if (this.redirect !== undefined) return true;
       if (this.options.intervalMs > 0) await Bun.sleep(this.options.intervalMs);
     }
     return true;
   }
 
   /** Returns undefined if the connection is lost and the program continues. */
-  async #readReply(name: string): Promise<Reply | undefined> {
+  private async readReply(name: string): Promise<Reply | undefined> {
     try {
       for (;;) {
         const reply = await this.connection!.reply();
-        if (reply.type !== "push" || this.#stream !== undefined) return reply;
+        if (reply.type !== "push" || this.stream !== undefined) return reply;
         const { showPushes, format } = this.options;
-        if (showPushes) this.output.printReply(this.#formatPush(reply), format);
+        if (showPushes) this.output.printReply(this.formatPush(reply), format);
       }
     } catch {
       if (this.isInteractive || name === "shutdown") return undefined;
-      this.#reportFailure();
+      this.reportFailure();
       throw new Exit(1);
     }
   }
 
-  #reportFailure(): void {
+  private reportFailure(): void {
     const failure = this.connection?.failure;
     if (failure !== undefined) this.output.printError(`Error: ${failure}\n`);
   }
 
-  #print(reply: Reply, args: readonly string[]): void {
+  private print(reply: Reply, args: readonly string[]): void {
     const { options, output } = this;
     if (reply.type === "error") {
-      const canFollow = options.followRedirects && this.#redirectsLeft > 0;
-      if (canFollow && this.#readRedirect(reply.text)) return;
+      const canFollow = options.followRedirects && this.redirectsLeft > 0;
+      if (canFollow && this.readRedirect(reply.text)) return;
       if (options.failOnError && !this.isInteractive) {
         output.printError(`${reply.text}\n`);
         throw new Exit(1);
@@ -227,81 +227,81 @@ export class Session {
   }
 
   /** Reads `MOVED 3999 127.0.0.1:6381`. Returns false for other errors. */
-  #readRedirect(error: string): boolean {
+  private readRedirect(error: string): boolean {
     const match = /^(MOVED|ASK) (\d+) (.*):(\d+)$/.exec(error);
     if (match === null) return false;
     const [, kind, slot, host = "", port] = match;
-    this.#beforeRedirect = [this.host, this.port];
+    this.beforeRedirect = [this.host, this.port];
     // A node that does not know its own address leaves the host out.
     if (host !== "") this.host = host;
     this.port = Number(port);
     if (this.isInteractive) {
       this.output.print(`-> Redirected to slot [${slot}] located at ${this.host}:${this.port}\n`);
     }
-    this.#redirect = kind === "ASK" ? "ask" : "moved";
-    this.#redirectsLeft--;
+    this.redirect = kind === "ASK" ? "ask" : "moved";
+    this.redirectsLeft--;
     return true;
   }
 
   /** Updates what the session knows about the connection after some commands. */
-  async #follow(name: string, args: readonly string[], reply: Reply): Promise<void> {
+  private async follow(name: string, args: readonly string[], reply: Reply): Promise<void> {
     const isError = reply.type === "error";
     if (name === "auth" && (args.length === 2 || args.length === 3)) {
-      await this.#select();
+      await this.select();
     } else if (name === "select" && args.length === 2 && !isError) {
-      this.#setDatabase(integerOf(args[1]!));
+      this.setDatabase(integerOf(args[1]!));
     } else if (args.length !== 1) {
       return;
     } else if (name === "multi" && !isError) {
-      this.#isInMulti = true;
-      this.#databaseBeforeMulti = this.#database;
-    } else if (name === "exec" && this.#isInMulti) {
-      this.#isInMulti = false;
-      if (isError || reply.type === "nil") this.#setDatabase(this.#databaseBeforeMulti);
+      this.isInMulti = true;
+      this.databaseBeforeMulti = this.database;
+    } else if (name === "exec" && this.isInMulti) {
+      this.isInMulti = false;
+      if (isError || reply.type === "nil") this.setDatabase(this.databaseBeforeMulti);
     } else if (name === "discard" && !isError) {
-      this.#isInMulti = false;
-      this.#setDatabase(this.#databaseBeforeMulti);
+      this.isInMulti = false;
+      this.setDatabase(this.databaseBeforeMulti);
     } else if (name === "reset" && !isError) {
-      this.#isInMulti = false;
-      this.#setDatabase(0);
-      this.#wantsResp3 = false;
+      this.isInMulti = false;
+      this.setDatabase(0);
+      this.wantsResp3 = false;
     }
   }
 
-  #setDatabase(database: number): void {
-    this.#database = database;
-    this.#wantedDatabase = database;
+  private setDatabase(database: number): void {
+    this.database = database;
+    this.wantedDatabase = database;
   }
 
   /** Prints messages until there is an error reply, an interruption, or the end of the connection. */
-  async #printStream(stream: "monitor" | "pubsub"): Promise<void> {
+  private async printStream(stream: "monitor" | "pubsub"): Promise<void> {
     const { options, output } = this;
     if (stream === "pubsub" && options.format !== "raw") {
       output.print("Reading messages... (press Ctrl-C to quit)\n");
       output.flush();
     }
-    this.#stream = stream;
+    this.stream = stream;
     try {
       for (;;) {
         const reply = await this.connection!.reply().catch(() => undefined);
-        if (this.#wasInterrupted) {
+        if (this.wasInterrupted) {
           await this.connect();
           return;
         }
         if (reply === undefined) {
-          this.#reportFailure();
+          this.reportFailure();
           throw new Exit(1);
         }
-        this.#print(reply, [stream]);
+        this.print(reply, [stream]);
         if (reply.type === "error") return;
       }
     } finally {
-      this.#stream = undefined;
-      this.#wasInterrupted = false;
+      this.stream = undefined;
+      this.wasInterrupted = false;
     }
   }
 
-  #formatPush(reply: Reply): string {
+  private formatPush(reply: Reply): string {
     const { format, delimiters } = this.options;
     const [kind, keys] = reply.items;
     const isInvalidation = kind?.text.startsWith("invalidate") && keys?.type === "array";

@@ -38,8 +38,8 @@ export class ClusterManager {
   isFixing = false;
   /** On a terminal, during long work. */
   progress: ProgressBar | undefined;
-  readonly #knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
-  #answers: PipedLines | undefined;
+  private readonly knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
+  private answers: PipedLines | undefined;
 
   constructor(
     readonly options: Options,
@@ -70,7 +70,7 @@ export class ClusterManager {
     this.messages.push({ level, text });
     const { output } = this;
     // redis-cli also sends colours into files and pipes.
-    const hasColours = this.#knowsColours && (output.isTerminal || !this.options.isOwnCommand);
+    const hasColours = this.knowsColours && (output.isTerminal || !this.options.isOwnCommand);
     if (hasColours) output.printVerbatim(`\x1b[${colours[level]}${output.shown(text)}\x1b[0m`);
     else output.print(text);
     output.flush();
@@ -92,8 +92,8 @@ export class ClusterManager {
   async ask(question: string): Promise<string | undefined> {
     this.output.print(question);
     this.output.flush();
-    this.#answers ??= new PipedLines();
-    return (await this.#answers.next())?.trim();
+    this.answers ??= new PipedLines();
+    return (await this.answers.next())?.trim();
   }
 
   /** Asks for a "yes". With `isAlwaysAsked`, --cluster-yes is no answer. */
@@ -104,11 +104,11 @@ export class ClusterManager {
 
   async connect(node: ManagedNode): Promise<boolean> {
     const failure = await this.open(node);
-    if (failure !== undefined) this.#reportFailure(node, failure);
+    if (failure !== undefined) this.reportFailure(node, failure);
     return failure === undefined;
   }
 
-  #reportFailure(node: ManagedNode, failure: string): void {
+  private reportFailure(node: ManagedNode, failure: string): void {
     if (node.connection !== undefined) this.printReplyError(node, failure);
     else this.printError(`Could not connect to Redis at ${node.address}: ${failure}\n`);
   }
@@ -134,11 +134,11 @@ export class ClusterManager {
   /** Returns the reply, also if it is an error, or undefined if the connection fails. */
   async tryCall(node: ManagedNode, ...args: string[]): Promise<Reply | undefined> {
     node.connection?.send(args);
-    return this.#nextReply(node);
+    return this.nextReply(node);
   }
 
   /** Reports a lost connection, once for each node. */
-  async #nextReply(node: ManagedNode): Promise<Reply | undefined> {
+  private async nextReply(node: ManagedNode): Promise<Reply | undefined> {
     return node.connection?.reply().catch(({ message }: Error) => {
       if (!this.lost.has(node)) {
         this.progress?.clear();
@@ -167,7 +167,7 @@ export class ClusterManager {
     node.connection?.sendBytes(latin1(commands.join("")));
     const replies: Reply[] = [];
     for (const _ of args) {
-      const reply = await this.#nextReply(node);
+      const reply = await this.nextReply(node);
       if (reply === undefined) return undefined;
       replies.push(reply);
     }
@@ -218,19 +218,19 @@ export class ClusterManager {
       others.map(({ node }) => (isKnown(node) ? this.open(node) : "")),
     );
     for (const [index, { line, node }] of others.entries()) {
-      if (await this.#loadOther(node, failures[index])) this.nodes.push(node);
+      if (await this.loadOther(node, failures[index])) this.nodes.push(node);
       else {
         node.update(line);
         this.unreachable.push(node);
       }
       if (line.flags.some((flag) => flag.startsWith("fail"))) this.failedIds.add(line.id);
     }
-    this.#countReplicas();
+    this.countReplicas();
   }
 
-  async #loadOther(node: ManagedNode, failure: string | undefined): Promise<boolean> {
+  private async loadOther(node: ManagedNode, failure: string | undefined): Promise<boolean> {
     if (failure !== undefined) {
-      if (failure !== "") this.#reportFailure(node, failure);
+      if (failure !== "") this.reportFailure(node, failure);
       return false;
     }
     if ((await this.updateNode(node)) !== undefined) return true;
@@ -238,7 +238,7 @@ export class ClusterManager {
     return false;
   }
 
-  #countReplicas(): void {
+  private countReplicas(): void {
     for (const { primaryId, address } of this.nodes) {
       if (primaryId === undefined) continue;
       const primary = this.nodeById(primaryId);

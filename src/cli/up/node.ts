@@ -43,7 +43,8 @@ export class NodeProcess {
   readonly startedAt = Date.now();
   /** Resolves when the process has ended for any reason. */
   readonly exited: Promise<NodeExit>;
-  #exit: NodeExit | undefined;
+  /** Undefined while the process runs. */
+  exit: NodeExit | undefined;
 
   private constructor(
     readonly place: NodePlace,
@@ -53,8 +54,8 @@ export class NodeProcess {
     this.exited = ended.then((how) => {
       rmSync(join(place.directory, PID), { force: true });
       const lastLine = how.startsWith("killed") ? "" : lineThatExplains(this.logFrom(0));
-      this.#exit = { how, lastLine };
-      return this.#exit;
+      this.exit = { how, lastLine };
+      return this.exit;
     });
   }
 
@@ -112,10 +113,6 @@ export class NodeProcess {
     return (await conditionOf(place)) === "silent" ? undefined : pid;
   }
 
-  get exit(): NodeExit | undefined {
-    return this.#exit;
-  }
-
   get name(): string {
     return `${this.place.host}:${this.place.port}`;
   }
@@ -146,7 +143,7 @@ export class NodeProcess {
 
   /** Asks the server to save its data and exit. Does not wait for it. */
   terminate(): void {
-    if (this.#exit !== undefined) return;
+    if (this.exit !== undefined) return;
     try {
       process.kill(this.pid, "SIGTERM");
     } catch {
@@ -160,7 +157,7 @@ export class NodeProcess {
    */
   async ready(withinMs: number): Promise<void> {
     let deadline = Date.now() + withinMs;
-    while (this.#exit === undefined) {
+    while (this.exit === undefined) {
       const condition = await this.condition();
       if (condition === "ready") return;
       if (condition === "loading") deadline = Date.now() + withinMs;
@@ -170,7 +167,7 @@ export class NodeProcess {
       }
       await Promise.race([Bun.sleep(READY_POLL_MS), this.exited]);
     }
-    throw new Error(`node ${this.name} stopped while starting ${this.exitText(this.#exit)}`);
+    throw new Error(`node ${this.name} stopped while starting ${this.exitText(this.exit)}`);
   }
 
   /** Returns how the node responds to PING. It is silent, for example, while it saves at its end. */

@@ -51,21 +51,18 @@ export function takeoverOf(
 }
 
 export class NodeRestarter {
-  readonly #modules: RestarterModules;
-  #stopped = false;
+  private stopped = false;
 
-  constructor(modules: RestarterModules) {
-    this.#modules = modules;
-  }
+  constructor(private readonly modules: RestarterModules) {}
 
   /** Starts to watch all nodes. */
   watch(): void {
-    for (const node of this.#modules.nodes.values()) void this.#restartOnExit(node);
+    for (const node of this.modules.nodes.values()) void this.restartOnExit(node);
   }
 
   /** Stops restarting nodes. */
   stop(): void {
-    this.#stopped = true;
+    this.stopped = true;
   }
 
   /**
@@ -75,19 +72,19 @@ export class NodeRestarter {
    */
   async waitForTakeover(place: NodePlace): Promise<void> {
     let deadline: number | undefined;
-    while (!this.#stopped) {
-      const view = await this.#view();
-      const isRunning = (port: number): boolean => port !== place.port && this.#isRunning(port);
+    while (!this.stopped) {
+      const view = await this.view();
+      const isRunning = (port: number): boolean => port !== place.port && this.isRunning(port);
       const succession = view && takeoverOf(view.nodes, place.port, isRunning);
       if (view === undefined || succession === undefined) return;
-      if (!succession.canElect) await this.#forceFailover(succession.replicas);
+      if (!succession.canElect) await this.forceFailover(succession.replicas);
       deadline ??= Date.now() + view.nodeTimeoutMs * TAKEOVER_TIMEOUTS_MAX;
       if (Date.now() > deadline) return;
       await Bun.sleep(POLL_MS);
     }
   }
 
-  async #restartOnExit(first: NodeProcess): Promise<void> {
+  private async restartOnExit(first: NodeProcess): Promise<void> {
     let node = first;
     let failures = 0;
     for (;;) {
@@ -95,42 +92,42 @@ export class NodeRestarter {
       if (Date.now() - node.startedAt >= STABLE_MS) failures = 0;
       let reason = `died ${node.exitText(exit)}`;
       for (;;) {
-        if (this.#stopped) return;
+        if (this.stopped) return;
         const delayMs = restartDelayMs(failures);
         failures += 1;
-        this.#modules.print(
+        this.modules.print(
           `Node ${node.name} ${reason}\n` +
             `It will be restarted in ${delayMs / 1000} s, or later if a replica has to take over first.\n`,
         );
         await Bun.sleep(delayMs);
         await this.waitForTakeover(node.place);
-        if (this.#stopped) return;
+        if (this.stopped) return;
         try {
-          node = this.#modules.start(node.place);
+          node = this.modules.start(node.place);
           break;
         } catch (error) {
           reason = `cannot be started: ${error instanceof Error ? error.message : error}`;
         }
       }
-      void this.#announce(node);
+      void this.announce(node);
     }
   }
 
-  async #announce(node: NodeProcess): Promise<void> {
+  private async announce(node: NodeProcess): Promise<void> {
     try {
       await node.ready(READY_WITHIN_MS);
-      if (!this.#stopped) this.#modules.print(`Node ${node.name} is running again.\n`);
+      if (!this.stopped) this.modules.print(`Node ${node.name} is running again.\n`);
     } catch {
       // If the process has ended, the loop that restarts it reports that.
     }
   }
 
   /** Makes the replica with the greatest replication offset a primary. */
-  async #forceFailover(replicas: readonly NodeLine[]): Promise<void> {
+  private async forceFailover(replicas: readonly NodeLine[]): Promise<void> {
     let best: RespClient | undefined;
     let most = 0;
     for (const { host, port } of replicas) {
-      const client = await this.#connect({ host, port });
+      const client = await this.connect({ host, port });
       const info = await client?.text("INFO", "replication").catch(() => "");
       const offset = Number(/^slave_repl_offset:(\d+)/m.exec(info ?? "")?.[1] ?? 0);
       if (offset > most) {
@@ -146,26 +143,26 @@ export class NodeRestarter {
     best?.close();
   }
 
-  async #connect(address: { host: string; port: number }): Promise<RespClient | undefined> {
+  private async connect(address: { host: string; port: number }): Promise<RespClient | undefined> {
     try {
-      const tls = this.#modules.nodes.get(address.port)?.place.tls;
-      return await RespClient.connect({ ...address, tls, password: this.#modules.password });
+      const tls = this.modules.nodes.get(address.port)?.place.tls;
+      return await RespClient.connect({ ...address, tls, password: this.modules.password });
     } catch {
       return undefined;
     }
   }
 
   /** Returns true for a node that is not on this machine: only the cluster can judge it. */
-  #isRunning(port: number): boolean {
-    const node = this.#modules.nodes.get(port);
+  private isRunning(port: number): boolean {
+    const node = this.modules.nodes.get(port);
     return node === undefined || node.exit === undefined;
   }
 
   /** Returns the cluster's state as the first node that responds sees it, or undefined when no node responds. */
-  async #view(): Promise<{ nodes: NodeLine[]; nodeTimeoutMs: number } | undefined> {
-    for (const { exit, place } of this.#modules.nodes.values()) {
+  private async view(): Promise<{ nodes: NodeLine[]; nodeTimeoutMs: number } | undefined> {
+    for (const { exit, place } of this.modules.nodes.values()) {
       if (exit !== undefined) continue;
-      const client = await this.#connect(place);
+      const client = await this.connect(place);
       if (client === undefined) continue;
       try {
         const nodes = parseClusterNodes(await client.text("CLUSTER", "NODES"));

@@ -48,105 +48,97 @@ export function messageOf(error: unknown): string {
 
 /** Manages the nodes from the start of the first one until all have ended or `atoll up` detaches. */
 export class UpSession {
-  readonly #options: UpOptions;
-  readonly #layout: Layout;
-  readonly #directory: string;
-  readonly #modules: UpModules;
-  readonly #line: StatusLine;
-  readonly #password: string | undefined;
+  private readonly line: StatusLine;
+  private readonly password: string | undefined;
   /** The process of each node, by port. */
-  readonly #nodes = new Map<number, NodeProcess>();
+  private readonly nodes = new Map<number, NodeProcess>();
   /** Processes of an earlier `atoll up` that were already running. */
-  readonly #found: ReadonlySet<NodeProcess>;
-  readonly #restarter: NodeRestarter;
-  readonly #stopped = Promise.withResolvers<"stop">();
-  #stop: NodeStop | undefined;
+  private readonly found: ReadonlySet<NodeProcess>;
+  private readonly restarter: NodeRestarter;
+  private readonly stopped = Promise.withResolvers<"stop">();
+  private stop: NodeStop | undefined;
 
   constructor(
-    options: UpOptions,
-    layout: Layout,
-    directory: string,
+    private readonly options: UpOptions,
+    private readonly layout: Layout,
+    private readonly directory: string,
     found: readonly NodeProcess[],
-    modules: UpModules,
+    private readonly modules: UpModules,
   ) {
-    this.#options = options;
-    this.#layout = layout;
-    this.#directory = directory;
-    this.#modules = modules;
-    this.#line = new StatusLine(modules.write, modules.columns);
-    this.#password = passwordOf(options.serverArguments);
-    for (const node of found) this.#nodes.set(node.place.port, node);
-    this.#found = new Set(found);
-    this.#restarter = new NodeRestarter({
-      nodes: this.#nodes,
-      start: (place) => this.#start(place),
-      print: (text) => this.#line.print(text),
-      password: this.#password,
+    this.line = new StatusLine(modules.write, modules.columns);
+    this.password = passwordOf(options.serverArguments);
+    for (const node of found) this.nodes.set(node.place.port, node);
+    this.found = new Set(found);
+    this.restarter = new NodeRestarter({
+      nodes: this.nodes,
+      start: (place) => this.start(place),
+      print: (text) => this.line.print(text),
+      password: this.password,
     });
   }
 
   async run(): Promise<number> {
     // Stopping again does not speed it up, because nodes need time to save. It prints which nodes are not finished.
-    this.#modules.onStop(() => {
-      this.#stopped.resolve("stop");
-      this.#stop?.printWaiting();
+    this.modules.onStop(() => {
+      this.stopped.resolve("stop");
+      this.stop?.printWaiting();
     });
     // If an unexpected error ends this process, the nodes are stopped too.
     let isLeaving = false;
-    this.#modules.onExit(() => {
-      if (!isLeaving) for (const node of this.#nodes.values()) node.terminate();
+    this.modules.onExit(() => {
+      if (!isLeaving) for (const node of this.nodes.values()) node.terminate();
     });
     try {
-      const outcome = await Promise.race([this.#bringUp(), this.#stopped.promise]);
+      const outcome = await Promise.race([this.bringUp(), this.stopped.promise]);
       if (outcome === "stop") {
-        await this.#stopNodes();
-        this.#line.print("Stopped before the cluster was running.\n");
+        await this.stopNodes();
+        this.line.print("Stopped before the cluster was running.\n");
         return 130;
       }
-      this.#printHowToConnect();
-      if (this.#options.detach) {
+      this.printHowToConnect();
+      if (this.options.detach) {
         isLeaving = true;
         return 0;
       }
-      await this.#watchStatus();
-      isLeaving = !(await this.#stopNodes());
+      await this.watchStatus();
+      isLeaving = !(await this.stopNodes());
       return isLeaving ? 1 : 0;
     } catch (error) {
       // Nodes that were already running are not stopped when another node fails to start.
-      await this.#stopNodes((node) => !this.#found.has(node));
+      await this.stopNodes((node) => !this.found.has(node));
       isLeaving = true;
-      this.#line.clear();
-      return fail(this.#modules, messageOf(error));
+      this.line.clear();
+      return fail(this.modules, messageOf(error));
     }
   }
 
-  #start(place: NodePlace): NodeProcess {
-    const { serverCommand } = this.#modules;
-    const { serverArguments } = this.#options;
-    const node = NodeProcess.start(place, serverCommand, serverArguments, this.#layout.nodes);
-    this.#nodes.set(place.port, node);
+  private start(place: NodePlace): NodeProcess {
+    const { serverCommand } = this.modules;
+    const { serverArguments } = this.options;
+    const node = NodeProcess.start(place, serverCommand, serverArguments, this.layout.nodes);
+    this.nodes.set(place.port, node);
     return node;
   }
 
-  async #bringUp(): Promise<"up"> {
-    const { host, port, nodes: count } = this.#layout;
-    const running = this.#found.size;
-    this.#line.print(
+  private async bringUp(): Promise<"up"> {
+    const { host, port, nodes: count } = this.layout;
+    const running = this.found.size;
+    this.line.print(
       running === 0
         ? `Starting ${count} nodes on ${host}:${port}-${port + count - 1}...\n`
         : running === count
           ? `All ${count} nodes are already running.\n`
           : `${running} of the ${count} nodes are already running; starting the others...\n`,
     );
-    const places = placesOf(this.#directory, this.#layout);
-    await Promise.all(places.map((place) => this.#bringUpNode(place)));
-    const lost = Promise.race([...this.#nodes.values()].map((node) => this.#rejectOnExit(node)));
-    await Promise.race([this.#formOrRejoin(), lost]);
+    const places = placesOf(this.directory, this.layout);
+    await Promise.all(places.map((place) => this.bringUpNode(place)));
+    const lost = Promise.race([...this.nodes.values()].map((node) => this.rejectOnExit(node)));
+    await Promise.race([this.formOrRejoin(), lost]);
     return "up";
   }
 
-  async #bringUpNode(place: NodePlace): Promise<void> {
-    const found = this.#nodes.get(place.port);
+  private async bringUpNode(place: NodePlace): Promise<void> {
+    const found = this.nodes.get(place.port);
     try {
       await found?.ready(READY_WITHIN_MS);
     } catch (error) {
@@ -154,34 +146,34 @@ export class UpSession {
       if (found?.exit === undefined) throw error;
     }
     if (found !== undefined && found.exit === undefined) return;
-    if (this.#found.size > 0) await this.#restarter.waitForTakeover(place);
-    if (this.#stop !== undefined) throw new Error("stopped");
-    await this.#start(place).ready(READY_WITHIN_MS);
+    if (this.found.size > 0) await this.restarter.waitForTakeover(place);
+    if (this.stop !== undefined) throw new Error("stopped");
+    await this.start(place).ready(READY_WITHIN_MS);
   }
 
-  async #rejectOnExit(node: NodeProcess): Promise<never> {
+  private async rejectOnExit(node: NodeProcess): Promise<never> {
     const exit = await node.exited;
     throw new Error(`node ${node.name} died ${node.exitText(exit)}`);
   }
 
-  async #formOrRejoin(): Promise<void> {
-    const members = await this.#connect();
+  private async formOrRejoin(): Promise<void> {
+    const members = await this.connect();
     const print = (text: string): void => {
-      if (this.#options.verbose || /^\[(?:ERR|WARNING)\]/.test(text)) this.#line.print(text);
+      if (this.options.verbose || /^\[(?:ERR|WARNING)\]/.test(text)) this.line.print(text);
     };
     try {
-      if (this.#layout.formed) {
-        this.#line.print("The nodes have loaded their files; waiting until the cluster is ok...\n");
+      if (this.layout.formed) {
+        this.line.print("The nodes have loaded their files; waiting until the cluster is ok...\n");
         const isOk = await waitForOk(members, OK_WITHIN_MS);
         await checkCluster(members, print);
-        const status = suggest("status", this.#options.directory);
+        const status = suggest("status", this.options.directory);
         if (!isOk) print(`[WARNING] The cluster is not ok yet; ${status} shows its nodes.\n`);
         return;
       }
-      const planned = planCluster(this.#layout.nodes, this.#layout.replicas);
+      const planned = planCluster(this.layout.nodes, this.layout.replicas);
       if (!planned.ok) throw new Error(planned.reason);
       const { primaries, replicas } = planned.plan;
-      this.#line.print(
+      this.line.print(
         `Creating a cluster of ${primaries.length} primaries and ${replicas.length} replicas...\n`,
       );
       await createCluster(members, planned.plan, print, JOIN_WITHIN_MS);
@@ -190,39 +182,39 @@ export class UpSession {
       }
       const { ok, problem } = await checkCluster(members, print);
       if (!ok) throw new Error(problem);
-      saveRecord(this.#directory, { ...this.#layout, formed: true });
+      saveRecord(this.directory, { ...this.layout, formed: true });
     } finally {
       for (const { client } of members) client.close();
     }
   }
 
-  async #connect(): Promise<Member[]> {
+  private async connect(): Promise<Member[]> {
     return await Promise.all(
-      placesOf(this.#directory, this.#layout).map(async ({ host, port, tls }) => ({
+      placesOf(this.directory, this.layout).map(async ({ host, port, tls }) => ({
         host,
         port,
-        client: await RespClient.connect({ host, port, tls, password: this.#password }),
+        client: await RespClient.connect({ host, port, tls, password: this.password }),
       })),
     );
   }
 
-  #printHowToConnect(): void {
-    const { host, port, nodes: count } = this.#layout;
-    const given = this.#options.directory;
-    const shown = relative(currentDirectory() ?? this.#directory, this.#directory);
-    const directory = shown === "" || shown.startsWith("..") ? this.#directory : `./${shown}`;
+  private printHowToConnect(): void {
+    const { host, port, nodes: count } = this.layout;
+    const given = this.options.directory;
+    const shown = relative(currentDirectory() ?? this.directory, this.directory);
+    const directory = shown === "" || shown.startsWith("..") ? this.directory : `./${shown}`;
     const client = commandLine(
       ...["cli", "-c", ...(host === "127.0.0.1" ? [] : ["-h", host]), "-p", String(port)],
-      ...(this.#layout.tls ? clientArguments(directory) : []),
-      ...(this.#password === undefined ? [] : ["--askpass"]),
+      ...(this.layout.tls ? clientArguments(directory) : []),
+      ...(this.password === undefined ? [] : ["--askpass"]),
     );
-    this.#line.print(
+    this.line.print(
       [
         "",
         `Connect with     ${client}`,
         `or any client    ${host}:${port} to ${host}:${port + count - 1}, in cluster mode`,
         `Files and logs   ${directory}/<port>/`,
-        this.#options.detach
+        this.options.detach
           ? `Show the nodes   ${suggest("status", given)}\nStop them        ${suggest("down", given)}`
           : `Ctrl-C stops all ${count} nodes; the same command starts them again.`,
         "",
@@ -232,15 +224,15 @@ export class UpSession {
   }
 
   /** Shows the cluster's status and restarts nodes, until the user stops it. */
-  async #watchStatus(): Promise<void> {
+  private async watchStatus(): Promise<void> {
     let isStopping = false;
-    const stopping = this.#stopped.promise.then(() => {
+    const stopping = this.stopped.promise.then(() => {
       isStopping = true;
     });
-    const probes = placesOf(this.#directory, this.#layout).map(
-      (place) => new StatusProbe(place, PROBE_TIMEOUT_MS, this.#password),
+    const probes = placesOf(this.directory, this.layout).map(
+      (place) => new StatusProbe(place, PROBE_TIMEOUT_MS, this.password),
     );
-    this.#restarter.watch();
+    this.restarter.watch();
     let lastHealth = "";
     while (!isStopping) {
       const readings = await Promise.race([
@@ -250,8 +242,8 @@ export class UpSession {
       if (readings === undefined || isStopping) break;
       const status = sumStatus(readings);
       const health = describeHealth(status);
-      if (this.#line.isTerminal || health !== lastHealth) {
-        this.#line.set(`${health} | ${describeLoad(status)}`);
+      if (this.line.isTerminal || health !== lastHealth) {
+        this.line.set(`${health} | ${describeLoad(status)}`);
       }
       lastHealth = health;
       await Promise.race([Bun.sleep(STATUS_EVERY_MS), stopping]);
@@ -260,10 +252,10 @@ export class UpSession {
   }
 
   /** Stops the nodes. Returns false when some are still running because they cannot save. */
-  async #stopNodes(which: (node: NodeProcess) => boolean = () => true): Promise<boolean> {
-    this.#restarter.stop();
-    const print = (text: string): void => this.#line.print(text);
-    this.#stop = new NodeStop([...this.#nodes.values()].filter(which), print, this.#password);
-    return await this.#stop.run();
+  private async stopNodes(which: (node: NodeProcess) => boolean = () => true): Promise<boolean> {
+    this.restarter.stop();
+    const print = (text: string): void => this.line.print(text);
+    this.stop = new NodeStop([...this.nodes.values()].filter(which), print, this.password);
+    return await this.stop.run();
   }
 }

@@ -151,41 +151,36 @@ export function commandRate(before: NodeStatus, after: NodeStatus, elapsedMs: nu
 export class StatusProbe {
   /** Why the last reading has failed. */
   failure = "";
-  readonly #place: NodePlace;
-  readonly #timeoutMs: number;
-  #client: RespClient | undefined;
-  #last: { readonly status: NodeStatus; readonly at: number } | undefined;
+  private client: RespClient | undefined;
+  private last: { readonly status: NodeStatus; readonly at: number } | undefined;
 
   constructor(
-    place: NodePlace,
-    timeoutMs: number,
+    private readonly place: NodePlace,
+    private readonly timeoutMs: number,
     private readonly password?: string | undefined,
-  ) {
-    this.#place = place;
-    this.#timeoutMs = timeoutMs;
-  }
+  ) {}
 
   /** Returns the status, or undefined when the node does not respond in time. */
   async read(): Promise<NodeReading | undefined> {
     try {
-      if (this.#client?.isOpen !== true) {
-        this.#client = await RespClient.connect({
-          ...this.#place,
-          timeoutMs: this.#timeoutMs,
+      if (this.client?.isOpen !== true) {
+        this.client = await RespClient.connect({
+          ...this.place,
+          timeoutMs: this.timeoutMs,
           password: this.password,
         });
       }
-      const client = this.#client;
+      const client = this.client;
       const [info, clusterInfo] = await Promise.all([
         client.text("INFO"),
         client.text("CLUSTER", "INFO"),
       ]);
       const status = readNodeStatus(info, clusterInfo);
       const at = performance.now();
-      const last = this.#last;
+      const last = this.last;
       const operationsPerSecond =
         last === undefined ? 0 : commandRate(last.status, status, at - last.at);
-      this.#last = { status, at };
+      this.last = { status, at };
       return { ...status, operationsPerSecond };
     } catch (error) {
       this.failure = error instanceof Error ? error.message : String(error);
@@ -195,8 +190,8 @@ export class StatusProbe {
   }
 
   close(): void {
-    this.#client?.close();
-    this.#client = undefined;
-    this.#last = undefined;
+    this.client?.close();
+    this.client = undefined;
+    this.last = undefined;
   }
 }

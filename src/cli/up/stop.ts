@@ -17,54 +17,51 @@ const SERVING_MS_MAX = 15_000;
 const ASK_TIMEOUT_MS = 2_000;
 
 export class NodeStop {
-  readonly #nodes: readonly NodeProcess[];
-  readonly #print: Print;
-  readonly #password: string | undefined;
   /** Nodes that could not save, and the reasons. */
-  readonly #refused = new Map<NodeProcess, string>();
+  private readonly refused = new Map<NodeProcess, string>();
 
-  constructor(nodes: readonly NodeProcess[], print: Print, password?: string) {
-    this.#nodes = nodes;
-    this.#print = print;
-    this.#password = password;
-  }
+  constructor(
+    private readonly nodes: readonly NodeProcess[],
+    private readonly print: Print,
+    private readonly password?: string,
+  ) {}
 
   /** Sends SIGTERM to all nodes and waits. If nodes are still running at the end, prints why and returns false. */
   async run(): Promise<boolean> {
-    const running = this.#nodes.filter(({ exit }) => exit === undefined);
+    const running = this.nodes.filter(({ exit }) => exit === undefined);
     if (running.length === 0) return true;
-    this.#print(`Stopping ${running.length} nodes...\n`);
+    this.print(`Stopping ${running.length} nodes...\n`);
     const timer = setInterval(() => this.printWaiting(), PRINT_EVERY_MS);
-    await Promise.all(running.map((node) => this.#end(node)));
+    await Promise.all(running.map((node) => this.end(node)));
     clearInterval(timer);
-    if (this.#refused.size === 0) {
-      this.#print("All nodes are stopped.\n");
+    if (this.refused.size === 0) {
+      this.print("All nodes are stopped.\n");
       return true;
     }
-    this.#explainRefusals();
+    this.explainRefusals();
     return false;
   }
 
   /** Prints which nodes are still being waited for. */
   printWaiting(): void {
-    const names = this.#nodes
-      .filter((node) => node.exit === undefined && !this.#refused.has(node))
+    const names = this.nodes
+      .filter((node) => node.exit === undefined && !this.refused.has(node))
       .map(
         ({ name, pid }) => `${name} (${["process", pid, suspension(pid) ?? []].flat().join(" ")})`,
       );
     if (names.length === 0) return;
-    this.#print(`Waiting for data to be saved by ${names.join(", ")}\n`);
+    this.print(`Waiting for data to be saved by ${names.join(", ")}\n`);
   }
 
-  async #end(node: NodeProcess): Promise<void> {
+  private async end(node: NodeProcess): Promise<void> {
     const logLength = node.logLength;
     node.terminate();
     const askedAt = Date.now();
     while (node.exit === undefined) {
-      const refusal = await this.#refusalOf(node, logLength, askedAt);
+      const refusal = await this.refusalOf(node, logLength, askedAt);
       if (refusal !== undefined) {
-        if (await this.#endUnchanged(node)) continue;
-        this.#refused.set(node, refusal);
+        if (await this.endUnchanged(node)) continue;
+        this.refused.set(node, refusal);
         return;
       }
       await Promise.race([Bun.sleep(POLL_MS), node.exited]);
@@ -72,7 +69,7 @@ export class NodeStop {
   }
 
   /** Returns why the node is still running after SIGTERM, or undefined while it may still end. */
-  async #refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
+  private async refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
     // The text is from `saveAtShutdown` in src/node/persistence/persistence.ts.
     const said = /can't exit: (.*)/.exec(node.logFrom(logOffset))?.[1];
     if (said !== undefined || Date.now() < askedAt + SERVING_MS_MAX) return said;
@@ -81,13 +78,13 @@ export class NodeStop {
   }
 
   /** Ends a node that cannot save but has no changes since its last save. Returns false when it has changes. */
-  async #endUnchanged(node: NodeProcess): Promise<boolean> {
+  private async endUnchanged(node: NodeProcess): Promise<boolean> {
     let client: RespClient | undefined;
     try {
       client = await RespClient.connect({
         ...node.place,
         timeoutMs: ASK_TIMEOUT_MS,
-        password: this.#password,
+        password: this.password,
       });
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
@@ -109,12 +106,12 @@ export class NodeStop {
     }
   }
 
-  #explainRefusals(): void {
-    for (const [{ name }, reason] of this.#refused) {
-      this.#print(`Node ${name} cannot save its data and continues to run: ${reason}\n`);
+  private explainRefusals(): void {
+    for (const [{ name }, reason] of this.refused) {
+      this.print(`Node ${name} cannot save its data and continues to run: ${reason}\n`);
     }
-    const pids = [...this.#refused.keys()].map(({ pid }) => pid).join(" ");
-    this.#print(
+    const pids = [...this.refused.keys()].map(({ pid }) => pid).join(" ");
+    this.print(
       "Free some disk space and run atoll down with the same --dir. Or discard all changes since the last save: " +
         `kill -9 ${pids}\n`,
     );

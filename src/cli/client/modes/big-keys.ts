@@ -63,13 +63,13 @@ export async function findBigKeys(session: Session): Promise<number> {
 
 class Search {
   sampled = 0;
-  #keyBytes = 0;
-  readonly #byMemory: boolean;
-  readonly #types: Map<string, TypeTotals>;
+  private keyBytes = 0;
+  private readonly byMemory: boolean;
+  private readonly types: Map<string, TypeTotals>;
 
   constructor(private readonly session: Session) {
-    this.#byMemory = session.options.mode === "memkeys";
-    this.#types = new Map(knownTypes.map(([name, ...rest]) => [name, this.#totals(name, ...rest)]));
+    this.byMemory = session.options.mode === "memkeys";
+    this.types = new Map(knownTypes.map(([name, ...rest]) => [name, this.totals(name, ...rest)]));
   }
 
   async add(keys: readonly string[], progress: string): Promise<void> {
@@ -78,20 +78,20 @@ class Search {
         this.session,
         keys.map((key) => ["TYPE", key]),
       )
-    ).map((reply) => this.#typeOf(reply));
-    const sizes = await this.#sizesOf(keys, types);
+    ).map((reply) => this.typeOf(reply));
+    const sizes = await this.sizesOf(keys, types);
     for (const [index, key] of keys.entries()) {
       const type = types[index];
       if (type === undefined) continue;
-      this.#addKey(key, type, sizes[index] ?? 0, progress);
+      this.addKey(key, type, sizes[index] ?? 0, progress);
     }
   }
 
   summary(progress: string): string {
     const { sampled } = this;
     const isFirst = ({ name }: TypeTotals): number => Number(name === firstOfFew[sampled]);
-    const types = [...this.#types.values()].sort((left, right) => isFirst(right) - isFirst(left));
-    const average = this.#keyBytes === 0 ? 0 : this.#keyBytes / sampled;
+    const types = [...this.types.values()].sort((left, right) => isFirst(right) - isFirst(left));
+    const average = this.keyBytes === 0 ? 0 : this.keyBytes / sampled;
     const biggest = types
       .filter(({ biggestKey }) => biggestKey !== "")
       .map(
@@ -106,29 +106,29 @@ class Search {
     );
     return (
       `\n-------- summary -------\n\n${progress}Sampled ${sampled} keys in the keyspace!\n` +
-      `Total key length in bytes is ${this.#keyBytes} (avg len ${fixed(average)})\n\n` +
+      `Total key length in bytes is ${this.keyBytes} (avg len ${fixed(average)})\n\n` +
       `${biggest.join("")}\n${totals.join("")}`
     );
   }
 
-  #totals(name: string, sizeCommand?: string, unit = "?"): TypeTotals {
-    const shownUnit = this.#byMemory ? "bytes" : unit;
+  private totals(name: string, sizeCommand?: string, unit = "?"): TypeTotals {
+    const shownUnit = this.byMemory ? "bytes" : unit;
     return { name, sizeCommand, unit: shownUnit, count: 0, size: 0, biggest: 0, biggestKey: "" };
   }
 
   /** Returns undefined for a key that does not exist any more. */
-  #typeOf({ type, text }: Reply): TypeTotals | undefined {
+  private typeOf({ type, text }: Reply): TypeTotals | undefined {
     if (type === "error") {
       this.session.output.printError(`TYPE returned an error: ${text}\n`);
       throw new Exit(1);
     }
     if (text === "none") return undefined;
-    const known = this.#types.get(text) ?? this.#totals(text);
-    this.#types.set(text, known);
+    const known = this.types.get(text) ?? this.totals(text);
+    this.types.set(text, known);
     return known;
   }
 
-  async #sizesOf(
+  private async sizesOf(
     keys: readonly string[],
     types: readonly (TypeTotals | undefined)[],
   ): Promise<number[]> {
@@ -137,7 +137,7 @@ class Search {
     const commands = keys.map((key, index) => {
       const type = types[index];
       if (type === undefined) return undefined;
-      if (this.#byMemory) return ["MEMORY", "USAGE", key, ...samples];
+      if (this.byMemory) return ["MEMORY", "USAGE", key, ...samples];
       return type.sizeCommand === undefined ? undefined : [type.sizeCommand, key];
     });
     const replies = await callAll(
@@ -148,8 +148,8 @@ class Search {
       if (command === undefined) return 0;
       const reply = replies.shift();
       if (reply?.type === "integer") return Number(reply.text);
-      const name = this.#byMemory ? "MEMORY USAGE" : command[0];
-      const key = this.#byMemory ? command[2] : command[1];
+      const name = this.byMemory ? "MEMORY USAGE" : command[0];
+      const key = this.byMemory ? command[2] : command[1];
       this.session.output.printError(
         `Warning:  ${name} on '${key}' failed (may have changed type)\n`,
       );
@@ -157,11 +157,11 @@ class Search {
     });
   }
 
-  #addKey(key: string, type: TypeTotals, size: number, progress: string): void {
+  private addKey(key: string, type: TypeTotals, size: number, progress: string): void {
     const { output } = this.session;
     type.size += size;
     type.count++;
-    this.#keyBytes += key.length;
+    this.keyBytes += key.length;
     this.sampled++;
     if (size > type.biggest) {
       type.biggest = size;

@@ -86,22 +86,22 @@ function lengthText(type: string, length: number): string {
 
 class KeyStatistics {
   /** The largest key first. */
-  readonly #top: KeyFacts[] = [];
-  readonly #types = new Map<string, TypeTotals>();
-  readonly #sizes = new Distribution();
-  readonly #nameLengths = new Distribution();
+  private readonly top: KeyFacts[] = [];
+  private readonly types = new Map<string, TypeTotals>();
+  private readonly sizes = new Distribution();
+  private readonly nameLengths = new Distribution();
 
   constructor(private readonly topCount: number) {}
 
   add(facts: KeyFacts): void {
     const { key, type, bytes, length } = facts;
-    this.#sizes.add(bytes);
-    this.#nameLengths.add(key.length);
-    this.#top.splice(this.#top.findLastIndex((other) => other.bytes >= bytes) + 1, 0, facts);
-    if (this.#top.length > this.topCount) this.#top.pop();
+    this.sizes.add(bytes);
+    this.nameLengths.add(key.length);
+    this.top.splice(this.top.findLastIndex((other) => other.bytes >= bytes) + 1, 0, facts);
+    if (this.top.length > this.topCount) this.top.pop();
     const first = { count: 0, bytes: 0, length: 0, largest: facts, longest: facts };
-    const totals = this.#types.get(type) ?? first;
-    this.#types.set(type, totals);
+    const totals = this.types.get(type) ?? first;
+    this.types.set(type, totals);
     totals.count++;
     totals.bytes += bytes;
     totals.length += length;
@@ -110,12 +110,12 @@ class KeyStatistics {
   }
 
   describe(): string {
-    const { count, sum } = this.#sizes;
+    const { count, sum } = this.sizes;
     const head = `Keys sampled: ${count}\nKeys size:    ${humanBytes(sum)}\n`;
     if (count === 0) return head;
-    const types = [...this.#types].sort(([, left], [, right]) => right.bytes - left.bytes);
+    const types = [...this.types].sort(([, left], [, right]) => right.bytes - left.bytes);
     const named = ({ type, key }: KeyFacts): string => `${type.padEnd(10)} ${quote(key)}`;
-    const top = this.#top.map(
+    const top = this.top.map(
       (facts, at) =>
         `${String(at + 1).padStart(3)} ${humanBytes(facts.bytes).padStart(8)} ${named(facts)}\n`,
     );
@@ -148,8 +148,8 @@ class KeyStatistics {
       `--- Top ${this.topCount} key sizes ---\n${top.join("")}`,
       `--- Top size per type ---\n${largest.join("")}`,
       `--- Top length and cardinality per type ---\n${longest.join("")}`,
-      this.#sizes.describe("Key size"),
-      this.#nameLengths.describe("Key name length"),
+      this.sizes.describe("Key size"),
+      this.nameLengths.describe("Key name length"),
       table([titles, ...rows]),
     ].join("\n");
   }
@@ -159,12 +159,12 @@ class KeyStatistics {
 class Distribution {
   count = 0;
   sum = 0;
-  readonly #counts = new Map<number, number>();
+  private readonly counts = new Map<number, number>();
 
   add(bytes: number): void {
     this.count++;
     this.sum += bytes;
-    this.#counts.set(bytes, (this.#counts.get(bytes) ?? 0) + 1);
+    this.counts.set(bytes, (this.counts.get(bytes) ?? 0) + 1);
   }
 
   /** Has a row for each size at which one of the percentiles is reached. */
@@ -172,7 +172,7 @@ class Distribution {
     const rows = [[title, "Percentile", "Total keys"]];
     let keys = 0;
     let shown = -1;
-    for (const [bytes, count] of [...this.#counts].sort(([left], [right]) => left - right)) {
+    for (const [bytes, count] of [...this.counts].sort(([left], [right]) => left - right)) {
       keys += count;
       const percent = (100 * keys) / this.count;
       if (!PERCENTILES.some((each) => shown < each && each <= percent)) continue;

@@ -6,28 +6,26 @@ import { clientVariable } from "../../environment.ts";
 const LINES_MAX = 100;
 
 export class History {
-  readonly #path: string | undefined;
-  readonly #lines: string[];
+  private readonly entered: string[];
 
   /** Without a path, the history ends with the program. */
-  constructor(path: string | undefined) {
-    this.#path = path;
-    this.#lines = readLines(path).slice(-LINES_MAX);
+  constructor(private readonly path: string | undefined) {
+    this.entered = readLines(path).slice(-LINES_MAX);
   }
 
   get lines(): readonly string[] {
-    return this.#lines;
+    return this.entered;
   }
 
   /** Adds a line and saves all. A repeated line is added only once. */
   add(line: string): void {
-    if (this.#lines.at(-1) === line) return;
-    this.#lines.push(line);
-    if (this.#lines.length > LINES_MAX) this.#lines.shift();
-    if (this.#path === undefined) return;
+    if (this.entered.at(-1) === line) return;
+    this.entered.push(line);
+    if (this.entered.length > LINES_MAX) this.entered.shift();
+    if (this.path === undefined) return;
     try {
-      writeFileSync(this.#path, this.#lines.map((each) => `${each}\n`).join(""), { mode: 0o600 });
-      chmodSync(this.#path, 0o600);
+      writeFileSync(this.path, this.entered.map((each) => `${each}\n`).join(""), { mode: 0o600 });
+      chmodSync(this.path, 0o600);
     } catch {
       // A history that cannot be saved must not disturb the work.
     }

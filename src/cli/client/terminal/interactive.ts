@@ -22,36 +22,36 @@ export async function interact(session: Session): Promise<number> {
 }
 
 class TypedLines implements LineSource {
-  readonly #keys = new KeyReader();
-  readonly #history = new History(dotFile("HISTFILE", ".rediscli_history"));
+  private readonly keys = new KeyReader();
+  private readonly history = new History(dotFile("HISTFILE", ".rediscli_history"));
   /** Atoll's own commands until there is a connection. */
-  #commands: readonly CommandHelp[] = [];
-  #areFromServer = false;
-  #hasHints = true;
+  private commands: readonly CommandHelp[] = [];
+  private areFromServer = false;
+  private hasHints = true;
 
   constructor(private readonly session: Session) {}
 
   async next(prompt: string): Promise<string | undefined> {
     const isConnected = this.session.connection !== undefined;
-    if (this.#commands.length === 0 || (isConnected && !this.#areFromServer)) {
-      this.#commands = await loadCommandHelp(this.session);
-      this.#areFromServer = isConnected;
+    if (this.commands.length === 0 || (isConnected && !this.areFromServer)) {
+      this.commands = await loadCommandHelp(this.session);
+      this.areFromServer = isConnected;
     }
-    const editor = new Editor(prompt, this.#keys, this.session.output, {
-      history: this.#history.lines,
-      hintFor: (line) => (this.#hasHints ? hintFor(line, this.#commands) : ""),
-      completionsOf: (line) => completionsOf(line, this.#commands),
+    const editor = new Editor(prompt, this.keys, this.session.output, {
+      history: this.history.lines,
+      hintFor: (line) => (this.hasHints ? hintFor(line, this.commands) : ""),
+      completionsOf: (line) => completionsOf(line, this.commands),
     });
     const line = await editor.read();
     return line === undefined ? undefined : latin1Text(utf8(line));
   }
 
   remember(line: string): void {
-    this.#history.add(utf8Text(latin1(line)));
+    this.history.add(utf8Text(latin1(line)));
   }
 
   setHints(areShown: boolean): void {
-    this.#hasHints = areShown;
+    this.hasHints = areShown;
   }
 }
 

@@ -91,18 +91,18 @@ export function decodeKey(input: string): { readonly key: Key; readonly length: 
 
 /** Reads keys from standard input. What was typed in advance stays for the next call. */
 export class KeyReader {
-  readonly #decoder = new StringDecoder("utf8");
-  #input = "";
+  private readonly decoder = new StringDecoder("utf8");
+  private input = "";
 
   /** Returns undefined at the end of the input. */
   async next(): Promise<Key | undefined> {
-    while (this.#input === "") {
+    while (this.input === "") {
       const bytes = await readSome();
       if (bytes === undefined) return undefined;
-      this.#input = this.#decoder.write(bytes);
+      this.input = this.decoder.write(bytes);
     }
-    const { key, length } = decodeKey(this.#input);
-    this.#input = this.#input.slice(length);
+    const { key, length } = decodeKey(this.input);
+    this.input = this.input.slice(length);
     return key;
   }
 }

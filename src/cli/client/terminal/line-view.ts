@@ -13,7 +13,7 @@ export interface ShownLine {
 
 export class LineView {
   /** The cursor's row, counted from the row of the prompt. */
-  #row = 0;
+  private row = 0;
 
   /** Returns the output that replaces what was shown before. */
   draw(line: ShownLine, columns: number): string {
@@ -30,18 +30,18 @@ export class LineView {
     const up = Math.floor(width / columns) - row;
     const column = cursor % columns;
     const output =
-      `${this.#toFirstRow()}\r\x1b[J${prompt}${text}${shownHint}${wrap}` +
+      `${this.toFirstRow()}\r\x1b[J${prompt}${text}${shownHint}${wrap}` +
       `${up > 0 ? `\x1b[${up}A` : ""}\r${column > 0 ? `\x1b[${column}C` : ""}`;
-    this.#row = row;
+    this.row = row;
     return output;
   }
 
   /** Call this when the next line begins, or after the screen was cleared. */
   reset(): void {
-    this.#row = 0;
+    this.row = 0;
   }
 
-  #toFirstRow(): string {
-    return this.#row > 0 ? `\x1b[${this.#row}A` : "";
+  private toFirstRow(): string {
+    return this.row > 0 ? `\x1b[${this.row}A` : "";
   }
 }
