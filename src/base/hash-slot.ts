@@ -1,6 +1,7 @@
-/** The hash slot of a key, for where the engine, which has a faster version, cannot be used. */
+/** The number of hash slots, and the slot of a key where the engine, which has a faster version, cannot be used. */
 
-const SLOT_COUNT = 16_384;
+/** Slots are numbered from 0 to 16383. */
+export const SLOT_COUNT = 16_384;
 /** The polynomial of CRC16/XMODEM, which the specification of Redis Cluster names. */
 const POLYNOMIAL = 0x1021;
 

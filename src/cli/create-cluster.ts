@@ -1,5 +1,6 @@
 /** Creates a cluster from empty nodes, and checks an existing one. Prints the same text as redis-cli. */
 
+import { SLOT_COUNT } from "../base/hash-slot.ts";
 import { ReplyError } from "../base/resp-decode.ts";
 import {
   countSlots,
@@ -8,7 +9,7 @@ import {
   rangesText,
   slotSignature,
 } from "./cluster-nodes.ts";
-import { type ClusterPlan, SLOT_COUNT } from "./create-plan.ts";
+import type { ClusterPlan } from "./create-plan.ts";
 import type { RespClient } from "./resp-client.ts";
 
 export interface Member {

@@ -1,7 +1,5 @@
 /** Plans a new cluster: which nodes are primaries, which slots they own, and which primary each replica has. */
-
-/** Slots are numbered from 0 to 16383. */
-export const SLOT_COUNT = 16_384;
+import { SLOT_COUNT } from "../base/hash-slot.ts";
 
 /** With fewer primaries, no majority remains after a failure. redis-cli refuses them too. */
 export const PRIMARIES_MIN = 3;

@@ -3,7 +3,8 @@
  * consistent with each other. The decisions are made in the other files of this folder.
  */
 import { assert } from "../base/assert.ts";
-import { NodeFlag, SLOT_BITMAP_BYTES, SLOT_COUNT } from "./bus/message.ts";
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { NodeFlag, SLOT_BITMAP_BYTES } from "./bus/message.ts";
 import type { LinkId } from "./effects.ts";
 import type { HeldData } from "./file/nodes-conf.ts";
 import {

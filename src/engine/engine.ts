@@ -9,7 +9,7 @@ import {
 } from "../../assembly/abi.ts";
 import type { Setting } from "../../assembly/settings.ts";
 import { latin1Text, utf8Text, writeLatin1 } from "../base/bytes.ts";
-import { keyHashSlot } from "../base/hash-slot.ts";
+import { keyHashSlot, SLOT_COUNT } from "../base/hash-slot.ts";
 import type { EngineRow } from "../commands/table.ts";
 import { EngineCounters } from "./counters.ts";
 import { DebugCalls } from "./debug-calls.ts";
@@ -428,7 +428,7 @@ export class Engine {
    * each use.
    */
   slotStatesView(): Uint8Array {
-    return this.memory.view(this.slotStates, 16384);
+    return this.memory.view(this.slotStates, SLOT_COUNT);
   }
 
   slotOfKey(key: Uint8Array): number {

@@ -3,10 +3,12 @@
  * how long all nodes need to learn of a failure. Half of the nodes are primaries, each with one replica. The cluster
  * starts complete, as after hours of work, because a thousand nodes would take long to meet.
  */
+
+import { SLOT_COUNT } from "../../src/base/hash-slot.ts";
 import { Prng } from "../../src/base/prng.ts";
 import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
-import { type BusMessage, NodeFlag, SLOT_COUNT } from "../../src/cluster/bus/message.ts";
+import { type BusMessage, NodeFlag } from "../../src/cluster/bus/message.ts";
 import { ClusterCore } from "../../src/cluster/core.ts";
 import type { ClusterEffect, LinkId } from "../../src/cluster/effects.ts";
 import type { ClusterEvent } from "../../src/cluster/events.ts";

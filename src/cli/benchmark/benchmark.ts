@@ -1,6 +1,6 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
 import { latin1 } from "../../base/bytes.ts";
-import { keyHashSlot } from "../../base/hash-slot.ts";
+import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
 import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { encodeCommand, ServerConnection } from "../client/connection.ts";
@@ -241,7 +241,7 @@ class Benchmark implements Servers {
 /** Returns a text of three characters for each slot, so that `{text}` belongs to the slot. */
 function tagsOfSlots(): string[] {
   const letters = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-  const tags: string[] = Array(16_384).fill("");
+  const tags: string[] = Array(SLOT_COUNT).fill("");
   let left = tags.length;
   for (const first of letters) {
     for (const second of letters) {

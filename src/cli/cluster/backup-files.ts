@@ -4,6 +4,7 @@ import { array, number, object, optional, record, safeParse, string } from "zod/
 import { LoadStatus, MoveStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { latin1Text } from "../../base/bytes.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Prng } from "../../base/prng.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
@@ -14,7 +15,6 @@ import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
 import { loadFailure } from "../../node/persistence/load-failure.ts";
 import { CheckedFile } from "../checked-file.ts";
-import { SLOT_COUNT } from "../create-plan.ts";
 
 /** The RDB file of one primary, and the slots whose keys it holds. */
 export interface BackupPart {

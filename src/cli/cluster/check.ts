@@ -1,6 +1,7 @@
 /** Checks a cluster: all nodes agree, no slot is in migration, each slot has one owner. `fix` also repairs it. */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { parseClusterNodes, slotSignature } from "../cluster-nodes.ts";
-import { SLOT_COUNT } from "../create-plan.ts";
 import { fixCoverage } from "./fix-coverage.ts";
 import { fixOpenSlot } from "./fix-open-slot.ts";
 import { checkOwners } from "./fix-owners.ts";

@@ -1,6 +1,7 @@
 /** Gives an owner to slots that have none. */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Exit } from "../client/exit.ts";
-import { SLOT_COUNT } from "../create-plan.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveStrayKeys } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";

@@ -1,5 +1,6 @@
 /** Finds slots that several nodes own or have keys of. `fix` moves all their keys to one node. */
-import { SLOT_COUNT } from "../create-plan.ts";
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveStrayKeys } from "./move-slot.ts";
 import type { ManagedNode } from "./node.ts";

@@ -1,6 +1,7 @@
 /** `info`, `check` and `fix`. */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { fixed } from "../client/modes/numbers.ts";
-import { SLOT_COUNT } from "../create-plan.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { checkClientAddresses } from "./client-addresses.ts";

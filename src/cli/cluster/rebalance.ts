@@ -1,6 +1,7 @@
 /** `rebalance`: moves slots until each node has its share. */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { fixed } from "../client/modes/numbers.ts";
-import { SLOT_COUNT } from "../create-plan.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";

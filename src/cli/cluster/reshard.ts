@@ -1,5 +1,6 @@
 /** `reshard`: moves a number of slots to one node. */
-import { SLOT_COUNT } from "../create-plan.ts";
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";

@@ -3,8 +3,9 @@
  * primary that has its slot today, so the cluster may have other nodes than that of the backup. Nothing is deleted before
  * all files have been read once.
  */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { infoNumber } from "../client/modes/info.ts";
-import { SLOT_COUNT } from "../create-plan.ts";
 import { ProgressBar } from "../progress-bar.ts";
 import { addressIn } from "./addresses.ts";
 import {

@@ -3,8 +3,8 @@
  * convert them to bytes and back. The numbers are those of Redis's `cluster.h`. The names are Atoll's own: primary and
  * replica where the protocol says master and slave.
  */
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 
-export const SLOT_COUNT = 16384;
 /** Size of a slot bitmap: slot `s` is bit `s & 7` of byte `s >> 3`. */
 export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
 /** Node IDs have 40 characters of 0-9 and a-z. Redis creates them from hexadecimal digits. */

@@ -1,10 +1,11 @@
 /** The data for the CLUSTER subcommands that only read state, in the order of Redis 7.0's replies. */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import {
   MESSAGE_TYPE_LABELS,
   MessageType,
   type MessageTypeName,
   NodeFlag,
-  SLOT_COUNT,
 } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";

@@ -6,7 +6,8 @@
  * Source: Redis Cluster Specification, "Replica election and promotion".
  */
 
-import { type BusMessage, MessageFlag, NodeFlag, SLOT_COUNT } from "../bus/message.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
 import {
   cannotFailoverQuietMs,

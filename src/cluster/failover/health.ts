@@ -3,7 +3,9 @@
  * After a start, and after a time in the minority, a primary changes to ok only after a delay. So it learns that it was
  * replaced before it accepts writes that would be lost.
  */
-import { NodeFlag, SLOT_COUNT } from "../bus/message.ts";
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
 import { awaitsReplicas, isHandingOver } from "./hand-over.ts";

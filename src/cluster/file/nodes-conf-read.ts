@@ -9,11 +9,12 @@
  * unknown: the node itself will announce the right ones.
  */
 import { latin1Text } from "../../base/bytes.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { isAddressText, isHostnameText, isNodeId } from "../../base/identifiers.ts";
 import { cleanText } from "../../base/saved-text.ts";
 import { withSlip } from "../../base/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
-import { NodeFlag, SLOT_COUNT } from "../bus/message.ts";
+import { NodeFlag } from "../bus/message.ts";
 import { busPortIncrement } from "../limits.ts";
 import { addSlot, emptySlots, hasSlot } from "../slots/slot-bitmap.ts";
 import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";

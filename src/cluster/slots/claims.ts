@@ -4,7 +4,9 @@
  * replies with an UPDATE that contains the newer one.
  * Source: Redis Cluster Specification, "Hash slots configuration propagation" and "UPDATE messages".
  */
-import { type BusMessage, SLOT_COUNT, type UpdateBody } from "../bus/message.ts";
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import type { BusMessage, UpdateBody } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import type { SlotOwner, SlotState, SlotStateRange } from "../effects.ts";
 import { noteNewSlots } from "../failover/held-data.ts";

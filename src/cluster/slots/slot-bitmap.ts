@@ -1,5 +1,7 @@
 /** Slot bitmaps, in the format of message headers: slot `s` is bit `s & 7` of byte `s >> 3`. */
-import { SLOT_BITMAP_BYTES, SLOT_COUNT } from "../bus/message.ts";
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { SLOT_BITMAP_BYTES } from "../bus/message.ts";
 
 export function emptySlots(): Uint8Array {
   return new Uint8Array(SLOT_BITMAP_BYTES);

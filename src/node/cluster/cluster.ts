@@ -1,9 +1,10 @@
 import { RedirectKind } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { assert, unreachable } from "../../base/assert.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { isNodeId } from "../../base/identifiers.ts";
 import { Prng } from "../../base/prng.ts";
-import { type BusMessage, SLOT_COUNT } from "../../cluster/bus/message.ts";
+import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { LinkDescription } from "../../cluster/commands/queries.ts";
 import { ClusterCore } from "../../cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId, SaveNeed } from "../../cluster/effects.ts";

@@ -1,4 +1,5 @@
 import { latin1 } from "../../base/bytes.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { slotDeletionMs } from "../../base/limits.ts";
 import type { Node } from "../node.ts";
 
@@ -40,7 +41,7 @@ export class SlotDeletions {
   }
 
   finishAll(): void {
-    this.finishRange(0, 16383);
+    this.finishRange(0, SLOT_COUNT - 1);
   }
 
   private slice(): void {

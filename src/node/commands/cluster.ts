@@ -2,6 +2,7 @@
 
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import {
   array,
   bulk,
@@ -14,7 +15,6 @@ import {
   simple,
   verbatim,
 } from "../../base/reply.ts";
-import { SLOT_COUNT } from "../../cluster/bus/message.ts";
 import type {
   LinkDescription,
   Shard,

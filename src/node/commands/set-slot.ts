@@ -1,4 +1,5 @@
 import { latin1Text } from "../../base/bytes.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { replicaViewPollMs } from "../../base/limits.ts";
 import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
@@ -16,7 +17,7 @@ export function setSlot(cluster: ClusterRuntime, call: HostCall): HostReply {
   if (typeof timeoutMs === "string") return error(timeoutMs);
   const action = at < 0 ? words : words.toSpliced(at, 2);
   const slot = call.integer(2);
-  const valid = slot !== undefined && slot >= 0 && slot < 16384;
+  const valid = slot !== undefined && slot >= 0 && slot < SLOT_COUNT;
   const refusal = valid ? cluster.migrations.refusalOfChange(slot) : undefined;
   if (refusal !== undefined) return error(refusal);
   const keysInSlot = valid ? cluster.slotDeletions.countKeys(slot) : 0;

@@ -2,6 +2,8 @@
  * CLUSTER MIGRATION of Redis 8.4: the same migrations as those of CLUSTER MIGRATESLOTS, but the node that gets the slots
  * is told.
  */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { array, bulk, error, integer, map, type ReplyValue } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { HostCall } from "../host-call.ts";
@@ -38,7 +40,7 @@ function importSlots(cluster: ClusterRuntime, call: HostCall): HostReply {
   for (let at = 3; at < call.count; at += 2) {
     const [first, last] = [call.integer(at), call.integer(at + 1)];
     if (first === undefined || last === undefined) return badSlot;
-    if (Math.min(first, last) < 0 || Math.max(first, last) > 16383) return badSlot;
+    if (Math.min(first, last) < 0 || Math.max(first, last) >= SLOT_COUNT) return badSlot;
     if (first > last) {
       return error(`ERR start slot number ${first} is greater than end slot number ${last}`);
     }

@@ -1,5 +1,5 @@
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { array, bulk, error, integer, map } from "../../base/reply.ts";
-import { SLOT_COUNT } from "../../cluster/bus/message.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostCall, subcommandSyntaxError, syntaxError } from "../host-call.ts";
 import type { HostReply } from "../host-reply.ts";

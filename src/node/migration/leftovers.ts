@@ -6,8 +6,9 @@
  * SERVED). Other keys may be from an interrupted MIGRATE, and exist nowhere else. They are deleted only if the owner
  * remembers the migration (CLUSTER SYNCSLOTS SETTLED).
  */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
-import { SLOT_COUNT } from "../../cluster/bus/message.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slots/slot-bitmap.ts";
 import { callPeer, lacksSubcommand } from "../cluster/peer.ts";

@@ -1,4 +1,6 @@
 /** One migration of slots between two primaries, as CLUSTER GETSLOTMIGRATIONS shows it. */
+
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { bulk, integer, map, type ReplyValue } from "../../base/reply.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 
@@ -77,7 +79,7 @@ export function parseRanges(words: readonly string[]): SlotRange[] | string {
 const invalidSlot = "ERR Invalid or out of range slot";
 
 function slotOf(word = ""): number | undefined {
-  return /^\d{1,5}$/.test(word) && Number(word) < 16384 ? Number(word) : undefined;
+  return /^\d{1,5}$/.test(word) && Number(word) < SLOT_COUNT ? Number(word) : undefined;
 }
 
 /** Returns the fields of Valkey 9 (CLUSTER GETSLOTMIGRATIONS). */

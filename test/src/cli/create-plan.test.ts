@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { type ClusterPlan, planCluster, SLOT_COUNT } from "../../../src/cli/create-plan.ts";
+import { SLOT_COUNT } from "../../../src/base/hash-slot.ts";
+import { type ClusterPlan, planCluster } from "../../../src/cli/create-plan.ts";
 
 function planOf(nodes: number, replicas: number): ClusterPlan {
   const result = planCluster(nodes, replicas);
