@@ -62,10 +62,6 @@ function parseRange(text: string): SlotRange[] {
   return [{ first, last: match[2] === undefined ? first : Number(match[2]) }];
 }
 
-export function countSlots(ranges: readonly SlotRange[]): number {
-  return ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
-}
-
 /** Returns a text such as `[0-5460],[7000]`, as redis-cli shows the slots of a node. */
 export function rangesText(ranges: readonly SlotRange[]): string {
   return ranges.map(({ first, last }) => `[${first === last ? first : `${first}-${last}`}]`).join();

@@ -8,6 +8,7 @@ import { didYouMean } from "../base/spelling.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
 import { cli } from "./client/client.ts";
 import { reportError } from "./own-options.ts";
+import { poll } from "./poll.ts";
 import { currentDirectory } from "./suggestion.ts";
 
 interface Settings {
@@ -150,15 +151,11 @@ async function start(settings: Settings): Promise<number> {
 
 /** `create` can follow at once. */
 async function untilAllListen(settings: Settings): Promise<boolean> {
-  const deadline = Date.now() + START_LIMIT_MS;
   for (const port of ports(settings)) {
-    while (!(await isListening(settings.CLUSTER_HOST, port))) {
-      if (Date.now() > deadline) {
-        process.stderr.write(`Nothing listens on port ${port}. See ${port}.log\n`);
-        return false;
-      }
-      await Bun.sleep(START_POLL_MS);
-    }
+    const listens = (): Promise<boolean> => isListening(settings.CLUSTER_HOST, port);
+    if (await poll(listens, START_LIMIT_MS, START_POLL_MS)) continue;
+    process.stderr.write(`Nothing listens on port ${port}. See ${port}.log\n`);
+    return false;
   }
   return true;
 }

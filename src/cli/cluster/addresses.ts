@@ -1,6 +1,7 @@
 /** Addresses in the arguments of the cluster manager, and the IP addresses that CLUSTER MEET needs. */
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import { busPortIncrement } from "../../cluster/limits.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 
@@ -26,12 +27,8 @@ export function addressIn(manager: ClusterManager, args: readonly string[]): Nod
   return parseAddress(text) ?? manager.fail(NO_ADDRESS);
 }
 
-/** Tells `node` to join the cluster of `member`. */
-export async function meet(
-  manager: ClusterManager,
-  node: ManagedNode,
-  member: ManagedNode,
-): Promise<boolean> {
+/** Returns the command that tells a node to join the cluster of `member`. */
+export async function meetCommand(manager: ClusterManager, member: ManagedNode): Promise<string[]> {
   let host = member.host;
   if (isIP(host) === 0) {
     const found = await lookup(host, { family: manager.options.family ?? 0 })
@@ -39,8 +36,15 @@ export async function meet(
       .catch(() => undefined);
     host = found?.address ?? manager.fail(`Invalid IP address or hostname specified: ${host}\n`);
   }
-  const usual = member.port + 10_000;
+  const usual = member.port + busPortIncrement;
   const busPort = member.busPort === 0 || member.busPort === usual ? [] : [String(member.busPort)];
-  const args = ["CLUSTER", "MEET", host, String(member.port), ...busPort];
-  return (await manager.call(node, ...args)) !== undefined;
+  return ["CLUSTER", "MEET", host, String(member.port), ...busPort];
+}
+
+export async function meet(
+  manager: ClusterManager,
+  node: ManagedNode,
+  member: ManagedNode,
+): Promise<boolean> {
+  return (await manager.call(node, ...(await meetCommand(manager, member)))) !== undefined;
 }

@@ -1,24 +1,20 @@
 /** Checks a cluster: all nodes agree, no slot is in migration, each slot has one owner. `fix` also repairs it. */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { parseClusterNodes, slotSignature } from "../cluster-nodes.ts";
 import { fixCoverage } from "./fix-coverage.ts";
 import { fixOpenSlot } from "./fix-open-slot.ts";
 import { checkOwners } from "./fix-owners.ts";
+import { doAgree, type Views, viewsOf } from "./join.ts";
 import type { ClusterManager } from "./manager.ts";
 import { describeNode, type ManagedNode } from "./node.ts";
+import type { ClusterTool } from "./tool.ts";
 
 /** Returns false if there is a problem that was not repaired. */
 export async function checkCluster(
   manager: ClusterManager,
   { isQuiet = false } = {},
 ): Promise<boolean> {
-  const { nodes, output } = manager;
-  manager.log("info", `>>> Performing Cluster Check (using node ${nodes[0]?.address})\n`);
-  if (!isQuiet) output.print(nodes.map((node) => describeNode(node)).join(""));
-  let isOk = await doNodesAgree(manager);
-  if (isOk) manager.log("success", "[OK] All nodes agree about slots configuration.\n");
-  else manager.report("[ERR] Nodes don't agree about configuration!");
+  let isOk = checkAgreement(manager, await viewsOf(manager), isQuiet ? [] : manager.nodes);
 
   manager.log("info", ">>> Check for open slots...\n");
   const openSlots = reportOpenSlots(manager);
@@ -28,27 +24,33 @@ export async function checkCluster(
     if (manager.isFixing) isOk = await fixAll(manager, openSlots);
   }
 
-  manager.log("info", ">>> Check slots coverage...\n");
-  const covered = new Set(nodes.flatMap(({ slots }) => [...slots]));
-  if (covered.size === SLOT_COUNT) {
-    manager.log("success", `[OK] All ${SLOT_COUNT} slots covered.\n`);
-  } else {
-    manager.report(`[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.\n`);
-    isOk = manager.isFixing && (await fixCoverage(manager, covered));
-  }
+  const covered = checkCoverage(manager, manager.nodes);
+  if (covered.size < SLOT_COUNT) isOk = manager.isFixing && (await fixCoverage(manager, covered));
   if (!manager.clusterOptions.has("search-multiple-owners")) return isOk;
   return (await checkOwners(manager)) && isOk;
 }
 
-/** Returns true if all nodes have the same view of who owns which slots. */
-export async function doNodesAgree(manager: ClusterManager): Promise<boolean> {
-  if (manager.nodes.length <= 1) return true;
-  const signatures = new Set<string>();
-  for (const node of manager.nodes) {
-    const reply = await manager.tryCall(node, "CLUSTER", "NODES");
-    signatures.add(slotSignature(parseClusterNodes(reply?.text ?? "")));
-  }
-  return signatures.size === 1 && !signatures.has("");
+/** Prints the title, the nodes in `listed`, and whether all nodes agree. */
+export function checkAgreement(
+  tool: ClusterTool,
+  views: Views,
+  listed: readonly ManagedNode[],
+): boolean {
+  tool.log("info", `>>> Performing Cluster Check (using node ${tool.nodes[0]?.address})\n`);
+  for (const node of listed) tool.print(describeNode(node));
+  const isOk = doAgree(views);
+  if (isOk) tool.log("success", "[OK] All nodes agree about slots configuration.\n");
+  else tool.report("[ERR] Nodes don't agree about configuration!");
+  return isOk;
+}
+
+/** Prints whether all slots have one of `nodes` as their owner. Returns the slots that have. */
+export function checkCoverage(tool: ClusterTool, nodes: readonly ManagedNode[]): Set<number> {
+  tool.log("info", ">>> Check slots coverage...\n");
+  const covered = new Set(nodes.flatMap(({ slots }) => [...slots]));
+  if (covered.size === SLOT_COUNT) tool.log("success", `[OK] All ${SLOT_COUNT} slots covered.\n`);
+  else tool.report(`[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.\n`);
+  return covered;
 }
 
 function reportOpenSlots(manager: ClusterManager): number[] {

@@ -1,60 +1,105 @@
-/** Waits for the nodes of a cluster. */
-import { type NodeLine, parseClusterNodes } from "../cluster-nodes.ts";
+/** Waits for the nodes of a cluster. Each wait has an end. */
+import { type NodeLine, parseClusterNodes, slotSignature } from "../cluster-nodes.ts";
+import { poll } from "../poll.ts";
 import { meet } from "./addresses.ts";
-import { doNodesAgree } from "./check.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
+import type { ClusterTool } from "./tool.ts";
 
 const POLL_MS = 100;
 const POLLS_PER_DOT = 10;
 /** After so many dots, nodes that cannot reach each other are listed. */
 const DOTS_BEFORE_WARNING = 10;
-const SERVED_WITHIN_MS = 5000;
+/** A wait fails when the nodes have learned nothing about each other for this time. */
+const PROGRESS_WITHIN_MS = 60_000;
 const AGREED_WITHIN_MS = 5000;
 /** Nodes usually learn about a new one within this time. */
 const GOSSIP_MS = 1500;
 
-/** Waits until all nodes have the same view of the cluster. Returns false if one of them is lost. */
-export async function waitForJoin(manager: ClusterManager): Promise<boolean> {
-  const { output } = manager;
-  output.print("Waiting for the cluster to join\n");
-  output.flush();
-  for (let polls = 1; !(await doNodesAgree(manager)); polls++) {
-    if (manager.lost.size > 0) return false;
-    if (polls % POLLS_PER_DOT === 0) output.print(".");
-    if (polls % (POLLS_PER_DOT * DOTS_BEFORE_WARNING) === 0) await reportBrokenLinks(manager);
-    output.flush();
+/** What each node says about all nodes. Empty for a node that does not say. */
+export type Views = ReadonlyMap<ManagedNode, readonly NodeLine[]>;
+
+function askAll(tool: ClusterTool, topic: "INFO" | "NODES"): Promise<(string | undefined)[]> {
+  return Promise.all(tool.nodes.map((node) => tool.view(node, topic)));
+}
+
+function parseViews({ nodes }: ClusterTool, texts: readonly (string | undefined)[]): Views {
+  return new Map(nodes.map((node, at) => [node, parseClusterNodes(texts[at] ?? "")]));
+}
+
+export async function viewsOf(tool: ClusterTool): Promise<Views> {
+  return parseViews(tool, await askAll(tool, "NODES"));
+}
+
+/** Returns true if all nodes have the same view of who owns which slots. */
+export function doAgree(views: Views): boolean {
+  const signatures = new Set(Array.from(views.values(), slotSignature));
+  return views.size <= 1 || (signatures.size === 1 && !signatures.has(""));
+}
+
+/** Waits until all nodes agree. Returns false, after printing why, if they will not. */
+export function waitForJoin(tool: ClusterTool): Promise<boolean> {
+  tool.print("Waiting for the cluster to join\n");
+  return waitForViews(tool, doAgree, "not all nodes joined the cluster");
+}
+
+/**
+ * Prints dots until `isDone` holds. A large cluster on slow links gets the time that it needs, as long as it makes
+ * progress. Returns false if a node is lost, or after reporting `problem`.
+ */
+export async function waitForViews(
+  tool: ClusterTool,
+  isDone: (views: Views) => boolean,
+  problem: string,
+): Promise<boolean> {
+  const startedAt = performance.now();
+  let best = { known: 0, at: startedAt };
+  for (let polls = 1; ; polls++) {
+    const texts = await askAll(tool, "NODES");
+    const views = parseViews(tool, texts);
+    if (isDone(views)) break;
+    if (texts.includes(undefined)) return false;
+    const [known, at] = [knowledge(views), performance.now()];
+    // A replica that loads its data says nothing until it has finished.
+    const isLoading = texts.some((text) => text?.startsWith("LOADING"));
+    if (known > best.known || isLoading) best = { known: Math.max(known, best.known), at };
+    if (at - best.at > PROGRESS_WITHIN_MS) {
+      tool.print("\n");
+      tool.giveUp(`${problem} within ${Math.round((at - startedAt) / 1000)} s`);
+      return false;
+    }
+    if (polls % POLLS_PER_DOT === 0) tool.print(".");
+    if (polls % (POLLS_PER_DOT * DOTS_BEFORE_WARNING) === 0) reportBrokenLinks(tool, views);
     await Bun.sleep(POLL_MS);
   }
-  output.print("\n");
+  tool.print("\n");
   return true;
 }
 
-/** A new cluster serves clients only after its nodes know the owners of all slots. Waits for that, but not forever. */
-export async function waitUntilServed(manager: ClusterManager): Promise<void> {
-  const deadline = Date.now() + SERVED_WITHIN_MS;
-  for (const node of manager.nodes) {
-    while (Date.now() < deadline) {
-      const info = await manager.tryCall(node, "CLUSTER", "INFO");
-      if (info?.text.includes("cluster_state:ok") !== false) break;
-      await Bun.sleep(POLL_MS);
-    }
-  }
+/** Counts the members and the roles that the nodes know. It has an upper bound, so it cannot rise forever. */
+function knowledge(views: Views): number {
+  const members = [...views.values()].flat().filter(({ flags }) => !flags.includes("handshake"));
+  return members.length + members.filter((line) => line.slots.length > 0 || !line.isPrimary).length;
 }
 
-/** Waits in silence, but not forever. */
-export async function untilNodesAgree(manager: ClusterManager): Promise<void> {
-  const deadline = Date.now() + AGREED_WITHIN_MS;
-  while (!(await doNodesAgree(manager)) && Date.now() < deadline) await Bun.sleep(POLL_MS);
+/** A new cluster serves clients only after its nodes know the owners of all slots. Returns false if it does not in time. */
+export function untilServed(tool: ClusterTool, withinMs: number): Promise<boolean> {
+  return poll(async () => {
+    const infos = await askAll(tool, "INFO");
+    return infos.every((info) => info === undefined || info.includes("cluster_state:ok"));
+  }, withinMs);
+}
+
+/** Waits in silence. */
+export async function untilNodesAgree(tool: ClusterTool): Promise<void> {
+  await poll(async () => doAgree(await viewsOf(tool)), AGREED_WITHIN_MS);
 }
 
 /**
  * Returns the nodes that others cannot reach, with those others. In their views, such a node is in handshake or has
  * disappeared again.
  */
-export function brokenLinks(
-  views: ReadonlyMap<ManagedNode, readonly NodeLine[]>,
-): Map<ManagedNode, ManagedNode[]> {
+export function brokenLinks(views: Views): Map<ManagedNode, ManagedNode[]> {
   const broken = new Map<ManagedNode, ManagedNode[]>();
   for (const [node, view] of views) {
     const joined = view
@@ -69,40 +114,25 @@ export function brokenLinks(
 }
 
 /**
- * Waits in silence until all nodes are connected to each other, but not forever. A node that was removed less than a
- * minute ago is ignored when others name it, so each node has to meet it.
+ * Waits in silence until all nodes are connected to each other. A node that was removed less than a minute ago is
+ * ignored when others name it, so each node has to meet it.
  */
 export async function untilAllConnected(manager: ClusterManager): Promise<void> {
-  const startedAt = Date.now();
-  for (let hasMet = false; Date.now() - startedAt < AGREED_WITHIN_MS; ) {
-    const broken = await findBrokenLinks(manager);
-    if (broken.size === 0) return;
-    if (!hasMet && Date.now() - startedAt > GOSSIP_MS) {
-      hasMet = true;
-      for (const [node, others] of broken) {
-        for (const other of others) await meet(manager, other, node);
-      }
-    }
-    await Bun.sleep(POLL_MS);
+  const areConnected = async (): Promise<boolean> => brokenLinks(await viewsOf(manager)).size === 0;
+  if (await poll(areConnected, GOSSIP_MS)) return;
+  for (const [node, others] of brokenLinks(await viewsOf(manager))) {
+    for (const other of others) await meet(manager, other, node);
   }
+  await poll(areConnected, AGREED_WITHIN_MS - GOSSIP_MS);
 }
 
-async function findBrokenLinks(manager: ClusterManager): Promise<Map<ManagedNode, ManagedNode[]>> {
-  const views = new Map<ManagedNode, readonly NodeLine[]>();
-  for (const node of manager.nodes) {
-    const reply = await manager.tryCall(node, "CLUSTER", "NODES");
-    views.set(node, parseClusterNodes(reply?.text ?? ""));
-  }
-  return brokenLinks(views);
-}
-
-async function reportBrokenLinks(manager: ClusterManager): Promise<void> {
-  const broken = await findBrokenLinks(manager);
+function reportBrokenLinks(tool: ClusterTool, views: Views): void {
+  const broken = brokenLinks(views);
   if (broken.size === 0) return;
-  manager.output.print("\n");
-  manager.log("error", `Warning: ${broken.size} node(s) may be unreachable\n`);
+  tool.print("\n");
+  tool.log("error", `Warning: ${broken.size} node(s) may be unreachable\n`);
   for (const [{ host, busPort }, from] of broken) {
-    manager.log(
+    tool.log(
       "error",
       ` - The port ${busPort} of node ${host} may be unreachable from:\n` +
         from.map(({ address }) => `   ${address}\n`).join("") +

@@ -10,17 +10,18 @@ import type { Reply } from "../client/reply.ts";
 import { type NodeLine, parseClusterNodes } from "../cluster-nodes.ts";
 import type { ProgressBar } from "../progress-bar.ts";
 import { ManagedNode } from "./node.ts";
+import type { ClusterTool, Level } from "./tool.ts";
 
 /** The colours of messages, on terminals that have them. */
 const colours = { info: "29;1m", warning: "33;1m", error: "31;1m", success: "32;1m" };
 
 /** For nodes that the cluster names. Without a limit, the system gives up after two minutes. */
 const CONNECT_WITHIN_MS = 5000;
+/** A node that is suspended or cut off keeps its connection, but never replies. */
+const VIEW_WITHIN_MS = 60_000;
 const LISTED_SLOTS_MAX = 10;
 
-export type Level = keyof typeof colours;
-
-export class ClusterManager {
+export class ClusterManager implements ClusterTool {
   /** The nodes that can be reached. The first one is that of the command line. */
   nodes: ManagedNode[] = [];
   readonly errors: string[] = [];
@@ -28,8 +29,6 @@ export class ClusterManager {
   unreachable: ManagedNode[] = [];
   /** The nodes that the first one considers failed. */
   readonly failedIds = new Set<string>();
-  /** The nodes whose connection has ended during the command. */
-  readonly lost = new Set<ManagedNode>();
   /** All errors and warnings, for --json. */
   readonly messages: { readonly level: Level; readonly text: string }[] = [];
   /** The replies to `call`, by address. */
@@ -65,6 +64,11 @@ export class ClusterManager {
     return this.nodes.find((node) => node.id === id.toLowerCase());
   }
 
+  print(text: string): void {
+    this.output.print(text);
+    this.output.flush();
+  }
+
   log(level: Level, text: string): void {
     this.progress?.clear();
     this.messages.push({ level, text });
@@ -88,10 +92,13 @@ export class ClusterManager {
     this.log("error", `${problem}\n`);
   }
 
+  giveUp(reason: string): void {
+    this.log("error", `[ERR] Giving up: ${reason}.\n`);
+  }
+
   /** Asks a question. Returns undefined at the end of the input. */
   async ask(question: string): Promise<string | undefined> {
-    this.output.print(question);
-    this.output.flush();
+    this.print(question);
     this.answers ??= new PipedLines();
     return (await this.answers.next())?.trim();
   }
@@ -137,16 +144,30 @@ export class ClusterManager {
     return this.nextReply(node);
   }
 
-  /** Reports a lost connection, once for each node. */
+  async view(
+    node: ManagedNode,
+    topic: "INFO" | "NODES",
+    withinMs = VIEW_WITHIN_MS,
+  ): Promise<string | undefined> {
+    const timer = setTimeout(() => {
+      this.lose(node, `no reply to CLUSTER ${topic} within ${withinMs / 1000} s`);
+      node.connection?.close();
+    }, withinMs);
+    const reply = await this.tryCall(node, "CLUSTER", topic);
+    clearTimeout(timer);
+    return reply?.text;
+  }
+
   private async nextReply(node: ManagedNode): Promise<Reply | undefined> {
-    return node.connection?.reply().catch(({ message }: Error) => {
-      if (!this.lost.has(node)) {
-        this.progress?.clear();
-        this.printError(`[ERR] The connection to node ${node.address} is lost: ${message}\n`);
-      }
-      this.lost.add(node);
-      return undefined;
-    });
+    return node.connection?.reply().catch(({ message }: Error) => this.lose(node, message));
+  }
+
+  /** Reports a lost connection, once for each node. */
+  private lose(node: ManagedNode, reason: string): undefined {
+    if (node.isLost) return;
+    node.isLost = true;
+    this.progress?.clear();
+    this.printError(`[ERR] The connection to node ${node.address} is lost: ${reason}\n`);
   }
 
   /** Returns the reply. Prints an error reply and returns undefined. */

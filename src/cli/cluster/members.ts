@@ -44,7 +44,7 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
   // The next command may move slots to the new node.
   await untilAllConnected(manager);
   await untilNodesAgree(manager);
-  if (manager.lost.has(node)) return false;
+  if (node.isLost) return false;
   manager.log("success", "[OK] New node added correctly.\n");
   return true;
 }

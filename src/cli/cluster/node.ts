@@ -1,10 +1,11 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 import type { ServerConnection } from "../client/connection.ts";
-import type { NodeLine } from "../cluster-nodes.ts";
-import { rangesText, type SlotRange } from "../cluster-nodes.ts";
+import { type NodeLine, rangesText, type SlotRange } from "../cluster-nodes.ts";
 
 export class ManagedNode {
   connection: ServerConnection | undefined;
+  /** True if the connection has ended during the command. */
+  isLost = false;
   id = "";
   busPort = 0;
   flags: readonly string[] = [];
@@ -51,7 +52,7 @@ export class ManagedNode {
   }
 }
 
-function numbersOf({ first, last }: SlotRange): number[] {
+export function numbersOf({ first, last }: SlotRange): number[] {
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }
 

@@ -1,6 +1,6 @@
 /** Parses the arguments of `atoll up`. */
 import { isIP } from "node:net";
-import { planCluster } from "../create-plan.ts";
+import { countPrimaries, PRIMARIES_MIN } from "../cluster/formation.ts";
 import { type BadArguments, isBad, readOptions } from "../own-options.ts";
 
 export interface UpOptions {
@@ -141,13 +141,22 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
 export function layoutProblem(
   layout: Pick<UpOptions, "nodes" | "replicas" | "port">,
 ): string | undefined {
-  const planned = planCluster(layout.nodes, layout.replicas);
-  if (!planned.ok) return planned.reason;
-  const lastBusPort = layout.port + layout.nodes - 1 + BUS_PORT_OFFSET;
-  if (lastBusPort > PORT_MAX) {
-    return `${layout.nodes} nodes starting at port ${layout.port} need bus ports up to ${lastBusPort}; the last port is ${PORT_MAX}`;
+  const { nodes, replicas } = layout;
+  const primaries = countPrimaries(nodes, replicas);
+  if (primaries < PRIMARIES_MIN) {
+    const needed = PRIMARIES_MIN * (replicas + 1);
+    const possible = Math.floor(nodes / PRIMARIES_MIN) - 1;
+    const remedy = possible < 0 ? "" : `; use --replicas ${possible} or --nodes ${needed}`;
+    return (
+      `${nodes} nodes with ${replicas} replicas for each primary make ${primaries} primaries; ` +
+      `a cluster needs ${PRIMARIES_MIN}, so at least ${needed} nodes${remedy}`
+    );
   }
-  if (layout.nodes > BUS_PORT_OFFSET) return "too many nodes";
+  const lastBusPort = layout.port + nodes - 1 + BUS_PORT_OFFSET;
+  if (lastBusPort > PORT_MAX) {
+    return `${nodes} nodes starting at port ${layout.port} need bus ports up to ${lastBusPort}; the last port is ${PORT_MAX}`;
+  }
+  if (nodes > BUS_PORT_OFFSET) return "too many nodes";
   return undefined;
 }
 

@@ -3,11 +3,13 @@
  * directory is new. Then it stays attached until the user stops it, and stops all nodes.
  */
 import { relative } from "node:path";
-import { checkCluster, createCluster, type Member, waitForOk } from "../create-cluster.ts";
-import { planCluster } from "../create-plan.ts";
+import { countPrimaries } from "../cluster/formation.ts";
+import { untilServed } from "../cluster/join.ts";
+import { ManagedNode } from "../cluster/node.ts";
 import { RespClient } from "../resp-client.ts";
 import { StatusLine } from "../status-line.ts";
 import { commandLine, currentDirectory, suggest } from "../suggestion.ts";
+import { UpCluster } from "./cluster.ts";
 import { type Layout, placesOf, saveRecord } from "./layout.ts";
 import { type NodePlace, NodeProcess } from "./node.ts";
 import { passwordOf, type UpOptions } from "./options.ts";
@@ -31,7 +33,6 @@ export interface UpModules {
 }
 
 const READY_WITHIN_MS = 30_000;
-const JOIN_WITHIN_MS = 60_000;
 const OK_WITHIN_MS = 60_000;
 const STATUS_EVERY_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
@@ -157,45 +158,43 @@ export class UpSession {
   }
 
   private async formOrRejoin(): Promise<void> {
-    const members = await this.connect();
+    const clients = await this.connect();
     const print = (text: string): void => {
       if (this.options.verbose || /^\[(?:ERR|WARNING)\]/.test(text)) this.line.print(text);
     };
+    const cluster = new UpCluster(clients, print);
     try {
       if (this.layout.formed) {
         this.line.print("The nodes have loaded their files; waiting until the cluster is ok...\n");
-        const isOk = await waitForOk(members, OK_WITHIN_MS);
-        await checkCluster(members, print);
+        const isOk = await untilServed(cluster, OK_WITHIN_MS);
+        await cluster.check();
         const status = suggest("status", this.options.directory);
         if (!isOk) print(`[WARNING] The cluster is not ok yet; ${status} shows its nodes.\n`);
         return;
       }
-      const planned = planCluster(this.layout.nodes, this.layout.replicas);
-      if (!planned.ok) throw new Error(planned.reason);
-      const { primaries, replicas } = planned.plan;
+      const { nodes, replicas } = this.layout;
+      const primaries = countPrimaries(nodes, replicas);
       this.line.print(
-        `Creating a cluster of ${primaries.length} primaries and ${replicas.length} replicas...\n`,
+        `Creating a cluster of ${primaries} primaries and ${nodes - primaries} replicas...\n`,
       );
-      await createCluster(members, planned.plan, print, JOIN_WITHIN_MS);
-      if (!(await waitForOk(members, OK_WITHIN_MS))) {
+      await cluster.create(primaries);
+      if (!(await untilServed(cluster, OK_WITHIN_MS))) {
         throw new Error(`cluster_state is not ok within ${OK_WITHIN_MS / 1000} s`);
       }
-      const { ok, problem } = await checkCluster(members, print);
-      if (!ok) throw new Error(problem);
+      const problem = await cluster.check();
+      if (problem !== undefined) throw new Error(problem);
       saveRecord(this.directory, { ...this.layout, formed: true });
     } finally {
-      for (const { client } of members) client.close();
+      for (const client of clients.values()) client.close();
     }
   }
 
-  private async connect(): Promise<Member[]> {
-    return await Promise.all(
-      placesOf(this.directory, this.layout).map(async ({ host, port, tls }) => ({
-        host,
-        port,
-        client: await RespClient.connect({ host, port, tls, password: this.password }),
-      })),
-    );
+  private async connect(): Promise<Map<ManagedNode, RespClient>> {
+    const entries = placesOf(this.directory, this.layout).map(async ({ host, port, tls }) => {
+      const client = await RespClient.connect({ host, port, tls, password: this.password });
+      return [new ManagedNode(host, port), client] as const;
+    });
+    return new Map(await Promise.all(entries));
   }
 
   private printHowToConnect(): void {

@@ -1,10 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import {
-  countSlots,
-  parseClusterNodes,
-  rangesText,
-  slotSignature,
-} from "../../../src/cli/cluster-nodes.ts";
+import { parseClusterNodes, rangesText, slotSignature } from "../../../src/cli/cluster-nodes.ts";
 
 const first = "07c37dfeb235213a872192d90877d0cd55635b91";
 const second = "67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1";
@@ -59,9 +54,8 @@ describe("CLUSTER NODES", () => {
   });
 });
 
-test("ranges are counted and shown as redis-cli shows them", () => {
+test("ranges are shown as redis-cli shows them", () => {
   const [node] = parseClusterNodes(text);
-  expect(countSlots(node?.slots ?? [])).toBe(5462);
   expect(rangesText(node?.slots ?? [])).toBe("[0-5460],[7000]");
 });
 

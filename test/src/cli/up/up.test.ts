@@ -155,6 +155,9 @@ describe("atoll up", () => {
         "Master[0] -> Slots 0 - 5460",
         "Master[1] -> Slots 5461 - 10922",
         "Master[2] -> Slots 10923 - 16383",
+        ...[0, 1, 2].map(
+          (at) => `Adding replica 127.0.0.1:${port + 3 + at} to 127.0.0.1:${port + at}\n`,
+        ),
         "[OK] All nodes agree about slots configuration.",
         ">>> Check for open slots...",
         ">>> Check slots coverage...",

@@ -1,0 +1,13 @@
+/** Asks until the answer is yes. Returns false if it is still no after `withinMs`. */
+export async function poll(
+  isDone: () => Promise<boolean>,
+  withinMs: number,
+  everyMs = 100,
+): Promise<boolean> {
+  const deadline = performance.now() + withinMs;
+  while (!(await isDone())) {
+    if (performance.now() > deadline) return false;
+    await Bun.sleep(everyMs);
+  }
+  return true;
+}

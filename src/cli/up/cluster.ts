@@ -1,0 +1,111 @@
+/** Makes a cluster of the running nodes of `atoll up`, and checks it, with the steps of `atoll cluster`. */
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { type Reply, ReplyError } from "../../base/resp-decode.ts";
+import { checkAgreement, checkCoverage } from "../cluster/check.ts";
+import { applyPlan, planReplica, planSlots, printPlan } from "../cluster/formation.ts";
+import { doAgree, type Views, viewsOf, waitForViews } from "../cluster/join.ts";
+import { ManagedNode } from "../cluster/node.ts";
+import type { ClusterTool, Level } from "../cluster/tool.ts";
+import type { NodeLine } from "../cluster-nodes.ts";
+import { poll } from "../poll.ts";
+import type { RespClient } from "../resp-client.ts";
+
+const LOADED_WITHIN_MS = 600_000;
+
+/** Each failure is thrown, as one line. */
+export class UpCluster implements ClusterTool {
+  readonly nodes: readonly ManagedNode[];
+  private isAtLineStart = true;
+
+  constructor(
+    private readonly clients: ReadonlyMap<ManagedNode, RespClient>,
+    private readonly write: (text: string) => void,
+  ) {
+    this.nodes = [...clients.keys()];
+  }
+
+  /** The first nodes become primaries. They get the others as replicas in turns. */
+  async create(primaryCount: number): Promise<void> {
+    const { nodes } = this;
+    for (const node of nodes) {
+      node.id = await this.clients.get(node)!.text("CLUSTER", "MYID");
+      node.flags = ["master"];
+    }
+    planSlots(this, nodes.slice(0, primaryCount));
+    const replicas = nodes.slice(primaryCount);
+    for (const [at, replica] of replicas.entries())
+      planReplica(this, replica, nodes[at % primaryCount]!);
+    printPlan(this);
+    await applyPlan(this, ["CLUSTER", "MEET", nodes[0]!.host, String(nodes[0]!.port)]);
+    const knowsAll = (view: readonly NodeLine[]): boolean =>
+      view.length === nodes.length &&
+      view.filter(({ primaryId }) => primaryId !== undefined).length === replicas.length;
+    const isWhole = (views: Views): boolean =>
+      doAgree(views) && [...views.values()].every(knowsAll);
+    await waitForViews(this, isWhole, "the nodes did not agree on the replicas");
+  }
+
+  /** Prints the checks of `atoll cluster check`. Returns the first problem. */
+  async check(): Promise<string | undefined> {
+    const views = await viewsOf(this);
+    const [firstView = []] = views.values();
+    const listed = firstView.toSorted(primariesFirst).map((line) => {
+      const node = new ManagedNode(line.host, line.port);
+      node.update({ ...line, flags: [line.isPrimary ? "master" : "slave"] });
+      node.replicaCount = firstView.filter(({ primaryId }) => primaryId === line.id).length;
+      return node;
+    });
+    const isAgreed = checkAgreement(this, views, listed);
+    this.print(">>> Check for open slots...\n");
+    const migrating = [...views.values()].flat().filter(({ openSlots }) => openSlots.length > 0);
+    for (const { host, port, openSlots } of migrating) {
+      this.report(`[WARNING] Node ${host}:${port} has slots in migration: ${openSlots.join(" ")}`);
+    }
+    const missing = SLOT_COUNT - checkCoverage(this, listed).size;
+    if (!isAgreed) return "the nodes do not agree about the slots";
+    if (migrating.length > 0) return "there are open slots";
+    return missing > 0 ? `${missing} slots are not covered` : undefined;
+  }
+
+  call(node: ManagedNode, ...args: string[]): Promise<unknown> {
+    return this.clients.get(node)!.call(...args);
+  }
+
+  /** New nodes have no reason to refuse anything. */
+  readonly tryCall = this.call;
+
+  /** Waits while the node loads data, as a new replica may do at any time. */
+  async view(node: ManagedNode, topic: "INFO" | "NODES"): Promise<string> {
+    const client = this.clients.get(node)!;
+    let reply: Reply = null;
+    await poll(async () => {
+      reply = await client.send(["CLUSTER", topic]);
+      return !(reply instanceof ReplyError && reply.code === "LOADING");
+    }, LOADED_WITHIN_MS);
+    return client.textIn(reply, "CLUSTER", topic);
+  }
+
+  /** Leaves out the empty lines of redis-cli. */
+  print(text: string): void {
+    if (text !== "\n" || !this.isAtLineStart) this.write(text);
+    this.isAtLineStart = text.endsWith("\n");
+  }
+
+  log(_: Level, text: string): void {
+    this.print(text);
+  }
+
+  report(problem: string): void {
+    this.print(`${problem.trimEnd()}\n`);
+  }
+
+  giveUp(reason: string): never {
+    throw new Error(reason);
+  }
+}
+
+function primariesFirst(left: NodeLine, right: NodeLine): number {
+  if (left.isPrimary !== right.isPrimary) return left.isPrimary ? -1 : 1;
+  const firstSlot = (node: NodeLine): number => node.slots[0]?.first ?? SLOT_COUNT;
+  return firstSlot(left) - firstSlot(right) || left.port - right.port;
+}
