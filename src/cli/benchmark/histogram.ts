@@ -1,53 +1,62 @@
 /**
- * Counts latencies in microseconds, with the classes of the histogram that redis-benchmark uses: three significant digits
- * from 10 us on. So the reports of both programs can be compared line by line.
+ * The latencies of a test in microseconds, in the buckets of redis-benchmark: three significant digits from 10 us on. So
+ * the reports of both programs can be compared line by line.
  */
+import { Histogram } from "../../base/histogram.ts";
+
+export interface Row {
+  readonly percent: number;
+  /** Microseconds. */
+  readonly value: number;
+  readonly cumulative: number;
+}
+
+/** The width of the finest buckets, in microseconds. */
+const UNIT = 8;
+const BITS = 10;
+
+/** Returns the last microsecond of a unit. */
+const microseconds = (units: number): number => (units + 1) * UNIT - 1;
+
 export class LatencyHistogram {
-  private readonly counts = new Map<number, number>();
-  private sum = 0;
-  total = 0;
+  private readonly counts = new Histogram(BITS);
 
-  record(microseconds: number): void {
-    const lowest = lowestOf(Math.max(0, Math.round(microseconds)));
-    this.counts.set(lowest, (this.counts.get(lowest) ?? 0) + 1);
-    this.sum += lowest + unitOf(lowest) / 2;
-    this.total++;
+  record(latency: number): void {
+    this.counts.add(Math.round(latency) / UNIT, 1);
   }
 
-  reset(): void {
-    this.counts.clear();
-    this.sum = 0;
-    this.total = 0;
-  }
-
+  /** Each latency counts as the middle of its bucket. */
   get mean(): number {
-    return this.sum / this.total;
+    let [sum, before] = [0, 0];
+    for (const { lowest, highest, cumulative } of this.counts.buckets()) {
+      sum += ((lowest + highest + 1) / 2) * (cumulative - before);
+      before = cumulative;
+    }
+    return (sum * UNIT) / this.counts.total;
   }
 
   get min(): number {
-    return this.classes()[0]?.lowest ?? 0;
+    return (this.counts.buckets()[0]?.lowest ?? 0) * UNIT;
   }
 
   get max(): number {
-    return this.classes().at(-1)?.highest ?? 0;
+    return this.percentile(100);
   }
 
   percentile(percent: number): number {
-    const wanted = Math.max(1, Math.floor((percent / 100) * this.total + 0.5));
-    for (const { highest, cumulative } of this.classes()) if (cumulative >= wanted) return highest;
-    return 0;
+    return this.counts.total === 0 ? 0 : microseconds(this.counts.percentile(percent, Math.round));
   }
 
   /** Returns the rows of "Latency by percentile distribution": each halves the distance to 100 %. */
   byPercentile(): Row[] {
     const rows: Row[] = [];
     let level = 0;
-    for (const { highest, cumulative } of this.classes()) {
-      const reached = (100 * cumulative) / this.total;
+    for (const { highest, cumulative } of this.counts.buckets()) {
+      const reached = (100 * cumulative) / this.counts.total;
       for (let isFirst = true; level <= reached && level < 100; isFirst = false) {
-        if (isFirst) rows.push({ percent: level, value: highest, cumulative });
+        if (isFirst) rows.push({ percent: level, value: microseconds(highest), cumulative });
         level += 100 / 2 ** Math.trunc(Math.log2(100 / (100 - level)) + 1);
-        if (cumulative === this.total) break;
+        if (cumulative === this.counts.total) break;
       }
     }
     const last = rows.at(-1);
@@ -57,50 +66,18 @@ export class LatencyHistogram {
 
   /** Returns the rows of "Cumulative distribution": steps of 0.1 ms up to 2.1 ms, then of 1 ms. */
   cumulative(): Row[] {
-    const rows: Row[] = [];
-    const classes = this.classes();
-    let at = 0;
-    let count = 0;
-    for (let level = 100; count < this.total; level += level > 2000 ? 1000 : 100) {
-      const highest = lowestOf(level) + unitOf(level) - 1;
-      for (; (classes[at]?.highest ?? Infinity) <= highest; at++) count = classes[at]!.cumulative;
-      const percent = (count / this.total) * 100;
-      if (count !== rows.at(-1)?.cumulative) {
-        rows.push({ percent, value: highest, cumulative: count });
-      }
+    const { counts, max } = this;
+    const limits: number[] = [];
+    for (let level = 100; level < max + 1000; level += level > 2000 ? 1000 : 100) {
+      limits.push(counts.roundUp(level / UNIT));
     }
-    return rows;
+    const steps = counts.cumulative(limits);
+    // The first step has a row even if no request was that fast.
+    if (counts.total > 0 && steps[0]?.[0] !== limits[0]) steps.unshift([limits[0]!, 0]);
+    return steps.map(([limit, cumulative]) => ({
+      percent: (cumulative / counts.total) * 100,
+      value: microseconds(limit),
+      cumulative,
+    }));
   }
-
-  private classes(): { lowest: number; highest: number; cumulative: number }[] {
-    let cumulative = 0;
-    return [...this.counts]
-      .sort(([left], [right]) => left - right)
-      .map(([lowest, count]) => {
-        cumulative += count;
-        return { lowest, highest: lowest + unitOf(lowest) - 1, cumulative };
-      });
-  }
-}
-
-export interface Row {
-  readonly percent: number;
-  /** Microseconds. */
-  readonly value: number;
-  readonly cumulative: number;
-}
-
-/** Values below this have classes of `FINEST_UNIT`; the classes double where the values do. */
-const FINEST_RANGE = 16_384;
-const FINEST_UNIT = 8;
-
-function unitOf(value: number): number {
-  return value < FINEST_RANGE
-    ? FINEST_UNIT
-    : FINEST_UNIT * 2 ** (Math.floor(Math.log2(value / FINEST_RANGE)) + 1);
-}
-
-function lowestOf(value: number): number {
-  const unit = unitOf(value);
-  return Math.floor(value / unit) * unit;
 }

@@ -31,7 +31,7 @@ const liveMs = 250;
 /** One test: sends a command from many connections until all requests are answered. */
 export class Load {
   readonly latencies = new LatencyHistogram();
-  private readonly recent = new LatencyHistogram();
+  private recent = new LatencyHistogram();
   private issued = 0;
   finished = 0;
   private refreshing: Promise<void> | undefined;
@@ -78,7 +78,7 @@ export class Load {
       { perSecond: rate(finished, ms), mean: this.latencies.mean },
     );
     this.lastReport = { ms, finished };
-    this.recent.reset();
+    this.recent = new LatencyHistogram();
   }
 
   // For the connections.

@@ -1,4 +1,6 @@
 /** The texts that redis-benchmark 7.0 prints for a test. */
+
+import type { Row } from "./histogram.ts";
 import type { Load, Progress } from "./load.ts";
 import type { BenchmarkOptions } from "./options.ts";
 
@@ -29,15 +31,7 @@ export function report(
   const values = summary(load);
   if (options.csv) return `${[title, perSecond, ...values].map((text) => `"${text}"`).join(",")}\n`;
   if (options.quiet) return `${title}: ${perSecond} requests per second, p50=${values[2]} msec\n`;
-  const row = ({
-    percent,
-    value,
-    cumulative,
-  }: {
-    percent: number;
-    value: number;
-    cumulative: number;
-  }) =>
+  const row = ({ percent, value, cumulative }: Row): string =>
     `${percent.toFixed(3)}% <= ${milliseconds(value)} milliseconds (cumulative count ${cumulative})`;
   const cells = (texts: readonly string[]): string =>
     `   ${texts.map((text) => ` ${text.padStart(9)}`).join("")}`;

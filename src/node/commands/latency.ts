@@ -1,5 +1,6 @@
 /** LATENCY. The report of DOCTOR has words of our own. */
 import { latin1 } from "../../base/bytes.ts";
+import type { Histogram } from "../../base/histogram.ts";
 import {
   array,
   bulk,
@@ -14,7 +15,6 @@ import {
 import { container, type HostCall } from "../host-call.ts";
 import { commandRows } from "../stats/info/commands.ts";
 import type { LatencySample, LatencySeries } from "../stats/latency-monitor.ts";
-import type { Histogram } from "../stats/stats.ts";
 import { latencyReport } from "./latency-report.ts";
 
 export const latencyHandler = container({

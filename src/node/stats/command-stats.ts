@@ -1,4 +1,4 @@
-import { Histogram } from "./stats.ts";
+import { Histogram } from "../../base/histogram.ts";
 
 /** Counters of one host command, by full name: Redis counts each subcommand separately. */
 export interface HostCommandStat {

@@ -1,5 +1,5 @@
 import type { Command } from "../../../assembly/command-ids.ts";
-import { Histogram } from "./stats.ts";
+import { Histogram } from "../../base/histogram.ts";
 
 /** A histogram of durations for each engine command that has run (latency-tracking). */
 export class Latencies {

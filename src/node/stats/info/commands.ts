@@ -1,10 +1,10 @@
 /** INFO commandstats, errorstats and latencystats. */
 import { CommandStat } from "../../../../assembly/abi.ts";
+import type { Histogram } from "../../../base/histogram.ts";
 import { doubleText } from "../../../base/reply.ts";
 import type { CommandRow } from "../../../commands/row.ts";
 import { statIndex } from "../../../commands/table.ts";
 import type { Node } from "../../node.ts";
-import type { Histogram } from "../stats.ts";
 import { safeName } from "./format.ts";
 
 interface Row {
