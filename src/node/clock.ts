@@ -1,11 +1,8 @@
 /** The node's clock. Code under `src/node` reads the time only through this interface. */
 export interface Clock {
-  /** Milliseconds with a fraction, from an arbitrary start; never decreases. */
+  /** Milliseconds with a fraction, which nobody can set. They begin far above 0, which stands for "long ago". */
   monotonicMs(): number;
-  /**
-   * The time for timeouts: whole milliseconds of the monotonic clock, which nobody can set. It begins far above 0, which
-   * stands for "long ago".
-   */
+  /** The time for timeouts: the whole milliseconds of `monotonicMs`. */
   steadyMs(): number;
   /** The wall clock time minus `steadyMs`. */
   readonly wallOffsetMs: number;
