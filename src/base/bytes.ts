@@ -29,6 +29,16 @@ export function latin1Text(bytes: Uint8Array): string {
   return latin1Slice.call(bytes as Buffer);
 }
 
+/** Returns the UTF-8 of a text, one character per byte. */
+export function toByteText(text: string): string {
+  return latin1Text(utf8(text));
+}
+
+/** Decodes UTF-8 that is held as one character per byte. */
+export function fromByteText(bytes: string): string {
+  return utf8Text(latin1(bytes));
+}
+
 /** Decodes the bytes from `start` to `end` without creating a view of them. */
 export function latin1Part(bytes: Uint8Array, start: number, end: number): string {
   return latin1Slice.call(bytes as Buffer, start, end);

@@ -1,8 +1,9 @@
 /**
- * Makes bytes from users safe as a part of a text with lines: the log, INFO, and the pages of the HTTP port. They cannot
- * start another line, or give commands to the terminal of a reader. Texts have one character per byte.
+ * Makes bytes from users safe as a part of a text with lines: the log, INFO, the pages of the HTTP port, and the output of
+ * the tools. They cannot start another line, or give commands to the terminal of a reader. Texts have one character per
+ * byte.
  */
-import { latin1, utf8Text } from "./bytes.ts";
+import { fromByteText, toByteText } from "./bytes.ts";
 
 /** A character of two, three or four bytes in valid UTF-8 (RFC 3629, section 4). */
 const sequences = [
@@ -16,17 +17,20 @@ const sequenceOrByte = new RegExp(`${sequences.map(({ source }) => source).join(
 /** The controls U+0080 to U+009F, the separators of lines and paragraphs, and what reverses the direction of text. */
 const unicodeControl = /^(?:\xc2[\x80-\x9f]|\xe2\x80[\xa8-\xae]|\xe2\x81[\xa6-\xa9])/;
 
-/** Replaces each byte of a control character, and each that is not valid UTF-8. */
-export function printable(bytes: string, replace = (_byte: string): string => "_"): string {
+/** Replaces each control character, and each byte that is not valid UTF-8. `at` is its position in `bytes`. */
+export function printable(
+  bytes: string,
+  replace = (found: string, _at: number): string => "_".repeat(found.length),
+): string {
   if (!notPlain.test(bytes)) return bytes;
-  return bytes.replace(sequenceOrByte, (found) =>
-    found.length > 1 && !unicodeControl.test(found) ? found : [...found].map(replace).join(""),
+  return bytes.replace(sequenceOrByte, (found, at: number) =>
+    found.length > 1 && !unicodeControl.test(found) ? found : replace(found, at),
   );
 }
 
 /** Does the same and decodes the result, for functions of the runtime that encode their text in UTF-8. */
 export function printableUnicode(bytes: string): string {
-  return notPlain.test(bytes) ? utf8Text(latin1(printable(bytes))) : bytes;
+  return notPlain.test(bytes) ? fromByteText(printable(bytes)) : bytes;
 }
 
 const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
@@ -34,10 +38,12 @@ const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r
 /** Shows the bytes that are not printable as `\n` or `\x1b`. */
 export function logText(text: string): string {
   // Messages of the runtime are UTF-16. The lower byte of such a code unit might be a control character.
-  const bytes = text.replace(/[\u0100-\uffff]+/g, (wide) => Buffer.from(wide).toString("latin1"));
-  return printable(bytes, escapeByte);
+  const bytes = text.replace(/[\u0100-\uffff]+/g, toByteText);
+  return printable(bytes, (found) =>
+    Array.from(found, (byte) => shortEscapes[byte] ?? escapeByte(byte)).join(""),
+  );
 }
 
-function escapeByte(byte: string): string {
-  return shortEscapes[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+export function escapeByte(byte: string, prefix = "\\x"): string {
+  return prefix + byte.charCodeAt(0).toString(16).padStart(2, "0");
 }

@@ -2,7 +2,7 @@
  * Turns text as editors and shells save it into the one form that all parsers read: UTF-8 without byte order marks,
  * with a line feed after each line. Texts have one character per byte.
  */
-import { latin1, latin1Text, utf8 } from "./bytes.ts";
+import { latin1, toByteText } from "./bytes.ts";
 
 /** True for formats in which quotes enclose an argument, as in redis.conf. In ACL files they do not. */
 export interface TextFormat {
@@ -79,5 +79,5 @@ export function utf16Decoder(head: string): Decoder | undefined {
   const isLittle = starts("\xff\xfe", /^[\t-~]\0/, /(?:[\t-~]\0){3}/);
   if (!isLittle && !starts("\xfe\xff", /^\0[\t-~]/, /(?:\0[\t-~]){3}/)) return undefined;
   const decoder = new TextDecoder((isLittle ? "utf-16le" : "utf-16be") as Bun.Encoding);
-  return (piece, isLast) => latin1Text(utf8(decoder.decode(latin1(piece), { stream: !isLast })));
+  return (piece, isLast) => toByteText(decoder.decode(latin1(piece), { stream: !isLast }));
 }

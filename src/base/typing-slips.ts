@@ -2,7 +2,7 @@
  * Finds what comes into a line when it is copied from a web page or typed in a word processor. The texts never quote
  * the line, because it may have a password. Lines have one character per byte.
  */
-import { latin1, utf8Text } from "./bytes.ts";
+import { fromByteText } from "./bytes.ts";
 import { cleanText, outsideQuotes } from "./saved-text.ts";
 
 interface Slip {
@@ -39,7 +39,7 @@ const characterSlips: readonly Slip[] = [
 export function characterSlip(text: string): string | undefined {
   if (text.includes(colorCode)) return "has color codes of a terminal. Type the line again.";
   if (!/[\x80-\xff]/.test(text)) return undefined;
-  const decoded = utf8Text(latin1(text));
+  const decoded = fromByteText(text);
   const isUtf8 = !decoded.includes("\ufffd");
   return characterSlips.find(
     ({ unicode, singleByte }) => unicode.test(decoded) || (!isUtf8 && singleByte?.test(text)),

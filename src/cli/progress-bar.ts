@@ -1,5 +1,5 @@
 /** A bar that shows how far long work is, with the time that is left. Only for terminals. */
-import { latin1Text, utf8 } from "../base/bytes.ts";
+import { toByteText } from "../base/bytes.ts";
 import type { Output } from "./client/output.ts";
 import { StatusLine } from "./status-line.ts";
 
@@ -19,7 +19,7 @@ export class ProgressBar {
     private readonly unit: string,
   ) {
     const write = (text: string): void => {
-      output.printVerbatim(latin1Text(utf8(text)));
+      output.printVerbatim(toByteText(text));
       output.flush();
     };
     this.line = new StatusLine(write, () => process.stdout.columns || 80);

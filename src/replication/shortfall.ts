@@ -1,3 +1,4 @@
+import { printable } from "../base/printable.ts";
 import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
 
 /**
@@ -8,7 +9,7 @@ import { RETRY_MS_MAX, RETRY_MS_MIN, SHORTFALL_TEXT_MAX } from "./limits.ts";
  * until a link has lasted as long as the longest of them.
  */
 export class Shortfall {
-  /** One line of printable ASCII, for the log and INFO. Null: nothing is known to be missing. */
+  /** One line of printable text, for the log and INFO. Null: nothing is known to be missing. */
   reason: string | null = null;
   /** True if keys were left out of the last data set. The stream does not bring them. */
   hasGaps = false;
@@ -17,7 +18,9 @@ export class Shortfall {
   private linkUpMs: number | null = null;
 
   note(reason: string): void {
-    this.reason = reason.replace(/[^ -~]/g, "?").slice(0, SHORTFALL_TEXT_MAX);
+    this.reason = printable(reason.slice(0, SHORTFALL_TEXT_MAX), (found) =>
+      "?".repeat(found.length),
+    );
   }
 
   /** Notes a failed attempt. Returns how many milliseconds the next one waits; 0 after the first. */

@@ -1,5 +1,6 @@
 /** The names in a peer's certificate, which the library has already found to be signed by a trusted authority. */
 import type { X509Certificate } from "node:crypto";
+import { toByteText } from "../base/bytes.ts";
 import { ipBytes } from "../base/ip.ts";
 import type { OpenSession } from "./session.ts";
 
@@ -50,7 +51,7 @@ export function certificateNames(der: Uint8Array | undefined, field: "CN" | "URI
   if (certificate === undefined) return [];
   if (field === "URI") return uris(certificate);
   const [name] = [certificate.toLegacyObject().subject?.CN ?? []].flat();
-  return name === undefined ? [] : [Buffer.from(name).toString("latin1")];
+  return name === undefined ? [] : [toByteText(name)];
 }
 
 /** The runtime writes a name with special characters as a JSON string without commas, so no name can fake another. */

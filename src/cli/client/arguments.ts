@@ -1,6 +1,6 @@
 /** The program's arguments as bytes. */
 import { readFileSync } from "node:fs";
-import { latin1Text, utf8 } from "../../base/bytes.ts";
+import { latin1Text, toByteText } from "../../base/bytes.ts";
 
 /**
  * Returns `words`, the last arguments of this process, as Latin-1. The runtime decodes arguments as UTF-8 and so damages
@@ -12,6 +12,6 @@ export function byteArguments(words: readonly string[]): string[] {
   const all = own.split("\0").slice(0, -1);
   return words.map((word, index) => {
     const original = isDamaged(word) ? all.at(index - words.length) : undefined;
-    return original ?? latin1Text(utf8(word));
+    return original ?? toByteText(word);
   });
 }

@@ -1,6 +1,6 @@
 /** `atoll cli`, also called `redis-cli` or `valkey-cli`: a client for the command line. */
 import { isatty } from "node:tty";
-import { latin1Text, utf8 } from "../../base/bytes.ts";
+import { toByteText } from "../../base/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
 import { clientVariable } from "../environment.ts";
 import { byteArguments } from "./arguments.ts";
@@ -22,7 +22,7 @@ export async function cli(words: readonly string[], program = "redis-cli"): Prom
     const texts = { help: usage(program), version: `redis-cli ${redisVersion}\n` };
     const options = parseOptions(byteArguments(words), output, texts, program === "atoll cluster");
     const password = clientVariable("AUTH");
-    if (password !== undefined) options.password ??= latin1Text(utf8(password));
+    if (password !== undefined) options.password ??= toByteText(password);
     if (options.askPassword) {
       options.password = await readPassword("Please input password: ", output);
     }

@@ -1,5 +1,5 @@
 /** `--json` for cluster commands: one object on standard output. What people read goes to standard error. */
-import { latin1, latin1Text, utf8, utf8Text } from "../../base/bytes.ts";
+import { fromByteText, toByteText } from "../../base/bytes.ts";
 import type { Reply } from "../client/reply.ts";
 import { describeAsJson } from "./backup.ts";
 import type { ClusterManager } from "./manager.ts";
@@ -7,7 +7,7 @@ import type { ClusterManager } from "./manager.ts";
 export function jsonResult(manager: ClusterManager, isOk: boolean): string {
   const { nodes, messages, replies } = manager;
   const textsOf = (wanted: string): string[] =>
-    messages.filter(({ level }) => level === wanted).map(({ text }) => textOf(text).trim());
+    messages.filter(({ level }) => level === wanted).map(({ text }) => fromByteText(text).trim());
   const result = {
     ok: isOk,
     errors: textsOf("error"),
@@ -22,12 +22,7 @@ export function jsonResult(manager: ClusterManager, isOk: boolean): string {
           replies: Object.fromEntries([...replies].map(([key, reply]) => [key, jsonValue(reply)])),
         }),
   };
-  return `${latin1Text(utf8(JSON.stringify(result)))}\n`;
-}
-
-/** Replies are kept as bytes. */
-function textOf(bytes: string): string {
-  return utf8Text(latin1(bytes));
+  return `${toByteText(JSON.stringify(result))}\n`;
 }
 
 function jsonValue(reply: Reply | undefined): unknown {
@@ -35,7 +30,7 @@ function jsonValue(reply: Reply | undefined): unknown {
   const { type, text, items } = reply;
   switch (type) {
     case "error":
-      return { error: textOf(text) };
+      return { error: fromByteText(text) };
     case "nil":
       return null;
     case "bool":
@@ -46,7 +41,7 @@ function jsonValue(reply: Reply | undefined): unknown {
     case "map": {
       const keys = items.filter((_, index) => index % 2 === 0);
       return Object.fromEntries(
-        keys.map((key, index) => [textOf(key.text), jsonValue(items[2 * index + 1])]),
+        keys.map((key, index) => [fromByteText(key.text), jsonValue(items[2 * index + 1])]),
       );
     }
     case "array":
@@ -54,6 +49,6 @@ function jsonValue(reply: Reply | undefined): unknown {
     case "push":
       return items.map(jsonValue);
     default:
-      return textOf(text);
+      return fromByteText(text);
   }
 }

@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { toByteText } from "../../base/bytes.ts";
 import { cleanText } from "../../base/saved-text.ts";
 import { quote, splitArguments } from "../../config/quoting.ts";
 import { runNow } from "../../io/files/disk-steps.ts";
@@ -144,7 +145,7 @@ export function updateDirectories(directory: string, layout: Layout): void {
   for (const place of placesOf(directory, layout)) {
     const path = join(place.directory, CONFIG);
     const lines = cleanText(readFileSync(path, "latin1")).split("\n");
-    const old = home === undefined ? undefined : latin1(nodeDirectory(home, place.port));
+    const old = home === undefined ? undefined : toByteText(nodeDirectory(home, place.port));
     const isDirectory = (line: string, value?: string): boolean => {
       const [name, found] = splitArguments(line) ?? [];
       return name?.toLowerCase() === "dir" && (value === undefined || found === value);
@@ -159,22 +160,17 @@ export function updateDirectories(directory: string, layout: Layout): void {
 }
 
 function directoryLine(place: NodePlace): string {
-  return `dir ${quote(latin1(place.directory))}`;
-}
-
-/** Converts text to one character per byte, as configuration files are written. */
-function latin1(text: string): string {
-  return Buffer.from(text).toString("latin1");
+  return `dir ${quote(toByteText(place.directory))}`;
 }
 
 export function saveRecord(directory: string, layout: Layout): void {
   const record = JSON.stringify({ ...layout, home: directory }, null, 2);
-  writeAtomically(join(directory, RECORD), latin1(`${record}\n`));
+  writeAtomically(join(directory, RECORD), toByteText(`${record}\n`));
 }
 
 /** Writes a file completely or not at all, so that it is readable after a crash. */
 function writeAtomically(path: string, text: string): void {
-  runNow(replaceContent(latin1(path), Buffer.from(text, "latin1"), ".tmp"));
+  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
 }
 
 /** Deletes the nodes' files of a cluster that was never completed and therefore has no data. */

@@ -13,6 +13,9 @@ test("controls become escapes; text, tabs and line ends stay", () => {
   expect(visibleText("售罄 é\u00a0😀\t\r\n\n")).toBe("售罄 é\u00a0😀\t\r\n\n");
   expect(visibleText("a\rb\0\b\x7f\u009b")).toBe("a\\x0db\\x00\\x08\\x7f\\x9b");
   expect(visible("\x9b\xe9\x1b")).toBe("\\x9b\xe9\\x1b");
+  expect(visibleText("\u2028\u202e")).toBe("\u2028\u202e");
+  // An overlong form of U+009B is no character.
+  expect(visible("\xe0\x82\x9b")).toBe("\xe0\\x82\\x9b");
 });
 
 let cluster: TestCluster;

@@ -1,5 +1,5 @@
 /** Reads lines from a terminal, with editing, history, completion and hints. */
-import { latin1Text, utf8 } from "../../../base/bytes.ts";
+import { toByteText } from "../../../base/bytes.ts";
 import { splitArguments } from "../../../config/quoting.ts";
 import type { Output } from "../output.ts";
 import type { Key, KeyName, KeyReader } from "./keys.ts";
@@ -167,7 +167,7 @@ export class Editor {
       hint: hint ?? (this.help === maskedInput ? "" : this.help.hintFor(text)),
     };
     const columns = process.stdout.columns || DEFAULT_COLUMNS;
-    this.output.printVerbatim(latin1Text(utf8(this.view.draw(line, columns))));
+    this.output.printVerbatim(toByteText(this.view.draw(line, columns)));
     this.output.flush();
   }
 }

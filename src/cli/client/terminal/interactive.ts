@@ -1,5 +1,5 @@
 /** The interactive mode: commands typed at a prompt. */
-import { latin1, latin1Text, utf8, utf8Text } from "../../../base/bytes.ts";
+import { fromByteText, toByteText } from "../../../base/bytes.ts";
 import { splitArguments } from "../../../config/quoting.ts";
 import { type CommandHelp, loadCommandHelp } from "../command-help.ts";
 import type { Output } from "../output.ts";
@@ -43,11 +43,11 @@ class TypedLines implements LineSource {
       completionsOf: (line) => completionsOf(line, this.commands),
     });
     const line = await editor.read();
-    return line === undefined ? undefined : latin1Text(utf8(line));
+    return line === undefined ? undefined : toByteText(line);
   }
 
   remember(line: string): void {
-    this.history.add(utf8Text(latin1(line)));
+    this.history.add(fromByteText(line));
   }
 
   setHints(areShown: boolean): void {
@@ -58,5 +58,5 @@ class TypedLines implements LineSource {
 /** Asks for a password without showing it. */
 export async function askPassword(prompt: string, output: Output): Promise<string> {
   const password = await new Editor(prompt, new KeyReader(), output, maskedInput).read();
-  return latin1Text(utf8(password ?? ""));
+  return toByteText(password ?? "");
 }
