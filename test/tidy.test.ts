@@ -279,6 +279,18 @@ describe("form of files", () => {
     expect(found.map(({ path }) => path)).toEqual([]);
   });
 
+  test("the compiler finds a missing case: a switch has a default, or is the result of its function", () => {
+    const found = sources("src/**/*.ts").flatMap(({ path, code }) =>
+      [...code.matchAll(/^( +)switch (.*)\n([\s\S]*?)^\1\}\n(.*)/gm)]
+        .filter(([, indent, , body = ""]) => !body.includes(`\n${indent}  default:`))
+        .filter(
+          ([, , , body = "", next = ""]) => /\b(?:break|return);/.test(body) || !/^ *\}/.test(next),
+        )
+        .map(([, , subject]) => `${path}: ${subject}`),
+    );
+    expect(found).toEqual([]);
+  });
+
   test("no TODO comments", () => {
     const found = everyFile.filter(
       ({ path, text }) => path !== "test/tidy.test.ts" && /\b(?:TODO|FIXME|XXX|HACK)\b/.test(text),

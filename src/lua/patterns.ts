@@ -2,6 +2,7 @@
  * Lua's patterns (manual, section 5.4.1), for the functions in `pattern-functions.ts`. Lua's own functions cannot be
  * interrupted: with the right pattern and text, one call would block the server for years.
  */
+import { unreachable } from "../base/assert.ts";
 
 const captureMax = 32;
 
@@ -271,6 +272,8 @@ export class Matcher {
           return at === end ? at : -1;
         case "wrong":
           throw new PatternError(item.text);
+        default:
+          unreachable(item);
       }
     }
   }

@@ -1,4 +1,6 @@
 /** The primary's side of replication. Used by `ReplicationCore`. */
+
+import { unreachable } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
 import { commandText, integerOf, type ReplicationContext, secondsSince } from "./context.ts";
 import type { ReplicationEvent } from "./events.ts";
@@ -76,6 +78,8 @@ export class PrimarySide implements SnapshotReplicas {
         break;
       case "getack":
         return true;
+      default:
+        unreachable(outcome);
     }
     return false;
   }

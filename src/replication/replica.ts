@@ -1,4 +1,6 @@
 /** The replica's side of replication. Used by `ReplicationCore`. */
+
+import { unreachable } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
 import { commandText, type ReplicationContext } from "./context.ts";
 import { DatasetTransfer } from "./dataset-transfer.ts";
@@ -212,6 +214,8 @@ export class ReplicaSide {
         this.loseStream();
         this.reconnect();
         return;
+      default:
+        unreachable(this.state);
     }
   }
 
@@ -234,6 +238,8 @@ export class ReplicaSide {
           this.readOffset += rest.length;
           this.context.emit({ kind: "streamData", linkId, bytes: rest.slice() });
           return;
+        default:
+          unreachable(this.state);
       }
     }
   }
@@ -377,6 +383,8 @@ export class ReplicaSide {
         this.loseStream();
         this.reconnect();
         return;
+      default:
+        unreachable(this.state);
     }
   }
 

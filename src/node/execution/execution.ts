@@ -1,4 +1,5 @@
 import { Frame, Region, Yield } from "../../../assembly/abi.ts";
+import { unreachable } from "../../base/assert.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { InputRegion } from "../../engine/memory.ts";
@@ -195,9 +196,11 @@ export class Execution {
         case Yield.Blocked:
           this.blocking.block(client);
           return;
-        default:
+        case -1:
           parking.closeForInputLimit(client);
           return;
+        default:
+          unreachable(yielded);
       }
       const { endedMs } = this.quick;
       const hasTime = yielded === Yield.Host && endedMs > call.segmentStartMs;

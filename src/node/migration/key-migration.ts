@@ -135,7 +135,7 @@ export class KeyMigration {
       case MoveStatus.OutOfMemory:
         this.end(error("OOM command not allowed when used memory > 'maxmemory'."));
         return false;
-      default:
+      case MoveStatus.Done:
         this.parts.push(transfer.view().slice());
         this.waiting.shift();
         this.sendKey(key, moving, nowMs);

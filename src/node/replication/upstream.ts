@@ -1,3 +1,4 @@
+import { unreachable } from "../../base/assert.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
 import type { Client } from "../clients/client.ts";
@@ -171,6 +172,8 @@ export class Upstream {
       case "streamEnd":
         stream.end();
         return;
+      default:
+        unreachable(effect);
     }
   }
 
