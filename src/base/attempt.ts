@@ -1,3 +1,9 @@
+/** Helpers for what is thrown. */
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
 /** Returns the result of an action whose failure needs no reason, or undefined if it throws. */
 export function attempt<Result>(action: () => Result): Result | undefined {
   try {

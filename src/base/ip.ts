@@ -1,5 +1,7 @@
 /** IP addresses as text, in the form that inet_ntop produces. */
 
+export const PORT_MAX = 65_535;
+
 /** Returns the normal form, or null if the text is neither an IPv4 nor an IPv6 address. */
 export function normalIp(text: string): string | null {
   return text.includes(":") ? normalIpv6(text) : normalIpv4(text);

@@ -2,6 +2,8 @@
  * `atoll consistency-test host:port`: increments counters of a cluster, reads them back, and counts what the cluster has
  * lost. Known from the cluster tutorial of Redis (consistency-test.rb).
  */
+
+import { messageOf } from "../base/attempt.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
 import { ServerConnection } from "./client/connection.ts";
 import type { Reply } from "./client/reply.ts";
@@ -105,7 +107,7 @@ class ConsistencyTest {
   }
 
   private async noteError(error: unknown): Promise<void> {
-    const text = (error as Error).message;
+    const text = messageOf(error);
     if (text !== this.lastError) writeBytes(2, `${text}\n`);
     this.lastError = text;
     await Bun.sleep(RETRY_MS);

@@ -3,13 +3,12 @@
  * commands, files and settings of the script `utils/create-cluster` of Redis. `atoll up` is the simpler way.
  */
 import { existsSync, readdirSync, rmSync } from "node:fs";
-import { basename } from "node:path";
 import { didYouMean } from "../base/spelling.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
 import { cli } from "./client/client.ts";
+import { currentDirectory, serverCommand } from "./environment.ts";
 import { reportError } from "./own-options.ts";
 import { poll } from "./poll.ts";
-import { currentDirectory } from "./suggestion.ts";
 
 interface Settings {
   /** A folder with another `redis-server`, or "". */
@@ -117,9 +116,7 @@ function ports({ PORT, NODES }: Settings): number[] {
 
 async function start(settings: Settings): Promise<number> {
   const { BIN_PATH, PROTECTED_MODE, TIMEOUT, ADDITIONAL_OPTIONS } = settings;
-  const isCompiled = !basename(process.execPath).startsWith("bun");
-  const own = [process.execPath, ...(isCompiled ? [] : [Bun.main]), "server"];
-  const program = BIN_PATH === "" ? own : [`${BIN_PATH}/redis-server`];
+  const program = BIN_PATH === "" ? serverCommand() : [`${BIN_PATH}/redis-server`];
   const starts = ports(settings).map((port) => {
     process.stdout.write(`Starting ${port}\n`);
     const options = {

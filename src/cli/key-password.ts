@@ -1,6 +1,7 @@
 /** Asks for the password of an encrypted private key, as programs with OpenSSL do. */
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
 import { isatty, ReadStream } from "node:tty";
+import { attempt } from "../base/attempt.ts";
 import { latin1 } from "../base/bytes.ts";
 import { pathBytes } from "../io/files/path.ts";
 import { visible } from "./visible.ts";
@@ -15,7 +16,7 @@ const CODE_AFTER_SIGINT = 130;
  */
 export function keyPassword(path: string): string {
   if (!isEncrypted(path)) return "";
-  const terminal = openTerminal();
+  const terminal = attempt(() => openSync(isatty(0) ? "/proc/self/fd/0" : "/dev/tty", "r+"));
   if (terminal === undefined) return readSecret(0);
   const stream = new ReadStream(terminal).setRawMode(true);
   let password: string | undefined;
@@ -38,14 +39,6 @@ function isEncrypted(path: string): boolean {
     return /^(?:-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED)/m.test(text);
   } catch {
     return false;
-  }
-}
-
-function openTerminal(): number | undefined {
-  try {
-    return openSync(isatty(0) ? "/proc/self/fd/0" : "/dev/tty", "r+");
-  } catch {
-    return undefined;
   }
 }
 

@@ -1,4 +1,7 @@
 /** `atoll ping`: checks whether a server responds. Containers use it as their health check. */
+
+import { messageOf } from "../base/attempt.ts";
+import { PORT_MAX } from "../base/ip.ts";
 import { ReplyError } from "../base/resp-decode.ts";
 import { clientVariable } from "./environment.ts";
 import { errorText, isBad, readOptions, reportError } from "./own-options.ts";
@@ -38,7 +41,7 @@ export async function ping(argv: readonly string[]): Promise<number> {
     return 0;
   }
   const port = Number(values.port);
-  if (!Number.isInteger(port) || port < 1 || port > 65_535) {
+  if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) {
     return reportError("ping", `"${values.port}" is not a port`);
   }
   const password = values.password ?? clientVariable("AUTH") ?? "";
@@ -68,8 +71,4 @@ async function ask(
   } finally {
     client?.close();
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

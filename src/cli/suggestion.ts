@@ -1,6 +1,8 @@
 /** Commands that messages suggest, written so that the user can run them in the current directory. */
 import { realpathSync } from "node:fs";
 import { basename, isAbsolute, relative, resolve } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import { currentDirectory } from "./environment.ts";
 import { DIRECTORY } from "./up/options.ts";
 
 /** Returns the program's name as it was called. A path is made relative to the working directory. */
@@ -21,20 +23,7 @@ export function programName(
 /** Returns true if the command `atoll` runs this file. */
 function isOnPath(path: string): boolean {
   const found = Bun.which("atoll");
-  try {
-    return found !== null && realpathSync(found) === realpathSync(path);
-  } catch {
-    return false;
-  }
-}
-
-/** Returns undefined if the directory was deleted. */
-export function currentDirectory(): string | undefined {
-  try {
-    return process.cwd();
-  } catch {
-    return undefined;
-  }
+  return found !== null && attempt(() => realpathSync(found) === realpathSync(path)) === true;
 }
 
 /** In a deleted directory, the runtime would look for a relative path beside the executable. */

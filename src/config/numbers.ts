@@ -3,7 +3,7 @@
 export const int32Min = -(2n ** 31n);
 export const int32Max = 2n ** 31n - 1n;
 export const uint32Max = 2n ** 32n - 1n;
-export const int64Min = -(2n ** 63n);
+const int64Min = -(2n ** 63n);
 export const int64Max = 2n ** 63n - 1n;
 export const uint64Max = 2n ** 64n - 1n;
 

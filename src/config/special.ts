@@ -62,7 +62,7 @@ export function savePoints(initial: readonly SavePoint[]): Directive<readonly Sa
 }
 
 /** Classes of clients with an output buffer limit. The names are those of CONFIG GET. */
-export const bufferClasses = ["normal", "slave", "pubsub"] as const;
+const bufferClasses = ["normal", "slave", "pubsub"] as const;
 export type BufferClass = (typeof bufferClasses)[number];
 
 interface StoredBufferLimit {

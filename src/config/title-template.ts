@@ -1,6 +1,6 @@
 /** The template of the process title (`proc-title-template`). */
 
-export const titleVariables = [
+const titleVariables = [
   "title",
   "listen-addr",
   "server-mode",

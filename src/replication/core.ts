@@ -31,6 +31,7 @@ export interface ReplicationStart {
   readonly spill?: StreamSpill;
 }
 
+import { PORT_MAX } from "../base/ip.ts";
 import { noSpill, type StreamSpill } from "./stream-spill.ts";
 
 type ReplicaofEvent = Extract<ReplicationEvent, { kind: "replicaof" }>;
@@ -171,11 +172,6 @@ export class ReplicationCore {
   /** `master_link_status`; false on a primary. */
   get linkUp(): boolean {
     return this.replicaSide.linkUp;
-  }
-
-  /** True while a data set is being received from the primary. */
-  get syncInProgress(): boolean {
-    return this.replicaSide.state === "transfer";
   }
 
   /** True while a data set is being received that is a later state of ours. */
@@ -469,7 +465,7 @@ export class ReplicationCore {
       return;
     }
     const port = integerOf(event.port);
-    if (port === null || port < 0 || port > 65535) {
+    if (port === null || port < 0 || port > PORT_MAX) {
       context.send(clientId, "-ERR Invalid master port\r\n");
       return;
     }

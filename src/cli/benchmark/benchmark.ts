@@ -1,4 +1,6 @@
 /** `atoll benchmark`, also as `redis-benchmark`: measures a server with many parallel connections. */
+
+import { messageOf } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
 import { didYouMean } from "../../base/spelling.ts";
@@ -37,7 +39,7 @@ export async function benchmark(words: readonly string[], program: string): Prom
     return 0;
   } catch (error) {
     if (error instanceof Exit) return error.code;
-    writeBytes(2, `${(error as Error).message}\n`);
+    writeBytes(2, `${messageOf(error)}\n`);
     return 1;
   }
 }

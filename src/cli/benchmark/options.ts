@@ -1,6 +1,9 @@
 /** The command line of redis-benchmark 7.0. */
+
+import { messageOf } from "../../base/attempt.ts";
 import { Prng } from "../../base/prng.ts";
 import { didYouMean } from "../../base/spelling.ts";
+import { integerOf } from "../client/options.ts";
 import { parseUri } from "../client/uri.ts";
 import { TlsOptions, tlsOptionNames } from "../tls-options.ts";
 
@@ -40,24 +43,23 @@ export interface BenchmarkOptions {
 
 type Setter = (options: BenchmarkOptions, value: string) => void;
 
-const number = (value: string): number => Number.parseInt(value, 10) || 0;
-
 const withValue: Readonly<Record<string, Setter>> = {
-  "-c": (options, value) => (options.clients = Math.max(1, number(value))),
-  "-n": (options, value) => (options.requests = number(value)),
-  "-k": (options, value) => (options.keepAlive = number(value) !== 0),
+  "-c": (options, value) => (options.clients = Math.max(1, integerOf(value))),
+  "-n": (options, value) => (options.requests = integerOf(value)),
+  "-k": (options, value) => (options.keepAlive = integerOf(value) !== 0),
   "-h": (options, value) => (options.host = value),
-  "-p": (options, value) => (options.port = number(value)),
+  "-p": (options, value) => (options.port = integerOf(value)),
   "-s": (options, value) => (options.socketPath = value),
   "-a": (options, value) => (options.password = value),
   "--user": (options, value) => (options.user = value),
-  "-d": (options, value) => (options.dataBytes = Math.min(1024 ** 3, Math.max(1, number(value)))),
-  "-P": (options, value) => (options.pipeline = Math.max(1, number(value))),
-  "-r": (options, value) => (options.keyRange = Math.max(0, number(value))),
+  "-d": (options, value) =>
+    (options.dataBytes = Math.min(1024 ** 3, Math.max(1, integerOf(value)))),
+  "-P": (options, value) => (options.pipeline = Math.max(1, integerOf(value))),
+  "-r": (options, value) => (options.keyRange = Math.max(0, integerOf(value))),
   "-t": (options, value) => (options.tests = value.toLowerCase().split(",")),
-  "--dbnum": (options, value) => (options.database = number(value)),
+  "--dbnum": (options, value) => (options.database = integerOf(value)),
   "--seed": (options, value) => {
-    const prng = new Prng(number(value));
+    const prng = new Prng(integerOf(value));
     options.random = () => prng.uint32() / 2 ** 32;
   },
   "--precision": (options) => options.ignored.push("--precision"),
@@ -133,7 +135,7 @@ export function parseBenchmarkOptions(words: readonly string[]): BenchmarkOption
       else
         return `Invalid option "${word}" or option argument missing${didYouMean(word, names).replace(" ", "\n")}`;
     } catch (error) {
-      return (error as Error).message;
+      return messageOf(error);
     }
   }
   return options;

@@ -6,7 +6,7 @@ import { Exit } from "./exit.ts";
 import { printHelp } from "./help.ts";
 import { readAll } from "./input.ts";
 import { type Options, unquoteAll } from "./options.ts";
-import type { Output } from "./output.ts";
+import { type Output, refuse } from "./output.ts";
 import type { Session } from "./session.ts";
 
 /** Returns the exit code. */
@@ -52,10 +52,7 @@ export async function withInput(
   if (options.lastFromInput) return [...args, await readAll()];
   if (options.inputTag === undefined) return args;
   const place = args.indexOf(options.inputTag);
-  if (place < 0) {
-    output.printError("Using -X option but stdin tag not match.\n");
-    throw new Exit(1);
-  }
+  if (place < 0) refuse(output, "Using -X option but stdin tag not match.");
   return args.with(place, await readAll());
 }
 

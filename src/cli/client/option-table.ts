@@ -1,9 +1,8 @@
 /** What each option of the command line does. Their names and meaning are those of redis-cli and valkey-cli. */
 import { splitArguments } from "../../config/quoting.ts";
-import { Exit } from "./exit.ts";
 import type { OutputFormat } from "./format.ts";
 import { integerOf, type Mode, type Options } from "./options.ts";
-import type { Output } from "./output.ts";
+import { type Output, refuse } from "./output.ts";
 import { parseUri } from "./uri.ts";
 
 type Setter = (options: Options, value: string, output: Output) => void;
@@ -30,11 +29,6 @@ const inFormat =
     options.format = format;
     if (format === "json" || format === "quoted-json") options.resp3 ||= "preferred";
   };
-
-export function refuse(output: Output, reason: string): never {
-  output.printError(`${reason}\n`);
-  throw new Exit(1);
-}
 
 const refuseDebugger: Setter = (_, __, output) =>
   refuse(output, "Atoll's client has no Lua debugger: --ldb needs the redis-cli of Redis.");

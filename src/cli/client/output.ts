@@ -62,6 +62,12 @@ export class Output {
   }
 }
 
+/** Prints one line to standard error and ends the program. */
+export function refuse(output: Output, reason: string): never {
+  output.printError(`${reason}\n`);
+  throw new Exit(1);
+}
+
 /** Reports an error of the system and ends the program. */
 export function failWith(what: string, error: unknown): never {
   writeAll(2, latin1(`${what}: ${systemText(error)}\n`));

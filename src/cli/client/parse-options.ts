@@ -2,9 +2,9 @@
 import { didYouMean } from "../../base/spelling.ts";
 import { tlsOptionNames } from "../tls-options.ts";
 import { Exit } from "./exit.ts";
-import { optionsWithValue, plainOptions, refuse } from "./option-table.ts";
+import { optionsWithValue, plainOptions } from "./option-table.ts";
 import { type ClusterOptions, defaultOptions, type Options } from "./options.ts";
-import type { Output } from "./output.ts";
+import { type Output, refuse } from "./output.ts";
 
 /** Options of the cluster manager, and whether a value follows. */
 export const clusterOptions: Readonly<Record<string, boolean>> = {

@@ -2,11 +2,13 @@
  * The connection of the client with what belongs to it: the address, the database, the transaction. Sends commands,
  * prints the replies, and connects again when necessary.
  */
+
+import { messageOf } from "../../base/attempt.ts";
 import { ServerConnection, type Target } from "./connection.ts";
 import { Exit } from "./exit.ts";
 import { formatReply } from "./format.ts";
 import { integerOf, type Options } from "./options.ts";
-import type { Output } from "./output.ts";
+import { type Output, refuse } from "./output.ts";
 import { isPlainText } from "./plain-text.ts";
 import type { Reply } from "./reply.ts";
 
@@ -63,7 +65,7 @@ export class Session {
       this.connection = await ServerConnection.open(this.target());
     } catch (error) {
       const where = this.socketPath ?? `${this.host}:${this.port}`;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       if (!isQuiet) {
         this.output.printError(`Could not connect to Redis at ${where}: ${reason}\n`);
       }
@@ -213,10 +215,7 @@ export class Session {
     if (reply.type === "error") {
       const canFollow = options.followRedirects && this.redirectsLeft > 0;
       if (canFollow && this.readRedirect(reply.text)) return;
-      if (options.failOnError && !this.isInteractive) {
-        output.printError(`${reply.text}\n`);
-        throw new Exit(1);
-      }
+      if (options.failOnError && !this.isInteractive) refuse(output, reply.text);
     }
     const delimiters = isPlainText(args)
       ? { element: options.delimiters.element, reply: "" }

@@ -1,4 +1,6 @@
 /** Server addresses of the form `redis://[[user:]password@][host[:port]][/database][?name=value&...]`. */
+import { PORT_MAX } from "../../base/ip.ts";
+import { integerOf } from "./options.ts";
 
 export interface ServerAddress {
   tls?: true;
@@ -11,8 +13,6 @@ export interface ServerAddress {
   /** A line that names the parameters without effect. */
   warning?: string;
 }
-
-const PORT_MAX = 65_535;
 
 /** Returns what the URI has, or a text that says what is wrong with it. */
 export function parseUri(uri: string): ServerAddress | string {
@@ -38,7 +38,7 @@ export function parseUri(uri: string): ServerAddress | string {
   }
   if (host !== "") address.host = host.replace(/^\[(.*)\]$/s, "$1");
   if (port !== "") address.port = Number(port);
-  if (database !== "") address.database = Number.parseInt(database, 10) || 0;
+  if (database !== "") address.database = integerOf(database);
   return address;
 }
 

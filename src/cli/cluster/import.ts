@@ -1,4 +1,6 @@
 /** `import`: moves or copies all keys of a single server into the cluster. */
+
+import { messageOf } from "../../base/attempt.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
 import { ServerConnection } from "../client/connection.ts";
 import { infoNumber } from "../client/modes/info.ts";
@@ -56,7 +58,7 @@ async function connectSource(manager: ClusterManager, source: ManagedNode): Prom
   try {
     source.connection = await ServerConnection.open({ host, port, family: options.family });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     manager.printError(`Could not connect to Redis at ${source.address}: ${reason}.\n`);
     return false;
   }

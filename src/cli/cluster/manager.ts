@@ -1,4 +1,6 @@
 /** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
+
+import { messageOf } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { encodeCommand, ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
@@ -130,7 +132,7 @@ export class ClusterManager implements ClusterTool {
     try {
       node.connection = await ServerConnection.open({ ...target, timeoutMs: limitMs });
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
     if (password === undefined) return undefined;
     const login = user === undefined ? [password] : [user, password];

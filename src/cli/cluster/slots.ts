@@ -26,7 +26,7 @@ export async function closeSlot(
 }
 
 /** Makes a node forget the owner of a slot. It is no error if there is none. */
-export async function clearOwner(
+async function clearOwner(
   manager: ClusterManager,
   at: ManagedNode,
   slot: number,

@@ -97,7 +97,7 @@ export function readLayout(options: UpOptions): LayoutResult {
 }
 
 /** Returns the ports of the nodes, in order. */
-export function portsOf(layout: Pick<Layout, "port" | "nodes">): number[] {
+function portsOf(layout: Pick<Layout, "port" | "nodes">): number[] {
   return Array.from({ length: layout.nodes }, (_, index) => layout.port + index);
 }
 

@@ -217,12 +217,10 @@ function runningIn(directory: string): number | undefined {
 
 /** Returns what to do about a process that SIGSTOP holds (State in proc(5)), or undefined for any other. */
 export function suspension(pid: number): string | undefined {
-  try {
-    const isHeld = /^State:\s+T/m.test(readFileSync(`/proc/${pid}/status`, "latin1"));
-    return isHeld ? `is suspended; kill -CONT ${pid} lets it continue` : undefined;
-  } catch {
-    return undefined;
-  }
+  const status = attempt(() => readFileSync(`/proc/${pid}/status`, "latin1")) ?? "";
+  return /^State:\s+T/m.test(status)
+    ? `is suspended; kill -CONT ${pid} lets it continue`
+    : undefined;
 }
 
 const LOG_TAIL_BYTES = 8192;

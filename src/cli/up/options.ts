@@ -1,5 +1,7 @@
 /** Parses the arguments of `atoll up`. */
 import { isIP } from "node:net";
+import { PORT_MAX } from "../../base/ip.ts";
+import { busPortIncrement } from "../../cluster/limits.ts";
 import { countPrimaries, PRIMARIES_MIN } from "../cluster/formation.ts";
 import { type BadArguments, isBad, readOptions } from "../own-options.ts";
 
@@ -30,13 +32,9 @@ export type UpArguments =
   | { readonly kind: "help" }
   | ({ readonly kind: "error" } & BadArguments);
 
-/** The difference between a node's client port and its bus port (CLUSTER_PORT_INCR in cluster.h). */
-export const BUS_PORT_OFFSET = 10_000;
-
 /** The default of --dir. */
 export const DIRECTORY = "atoll-data";
 
-export const PORT_MAX = 65_535;
 const NODES_MAX = 100;
 const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;
@@ -50,7 +48,7 @@ Nodes that are still running are kept.
   --nodes N            number of nodes (default 6)
   --replicas N         replicas of each primary (default 1)
   --port P             port of the first node; the others use the following ports (default 7000);
-                       the cluster bus uses the same ports + ${BUS_PORT_OFFSET}
+                       the cluster bus uses the same ports + ${busPortIncrement}
   --host ADDRESS       IP address to listen on and to announce (default 127.0.0.1)
   --tls                use only TLS, with certificates that are created in <dir>/tls
   --dir PATH           directory for the files of the nodes (default ./atoll-data)
@@ -109,7 +107,7 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
     return check({
       nodes: parseCount("--nodes", values.nodes, 6, 1, NODES_MAX),
       replicas: parseCount("--replicas", values.replicas, 1, 0, REPLICAS_MAX),
-      port: parseCount("--port", values.port, 7000, 1, PORT_MAX - BUS_PORT_OFFSET),
+      port: parseCount("--port", values.port, 7000, 1, PORT_MAX - busPortIncrement),
       host: parseAddress(values.host ?? "127.0.0.1"),
       tls: values.tls ?? false,
       directory: values.dir ?? DIRECTORY,
@@ -152,11 +150,11 @@ export function layoutProblem(
       `a cluster needs ${PRIMARIES_MIN}, so at least ${needed} nodes${remedy}`
     );
   }
-  const lastBusPort = layout.port + nodes - 1 + BUS_PORT_OFFSET;
+  const lastBusPort = layout.port + nodes - 1 + busPortIncrement;
   if (lastBusPort > PORT_MAX) {
     return `${nodes} nodes starting at port ${layout.port} need bus ports up to ${lastBusPort}; the last port is ${PORT_MAX}`;
   }
-  if (nodes > BUS_PORT_OFFSET) return "too many nodes";
+  if (nodes > busPortIncrement) return "too many nodes";
   return undefined;
 }
 

@@ -1,15 +1,16 @@
 /** Checks whether the ports of a cluster are free, before any node is started. */
 
+import { PORT_MAX } from "../../base/ip.ts";
+import { busPortIncrement } from "../../cluster/limits.ts";
 import { listenErrorCode } from "../../io/net/listen.ts";
 import { errorCodeText } from "../../io/system-error.ts";
-import { BUS_PORT_OFFSET, PORT_MAX } from "./options.ts";
 
 /** Returns an error text for the first port that cannot be used, or undefined when all are free. */
 export function portProblem(host: string, ports: readonly number[]): string | undefined {
-  for (const port of [...ports, ...ports.map((each) => each + BUS_PORT_OFFSET)]) {
+  for (const port of [...ports, ...ports.map((each) => each + busPortIncrement)]) {
     const problem = listenProblem(host, port);
     if (problem === undefined) continue;
-    const client = ports.includes(port) ? port : port - BUS_PORT_OFFSET;
+    const client = ports.includes(port) ? port : port - busPortIncrement;
     const what = port === client ? `port ${port}` : `port ${port} (cluster bus of ${client})`;
     if (problem !== "EADDRINUSE")
       return `cannot listen on ${host} ${what}: ${errorCodeText(problem)}`;
@@ -23,10 +24,10 @@ export function portProblem(host: string, ports: readonly number[]): string | un
 /** Returns the first port of a free range of the same length. Tries steps of 100 above the requested ports. */
 function freePorts(host: string, ports: readonly number[]): number | undefined {
   const [first = 0] = ports;
-  const last = PORT_MAX - BUS_PORT_OFFSET - ports.length;
+  const last = PORT_MAX - busPortIncrement - ports.length;
   for (let candidate = first + 100; candidate <= last; candidate += 100) {
     const wanted = ports.map((_, index) => candidate + index);
-    const all = [...wanted, ...wanted.map((port) => port + BUS_PORT_OFFSET)];
+    const all = [...wanted, ...wanted.map((port) => port + busPortIncrement)];
     if (all.every((port) => listenProblem(host, port) === undefined)) return candidate;
   }
   return undefined;

@@ -1,4 +1,7 @@
 /** Restarts nodes of `atoll up` that have died, in a way that loses no data and does not overload the machine. */
+
+import { messageOf } from "../../base/attempt.ts";
+import { infoNumber } from "../client/modes/info.ts";
 import { type NodeLine, parseClusterNodes } from "../cluster-nodes.ts";
 import { RespClient } from "../resp-client.ts";
 import type { NodePlace, NodeProcess } from "./node.ts";
@@ -106,7 +109,7 @@ export class NodeRestarter {
           node = this.modules.start(node.place);
           break;
         } catch (error) {
-          reason = `cannot be started: ${error instanceof Error ? error.message : error}`;
+          reason = `cannot be started: ${messageOf(error)}`;
         }
       }
       void this.announce(node);
@@ -129,7 +132,7 @@ export class NodeRestarter {
     for (const { host, port } of replicas) {
       const client = await this.connect({ host, port });
       const info = await client?.text("INFO", "replication").catch(() => "");
-      const offset = Number(/^slave_repl_offset:(\d+)/m.exec(info ?? "")?.[1] ?? 0);
+      const offset = infoNumber(info ?? "", "slave_repl_offset") ?? 0;
       if (offset > most) {
         best?.close();
         best = client;

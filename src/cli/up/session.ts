@@ -3,12 +3,14 @@
  * directory is new. Then it stays attached until the user stops it, and stops all nodes.
  */
 import { relative } from "node:path";
+import { messageOf } from "../../base/attempt.ts";
 import { countPrimaries } from "../cluster/formation.ts";
 import { untilServed } from "../cluster/join.ts";
 import { ManagedNode } from "../cluster/node.ts";
+import { currentDirectory } from "../environment.ts";
 import { RespClient } from "../resp-client.ts";
 import { StatusLine } from "../status-line.ts";
-import { commandLine, currentDirectory, suggest } from "../suggestion.ts";
+import { commandLine, suggest } from "../suggestion.ts";
 import { UpCluster } from "./cluster.ts";
 import { type Layout, placesOf, saveRecord } from "./layout.ts";
 import { type NodePlace, NodeProcess } from "./node.ts";
@@ -41,10 +43,6 @@ const PROBE_TIMEOUT_MS = 2_000;
 export function fail(modules: UpModules, reason: string): number {
   modules.writeError(`atoll up: ${reason}\n`);
   return 1;
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Manages the nodes from the start of the first one until all have ended or `atoll up` detaches. */

@@ -1,4 +1,7 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
+
+import { messageOf } from "../../base/attempt.ts";
+import { infoNumber, infoText } from "../client/modes/info.ts";
 import { RespClient } from "../resp-client.ts";
 import { type NodePlace, suspension } from "./node.ts";
 
@@ -39,32 +42,18 @@ export interface ClusterStatus {
 
 /** Parses the texts of INFO and CLUSTER INFO. */
 export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
-  const fields = parseFields(info);
-  const cluster = parseFields(clusterInfo);
-  const isReplica = fields.get("role") === "slave";
-  let keys = 0;
-  for (const [name, value] of fields) {
-    if (/^db\d+$/.test(name)) keys += Number(/keys=(\d+)/.exec(value)?.[1] ?? 0);
-  }
+  const isReplica = infoText(info, "role") === "slave";
+  const keyCounts = Array.from(info.matchAll(/^db\d+:keys=(\d+)/gm), ([, count]) => Number(count));
   return {
     role: isReplica ? "replica" : "primary",
-    isLinked: !isReplica || fields.get("master_link_status") === "up",
-    clusterState: cluster.get("cluster_state") ?? "unknown",
-    slotsOk: Number(cluster.get("cluster_slots_ok") ?? 0),
-    keys,
-    commandsProcessed: Number(fields.get("total_commands_processed") ?? 0),
-    replicasConnected: Number(fields.get("connected_slaves") ?? 0),
-    memoryBytes: Number(fields.get("used_memory") ?? 0),
+    isLinked: !isReplica || infoText(info, "master_link_status") === "up",
+    clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",
+    slotsOk: infoNumber(clusterInfo, "cluster_slots_ok") ?? 0,
+    keys: keyCounts.reduce((sum, count) => sum + count, 0),
+    commandsProcessed: infoNumber(info, "total_commands_processed") ?? 0,
+    replicasConnected: infoNumber(info, "connected_slaves") ?? 0,
+    memoryBytes: infoNumber(info, "used_memory") ?? 0,
   };
-}
-
-function parseFields(text: string): Map<string, string> {
-  const fields = new Map<string, string>();
-  for (const line of text.split("\n")) {
-    const colon = line.indexOf(":");
-    if (colon > 0) fields.set(line.slice(0, colon), line.slice(colon + 1).trim());
-  }
-  return fields;
 }
 
 /** Adds up the status of all nodes. `undefined` is a node that does not respond. */
@@ -183,7 +172,7 @@ export class StatusProbe {
       this.last = { status, at };
       return { ...status, operationsPerSecond };
     } catch (error) {
-      this.failure = error instanceof Error ? error.message : String(error);
+      this.failure = messageOf(error);
       this.close();
       return undefined;
     }

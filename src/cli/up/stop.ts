@@ -2,6 +2,8 @@
  * Stops the nodes of `atoll up` without losing data. Each node gets the time it needs to save, and one that cannot save
  * is left running. No node with unsaved data is killed.
  */
+
+import { infoNumber } from "../client/modes/info.ts";
 import { RespClient } from "../resp-client.ts";
 import { type NodeProcess, suspension } from "./node.ts";
 
@@ -89,7 +91,7 @@ export class NodeStop {
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
       const info = await client.text("INFO", "persistence");
-      if (!/^rdb_changes_since_last_save:0\r?$/m.test(info)) {
+      if (infoNumber(info, "rdb_changes_since_last_save") !== 0) {
         await client.call("CLIENT", "UNPAUSE");
         return false;
       }

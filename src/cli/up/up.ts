@@ -4,6 +4,8 @@
  */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
+import { messageOf } from "../../base/attempt.ts";
+import { serverCommand } from "../environment.ts";
 import { errorText } from "../own-options.ts";
 import { directoryProblem, suggest } from "../suggestion.ts";
 import { writeText } from "../visible.ts";
@@ -12,7 +14,7 @@ import { lockDirectory } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
 import { portProblem } from "./ports.ts";
-import { fail, messageOf, type UpModules, UpSession } from "./session.ts";
+import { fail, type UpModules, UpSession } from "./session.ts";
 
 /**
  * Returns the exit code: 0 after the user has stopped the cluster, 1 after an error, 130 when stopped before the
@@ -79,15 +81,11 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
   return await new UpSession(options, layout, directory, running, modules).run();
 }
 
-/**
- * Returns the modules for the real process. The nodes run the same program as this one: the executable, or Bun with the
- * source during development.
- */
+/** Returns the modules for the real process. */
 function processModules(): UpModules {
-  const isCompiled = Bun.main.startsWith("/$bunfs/");
   const { stdout, stderr } = process;
   return {
-    serverCommand: [process.execPath, ...(isCompiled ? [] : [Bun.main]), "server"],
+    serverCommand: serverCommand(),
     write: (text) => void stdout.write(text),
     writeError: (text) => writeText(2, text),
     columns: () => (stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined),

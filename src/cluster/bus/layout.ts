@@ -71,7 +71,7 @@ export const Extension = layout(EXTENSION_HEADER_BYTES, {
   type: { offset: 4, bytes: 2 },
   unused: { offset: 6, bytes: 2 },
 });
-export const EXTENSION_HOSTNAME = 0;
+const EXTENSION_HOSTNAME = 0;
 /** Extensions that contain a text and a closing NUL. The addresses are from Valkey 8.1. */
 export const textExtensions = [
   ["hostname", EXTENSION_HOSTNAME],

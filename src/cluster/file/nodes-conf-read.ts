@@ -11,6 +11,7 @@
 import { latin1Text } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { isAddressText, isHostnameText, isNodeId } from "../../base/identifiers.ts";
+import { PORT_MAX } from "../../base/ip.ts";
 import { cleanText } from "../../base/saved-text.ts";
 import { withSlip } from "../../base/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
@@ -252,6 +253,6 @@ function timeOf(text: string): number {
   return Math.min(Math.abs(leadingInteger(text)), Number.MAX_SAFE_INTEGER);
 }
 
-const isPort = (value: number): boolean => value >= 0 && value <= 65_535;
+const isPort = (value: number): boolean => value >= 0 && value <= PORT_MAX;
 const isSlot = (value: number): boolean => value >= 0 && value < SLOT_COUNT;
 const isEpoch = (value: number): boolean => value >= 0 && Number.isSafeInteger(value);

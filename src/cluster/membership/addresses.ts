@@ -1,6 +1,8 @@
 /**
  * Addresses of nodes: what a node announces, what other nodes report about it, and what changes when a node has moved.
  */
+
+import { PORT_MAX } from "../../base/ip.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { busPortIncrement } from "../limits.ts";
@@ -17,7 +19,7 @@ export function addressInMessage(ip: string, announced: Omit<Address, "ip">): Ad
   const { port, plainPort } = announced;
   if (port === 0 && announced.busPort === 0) return null;
   const busPort = announced.busPort || port + busPortIncrement;
-  return busPort > 65_535 ? null : { ip, port, plainPort, busPort };
+  return busPort > PORT_MAX ? null : { ip, port, plainPort, busPort };
 }
 
 /** Returns the address that the sender of a message announces, or else the remote address of its connection. */

@@ -5,7 +5,7 @@
  * Source: Redis Cluster Specification, "Nodes handshake".
  */
 
-import { normalIp } from "../../base/ip.ts";
+import { normalIp, PORT_MAX } from "../../base/ip.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import type { LinkId } from "../effects.ts";
@@ -24,7 +24,7 @@ export function startHandshake(
   busPort: number,
 ): boolean {
   const address = normalIp(ip);
-  const valid = (number: number): boolean => number > 0 && number <= 65_535;
+  const valid = (number: number): boolean => number > 0 && number <= PORT_MAX;
   if (address === null || !valid(port) || !valid(busPort)) return false;
   const node = addHandshakeNode(context, { ip: address, port, plainPort: 0, busPort });
   if (node !== null) node.flags |= NodeFlag.meet;

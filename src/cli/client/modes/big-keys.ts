@@ -2,11 +2,11 @@
 import { latin1 } from "../../../base/bytes.ts";
 import { quote } from "../../../config/quoting.ts";
 import { encodeCommand } from "../connection.ts";
-import { Exit } from "../exit.ts";
+import { refuse } from "../output.ts";
 import type { Reply } from "../reply.ts";
 import type { Session } from "../session.ts";
 import { fixed, percentage } from "./numbers.ts";
-import { scanKeys, untilInterrupted } from "./scan.ts";
+import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
 
 interface TypeTotals {
   readonly name: string;
@@ -32,11 +32,8 @@ export const knownTypes: readonly (readonly [name: string, sizeCommand: string, 
 /** The type that redis-cli names first if it has seen no key, or one key. Its hash table is still growing then. */
 const firstOfFew = ["hash", "string"];
 
-const PROGRESS_EVERY = 1_000_000;
-const LOOPS_PER_PAUSE = 100;
-
 export async function findBigKeys(session: Session): Promise<number> {
-  const { options, output } = session;
+  const { output } = session;
   const search = new Search(session);
   const stop = untilInterrupted();
   const total = await countKeys(session);
@@ -45,17 +42,10 @@ export async function findBigKeys(session: Session): Promise<number> {
       "# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec\n" +
       "# per 100 SCAN commands (not usually needed).\n\n",
   );
-  let loops = 0;
   let progress = "";
-  for await (const keys of scanKeys(session, total)) {
+  for await (const keys of surveyKeys(session, total, stop)) {
     progress = percentage(search.sampled, total);
     await search.add(keys, progress);
-    output.flush();
-    loops++;
-    if (options.intervalMs > 0 && loops % LOOPS_PER_PAUSE === 0) {
-      await Bun.sleep(options.intervalMs);
-    }
-    if (stop.isRequested) break;
   }
   output.print(search.summary(stop.isRequested ? `[${progress}] ` : ""));
   return 0;
@@ -118,10 +108,7 @@ class Search {
 
   /** Returns undefined for a key that does not exist any more. */
   private typeOf({ type, text }: Reply): TypeTotals | undefined {
-    if (type === "error") {
-      this.session.output.printError(`TYPE returned an error: ${text}\n`);
-      throw new Exit(1);
-    }
+    if (type === "error") refuse(this.session.output, `TYPE returned an error: ${text}`);
     if (text === "none") return undefined;
     const known = this.types.get(text) ?? this.totals(text);
     this.types.set(text, known);
@@ -180,10 +167,7 @@ class Search {
 export async function countKeys({ connection, output }: Session): Promise<number> {
   const reply = await connection?.call("DBSIZE").catch(() => undefined);
   if (reply?.type === "integer") return Number(reply.text);
-  output.printError(
-    reply === undefined ? "\nI/O error\n" : `Couldn't determine DBSIZE: ${reply.text}\n`,
-  );
-  throw new Exit(1);
+  refuse(output, reply === undefined ? "\nI/O error" : `Couldn't determine DBSIZE: ${reply.text}`);
 }
 
 /** Sends all commands at once and returns their replies. */
@@ -195,10 +179,7 @@ export async function callAll(
   const replies: Reply[] = [];
   while (replies.length < commands.length) {
     const reply = await connection?.reply().catch(() => undefined);
-    if (reply === undefined) {
-      output.printError(`Error: ${connection?.failure}\n`);
-      throw new Exit(1);
-    }
+    if (reply === undefined) refuse(output, `Error: ${connection?.failure}`);
     replies.push(reply);
   }
   return replies;

@@ -1,11 +1,11 @@
 /** `--hotkeys`: finds the keys with the highest access counters. The server must have an LFU policy. */
 import { quote } from "../../../config/quoting.ts";
-import { Exit } from "../exit.ts";
+import { refuse } from "../output.ts";
 import type { Reply } from "../reply.ts";
 import type { Session } from "../session.ts";
 import { callAll, countKeys } from "./big-keys.ts";
 import { percentage } from "./numbers.ts";
-import { scanKeys, untilInterrupted } from "./scan.ts";
+import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
 
 interface HotKey {
   readonly key: string;
@@ -13,8 +13,6 @@ interface HotKey {
 }
 
 const SHOWN_MAX = 16;
-const PROGRESS_EVERY = 1_000_000;
-const LOOPS_PER_PAUSE = 100;
 
 export async function findHotKeys(session: Session): Promise<number> {
   const { options, output } = session;
@@ -28,9 +26,8 @@ export async function findHotKeys(session: Session): Promise<number> {
   /** From the hottest to the coolest. */
   const hottest: HotKey[] = [];
   let sampled = 0;
-  let loops = 0;
   let progress = "";
-  for await (const keys of scanKeys(session, total)) {
+  for await (const keys of surveyKeys(session, total, stop)) {
     progress = percentage(sampled, total);
     const replies = await callAll(
       session,
@@ -47,12 +44,6 @@ export async function findHotKeys(session: Session): Promise<number> {
         `[${progress}] Hot key '${found.key}' found so far with counter ${found.counter}\n`,
       );
     }
-    output.flush();
-    loops++;
-    if (options.intervalMs > 0 && loops % LOOPS_PER_PAUSE === 0) {
-      await Bun.sleep(options.intervalMs);
-    }
-    if (stop.isRequested) break;
   }
   output.print(
     `\n-------- summary -------\n\n${stop.isRequested ? `[${progress}] ` : ""}` +
@@ -66,10 +57,7 @@ export async function findHotKeys(session: Session): Promise<number> {
 
 function counterOf({ output }: Session, { type, text }: Reply, key: string): number {
   if (type === "integer") return Number(text);
-  if (type === "error") {
-    output.printError(`Error: ${text}\n`);
-    throw new Exit(1);
-  }
+  if (type === "error") refuse(output, `Error: ${text}`);
   output.printError(`Warning: OBJECT freq on '${quote(key)}' failed (may have been deleted)\n`);
   return 0;
 }

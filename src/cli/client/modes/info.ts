@@ -1,4 +1,8 @@
-/** Reads numbers from the reply of INFO. */
+/** Reads fields from the replies of INFO and CLUSTER INFO. */
+
+export function infoText(info: string, field: string): string | undefined {
+  return new RegExp(`^${field}:(.*)`, "m").exec(info)?.[1];
+}
 
 /** Returns the value of `used_memory`, or of `db0:keys`, which is part of a line. */
 export function infoNumber(info: string, field: string): number | undefined {

@@ -1,10 +1,10 @@
 /** `--keystats`: the largest keys by memory and by elements, and how the sizes are distributed. */
 import { quote } from "../../../config/quoting.ts";
-import { refuse } from "../option-table.ts";
+import { refuse } from "../output.ts";
 import type { Session } from "../session.ts";
 import { callAll, countKeys, knownTypes } from "./big-keys.ts";
 import { fixed, humanBytes } from "./numbers.ts";
-import { scanKeys, untilInterrupted } from "./scan.ts";
+import { surveyKeys, untilInterrupted } from "./scan.ts";
 
 interface KeyFacts {
   readonly key: string;
@@ -23,7 +23,6 @@ interface TypeTotals {
 }
 
 const TOP_COUNT = 10;
-const LOOPS_PER_PAUSE = 100;
 const PERCENTILES = [0, 25, 50, 75, 90, 99, 99.9, 100];
 
 export async function showKeyStatistics(session: Session): Promise<number> {
@@ -33,13 +32,8 @@ export async function showKeyStatistics(session: Session): Promise<number> {
   const total = await countKeys(session);
   output.print(`\n# Scanning ${total} keys. Ctrl-C shows the result so far.\n\n`);
   output.flush();
-  let loops = 0;
-  for await (const keys of scanKeys(session, total)) {
+  for await (const keys of surveyKeys(session, total, stop)) {
     for (const facts of await measure(session, keys)) statistics.add(facts);
-    if (options.intervalMs > 0 && ++loops % LOOPS_PER_PAUSE === 0) {
-      await Bun.sleep(options.intervalMs);
-    }
-    if (stop.isRequested) break;
   }
   output.print(statistics.describe());
   if (options.scanCursor !== "0") {

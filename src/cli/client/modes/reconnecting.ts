@@ -1,5 +1,6 @@
 /** Calls of the modes that run until the user ends them: they survive a restart of the server. */
-import { Exit } from "../exit.ts";
+
+import { refuse } from "../output.ts";
 import type { Reply } from "../reply.ts";
 import type { Session } from "../session.ts";
 
@@ -13,8 +14,7 @@ export async function callPersistently(session: Session, ...args: string[]): Pro
     if (reply !== undefined) {
       if (tries > 0) output.printVerbatim(CLEAR_LINE);
       if (reply.type !== "error") return reply;
-      output.printError(`ERROR: ${reply.text}\n`);
-      throw new Exit(1);
+      refuse(output, `ERROR: ${reply.text}`);
     }
     tries++;
     output.printVerbatim(`${CLEAR_LINE}Reconnecting... ${tries}\r`);

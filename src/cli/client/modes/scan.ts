@@ -1,15 +1,22 @@
 /** `--scan`: lists keys. Also the SCAN loop of the other modes that look at all keys. */
 import { quote } from "../../../config/quoting.ts";
-import { Exit } from "../exit.ts";
+import { refuse } from "../output.ts";
 import type { Session } from "../session.ts";
 
 /** With the default of SCAN, most of the time would be spent waiting for replies. */
 const KEYS_PER_SCAN = "500";
 /** Up to this many keys the default is fast enough, and its small steps show the progress. */
 const FEW_KEYS = 10_000;
+const STEPS_PER_PAUSE = 100;
+/** The modes print a line after so many keys. */
+export const PROGRESS_EVERY = 1_000_000;
+
+interface Interruption {
+  readonly isRequested: boolean;
+}
 
 /** Yields the keys of each SCAN reply, until the end or until Ctrl-C. `options.scanCursor` is where the next keys begin. */
-export async function* scanKeys(
+async function* scanKeys(
   session: Session,
   keyCount = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<readonly string[]> {
@@ -28,12 +35,28 @@ export async function* scanKeys(
       ?.call("SCAN", options.scanCursor, ...filters)
       .catch(() => undefined);
     if (reply === undefined || reply.type === "error") {
-      output.printError(reply === undefined ? "\nI/O error\n" : `SCAN error: ${reply.text}\n`);
-      throw new Exit(1);
+      refuse(output, reply === undefined ? "\nI/O error" : `SCAN error: ${reply.text}`);
     }
     options.scanCursor = reply.items[0]?.text ?? "0";
     yield reply.items[1]?.items.map(({ text }) => text) ?? [];
   } while (options.scanCursor !== "0");
+}
+
+/** The same for the modes that end with a summary: they pause only after many steps, and stop at Ctrl-C. */
+export async function* surveyKeys(
+  session: Session,
+  keyCount: number,
+  stop: Interruption,
+): AsyncGenerator<readonly string[]> {
+  const { options, output } = session;
+  let steps = 0;
+  for await (const keys of scanKeys(session, keyCount)) {
+    yield keys;
+    output.flush();
+    if (options.intervalMs > 0 && ++steps % STEPS_PER_PAUSE === 0)
+      await Bun.sleep(options.intervalMs);
+    if (stop.isRequested) return;
+  }
 }
 
 export async function listKeys(session: Session): Promise<number> {
@@ -55,7 +78,7 @@ export async function listKeys(session: Session): Promise<number> {
  * The first Ctrl-C does not end the program but sets `isRequested`, so that a summary can follow. The second one ends it,
  * because the server may not answer.
  */
-export function untilInterrupted(): { readonly isRequested: boolean } {
+export function untilInterrupted(): Interruption {
   const stop = { isRequested: false };
   process.once("SIGINT", () => {
     stop.isRequested = true;

@@ -1,6 +1,7 @@
 /** The lines entered before, kept in ~/.rediscli_history as redis-cli does. */
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../base/attempt.ts";
 import { clientVariable } from "../../environment.ts";
 
 const LINES_MAX = 100;
@@ -34,14 +35,8 @@ export class History {
 
 /** Returns the lines of a file that may be missing. */
 export function readLines(path: string | undefined): string[] {
-  if (path === undefined) return [];
-  try {
-    return readFileSync(path, "utf8")
-      .split(/\r?\n/)
-      .filter((line) => line !== "");
-  } catch {
-    return [];
-  }
+  const text = path === undefined ? "" : attempt(() => readFileSync(path, "utf8"));
+  return text?.split(/\r?\n/).filter((line) => line !== "") ?? [];
 }
 
 /** Returns the path in the environment variable, or that of the file in the home directory. */
