@@ -7,7 +7,7 @@ import { directoryProblem, suggest } from "../suggestion.ts";
 import { writeText } from "../visible.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { type DirectoryLock, lockDirectory } from "./lock.ts";
-import { NodeProcess } from "./node.ts";
+import { NodeProcess, suspension } from "./node.ts";
 import { DIRECTORY } from "./options.ts";
 import { describeHealth, describeLoad, describeNode, StatusProbe, sumStatus } from "./status.ts";
 import { NodeStop } from "./stop.ts";
@@ -63,6 +63,7 @@ export async function down(argv: readonly string[]): Promise<number> {
   if (typeof found === "number") return found;
   const { directory, layout } = found;
   const lock = await acquireLock(directory);
+  if (typeof lock === "string") return reportError("down", lock);
   try {
     const places = placesOf(directory, layout);
     const foreign = (await Promise.all(places.map(NodeProcess.findForeign))).flatMap(
@@ -85,13 +86,15 @@ export async function down(argv: readonly string[]): Promise<number> {
 
 /**
  * Locks the directory. If an `atoll up` is attached to the cluster, asks it to stop its nodes and waits until it has
- * ended.
+ * ended, for as long as they need to save. Returns the reason if it cannot end.
  */
-async function acquireLock(directory: string): Promise<DirectoryLock> {
+async function acquireLock(directory: string): Promise<DirectoryLock | string> {
   let asked: number | undefined;
   for (;;) {
     const lock = lockDirectory(directory);
     if (lock.held) return lock;
+    const suspended = lock.holder === undefined ? undefined : suspension(lock.holder);
+    if (suspended !== undefined) return `atoll up (process ${lock.holder}) ${suspended}`;
     if (lock.holder !== undefined && lock.holder !== asked) {
       asked = lock.holder;
       print(`Asking atoll up (process ${asked}) to stop its nodes...\n`);

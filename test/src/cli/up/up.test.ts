@@ -7,14 +7,16 @@ import { buildExecutable } from "../../../../build/executable.ts";
 import { ReplyError } from "../../../../src/base/resp-decode.ts";
 import { parseClusterNodes } from "../../../../src/cli/cluster-nodes.ts";
 import { RespClient } from "../../../../src/cli/resp-client.ts";
+import { suspension } from "../../../../src/cli/up/node.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
+import { until } from "../../../support/server.ts";
 
 const NODES = 6;
 const UP_WITHIN_MS = 60_000;
 const TIMEOUT_MS = 120_000;
 
-type Signal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGKILL";
+type Signal = "SIGINT" | "SIGTERM" | "SIGHUP" | "SIGKILL" | "SIGSTOP" | "SIGCONT";
 
 /** One `atoll up` process and everything that it prints. */
 class Up {
@@ -264,6 +266,15 @@ describe("atoll up", () => {
 
         const again = up();
         await again.prints("cluster ok");
+        // After Ctrl-Z it cannot stop its nodes, so atoll down must not wait for that.
+        again.send("SIGSTOP");
+        await until(() => suspension(again.pid) !== undefined);
+        const refused = run("down", "--dir", home);
+        again.send("SIGCONT");
+        expect(refused).toEqual({
+          code: 1,
+          text: `atoll down: atoll up (process ${again.pid}) is suspended; kill -CONT ${again.pid} lets it continue\n`,
+        });
         expect(await ask(first + 2, "GET", "k1")).toBe("v1");
         expect(await again.stop("SIGHUP")).toBe(0);
       },
