@@ -3,12 +3,7 @@ import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import type { ClusterManager } from "./manager.ts";
-import type { ManagedNode } from "./node.ts";
-
-export interface NodeAddress {
-  readonly host: string;
-  readonly port: number;
-}
+import type { ManagedNode, NodeAddress } from "./node.ts";
 
 const NO_ADDRESS =
   "[ERR] Invalid arguments: you need to pass either a valid address (ie. 120.0.0.1:7000) or " +

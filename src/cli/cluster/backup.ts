@@ -12,7 +12,7 @@ export async function backup(manager: ClusterManager, args: readonly string[]): 
   const { host, port } = addressIn(manager, args.slice(0, 1));
   const directory = args[1] ?? "";
   const folder = directory.endsWith("/") ? directory : `${directory}/`;
-  await manager.load(host, port);
+  await manager.load({ host, port });
   const isOk = await checkCluster(manager);
   const errorCount = isOk ? 0 : manager.errors.length;
   const descriptions = manager.nodes.map((node) => describeAsJson(node, errorCount));

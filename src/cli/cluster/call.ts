@@ -7,8 +7,7 @@ const TIMEOUT_MIN_MS = 100;
 
 export async function call(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const { clusterOptions, options, output } = manager;
-  const { host, port } = addressIn(manager, args.slice(0, 1));
-  await manager.load(host, port);
+  await manager.load(addressIn(manager, args.slice(0, 1)));
   const command = args.slice(1);
   manager.log("info", ">>> Calling");
   output.print(` ${command.join(" ")}\n`);
@@ -34,7 +33,7 @@ export async function setTimeoutOfAll(
   if (timeoutMs < TIMEOUT_MIN_MS) {
     manager.fail("Setting a node timeout of less than 100 milliseconds is a bad idea.\n");
   }
-  await manager.load(host, port);
+  await manager.load({ host, port });
   manager.log("info", ">>> Reconfiguring node timeout in every cluster node...\n");
   let done = 0;
   for (const node of manager.nodes) {

@@ -38,7 +38,7 @@ export async function create(manager: ClusterManager, args: readonly string[]): 
   const first = manager.nodes[0]!;
   if (!(await applyPlan(manager, await meetCommand(manager, first)))) return false;
   await untilServed(manager, SERVED_WITHIN_MS);
-  await manager.load(first.host, first.port);
+  await manager.load(first);
   await checkCluster(manager);
   return true;
 }
@@ -56,12 +56,10 @@ export async function isEmpty(manager: ClusterManager, node: ManagedNode): Promi
   if (cluster === undefined) return false;
   const knownNodes = infoNumber(cluster.text, "cluster_known_nodes");
   if (!/^db\d+:/m.test(info?.text ?? "") && knownNodes === 1) return true;
-  manager.log(
-    "error",
+  return manager.refuse(
     `[ERR] Node ${node.address} is not empty. Either the node already knows other nodes (check with ` +
       "CLUSTER NODES) or contains some key in database 0.\n",
   );
-  return false;
 }
 
 /** Nodes with the same ID never join. Prints an error and returns true if there is one already. */
@@ -89,8 +87,7 @@ function plan(manager: ClusterManager): boolean {
         "*** Redis Cluster requires at least 3 master nodes.\n" +
         `*** This is not possible with ${nodes.length} nodes and ${replicas} replicas per node.`,
     );
-    manager.log("error", `\n*** At least ${PRIMARIES_MIN * (replicas + 1)} nodes are required.\n`);
-    return false;
+    return manager.refuse(`\n*** At least ${PRIMARIES_MIN * (replicas + 1)} nodes are required.\n`);
   }
   const ordered = alternateHosts(nodes);
   const primaries = ordered.slice(0, primaryCount);

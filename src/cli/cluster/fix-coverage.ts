@@ -5,7 +5,7 @@ import { Exit } from "../client/exit.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveStrayKeys } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";
-import { nodeWithMostKeys, slotsWithKeys, takeSlot } from "./slots.ts";
+import { holdingsOf, nodeWithMostKeys, takeSlot } from "./slots.ts";
 
 /** The nodes that have keys of a slot. */
 interface Uncovered {
@@ -57,10 +57,7 @@ async function findUncovered(
   const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot).filter(
     (slot) => !covered.has(slot),
   );
-  const holdings = new Map<ManagedNode, ReadonlySet<number>>();
-  for (const node of manager.primaries) {
-    holdings.set(node, await slotsWithKeys(manager, node, slots));
-  }
+  const holdings = await holdingsOf(manager, slots);
   return slots.map((slot) => ({
     slot,
     holders: manager.primaries.filter((node) => holdings.get(node)?.has(slot)),

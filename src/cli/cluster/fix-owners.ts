@@ -6,19 +6,16 @@ import { moveStrayKeys } from "./move-slot.ts";
 import type { ManagedNode } from "./node.ts";
 import {
   countKeysInSlot,
+  holdingsOf,
   nodeWithMostKeys,
   setSlot,
-  slotsWithKeys,
   takeSlotFromAll,
 } from "./slots.ts";
 
 export async function checkOwners(manager: ClusterManager): Promise<boolean> {
   manager.log("info", ">>> Check for multiple slot owners...\n");
   const slots = Array.from({ length: SLOT_COUNT }, (_, slot) => slot);
-  const holdings = new Map<ManagedNode, ReadonlySet<number>>();
-  for (const node of manager.primaries) {
-    holdings.set(node, await slotsWithKeys(manager, node, slots));
-  }
+  const holdings = await holdingsOf(manager, slots);
   let problems = 0;
   for (const slot of slots) {
     const owners = manager.primaries.filter(
@@ -30,8 +27,7 @@ export async function checkOwners(manager: ClusterManager): Promise<boolean> {
     if (!manager.isFixing) {
       problems++;
     } else if (!(await fixOwners(manager, slot, owners))) {
-      manager.log("error", `Failed to fix multiple owners for slot ${slot}\n`);
-      return false;
+      return manager.refuse(`Failed to fix multiple owners for slot ${slot}\n`);
     }
   }
   if (problems === 0) manager.log("success", "[OK] No multiple owners found.\n");

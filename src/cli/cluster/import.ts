@@ -31,13 +31,12 @@ export async function importKeys(
     );
   const source = new ManagedNode(address.host, address.port);
   manager.log("info", `>>> Importing data from ${source.address} to cluster ${host}:${port}\n`);
-  await manager.load(host, port);
+  await manager.load({ host, port });
   if (!(await checkCluster(manager)) || !(await connectSource(manager, source))) return false;
   const info = await callSource(manager, source, "INFO");
   if (info === undefined) return false;
   if (infoNumber(info.text, "cluster_enabled") === 1) {
-    manager.log("error", "[ERR] The source node should not be a cluster node.\n");
-    return false;
+    return manager.refuse("[ERR] The source node should not be a cluster node.\n");
   }
   const size = await callSource(manager, source, "DBSIZE");
   if (size === undefined) return false;

@@ -9,8 +9,7 @@ import { untilNodesAgree } from "./join.ts";
 import type { ClusterManager } from "./manager.ts";
 
 export async function info(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
-  const { host, port } = addressIn(manager, args);
-  await manager.load(host, port);
+  await manager.load(addressIn(manager, args));
   await showKeys(manager);
   return true;
 }

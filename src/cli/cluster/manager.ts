@@ -11,7 +11,7 @@ import { PipedLines } from "../client/piped-lines.ts";
 import type { Reply } from "../client/reply.ts";
 import { type NodeLine, parseClusterNodes } from "../cluster-nodes.ts";
 import type { ProgressBar } from "../progress-bar.ts";
-import { ManagedNode } from "./node.ts";
+import { ManagedNode, type NodeAddress } from "./node.ts";
 import type { ClusterTool, Level } from "./tool.ts";
 
 /** The colours of messages, on terminals that have them. */
@@ -92,6 +92,12 @@ export class ClusterManager implements ClusterTool {
   report(problem: string): void {
     this.errors.push(problem);
     this.log("error", `${problem}\n`);
+  }
+
+  /** Prints an error. Returns false, the result of a command that has failed. */
+  refuse(text: string): false {
+    this.log("error", text);
+    return false;
   }
 
   giveUp(reason: string): void {
@@ -226,7 +232,7 @@ export class ClusterManager implements ClusterTool {
   }
 
   /** Finds all nodes of the cluster to which this address belongs. Ends the program if that fails. */
-  async load(host: string, port: number): Promise<void> {
+  async load({ host, port }: NodeAddress): Promise<void> {
     const first = new ManagedNode(host, port);
     const lines = await this.loadNode(first);
     if (lines === undefined) throw new Exit(1);
@@ -257,8 +263,7 @@ export class ClusterManager implements ClusterTool {
       return false;
     }
     if ((await this.updateNode(node)) !== undefined) return true;
-    this.log("error", `[ERR] Unable to load info for node ${node.address}\n`);
-    return false;
+    return this.refuse(`[ERR] Unable to load info for node ${node.address}\n`);
   }
 
   private countReplicas(): void {

@@ -13,7 +13,7 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
   const node = new ManagedNode(host, port);
   const cluster = `${member.host}:${member.port}`;
   manager.log("info", `>>> Adding node ${node.address} to cluster ${cluster}\n`);
-  await manager.load(member.host, member.port);
+  await manager.load(member);
   if (!(await checkCluster(manager))) return false;
   const primary = manager.clusterOptions.has("slave") ? choosePrimary(manager) : undefined;
   if (primary === "unknown") return false;
@@ -89,25 +89,21 @@ async function copyFunctions(
   const list = await manager.tryCall(target, "FUNCTION", "LIST");
   if (list === undefined || list.type === "error") {
     const reason = list?.text ?? "NULL reply";
-    manager.log("error", `>>> Failed on CLUSTER LIST (error = '${reason}')\r\n`);
-    return false;
+    return manager.refuse(`>>> Failed on CLUSTER LIST (error = '${reason}')\r\n`);
   }
   if (list.items.length > 0) {
     await reportAllDifferences(manager, source, target);
     await reportAllDifferences(manager, target, source);
-    manager.log(
-      "error",
+    return manager.refuse(
       ">>> New node already contains functions and can not be added to the cluster. Use FUNCTION FLUSH " +
         "and try again.\r\n",
     );
-    return false;
   }
   manager.log("info", `>>> Send FUNCTION RESTORE to ${target.address}\n`);
   const restored = await manager.tryCall(target, "FUNCTION", "RESTORE", dump.text);
   if (restored !== undefined && restored.type !== "error") return true;
   const reason = restored?.text ?? "NULL reply";
-  manager.log("error", `>>> Failed loading functions to the new node (error = '${reason}')\r\n`);
-  return false;
+  return manager.refuse(`>>> Failed loading functions to the new node (error = '${reason}')\r\n`);
 }
 
 export async function deleteNode(
@@ -117,23 +113,18 @@ export async function deleteNode(
   const { host, port } = addressIn(manager, args.slice(0, 1));
   const id = args[1] ?? "";
   manager.log("info", `>>> Removing node ${id} from cluster ${host}:${port}\n`);
-  await manager.load(host, port);
+  await manager.load({ host, port });
   const lost = manager.unreachable.find((each) => each.id === id.toLowerCase());
   const node = manager.nodeById(id) ?? lost;
-  if (node === undefined) {
-    manager.log("error", `[ERR] No such node ID ${id}\n`);
-    return false;
-  }
+  if (node === undefined) return manager.refuse(`[ERR] No such node ID ${id}\n`);
   if (node.slots.size > 0) {
     const isLost = node === lost;
-    manager.log(
-      "error",
+    return manager.refuse(
       isLost
         ? `[ERR] Node ${node.address} cannot be reached, but still owns slots. If it will not return, 'fix' ` +
             "with --cluster-fix-with-unreachable-masters gives them to the others, without their keys.\n"
         : `[ERR] Node ${node.address} is not empty! Reshard data away and try again.\n`,
     );
-    return false;
   }
   manager.log("info", ">>> Sending CLUSTER FORGET messages to the cluster...\n");
   for (const other of manager.nodes) {

@@ -200,22 +200,17 @@ async function haveSameValues(
   const [here, there] = await Promise.all(
     [source, target].map((node) => manager.call(node, "DEBUG", "DIGEST-VALUE", ...keys)),
   );
-  if (here === undefined || there === undefined) {
-    manager.log("error", "*** Value check failed!\n");
-    return false;
-  }
+  if (here === undefined || there === undefined) return manager.refuse("*** Value check failed!\n");
   const different = keys.filter((_, index) => {
     const digests = [here.items[index]?.text, there.items[index]?.text];
     return !digests.includes(NO_DIGEST) && digests[0] !== digests[1];
   });
   if (different.length === 0) return true;
-  manager.log(
-    "error",
+  return manager.refuse(
     `*** Found ${different.length} key(s) in both source node and target node having different values.\n` +
       `    Source node: ${source.address}\n    Target node: ${target.address}\n    Keys(s):\n` +
       different.map((key) => `    - ${key}\n`).join("") +
       "Please fix the above key(s) manually and try again or relaunch the command \n" +
       "with --cluster-replace option to force key overriding.\n",
   );
-  return false;
 }

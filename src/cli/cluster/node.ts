@@ -2,6 +2,11 @@
 import type { ServerConnection } from "../client/connection.ts";
 import { type NodeLine, rangesText, type SlotRange } from "../cluster-nodes.ts";
 
+export interface NodeAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
 export class ManagedNode {
   connection: ServerConnection | undefined;
   /** True if the connection has ended during the command. */

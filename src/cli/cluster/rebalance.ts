@@ -25,16 +25,14 @@ export async function rebalance(
   manager: ClusterManager,
   args: readonly string[],
 ): Promise<boolean> {
-  const { host, port } = addressIn(manager, args);
-  await manager.load(host, port);
+  await manager.load(addressIn(manager, args));
   const weights = readWeights(manager);
   if (weights === undefined) return false;
   const usesEmpty = manager.clusterOptions.has("use-empty-masters");
   const nodes = manager.primaries.filter(({ slots }) => usesEmpty || slots.size > 0);
   await checkCluster(manager, { isQuiet: true });
   if (manager.errors.length > 0) {
-    manager.log("error", "*** Please fix your cluster problems before rebalancing\n");
-    return false;
+    return manager.refuse("*** Please fix your cluster problems before rebalancing\n");
   }
   const totalWeight = nodes.reduce((sum, node) => sum + (weights.get(node) ?? 1), 0);
   if (totalWeight === 0) manager.fail("*** At least one node must have a weight above 0.\n");

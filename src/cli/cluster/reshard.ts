@@ -11,8 +11,7 @@ import { describeNode, type ManagedNode, slotsText } from "./node.ts";
 
 export async function reshard(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const { clusterOptions, output } = manager;
-  const { host, port } = addressIn(manager, args);
-  await manager.load(host, port);
+  await manager.load(addressIn(manager, args));
   await checkCluster(manager);
   if (manager.errors.length > 0) {
     manager.fail("*** Please fix your cluster problems before resharding\n");

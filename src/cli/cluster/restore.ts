@@ -38,7 +38,7 @@ export async function restore(manager: ClusterManager, args: readonly string[]):
   const directory = args[1] ?? "";
   const opened = openBackup(directory);
   if (typeof opened === "string") return refuse(manager, opened);
-  await manager.load(host, port);
+  await manager.load({ host, port });
   if (!(await checkCluster(manager, { isQuiet: true }))) {
     return refuse(manager, "The cluster has problems, which 'fix' may repair");
   }
@@ -70,16 +70,16 @@ export async function restore(manager: ClusterManager, args: readonly string[]):
   manager.progress?.clear();
   manager.progress = undefined;
   if (count === undefined || !(await secure(manager, targets))) {
-    manager.log("error", "[ERR] The restore is not complete. Remove the cause and run it again.\n");
-    return false;
+    return manager.refuse(
+      "[ERR] The restore is not complete. Remove the cause and run it again.\n",
+    );
   }
   manager.log("success", `[OK] ${count} keys restored from: ${directory}\n`);
   return true;
 }
 
 function refuse(manager: ClusterManager, reason: string): false {
-  manager.log("error", `[ERR] ${reason}. Nothing was changed.\n`);
-  return false;
+  return manager.refuse(`[ERR] ${reason}. Nothing was changed.\n`);
 }
 
 function sum(numbers: readonly number[]): number {

@@ -92,17 +92,20 @@ export async function countKeysInSlot(
   return counts?.reduce((sum, count) => sum + count, 0);
 }
 
-/** Returns those of `slots` in which the node has keys. */
-export async function slotsWithKeys(
+/** Returns, for each primary, those of `slots` in which it has keys. */
+export async function holdingsOf(
   manager: ClusterManager,
-  at: ManagedNode,
   slots: readonly number[],
-): Promise<ReadonlySet<number>> {
-  const counts = await forEachDatabase(manager, at, () =>
-    manager.callForEach(at, ["CLUSTER", "COUNTKEYSINSLOT"], slots.map(String)),
-  );
-  const hasKeys = (index: number) => counts?.some((each) => Number(each[index]?.text) > 0) === true;
-  return new Set(slots.filter((_, index) => hasKeys(index)));
+): Promise<Map<ManagedNode, ReadonlySet<number>>> {
+  const holdings = new Map<ManagedNode, ReadonlySet<number>>();
+  for (const node of manager.primaries) {
+    const counts = await forEachDatabase(manager, node, () =>
+      manager.callForEach(node, ["CLUSTER", "COUNTKEYSINSLOT"], slots.map(String)),
+    );
+    const hasKeys = (index: number) => counts?.some((each) => Number(each[index]?.text) > 0);
+    holdings.set(node, new Set(slots.filter((_, index) => hasKeys(index))));
+  }
+  return holdings;
 }
 
 /** Returns the primary with the most keys in a slot; the first one if none has any. */

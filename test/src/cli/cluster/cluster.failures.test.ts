@@ -30,7 +30,7 @@ class KeptOutput extends Output {
 async function withManager(use: (manager: ClusterManager, output: KeptOutput) => Promise<void>) {
   const output = new KeptOutput();
   const manager = new ClusterManager(defaultOptions(false), new Map(), output);
-  await manager.load("127.0.0.1", cluster.member(0).port);
+  await manager.load(cluster.member(0));
   try {
     await use(manager, output);
   } finally {

@@ -120,7 +120,7 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
 
   test("sources that would replace libraries are known", async () => {
     const manager = new ClusterManager(defaultOptions(false), new Map(), new Output());
-    await manager.load(source.host, source.port);
+    await manager.load(source);
     const replaces = (family: "atoll" | "redis" | "valkey", { id }: ClusterMember) => {
       const node = manager.nodeById(id)!;
       return replacesLibraries(manager, { family, source: node, target: node, slots: [] });
