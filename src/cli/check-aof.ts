@@ -4,9 +4,8 @@
  */
 import { readSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text, toByteText } from "../base/bytes.ts";
 import { readText } from "../io/files/disk.ts";
-import { toLatin1 } from "../io/files/path.ts";
 import { compileHostCode } from "../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../persistence/aof-scan.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../persistence/manifest.ts";
@@ -72,7 +71,7 @@ export async function checkAof(words: readonly string[], program: string): Promi
 
 /** Returns undefined if the arguments are not understood. An invalid timestamp becomes NaN. */
 function parseRequest(words: readonly string[]): Request | undefined {
-  const path = toLatin1(words[words.length - 1] ?? "");
+  const path = toByteText(words[words.length - 1] ?? "");
   const [option, value = ""] = words;
   if (words.length === 1) return { path, fix: false, secondsMax: undefined };
   if (words.length === 2 && option === "--fix") return { path, fix: true, secondsMax: undefined };

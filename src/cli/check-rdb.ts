@@ -4,9 +4,8 @@
  */
 import { LoadStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text, toByteText } from "../base/bytes.ts";
 import type { Engine } from "../engine/engine.ts";
-import { toLatin1 } from "../io/files/path.ts";
 import { compileHostCode } from "../io/process/compiler-policy.ts";
 import { engineModule } from "../io/wasm/engine-module.ts";
 import { startEngine } from "../io/wasm/start-engine.ts";
@@ -34,7 +33,7 @@ export async function checkRdb(words: readonly string[], program: string): Promi
     process.stderr.write(`${usage}\n`);
     return 1;
   }
-  const path = toLatin1(word);
+  const path = toByteText(word);
   const file = CheckedFile.open(path);
   if (typeof file === "string") {
     printLine(`Cannot open file ${path}: ${file}`);

@@ -179,7 +179,7 @@ export class Configuration {
         return failure({ code: "failed", name: entry.shownName, error: parsed.error });
       }
       if (!before.has(name)) before.set(name, previous);
-      this.put(name, directive.normalize(parsed.value));
+      this.put(name, directive.normalize?.(parsed.value) ?? parsed.value);
       if (directive.flags.volatile || directive.format(previous) !== this.text(name))
         changed.push(name);
     }
@@ -225,7 +225,7 @@ export class Configuration {
     if (this.get("cluster-enabled") && this.get("replicaof") !== undefined) {
       return { code: "replica-in-cluster" };
     }
-    this.put("hz", directiveOf("hz").normalize(this.stored("hz")));
+    this.put("hz", directiveOf("hz").normalize!(this.stored("hz")));
     return undefined;
   }
 

@@ -81,7 +81,7 @@ export type Unit =
 export interface Directive<Stored, Read = Stored> {
   readonly kind: string;
   readonly flags: DirectiveFlags;
-  readonly unit: Unit | undefined;
+  readonly unit?: Unit | undefined;
   readonly initial: Stored;
   /**
    * Returns the schema of a stored value. It also checks values that were not parsed from text. It is built on the
@@ -97,7 +97,7 @@ export interface Directive<Stored, Read = Stored> {
   /** Returns the lines for CONFIG REWRITE. If there are none, the lines in the old file are removed. */
   rewrite(value: Stored): readonly RewriteLine[];
   /** Adjusts a valid value to the range in use, where Redis does so without an error. */
-  normalize(value: Stored): Stored;
+  normalize?(value: Stored): Stored;
 }
 
 export type Schema<Value> = core.$ZodType<Value>;

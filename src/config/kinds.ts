@@ -54,7 +54,6 @@ export function yesOrNo(initial: boolean, flags: DirectiveFlags = {}): Directive
   return {
     kind: "boolean",
     flags,
-    unit: undefined,
     initial,
     schema: yesNo,
     multiple: false,
@@ -66,7 +65,6 @@ export function yesOrNo(initial: boolean, flags: DirectiveFlags = {}): Directive
     format: (value) => (value ? "yes" : "no"),
     read: (value) => value,
     rewrite: (value) => [{ text: value ? "yes" : "no", forced: value !== initial }],
-    normalize: (value) => value,
   };
 }
 
@@ -95,7 +93,7 @@ export function integer(
     format: (value) => value.toString(),
     read: Number,
     rewrite: (value) => [{ text: value.toString(), forced: value !== BigInt(initial) }],
-    normalize: options.settle ?? ((value) => value),
+    normalize: (value) => options.settle?.(value) ?? value,
   };
 }
 
@@ -145,7 +143,6 @@ export function memoryOrPercent(
   return {
     kind: "memory-or-percent",
     flags,
-    unit: undefined,
     initial: BigInt(initial),
     schema,
     multiple: false,
@@ -163,7 +160,6 @@ export function memoryOrPercent(
       const text = value < 0n ? `${-value}%` : formatMemory(value);
       return [{ text, forced: value !== BigInt(initial) }];
     },
-    normalize: (value) => value,
   };
 }
 
@@ -207,7 +203,6 @@ export function enumeration<const Choice extends string>(
   return {
     kind: "enumeration",
     flags: options,
-    unit: undefined,
     initial,
     schema,
     multiple: false,
@@ -220,7 +215,6 @@ export function enumeration<const Choice extends string>(
     format: (value) => value,
     read: (value) => value,
     rewrite: (value) => [{ text: value, forced: value !== initial }],
-    normalize: (value) => value,
   };
 }
 
@@ -238,7 +232,6 @@ export function text(initial: string, options: TextOptions = {}): Directive<stri
   return {
     kind: "string",
     flags: options,
-    unit: undefined,
     initial,
     schema,
     multiple: false,
@@ -250,7 +243,6 @@ export function text(initial: string, options: TextOptions = {}): Directive<stri
     format: (value) => value,
     read: (value) => value,
     rewrite: (value) => [{ text: quote(value), forced: value !== initial }],
-    normalize: (value) => value,
   };
 }
 

@@ -2,6 +2,8 @@
  * The quoting rules of redis.conf, of inline commands and of `redis-cli` input. Text is Latin-1, one character per
  * byte, so that `\xHH` can stand for any byte.
  */
+
+import { escapeByte } from "../base/printable.ts";
 import { trimEnd } from "../base/saved-text.ts";
 
 const escapes: Readonly<Record<string, string>> = {
@@ -110,7 +112,7 @@ function readSingle(line: string, start: number): Word | undefined {
 export const quotedBytes = Array.from({ length: 256 }, (_, byte) => {
   const char = String.fromCharCode(byte);
   const isPrintable = char >= " " && char <= "~";
-  const code = isPrintable ? char : `\\x${byte.toString(16).padStart(2, "0")}`;
+  const code = isPrintable ? char : escapeByte(char);
   return escapeNames[char] ?? code;
 });
 

@@ -12,7 +12,6 @@ export function slotMeasures(): Directive<readonly SlotMeasure[]> {
   return {
     kind: "slot-measures",
     flags: {},
-    unit: undefined,
     initial: [],
     schema: lazily(() => array(choice(measures))),
     multiple: true,
@@ -28,6 +27,5 @@ export function slotMeasures(): Directive<readonly SlotMeasure[]> {
     format,
     read: (list) => list,
     rewrite: (list) => [{ text: format(list), forced: list.length > 0 }],
-    normalize: (list) => list,
   };
 }

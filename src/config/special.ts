@@ -30,7 +30,6 @@ export function savePoints(initial: readonly SavePoint[]): Directive<readonly Sa
   return {
     kind: "save-points",
     flags: {},
-    unit: undefined,
     initial,
     schema: lazily(() => array(object({ seconds: number(), changes: number() }))),
     multiple: true,
@@ -57,7 +56,6 @@ export function savePoints(initial: readonly SavePoint[]): Directive<readonly Sa
       if (points.length === 0) return [{ text: '""', forced: true }];
       return points.map((point) => ({ text: format([point]), forced: true }));
     },
-    normalize: (points) => points,
   };
 }
 
@@ -88,7 +86,6 @@ export function bufferLimits(
   return {
     kind: "buffer-limits",
     flags: {},
-    unit: undefined,
     initial,
     schema: lazily(() =>
       object({ normal: storedLimit(), slave: storedLimit(), pubsub: storedLimit() }),
@@ -131,7 +128,6 @@ export function bufferLimits(
           forced: hard !== before.hard || soft !== before.soft || seconds !== before.seconds,
         };
       }),
-    normalize: (limits) => limits,
   };
 }
 
@@ -151,7 +147,6 @@ export function oomScores(initial: OomScores): Directive<OomScores> {
   return {
     kind: "oom-scores",
     flags: {},
-    unit: undefined,
     initial,
     schema: lazily(() => tuple([number(), number(), number()]) as Schema<OomScores>),
     multiple: true,
@@ -173,7 +168,6 @@ export function oomScores(initial: OomScores): Directive<OomScores> {
       const text = scores.join(" ");
       return [{ text, forced: text !== initial.join(" ") }];
     },
-    normalize: (scores) => scores,
   };
 }
 
@@ -185,7 +179,6 @@ export function addresses(initial: readonly string[]): Directive<readonly string
   return {
     kind: "addresses",
     flags: {},
-    unit: undefined,
     initial,
     schema,
     multiple: true,
@@ -199,7 +192,6 @@ export function addresses(initial: readonly string[]): Directive<readonly string
       if (list.length === initial.length && list.every((item, i) => item === initial[i])) return [];
       return [{ text: list.length === 0 ? '""' : list.map(asArgument).join(" "), forced: true }];
     },
-    normalize: (list) => list,
   };
 }
 
@@ -214,7 +206,6 @@ export function primaryAddress(flags: DirectiveFlags): Directive<PrimaryAddress 
   return {
     kind: "primary-address",
     flags,
-    unit: undefined,
     initial: undefined,
     schema: lazily<PrimaryAddress | undefined>(
       () =>
@@ -237,7 +228,6 @@ export function primaryAddress(flags: DirectiveFlags): Directive<PrimaryAddress 
       primary === undefined
         ? []
         : [{ text: `${asArgument(primary.host)} ${primary.port}`, forced: true }],
-    normalize: (primary) => primary,
   };
 }
 
@@ -246,7 +236,6 @@ export function workingDirectory(flags: DirectiveFlags): Directive<string> {
   return {
     kind: "directory",
     flags,
-    unit: undefined,
     initial: ".",
     schema: lazily(() => string()),
     multiple: false,
@@ -258,7 +247,6 @@ export function workingDirectory(flags: DirectiveFlags): Directive<string> {
     format: (path) => path,
     read: (path) => path,
     rewrite: (path) => [{ text: quote(path), forced: true }],
-    normalize: (path) => path,
   };
 }
 
@@ -285,7 +273,6 @@ export function percentiles(initial: readonly number[]): Directive<readonly numb
     format,
     read: (list) => list,
     rewrite: (list) => [{ text: list.length === 0 ? '""' : format(list), forced: true }],
-    normalize: (list) => list,
   };
 }
 
@@ -309,7 +296,6 @@ export function exitModifiers(): Directive<readonly ExitFlag[]> {
   return {
     kind: "exit-modifiers",
     flags: {},
-    unit: undefined,
     initial: [],
     schema: lazily(() => array(choice(["save", "nosave", "now", "force", "safe", "failover"]))),
     multiple: true,
@@ -328,7 +314,6 @@ export function exitModifiers(): Directive<readonly ExitFlag[]> {
     format: show,
     read: (flags) => flags,
     rewrite: (flags) => [{ text: show(flags), forced: flags.length > 0 }],
-    normalize: (flags) => flags,
   };
 }
 
@@ -346,7 +331,6 @@ export function eventClasses(): Directive<string> {
   return {
     kind: "event-classes",
     flags: {},
-    unit: undefined,
     initial: "",
     schema: lazily(() => string()),
     multiple: false,
@@ -357,6 +341,5 @@ export function eventClasses(): Directive<string> {
     format: formatEventClasses,
     read: (letters) => letters,
     rewrite: (letters) => [{ text: quote(shortEventClasses(letters)), forced: letters !== "" }],
-    normalize: (letters) => letters,
   };
 }

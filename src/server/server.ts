@@ -1,4 +1,5 @@
 import { Stat } from "../../assembly/abi.ts";
+import { toByteText } from "../base/bytes.ts";
 import type { Logger } from "../base/log.ts";
 import { gitDirty, gitSha, redisVersion } from "../base/version.ts";
 import { NodeFlag } from "../cluster/bus/message.ts";
@@ -9,7 +10,7 @@ import { PolledLoop } from "../io/epoll/loop.ts";
 import { type EventLoop, runtimeLoop } from "../io/event-loop.ts";
 import { ClusterFile } from "../io/files/cluster-file.ts";
 import { removeFile } from "../io/files/disk-steps.ts";
-import { absolutePath, toLatin1 } from "../io/files/path.ts";
+import { absolutePath } from "../io/files/path.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import { HttpPort } from "../io/net/http-port.ts";
 import { Listener } from "../io/net/listener.ts";
@@ -132,7 +133,7 @@ class Server {
     this.polledLoop = polledLoop;
     this.loop = polledLoop ?? runtimeLoop;
     const system = nodeSystem({
-      executable: toLatin1(process.execPath),
+      executable: toByteText(process.execPath),
       configFile,
       loop: this.loop,
       startDirectory: loaded.directory,

@@ -1,6 +1,6 @@
 /** The configuration that a server starts with: from files, standard input and the command line. */
 import { readFileSync, readSync } from "node:fs";
-import { latin1Text } from "../base/bytes.ts";
+import { latin1Text, toByteText } from "../base/bytes.ts";
 import { Logger } from "../base/log.ts";
 import { CommandTable } from "../commands/table.ts";
 import { parseCommandLine } from "../config/command-line.ts";
@@ -9,12 +9,7 @@ import type { ConfigEnvironment, Outcome } from "../config/directive.ts";
 import { type LoadFailure, loadFailureText } from "../config/errors.ts";
 import { loadConfiguration } from "../config/load.ts";
 import { configEnvironment } from "../io/files/disk.ts";
-import {
-  absolutePath,
-  isInDeletedDirectory,
-  toLatin1,
-  workingDirectory,
-} from "../io/files/path.ts";
+import { absolutePath, isInDeletedDirectory, workingDirectory } from "../io/files/path.ts";
 import { isDaemon, receiveInput, type StartInput } from "../io/process/daemon.ts";
 import { type LogSystem, loadLogSystem } from "../io/process/log-system.ts";
 import { logWriter } from "../io/process/process.ts";
@@ -117,12 +112,12 @@ function rememberFiles(environment: ConfigEnvironment, files: Record<string, str
  * bytes.
  */
 function argumentBytes(words: readonly string[]): readonly string[] {
-  if (!words.some((word) => word.includes("\ufffd"))) return words.map(toLatin1);
+  if (!words.some((word) => word.includes("\ufffd"))) return words.map(toByteText);
   try {
     const all = latin1Text(readFileSync("/proc/self/cmdline")).split("\0").slice(0, -1);
     return all.slice(all.length - words.length);
   } catch {
-    return words.map(toLatin1);
+    return words.map(toByteText);
   }
 }
 

@@ -1,5 +1,6 @@
 /** The names in a peer's certificate, which the library has already found to be signed by a trusted authority. */
 import type { X509Certificate } from "node:crypto";
+import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
 import { ipBytes } from "../base/ip.ts";
 import type { OpenSession } from "./session.ts";
@@ -7,12 +8,8 @@ import type { OpenSession } from "./session.ts";
 /** Returns undefined if there is no certificate, or the runtime cannot read it. */
 function parse(der: Uint8Array | undefined): X509Certificate | undefined {
   if (der === undefined) return undefined;
-  try {
-    // A static import would delay every start.
-    return new (process.getBuiltinModule("node:crypto").X509Certificate)(der);
-  } catch {
-    return undefined;
-  }
+  // A static import would delay every start.
+  return attempt(() => new (process.getBuiltinModule("node:crypto").X509Certificate)(der));
 }
 
 /**

@@ -1,5 +1,6 @@
 /** `call` and `set-timeout`: commands for all nodes. */
 import { formatRaw } from "../client/format.ts";
+import { integerOf } from "../client/options.ts";
 import { addressIn } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
 
@@ -29,7 +30,7 @@ export async function setTimeoutOfAll(
   args: readonly string[],
 ): Promise<boolean> {
   const { host, port } = addressIn(manager, args.slice(0, 1));
-  const timeoutMs = Number.parseInt(args[1] ?? "", 10) || 0;
+  const timeoutMs = integerOf(args[1] ?? "");
   if (timeoutMs < TIMEOUT_MIN_MS) {
     manager.fail("Setting a node timeout of less than 100 milliseconds is a bad idea.\n");
   }

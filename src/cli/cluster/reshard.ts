@@ -1,6 +1,7 @@
 /** `reshard`: moves a number of slots to one node. */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { integerOf } from "../client/options.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";
@@ -60,7 +61,7 @@ async function slotCount(manager: ClusterManager): Promise<number> {
   let count = Math.trunc(manager.number("slots", 0));
   while (count <= 0 || count > SLOT_COUNT) {
     const question = `How many slots do you want to move (from 1 to ${SLOT_COUNT})? `;
-    count = Number.parseInt(await answer(manager, question), 10) || 0;
+    count = integerOf(await answer(manager, question));
   }
   return count;
 }

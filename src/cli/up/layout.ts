@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes.ts";
 import { cleanText } from "../../base/saved-text.ts";
 import { quote, splitArguments } from "../../config/quoting.ts";
@@ -113,11 +114,7 @@ export function placesOf(directory: string, layout: Layout): NodePlace[] {
 
 /** Returns the cluster of a directory, or undefined when there is none. Writes nothing. */
 export function findLayout(directory: string): Layout | undefined {
-  try {
-    return parseRecord(readFileSync(join(directory, RECORD), "utf8"));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => parseRecord(readFileSync(join(directory, RECORD), "utf8")));
 }
 
 /** Returns the directory of the node at this port. */
@@ -207,12 +204,7 @@ function configText(place: NodePlace, nodeTimeoutMs: number): string {
 }
 
 function parseRecord(text: string): Layout | undefined {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  const value: unknown = attempt(() => JSON.parse(text));
   if (typeof value !== "object" || value === null) return undefined;
   const { nodes, replicas, port, host, formed, home, tls } = value as Record<string, unknown>;
   if (!isCount(nodes) || !isCount(replicas) || !isCount(port)) return undefined;

@@ -4,7 +4,7 @@
  */
 import { closeSync, constants, existsSync, openSync, readlinkSync } from "node:fs";
 import { resolve } from "node:path";
-import { latin1, untilZero, utf8 } from "../../base/bytes.ts";
+import { latin1, toByteText, untilZero, utf8 } from "../../base/bytes.ts";
 
 /** Linux's O_PATH: opens a directory that may be entered even if it cannot be listed. */
 const O_PATH = 0o10000000;
@@ -12,11 +12,6 @@ const O_PATH = 0o10000000;
 /** Returns the path up to its first zero byte, as C reads it. */
 export function pathBytes(path: string): Buffer {
   return Buffer.from(untilZero(path), "latin1");
-}
-
-/** Converts the runtime's text (UTF-16) to UTF-8 bytes, one per code unit. */
-export function toLatin1(text: string): string {
-  return Buffer.from(text, "utf8").toString("latin1");
 }
 
 /** Decodes a path as UTF-8. Returns undefined if it is not valid. */
@@ -30,7 +25,7 @@ export function workingDirectory(): string {
   try {
     return readlinkSync("/proc/self/cwd", { encoding: "buffer" }).toString("latin1");
   } catch {
-    return toLatin1(process.cwd());
+    return toByteText(process.cwd());
   }
 }
 

@@ -1,5 +1,6 @@
 /** The server's `tls-*` directives: loads the certificates, and decides which connections use them. */
 import { readFileSync, statSync } from "node:fs";
+import { toByteText } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { directiveNames } from "../../config/directives.ts";
@@ -14,7 +15,7 @@ import {
   type TlsVersion,
   tlsVersions,
 } from "../../tls/session.ts";
-import { pathBytes, toLatin1 } from "../files/path.ts";
+import { pathBytes } from "../files/path.ts";
 
 /** Nodes try to connect ten times a second. */
 const busWarningEveryMs = 10_000;
@@ -99,7 +100,7 @@ export class ServerTls {
       server?.close();
       // The runtime has decoded the path in its messages about files, and the log takes bytes.
       const { message, path } = reason as NodeJS.ErrnoException;
-      log.warning(path === undefined ? message : toLatin1(message));
+      log.warning(path === undefined ? message : toByteText(message));
       return false;
     }
     this.loadedFiles = files;
