@@ -49,30 +49,3 @@ export interface ClusterOptions {
   /** `repl-ping-replica-period`. Data may be older by this time and still be promoted. */
   readonly replicaPingPeriodMs: number;
 }
-
-/** The defaults of Redis 7.0, for a node on port 6379. */
-export const defaultClusterOptions: ClusterOptions = {
-  port: 6379,
-  plainPort: 0,
-  busPort: 16379,
-  tls: false,
-  announceIp: "",
-  announcePort: 0,
-  announceTlsPort: 0,
-  announceBusPort: 0,
-  announceHostname: "",
-  announceClientIpv4: "",
-  announceClientIpv6: "",
-  announceClientPort: 0,
-  announceClientTlsPort: 0,
-  preferredEndpointType: "ip",
-  nodeTimeoutMs: 15000,
-  replicaValidityFactor: 10,
-  migrationBarrier: 1,
-  allowReplicaMigration: true,
-  requireFullCoverage: true,
-  allowReadsWhenDown: false,
-  replicaNoFailover: false,
-  isWitness: false,
-  replicaPingPeriodMs: 10000,
-};

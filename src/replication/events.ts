@@ -52,28 +52,6 @@ export interface ReplicationOptions {
   readonly replicaAnnounced: boolean;
 }
 
-export const defaultReplicationOptions: ReplicationOptions = {
-  clusterEnabled: false,
-  port: 6379,
-  announceIp: null,
-  announcePort: 0,
-  primaryUser: null,
-  primaryAuth: null,
-  timeoutMs: 60_000,
-  pingPeriodSeconds: 10,
-  backlogBytes: 1024 * 1024,
-  streamMemoryBytes: 32 * 1024 * 1024,
-  backlogTtlMs: 3_600_000,
-  disklessSync: true,
-  disklessSyncDelayMs: 5_000,
-  disklessSyncMaxReplicas: 0,
-  minReplicasToWrite: 0,
-  minReplicasMaxLagMs: 10_000,
-  replicaPriority: 100,
-  replicaReadOnly: true,
-  replicaAnnounced: true,
-};
-
 /** A replication history: its ID, and how many bytes of its stream the data contains. */
 export interface ReplicationHistory {
   /** `repl-id` of an RDB, 40 hexadecimal digits. */

@@ -13,12 +13,12 @@ import type { Prng } from "../../src/base/prng.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
 import { commandText } from "../../src/replication/context.ts";
 import { ReplicationCore } from "../../src/replication/core.ts";
-import {
-  defaultReplicationOptions,
-  type ReplicationEffect,
-  type ReplicationEvent,
-  type ReplicationHistory,
+import type {
+  ReplicationEffect,
+  ReplicationEvent,
+  ReplicationHistory,
 } from "../../src/replication/events.ts";
+import { defaultReplicationOptions } from "../support/replication/options.ts";
 import { AppendLog } from "./append-log.ts";
 import { BrokenInvariant } from "./checks.ts";
 import type { Host, Network, Packet, Socket } from "./network.ts";

@@ -12,8 +12,8 @@ import { type BusMessage, NodeFlag } from "../../src/cluster/bus/message.ts";
 import { ClusterCore } from "../../src/cluster/core.ts";
 import type { ClusterEffect, LinkId } from "../../src/cluster/effects.ts";
 import type { ClusterEvent } from "../../src/cluster/events.ts";
-import { defaultClusterOptions } from "../../src/cluster/options.ts";
 import { ClusterNode, type ClusterState, type Link } from "../../src/cluster/state.ts";
+import { defaultClusterOptions } from "../support/cluster/options.ts";
 
 const tickMs = 100;
 const delayMaxMs = 10;

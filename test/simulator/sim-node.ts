@@ -13,9 +13,10 @@ import {
 import { serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import { manualFailoverTimeoutMs } from "../../src/cluster/limits.ts";
-import { type ClusterOptions, defaultClusterOptions } from "../../src/cluster/options.ts";
+import type { ClusterOptions } from "../../src/cluster/options.ts";
 import { hasSlot } from "../../src/cluster/slots/slot-bitmap.ts";
 import type { ClusterState } from "../../src/cluster/state.ts";
+import { defaultClusterOptions } from "../support/cluster/options.ts";
 import { BrokenInvariant, type Invariants } from "./checks.ts";
 import { Dataset, type DataWorld, type Owner, watchedSlots } from "./dataset.ts";
 import type { Host, Packet, Socket } from "./network.ts";

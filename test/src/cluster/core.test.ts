@@ -5,7 +5,7 @@ import type { ClusterEffect } from "../../../src/cluster/effects.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import type { NodeRecord } from "../../../src/cluster/file/node-line.ts";
 import { unknownLinksMax } from "../../../src/cluster/limits.ts";
-import { type ClusterOptions, defaultClusterOptions } from "../../../src/cluster/options.ts";
+import type { ClusterOptions } from "../../../src/cluster/options.ts";
 import {
   a,
   about,
@@ -22,6 +22,7 @@ import {
   Teller,
   threePrimaries,
 } from "../../support/cluster/core.ts";
+import { defaultClusterOptions } from "../../support/cluster/options.ts";
 
 const lostPrimary = NodeFlag.primary | NodeFlag.noAddress;
 

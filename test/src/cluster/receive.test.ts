@@ -14,8 +14,8 @@ import {
   serializeClusterConfig,
 } from "../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
-import { defaultClusterOptions } from "../../../src/cluster/options.ts";
 import { countSlots, hasSlot } from "../../../src/cluster/slots/slot-bitmap.ts";
+import { defaultClusterOptions } from "../../support/cluster/options.ts";
 
 class Fuzz {
   readonly prng: Prng;

@@ -7,12 +7,9 @@
 import { describe, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore } from "../../../src/replication/core.ts";
-import {
-  defaultReplicationOptions,
-  type ReplicationEffect,
-  type ReplicationEvent,
-} from "../../../src/replication/events.ts";
+import type { ReplicationEffect, ReplicationEvent } from "../../../src/replication/events.ts";
 import { LineReader } from "../../../src/replication/line-reader.ts";
+import { defaultReplicationOptions } from "../../support/replication/options.ts";
 import { testSeed as first } from "../../support/seed.ts";
 
 const encoder = new TextEncoder();

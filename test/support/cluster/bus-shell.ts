@@ -10,7 +10,8 @@ import { BusFramer } from "../../../src/cluster/bus/framer.ts";
 import { ClusterCore } from "../../../src/cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../../src/cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../../src/cluster/events.ts";
-import { type ClusterOptions, defaultClusterOptions } from "../../../src/cluster/options.ts";
+import type { ClusterOptions } from "../../../src/cluster/options.ts";
+import { defaultClusterOptions } from "./options.ts";
 
 interface LinkData {
   linkId: LinkId;

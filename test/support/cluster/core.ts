@@ -11,8 +11,9 @@ import type { ClusterEffect, LinkId } from "../../../src/cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../../src/cluster/events.ts";
 import type { NodeRecord } from "../../../src/cluster/file/node-line.ts";
 import type { ClusterConfig } from "../../../src/cluster/file/nodes-conf.ts";
-import { type ClusterOptions, defaultClusterOptions } from "../../../src/cluster/options.ts";
+import type { ClusterOptions } from "../../../src/cluster/options.ts";
 import { addSlot } from "../../../src/cluster/slots/slot-bitmap.ts";
+import { defaultClusterOptions } from "./options.ts";
 
 export const me = "1".repeat(40);
 export const [a, b, c, replica, rival] = ["a", "b", "c", "d", "e"].map((digit) =>

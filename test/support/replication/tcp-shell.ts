@@ -6,13 +6,13 @@ import type { Socket } from "bun";
 import { concat, latin1, latin1Text } from "../../../src/base/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore } from "../../../src/replication/core.ts";
-import {
-  defaultReplicationOptions,
-  type ReplicationEffect,
-  type ReplicationEvent,
-  type ReplicationOptions,
+import type {
+  ReplicationEffect,
+  ReplicationEvent,
+  ReplicationOptions,
 } from "../../../src/replication/events.ts";
 import { encodeCommand } from "../resp-client.ts";
+import { defaultReplicationOptions } from "./options.ts";
 
 /** `REDIS0010`, end of file, and a checksum of 0, which means that there is none. */
 const emptyImage = concat([latin1("REDIS0010"), new Uint8Array([0xff, 0, 0, 0, 0, 0, 0, 0, 0])]);

@@ -2,12 +2,12 @@
 import { latin1, latin1Text } from "../../../src/base/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore, type ReplicationStart } from "../../../src/replication/core.ts";
-import {
-  defaultReplicationOptions,
-  type ReplicationEffect,
-  type ReplicationEvent,
-  type ReplicationOptions,
+import type {
+  ReplicationEffect,
+  ReplicationEvent,
+  ReplicationOptions,
 } from "../../../src/replication/events.ts";
+import { defaultReplicationOptions } from "./options.ts";
 
 export interface TranscriptOptions {
   readonly options?: Partial<ReplicationOptions>;
