@@ -31,9 +31,9 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
     (await import("./cli/benchmark/benchmark.ts")).benchmark(words, shown(name, "benchmark")),
   "consistency-test": async (words) =>
     (await import("./cli/consistency-test.ts")).consistencyTest(words),
-  "create-cluster": async (words) => (await import("./cli/instances.ts")).createCluster(words),
-  "check-aof": async (words, name) => (await import("./cli/check-aof.ts")).checkAof(words, name),
-  "check-rdb": async (words, name) => (await import("./cli/check-rdb.ts")).checkRdb(words, name),
+  "create-cluster": async (words) => (await import("./cli/create-cluster.ts")).createCluster(words),
+  "check-aof": async (words, name) => (await import("./cli/check/aof.ts")).checkAof(words, name),
+  "check-rdb": async (words, name) => (await import("./cli/check/rdb.ts")).checkRdb(words, name),
   licenses: async (words) => (await import("./cli/licenses.ts")).licenses(words),
   help,
 };

@@ -8,10 +8,10 @@ import { keyHashSlot } from "../base/hash-slot.ts";
 import { ServerConnection } from "./client/connection.ts";
 import type { Reply } from "./client/reply.ts";
 import { parseAddress } from "./cluster/addresses.ts";
-import { clientVariable } from "./environment.ts";
-import { reportError } from "./own-options.ts";
-import { TlsOptions, tlsUsage } from "./tls-options.ts";
-import { writeBytes } from "./visible.ts";
+import { clientVariable } from "./shared/environment.ts";
+import { reportError } from "./shared/own-options.ts";
+import { TlsOptions, tlsUsage } from "./shared/tls-options.ts";
+import { writeBytes } from "./shared/visible.ts";
 
 const usage = `Usage: atoll consistency-test <host>:<port> [-a <password>] [--tls ...]
 

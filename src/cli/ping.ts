@@ -3,10 +3,10 @@
 import { messageOf } from "../base/attempt.ts";
 import { PORT_MAX } from "../base/ip.ts";
 import { ReplyError } from "../base/resp-decode.ts";
-import { clientVariable } from "./environment.ts";
-import { errorText, isBad, readOptions, reportError } from "./own-options.ts";
 import { RespClient } from "./resp-client.ts";
-import { TlsOptions, tlsOptionNames, tlsUsage } from "./tls-options.ts";
+import { clientVariable } from "./shared/environment.ts";
+import { errorText, isBad, readOptions, reportError } from "./shared/own-options.ts";
+import { TlsOptions, tlsOptionNames, tlsUsage } from "./shared/tls-options.ts";
 
 const TIMEOUT_MS = 3_000;
 

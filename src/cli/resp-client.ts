@@ -2,7 +2,7 @@
 import { decodeReply, encodeCommand, type Reply, ReplyError } from "../base/resp-decode.ts";
 import { type Channel, socketHandler } from "../tls/runtime-socket.ts";
 import { systemText } from "./client/connection.ts";
-import type { TlsOptions } from "./tls-options.ts";
+import type { TlsOptions } from "./shared/tls-options.ts";
 
 export interface RespClientOptions {
   readonly host: string;

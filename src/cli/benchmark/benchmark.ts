@@ -9,7 +9,7 @@ import { encodeCommand, ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
 import { readAll } from "../client/input.ts";
 import type { Reply } from "../client/reply.ts";
-import { writeBytes, writeText } from "../visible.ts";
+import { writeBytes, writeText } from "../shared/visible.ts";
 import { Load, type LoadTarget, type Servers } from "./load.ts";
 import { type BenchmarkOptions, parseBenchmarkOptions } from "./options.ts";
 import { csvTitles, liveLine, report } from "./report.ts";

@@ -1,8 +1,8 @@
 import { latin1 } from "../../base/bytes.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import { encodeCommand, systemText } from "../client/connection.ts";
-import type { TlsOptions } from "../tls-options.ts";
-import { writeBytes } from "../visible.ts";
+import type { TlsOptions } from "../shared/tls-options.ts";
+import { writeBytes } from "../shared/visible.ts";
 import { LatencyHistogram } from "./histogram.ts";
 import type { BenchmarkOptions } from "./options.ts";
 import { ReplyCounter } from "./reply-counter.ts";

@@ -5,7 +5,7 @@ import { Prng } from "../../base/prng.ts";
 import { didYouMean } from "../../base/spelling.ts";
 import { integerOf } from "../client/options.ts";
 import { parseUri } from "../client/uri.ts";
-import { TlsOptions, tlsOptionNames } from "../tls-options.ts";
+import { TlsOptions, tlsOptionNames } from "../shared/tls-options.ts";
 
 export interface BenchmarkOptions {
   host: string;

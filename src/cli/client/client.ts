@@ -2,7 +2,7 @@
 import { isatty } from "node:tty";
 import { toByteText } from "../../base/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
-import { clientVariable } from "../environment.ts";
+import { clientVariable } from "../shared/environment.ts";
 import { byteArguments } from "./arguments.ts";
 import { Exit } from "./exit.ts";
 import { readLine } from "./input.ts";

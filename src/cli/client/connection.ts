@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { latin1 } from "../../base/bytes.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
-import type { TlsOptions } from "../tls-options.ts";
+import type { TlsOptions } from "../shared/tls-options.ts";
 import { type Reply, ReplyReader } from "./reply.ts";
 
 export interface Target {

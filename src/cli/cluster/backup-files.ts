@@ -14,7 +14,7 @@ import { systemErrorText } from "../../io/system-error.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
 import { loadFailure } from "../../node/persistence/load-failure.ts";
-import { CheckedFile } from "../checked-file.ts";
+import { CheckedFile } from "../check/checked-file.ts";
 
 /** The RDB file of one primary, and the slots whose keys it holds. */
 export interface BackupPart {

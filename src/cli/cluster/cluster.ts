@@ -2,7 +2,7 @@
 
 import { didYouMean } from "../../base/spelling.ts";
 import { cli } from "../client/client.ts";
-import { writeText } from "../visible.ts";
+import { writeText } from "../shared/visible.ts";
 import { commands } from "./commands.ts";
 import { commandHelp, overview } from "./help.ts";
 import { clusterArguments } from "./short-options.ts";

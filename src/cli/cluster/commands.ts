@@ -4,7 +4,7 @@ import { didYouMean } from "../../base/spelling.ts";
 import { Exit } from "../client/exit.ts";
 import type { Options } from "../client/options.ts";
 import { Output } from "../client/output.ts";
-import { clientVariable } from "../environment.ts";
+import { clientVariable } from "../shared/environment.ts";
 import { backup } from "./backup.ts";
 import { call, setTimeoutOfAll } from "./call.ts";
 import { create } from "./create.ts";

@@ -1,5 +1,5 @@
 /** `create`: makes a cluster of empty nodes. */
-import { infoNumber } from "../client/modes/info.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import { meetCommand, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import {

@@ -3,15 +3,15 @@
 import { messageOf } from "../../base/attempt.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
 import { ServerConnection } from "../client/connection.ts";
-import { infoNumber } from "../client/modes/info.ts";
 import type { Reply } from "../client/reply.ts";
-import { ProgressBar } from "../progress-bar.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import { addressIn, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { reportAllDifferences } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { loginFor, MIGRATE_TIMEOUT_MS } from "./move-slot.ts";
 import { ManagedNode } from "./node.ts";
+import { ProgressBar } from "./progress-bar.ts";
 
 const KEYS_PER_SCAN = "1000";
 

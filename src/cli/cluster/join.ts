@@ -1,9 +1,10 @@
 /** Waits for the nodes of a cluster. Each wait has an end. */
-import { type NodeLine, parseClusterNodes, slotSignature } from "../cluster-nodes.ts";
-import { poll } from "../poll.ts";
+
+import { poll } from "../shared/poll.ts";
 import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
+import { type NodeLine, parseClusterNodes, slotSignature } from "./node-lines.ts";
 import type { ClusterTool } from "./tool.ts";
 
 const POLL_MS = 100;

@@ -4,14 +4,14 @@ import { messageOf } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { encodeCommand, ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
-import { infoNumber } from "../client/modes/info.ts";
 import type { ClusterOptions, Options } from "../client/options.ts";
 import type { Output } from "../client/output.ts";
 import { PipedLines } from "../client/piped-lines.ts";
 import type { Reply } from "../client/reply.ts";
-import { type NodeLine, parseClusterNodes } from "../cluster-nodes.ts";
-import type { ProgressBar } from "../progress-bar.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import { ManagedNode, type NodeAddress } from "./node.ts";
+import { type NodeLine, parseClusterNodes } from "./node-lines.ts";
+import type { ProgressBar } from "./progress-bar.ts";
 import type { ClusterTool, Level } from "./tool.ts";
 
 /** The colours of messages, on terminals that have them. */

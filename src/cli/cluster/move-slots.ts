@@ -2,12 +2,13 @@
  * Moves many slots to one node: all slots of a source at once if both nodes can do that, else one after the other as
  * redis-cli does.
  */
-import { ProgressBar } from "../progress-bar.ts";
+
 import { commonFamily, moveAtOnce, replacesLibraries } from "./atomic-move.ts";
 import { copyLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlot } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";
+import { ProgressBar } from "./progress-bar.ts";
 
 export interface SlotMove {
   readonly source: ManagedNode;

@@ -1,6 +1,6 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 import type { ServerConnection } from "../client/connection.ts";
-import { type NodeLine, rangesText, type SlotRange } from "../cluster-nodes.ts";
+import { type NodeLine, rangesText, type SlotRange } from "./node-lines.ts";
 
 export interface NodeAddress {
   readonly host: string;

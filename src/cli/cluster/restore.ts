@@ -5,8 +5,7 @@
  */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { infoNumber } from "../client/modes/info.ts";
-import { ProgressBar } from "../progress-bar.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import { addressIn } from "./addresses.ts";
 import {
   BackupFault,
@@ -19,6 +18,7 @@ import { checkCluster } from "./check.ts";
 import { forEachDatabase } from "./databases.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
+import { ProgressBar } from "./progress-bar.ts";
 import { sendKeys, whyNoRestore } from "./restore-keys.ts";
 
 const REPLICAS_WITHIN_MS = 10_000;

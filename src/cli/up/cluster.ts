@@ -5,10 +5,10 @@ import { checkAgreement, checkCoverage } from "../cluster/check.ts";
 import { applyPlan, planReplica, planSlots, printPlan } from "../cluster/formation.ts";
 import { doAgree, type Views, viewsOf, waitForViews } from "../cluster/join.ts";
 import { ManagedNode } from "../cluster/node.ts";
+import type { NodeLine } from "../cluster/node-lines.ts";
 import type { ClusterTool, Level } from "../cluster/tool.ts";
-import type { NodeLine } from "../cluster-nodes.ts";
-import { poll } from "../poll.ts";
 import type { RespClient } from "../resp-client.ts";
+import { poll } from "../shared/poll.ts";
 
 const LOADED_WITHIN_MS = 600_000;
 

@@ -1,16 +1,16 @@
 /** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
 
 import { resolve } from "node:path";
-import { clientVariable } from "../environment.ts";
-import { errorText, isBad, readOptions, reportError } from "../own-options.ts";
-import { directoryProblem, suggest } from "../suggestion.ts";
-import { writeText } from "../visible.ts";
+import { clientVariable } from "../shared/environment.ts";
+import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
+import { writeText } from "../shared/visible.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { type DirectoryLock, lockDirectory } from "./lock.ts";
 import { NodeProcess, suspension } from "./node.ts";
 import { DIRECTORY } from "./options.ts";
 import { describeHealth, describeLoad, describeNode, StatusProbe, sumStatus } from "./status.ts";
 import { NodeStop } from "./stop.ts";
+import { directoryProblem, suggest } from "./suggestion.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 const LOCK_POLL_MS = 100;

@@ -14,7 +14,7 @@ import { attempt } from "../../base/attempt.ts";
 import { ReplyError } from "../../base/resp-decode.ts";
 import { sharingMemory } from "../../io/process/machine-memory.ts";
 import { RespClient } from "../resp-client.ts";
-import type { TlsOptions } from "../tls-options.ts";
+import type { TlsOptions } from "../shared/tls-options.ts";
 
 export interface NodePlace {
   readonly host: string;

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { PORT_MAX } from "../../base/ip.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { countPrimaries, PRIMARIES_MIN } from "../cluster/formation.ts";
-import { type BadArguments, isBad, readOptions } from "../own-options.ts";
+import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts";
 
 export interface UpOptions {
   readonly nodes: number;

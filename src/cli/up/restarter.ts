@@ -1,9 +1,9 @@
 /** Restarts nodes of `atoll up` that have died, in a way that loses no data and does not overload the machine. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { infoNumber } from "../client/modes/info.ts";
-import { type NodeLine, parseClusterNodes } from "../cluster-nodes.ts";
+import { type NodeLine, parseClusterNodes } from "../cluster/node-lines.ts";
 import { RespClient } from "../resp-client.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import type { NodePlace, NodeProcess } from "./node.ts";
 
 export interface RestarterModules {

@@ -7,10 +7,9 @@ import { messageOf } from "../../base/attempt.ts";
 import { countPrimaries } from "../cluster/formation.ts";
 import { untilServed } from "../cluster/join.ts";
 import { ManagedNode } from "../cluster/node.ts";
-import { currentDirectory } from "../environment.ts";
 import { RespClient } from "../resp-client.ts";
-import { StatusLine } from "../status-line.ts";
-import { commandLine, suggest } from "../suggestion.ts";
+import { currentDirectory } from "../shared/environment.ts";
+import { StatusLine } from "../shared/status-line.ts";
 import { UpCluster } from "./cluster.ts";
 import { type Layout, placesOf, saveRecord } from "./layout.ts";
 import { type NodePlace, NodeProcess } from "./node.ts";
@@ -18,6 +17,7 @@ import { passwordOf, type UpOptions } from "./options.ts";
 import { NodeRestarter } from "./restarter.ts";
 import { describeHealth, describeLoad, StatusProbe, sumStatus } from "./status.ts";
 import { NodeStop } from "./stop.ts";
+import { commandLine, suggest } from "./suggestion.ts";
 import { clientArguments } from "./tls.ts";
 
 /** Access to the process and the terminal, which tests replace. */

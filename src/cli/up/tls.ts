@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createIdentity } from "../../tls/certificates.ts";
-import { TlsOptions } from "../tls-options.ts";
+import { TlsOptions } from "../shared/tls-options.ts";
 
 const validDays = 3650;
 

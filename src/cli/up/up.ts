@@ -5,16 +5,16 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { messageOf } from "../../base/attempt.ts";
-import { serverCommand } from "../environment.ts";
-import { errorText } from "../own-options.ts";
-import { directoryProblem, suggest } from "../suggestion.ts";
-import { writeText } from "../visible.ts";
+import { serverCommand } from "../shared/environment.ts";
+import { errorText } from "../shared/own-options.ts";
+import { writeText } from "../shared/visible.ts";
 import { clearUnfinished, placesOf, readLayout, updateDirectories, writeLayout } from "./layout.ts";
 import { lockDirectory } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
 import { portProblem } from "./ports.ts";
 import { fail, type UpModules, UpSession } from "./session.ts";
+import { directoryProblem, suggest } from "./suggestion.ts";
 
 /**
  * Returns the exit code: 0 after the user has stopped the cluster, 1 after an error, 130 when stopped before the

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../build/executable.ts";
-import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster-nodes.ts";
+import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster/node-lines.ts";
 import { freePorts } from "../ports.ts";
 import { type Argument, type Reply, ReplyError, RespClient } from "../resp-client.ts";
 import { startServer, type TestServer, until } from "../server.ts";

@@ -1,6 +1,7 @@
 /** `--stat`: a line of statistics per interval. */
+
+import { infoNumber } from "../../shared/info-fields.ts";
 import type { Session } from "../session.ts";
-import { infoNumber } from "./info.ts";
 import { humanBytes } from "./numbers.ts";
 import { callPersistently } from "./reconnecting.ts";
 

@@ -2,7 +2,7 @@
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../base/attempt.ts";
-import { clientVariable } from "../../environment.ts";
+import { clientVariable } from "../../shared/environment.ts";
 
 const LINES_MAX = 100;
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
 import { brokenLinks } from "../../../../src/cli/cluster/join.ts";
 import { ManagedNode, slotsText } from "../../../../src/cli/cluster/node.ts";
+import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
 import {
   alternateHosts,
   assignReplicas,
@@ -14,7 +15,6 @@ import {
 } from "../../../../src/cli/cluster/placement.ts";
 import { chooseSlots } from "../../../../src/cli/cluster/reshard.ts";
 import { clusterArguments } from "../../../../src/cli/cluster/short-options.ts";
-import { parseClusterNodes } from "../../../../src/cli/cluster-nodes.ts";
 import {
   type ClientRun,
   expectSameRun,

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseClusterNodes } from "../../../../src/cli/cluster-nodes.ts";
+import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
 import { NodeProcess } from "../../../../src/cli/up/node.ts";
 import { NodeRestarter, restartDelayMs, takeoverOf } from "../../../../src/cli/up/restarter.ts";
 

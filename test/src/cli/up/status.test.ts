@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { StatusLine } from "../../../../src/cli/status-line.ts";
+import { StatusLine } from "../../../../src/cli/shared/status-line.ts";
 import {
   commandRate,
   describeHealth,

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../../build/executable.ts";
 import { ReplyError } from "../../../../src/base/resp-decode.ts";
-import { parseClusterNodes } from "../../../../src/cli/cluster-nodes.ts";
+import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
 import { RespClient } from "../../../../src/cli/resp-client.ts";
 import { suspension } from "../../../../src/cli/up/node.ts";
 import { freePorts } from "../../../support/ports.ts";

@@ -4,13 +4,13 @@
  */
 import { readSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { latin1Text, toByteText } from "../base/bytes.ts";
-import { readText } from "../io/files/disk.ts";
-import { compileHostCode } from "../io/process/compiler-policy.ts";
-import { AofScanner, beginsWithRdb } from "../persistence/aof-scan.ts";
-import { type AofManifest, beginsAsManifest, parseManifest } from "../persistence/manifest.ts";
-import { checkRdbFile } from "./check-rdb.ts";
+import { latin1Text, toByteText } from "../../base/bytes.ts";
+import { readText } from "../../io/files/disk.ts";
+import { compileHostCode } from "../../io/process/compiler-policy.ts";
+import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
+import { type AofManifest, beginsAsManifest, parseManifest } from "../../persistence/manifest.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
+import { checkRdbFile } from "./rdb.ts";
 
 interface Request {
   readonly path: string;

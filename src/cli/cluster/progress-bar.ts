@@ -1,7 +1,7 @@
 /** A bar that shows how far long work is, with the time that is left. Only for terminals. */
-import { toByteText } from "../base/bytes.ts";
-import type { Output } from "./client/output.ts";
-import { StatusLine } from "./status-line.ts";
+import { toByteText } from "../../base/bytes.ts";
+import type { Output } from "../client/output.ts";
+import { StatusLine } from "../shared/status-line.ts";
 
 const WIDTH = 24;
 const REDRAW_MS = 100;

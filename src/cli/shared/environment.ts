@@ -1,5 +1,5 @@
 /** How the tools were started: their environment variables, their program and their directory. */
-import { attempt } from "../base/attempt.ts";
+import { attempt } from "../../base/attempt.ts";
 
 /** Returns the value of `REDISCLI_<name>` or `VALKEYCLI_<name>`. If both are set, the program's own name decides. */
 export function clientVariable(

@@ -3,8 +3,8 @@
  * title, fill the clipboard. So the tools show these as escapes there. Files and pipes get the bytes as they are.
  */
 import { isatty } from "node:tty";
-import { fromByteText, latin1, toByteText } from "../base/bytes.ts";
-import { escapeByte, printable } from "../base/printable.ts";
+import { fromByteText, latin1, toByteText } from "../../base/bytes.ts";
+import { escapeByte, printable } from "../../base/printable.ts";
 
 /** What a terminal only shows: tabs, line ends, letters of Latin-1, and the separators and directions of Unicode. */
 const harmless = /^(?:[\t\n\xa0-\uffff]|\xe2..)$/;

@@ -1,6 +1,6 @@
 /** The TLS options of redis-cli, which all tools share. */
-import { createTlsContext } from "../tls/context.ts";
-import type { OpenSession, TlsContext, TlsSettings } from "../tls/session.ts";
+import { createTlsContext } from "../../tls/context.ts";
+import type { OpenSession, TlsContext, TlsSettings } from "../../tls/session.ts";
 import { keyPassword } from "./key-password.ts";
 
 export const tlsUsage = `  --tls              Use TLS. With it:

@@ -9,11 +9,11 @@ import {
   openSync,
   readSync,
 } from "node:fs";
-import { didYouMean } from "../base/spelling.ts";
-import { redisVersion } from "../base/version.ts";
-import { pathBytes } from "../io/files/path.ts";
-import { errorCodeText, systemErrorText } from "../io/system-error.ts";
-import { writeBytes, writeText } from "./visible.ts";
+import { didYouMean } from "../../base/spelling.ts";
+import { redisVersion } from "../../base/version.ts";
+import { pathBytes } from "../../io/files/path.ts";
+import { errorCodeText, systemErrorText } from "../../io/system-error.ts";
+import { writeBytes, writeText } from "../shared/visible.ts";
 
 const chunkBytes = 1024 * 1024;
 

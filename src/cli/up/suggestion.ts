@@ -1,9 +1,9 @@
 /** Commands that messages suggest, written so that the user can run them in the current directory. */
 import { realpathSync } from "node:fs";
 import { basename, isAbsolute, relative, resolve } from "node:path";
-import { attempt } from "../base/attempt.ts";
-import { currentDirectory } from "./environment.ts";
-import { DIRECTORY } from "./up/options.ts";
+import { attempt } from "../../base/attempt.ts";
+import { currentDirectory } from "../shared/environment.ts";
+import { DIRECTORY } from "./options.ts";
 
 /** Returns the program's name as it was called. A path is made relative to the working directory. */
 export function programName(

@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { visible, visibleText } from "../../../src/cli/visible.ts";
-import { runAtollClient, runOnTerminal } from "../../support/clients.ts";
-import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
+import { visible, visibleText } from "../../../../src/cli/shared/visible.ts";
+import { runAtollClient, runOnTerminal } from "../../../support/clients.ts";
+import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 
 const title = "\x1b]0;title\x07";
 const shown = "\\x1b]0;title\\x07";

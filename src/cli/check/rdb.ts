@@ -2,14 +2,14 @@
  * `atoll check-rdb`, also called through a link named `redis-check-rdb`: checks an RDB file. The engine loads it as the
  * server would, so a file that passes can be loaded. Texts and exit codes are those of redis-check-rdb.
  */
-import { LoadStatus } from "../../assembly/abi.ts";
-import { Setting } from "../../assembly/settings.ts";
-import { latin1Text, toByteText } from "../base/bytes.ts";
-import type { Engine } from "../engine/engine.ts";
-import { compileHostCode } from "../io/process/compiler-policy.ts";
-import { engineModule } from "../io/wasm/engine-module.ts";
-import { startEngine } from "../io/wasm/start-engine.ts";
-import { loadFailure } from "../node/persistence/load-failure.ts";
+import { LoadStatus } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
+import { latin1Text, toByteText } from "../../base/bytes.ts";
+import type { Engine } from "../../engine/engine.ts";
+import { compileHostCode } from "../../io/process/compiler-policy.ts";
+import { engineModule } from "../../io/wasm/engine-module.ts";
+import { startEngine } from "../../io/wasm/start-engine.ts";
+import { loadFailure } from "../../node/persistence/load-failure.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 
 const about = `

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { programName } from "../../../src/cli/suggestion.ts";
+import { programName } from "../../../../src/cli/up/suggestion.ts";
 
 test("suggested commands start with the program as the user must type it", () => {
   expect(programName("atoll", "/srv/ann")).toBe("atoll");

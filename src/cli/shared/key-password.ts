@@ -1,9 +1,9 @@
 /** Asks for the password of an encrypted private key, as programs with OpenSSL do. */
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
 import { isatty, ReadStream } from "node:tty";
-import { attempt } from "../base/attempt.ts";
-import { latin1 } from "../base/bytes.ts";
-import { pathBytes } from "../io/files/path.ts";
+import { attempt } from "../../base/attempt.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { pathBytes } from "../../io/files/path.ts";
 import { visible } from "./visible.ts";
 
 /** OpenSSL takes no more. */

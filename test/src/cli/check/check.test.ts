@@ -3,8 +3,8 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describeWithRedis, requireTool } from "../../support/oracle.ts";
-import { atollCommand, startServer } from "../../support/server.ts";
+import { describeWithRedis, requireTool } from "../../../support/oracle.ts";
+import { atollCommand, startServer } from "../../../support/server.ts";
 
 const root = mkdtempSync(join(tmpdir(), "atoll-check-"));
 afterAll(() => rmSync(root, { recursive: true }));
