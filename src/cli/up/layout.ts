@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { join, resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes.ts";
+import { isLoopback } from "../../base/ip.ts";
 import { cleanText } from "../../base/saved-text.ts";
 import { quote, splitArguments } from "../../config/quoting.ts";
 import { runNow } from "../../io/files/disk-steps.ts";
@@ -183,14 +184,15 @@ export function clearUnfinished(directory: string): void {
 
 function configText(place: NodePlace, nodeTimeoutMs: number): string {
   const { host, port } = place;
-  const isLoopback = host === "127.0.0.1" || host === "::1";
   const lines = [
     "# Created by atoll up. You can edit this file: it is read at every start. To start only this node:",
     "# atoll server <this file>",
     ...(place.tls === undefined ? [`port ${port}`] : tlsDirectives(port)),
     `bind ${host}`,
+    // Nodes learn each other's address from their connections, which on this network would all come from 127.0.0.1.
+    ...(host.startsWith("127.") && host !== "127.0.0.1" ? [`bind-source-addr ${host}`] : []),
     // Protected mode would refuse clients that do not use the loopback interface.
-    ...(isLoopback ? [] : ["protected-mode no"]),
+    ...(isLoopback(host) ? [] : ["protected-mode no"]),
     directoryLine(place),
     // `atoll up`, `status` and `down` find the process by this file, even if it was started by hand.
     "pidfile atoll.pid",
