@@ -8,6 +8,7 @@ const root = dirname(import.meta.dir);
 /** The order of the folders. A file may import from its own folder's group and from the groups before it. */
 const HOST_ORDER: readonly (readonly string[])[] = [
   ["base"],
+  ["resp"],
   ["config", "commands", "tls"],
   ["acl", "engine", "lua"],
   ["cluster", "replication", "persistence", "sentinel"],
@@ -180,7 +181,8 @@ function mayLeave(top: string, target: string): boolean {
   );
 }
 
-const coreFiles = CORES.flatMap((core) => sources(`src/${core}/**/*.ts`));
+// `src/resp/` is given its clock, timer and sockets, so the rules of the cores hold for it.
+const coreFiles = [...CORES, "resp"].flatMap((core) => sources(`src/${core}/**/*.ts`));
 const everyFile = ["src", "assembly", "test", "build"].flatMap((top) =>
   sources(`${top}/**/*.{ts,mjs}`).filter(({ path }) => !path.startsWith("build/out/")),
 );

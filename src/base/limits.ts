@@ -220,6 +220,17 @@ export const unauthenticatedOutputBytesMax = 1024;
 /** The client looks at this much of its standard input, at most, to find the encoding and the line ends. */
 export const inputHeadBytesMax = 1024 * 1024;
 
+// Links to other servers.
+
+/** One reply: as long as the runtime's longest string, and as deep as the replies of scripts can be. */
+export const replyBytesMax = 2 ** 31 - 1;
+export const replyDepthMax = 10_000;
+/** More than any reply that `atoll up` and `atoll ping` ask for, and than the line before an RDB file. */
+export const shortReplyLimits = { bytesMax: 64 * 1024 * 1024, depthMax: 32 };
+/** What may wait in one link: requests for their replies, and bytes for the socket. */
+export const linkRequestsMax = 100_000;
+export const linkUnsentBytesMax = 256 * 1024 * 1024;
+
 // HTTP.
 
 /** No route reads a body. */

@@ -5,8 +5,8 @@
 
 import { messageOf } from "../base/attempt.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
+import type { Reply } from "../resp/reply.ts";
 import { ServerConnection } from "./client/connection.ts";
-import type { Reply } from "./client/reply.ts";
 import { parseAddress } from "./cluster/addresses.ts";
 import { clientVariable } from "./shared/environment.ts";
 import { reportError } from "./shared/own-options.ts";

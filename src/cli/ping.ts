@@ -1,11 +1,12 @@
 /** `atoll ping`: checks whether a server responds. Containers use it as their health check. */
 
 import { messageOf } from "../base/attempt.ts";
+import { fromByteText } from "../base/bytes.ts";
 import { PORT_MAX } from "../base/ip.ts";
-import { ReplyError } from "../base/resp-decode.ts";
-import { RespClient } from "./resp-client.ts";
+import { isStatus } from "../resp/reply.ts";
 import { clientVariable } from "./shared/environment.ts";
 import { errorText, isBad, readOptions, reportError } from "./shared/own-options.ts";
+import { RespClient } from "./shared/resp-client.ts";
 import { TlsOptions, tlsOptionNames, tlsUsage } from "./shared/tls-options.ts";
 
 const TIMEOUT_MS = 3_000;
@@ -64,8 +65,8 @@ async function ask(
     client = await RespClient.connect({ host, port, tls, timeoutMs: TIMEOUT_MS });
     if (credentials.length > 0) await client.call("AUTH", ...credentials);
     const reply = await client.send(["PING"]);
-    if (reply instanceof ReplyError) return reply.message;
-    return reply === "PONG" ? undefined : "the reply is not PONG";
+    if (reply.type === "error") return fromByteText(reply.text);
+    return isStatus(reply, "PONG") ? undefined : "the reply is not PONG";
   } catch (error) {
     return messageOf(error);
   } finally {

@@ -34,13 +34,6 @@ export class ReplicationContext {
   }
 }
 
-/** Returns a command as an array of bulk strings. `parts` are Latin-1 texts. */
-export function commandText(parts: readonly string[]): string {
-  let text = `*${parts.length}\r\n`;
-  for (const part of parts) text += `$${part.length}\r\n${part}\r\n`;
-  return text;
-}
-
 /** Returns `host:port`, with brackets around an IPv6 address (anetFormatAddr). */
 export function addressText(host: string, port: number): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

@@ -1,8 +1,8 @@
 /** The primary's side of replication. Used by `ReplicationCore`. */
 
 import { unreachable } from "../base/assert.ts";
-import { latin1 } from "../base/bytes.ts";
-import { commandText, integerOf, type ReplicationContext, secondsSince } from "./context.ts";
+import { encodeCommand } from "../resp/command.ts";
+import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";
 import type { ReplicationEvent } from "./events.ts";
 import { applyReplconf } from "./replconf.ts";
 import {
@@ -23,8 +23,8 @@ export interface Upstream {
 
 type SyncEvent = Extract<ReplicationEvent, { kind: "sync" }>;
 
-const pingBytes = latin1(commandText(["PING"]));
-const getAckBytes = latin1(commandText(["REPLCONF", "GETACK", "*"]));
+const pingBytes = encodeCommand(["PING"]);
+const getAckBytes = encodeCommand(["REPLCONF", "GETACK", "*"]);
 
 /**
  * The replicas attached to this node: replication.c of Redis 7.0 up to "REPLICA_SIDE".

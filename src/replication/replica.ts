@@ -2,7 +2,8 @@
 
 import { unreachable } from "../base/assert.ts";
 import { latin1 } from "../base/bytes.ts";
-import { commandText, type ReplicationContext } from "./context.ts";
+import { encodeCommand } from "../resp/command.ts";
+import type { ReplicationContext } from "./context.ts";
 import { DatasetTransfer } from "./dataset-transfer.ts";
 import type { ReplicationHistory } from "./events.ts";
 import { Handshake, isReplid } from "./handshake.ts";
@@ -353,7 +354,7 @@ export class ReplicaSide {
     if (nowMs - this.lastIoMs > options.timeoutMs) this.onTimeout();
     this.connectIfKnown();
     this.sendAck();
-    if (this.transfer?.rdbStarted && !this.transfer.linkLost) this.send("\n");
+    if (this.transfer?.rdbStarted && !this.transfer.linkLost) this.send(latin1("\n"));
   }
 
   private onTimeout(): void {
@@ -512,11 +513,11 @@ export class ReplicaSide {
   }
 
   private sendCommand(parts: readonly string[]): void {
-    this.send(commandText(parts));
+    this.send(encodeCommand(parts));
   }
 
-  private send(text: string): void {
-    this.context.emit({ kind: "sendPrimary", linkId: this.linkId, bytes: latin1(text) });
+  private send(bytes: Uint8Array): void {
+    this.context.emit({ kind: "sendPrimary", linkId: this.linkId, bytes });
   }
 
   private primaryText(): string {

@@ -91,11 +91,10 @@ export function openDataServices(node: Node, tls?: ServerTls): DataServices {
   node.replication = replication;
   node.persistence = persistence;
   node.appendOnly = appendOnly;
-  const monotonicMs = (): number => clock.monotonicMs();
   const onCount = (count: number): void => {
     node.stats.migrationConnections = count;
   };
-  addHandlers(node, migrateHandlers(new Targets({ system, monotonicMs, connect, onCount })));
+  addHandlers(node, migrateHandlers(new Targets({ system, clock, connect, onCount })));
   addHandlers(node, replicationHandlers(replication));
   addHandlers(node, persistenceHandlers(persistence, appendOnly));
   const saveCheck = new SaveCheck(node, { persistence, obstacle: (path) => files.obstacle(path) });

@@ -67,7 +67,7 @@ async function run(server: BenchServer, ...command: readonly string[]): Promise<
   const client = await server.connect();
   const startedAt = performance.now();
   const cpuBefore = server.cpuMs;
-  const reply = await client.call(...command);
+  const reply = await client.text(...command);
   const [wallMs, cpuMs] = [performance.now() - startedAt, server.cpuMs - cpuBefore];
   client.close();
   if (reply !== "OK") throw new Error(`${server.name}: ${command.join(" ")}: ${reply}`);

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
-import { RespClient } from "../../src/cli/resp-client.ts";
+import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { requireTool, testWithTools } from "../support/oracle.ts";
 import { freePort } from "../support/ports.ts";
 
@@ -31,9 +31,9 @@ testWithTools(
     );
     try {
       const client = await connectWhenReady(port, child, log);
-      expect(await client.call("SET", "reef", "äöü", "PX", "100000")).toBe("OK");
-      expect(await client.call("GET", "reef")).toBe("äöü");
-      expect(await client.call("INCR", "count")).toBe(1);
+      expect(await client.text("SET", "reef", "äöü", "PX", "100000")).toBe("OK");
+      expect(await client.text("GET", "reef")).toBe("äöü");
+      expect(await client.call("INCR", "count")).toMatchObject({ type: "integer", text: "1" });
       expect(await client.text("INFO", "server")).toMatch(/arch_bits:64/);
       expect(await client.text("INFO", "server")).toMatch(/os:Linux .* (?:aarch64|arm64)/);
       client.close();

@@ -3,7 +3,8 @@ import { expect } from "bun:test";
 import { mkdtempSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { RespClient } from "../../src/cli/resp-client.ts";
+import { fromByteText } from "../../src/base/bytes.ts";
+import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { freePorts } from "../support/ports.ts";
 import { outputOf } from "../support/programs.ts";
 import { until } from "../support/server.ts";
@@ -76,8 +77,8 @@ export async function expectKeyAfterKilledPrimary(
     });
     expect(
       await primary.call("EVAL", "return redis.call('APPEND', KEYS[1], 6 * 7)", "1", "hello"),
-    ).toBe(8);
-    expect(await primary.call("WAIT", "1", "0")).toBe(1);
+    ).toMatchObject({ type: "integer", text: "8" });
+    expect(await primary.call("WAIT", "1", "0")).toMatchObject({ type: "integer", text: "1" });
     primary.close();
 
     process.kill(pidOf(first), "SIGKILL");
@@ -104,5 +105,6 @@ export async function expectKeyAfterKilledPrimary(
 
 async function valueAt(port: number): Promise<unknown> {
   const client = await RespClient.connect({ host: "127.0.0.1", port, timeoutMs: WITHIN_MS });
-  return await client.send(["GET", "hello"]).finally(() => client.close());
+  const reply = await client.send(["GET", "hello"]).finally(() => client.close());
+  return fromByteText(reply.text);
 }

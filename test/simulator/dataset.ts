@@ -11,13 +11,13 @@
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
 import type { ReplicationFacts } from "../../src/cluster/events.ts";
-import { commandText } from "../../src/replication/context.ts";
 import { ReplicationCore } from "../../src/replication/core.ts";
 import type {
   ReplicationEffect,
   ReplicationEvent,
   ReplicationHistory,
 } from "../../src/replication/events.ts";
+import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
 import { AppendLog } from "./append-log.ts";
 import { BrokenInvariant } from "./checks.ts";
@@ -252,7 +252,7 @@ export class Dataset implements Host {
   }
 
   private feed(...words: readonly (string | number)[]): void {
-    const bytes = latin1(commandText(words.map(String)));
+    const bytes = encodeCommand(words.map(String));
     this.core?.feed(bytes);
     this.log?.append(bytes);
     this.pump();
@@ -460,7 +460,7 @@ export class Dataset implements Host {
   /** Returns the commands that create the current data. */
   private image(): string {
     return [...this.values]
-      .map(([slot, { id }]) => commandText(["RESTORE", `${slot}`, `${id}`]))
+      .map(([slot, { id }]) => latin1Text(encodeCommand(["RESTORE", `${slot}`, `${id}`])))
       .join("");
   }
 

@@ -32,7 +32,7 @@ async function measure(server: BenchServer, action: () => Promise<void>): Promis
   const startedAt = performance.now();
   await client.call("DEBUG", "TURN-LENGTH", "START");
   await action();
-  const report = (await client.call("DEBUG", "TURN-LENGTH", "STOP")) as unknown[];
+  const report = (await client.call("DEBUG", "TURN-LENGTH", "STOP")).items.map(({ text }) => text);
   clearInterval(sampler);
   client.close();
   const field = (name: string): unknown => report[report.indexOf(name) + 1];
@@ -46,7 +46,7 @@ async function measure(server: BenchServer, action: () => Promise<void>): Promis
 
 async function save(server: BenchServer): Promise<void> {
   const client = await server.connect();
-  expect(await client.call("BGSAVE")).toBe("Background saving started");
+  expect(await client.text("BGSAVE")).toBe("Background saving started");
   while (!(await client.text("INFO", "persistence")).includes("rdb_bgsave_in_progress:0")) {
     await Bun.sleep(20);
   }

@@ -7,7 +7,7 @@
  *   SOAK_MEMBERS   members of the large set, default 5 000 000 (the deleted set has twice as many)
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { RespClient } from "../../src/cli/resp-client.ts";
+import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { startServer, type TestServer } from "../support/server.ts";
 import { expectShortTurns } from "../support/turns.ts";
 
@@ -49,7 +49,7 @@ async function fillSet(key: string, members: number): Promise<void> {
 async function longestTurn(what: string, action: () => Promise<void>): Promise<number> {
   await client.call("DEBUG", "TURN-LENGTH", "START");
   await action();
-  const reply = (await client.call("DEBUG", "TURN-LENGTH", "STOP")) as unknown[];
+  const reply = (await client.call("DEBUG", "TURN-LENGTH", "STOP")).items.map(({ text }) => text);
   const [, turns, , wallMicros, , cpuMicros, , spentOn] = reply;
   process.stderr.write(
     `${what}: ${turns} turns, longest ${cpuMicros} us (${wallMicros} us wall): ${spentOn}\n`,
@@ -133,7 +133,7 @@ test.each([
     async (): Promise<void> => {
       await remove("PEXPIRE", "huge", "100");
       // No command accesses the key, so active expiry must delete it.
-      while ((await client.call("DBSIZE")) !== 0) await Bun.sleep(20);
+      while ((await client.call("DBSIZE")).text !== "0") await Bun.sleep(20);
     },
   ],
   ["FLUSHALL ASYNC", () => remove("FLUSHALL", "ASYNC")],
@@ -147,7 +147,7 @@ test.each([
         await begin();
         await freed();
       });
-      expect(await client.call("EXISTS", "huge")).toBe(0);
+      expect((await client.call("EXISTS", "huge")).text).toBe("0");
       return Math.max(filling, removing);
     });
   },

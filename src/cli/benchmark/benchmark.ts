@@ -5,10 +5,11 @@ import { latin1 } from "../../base/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
 import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
-import { encodeCommand, ServerConnection } from "../client/connection.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
 import { readAll } from "../client/input.ts";
-import type { Reply } from "../client/reply.ts";
 import { writeBytes, writeText } from "../shared/visible.ts";
 import { Load, type LoadTarget, type Servers } from "./load.ts";
 import { type BenchmarkOptions, parseBenchmarkOptions } from "./options.ts";
@@ -90,7 +91,7 @@ class Benchmark implements Servers {
   private async runCommand(): Promise<void> {
     const { command, lastFromInput } = this.options;
     const args = lastFromInput ? [...command, await readAll()] : command;
-    const bytes = latin1(encodeCommand(args));
+    const bytes = encodeCommand(args);
     this.options.dataBytes = bytes.length;
     await this.measure(command.join(" "), bytes);
   }
@@ -102,8 +103,8 @@ class Benchmark implements Servers {
     for (const { title, names, args, inline } of tests) {
       const isSelected =
         options.tests === undefined || names.some((name) => options.tests?.includes(name));
-      const text = inline ? `${args.join(" ")}\r\n` : encodeCommand(args);
-      if (isSelected) await this.measure(title, latin1(text));
+      const bytes = inline ? latin1(`${args.join(" ")}\r\n`) : encodeCommand(args);
+      if (isSelected) await this.measure(title, bytes);
     }
     if (!options.csv) print("\n");
   }

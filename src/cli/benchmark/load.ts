@@ -1,6 +1,7 @@
-import { latin1 } from "../../base/bytes.ts";
+import { concat, latin1 } from "../../base/bytes.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
-import { encodeCommand, systemText } from "../client/connection.ts";
+import { systemText } from "../shared/system-text.ts";
 import type { TlsOptions } from "../shared/tls-options.ts";
 import { writeBytes } from "../shared/visible.ts";
 import { LatencyHistogram } from "./histogram.ts";
@@ -118,7 +119,7 @@ export class Load {
     if (tracking) commands.push(["CLIENT", "TRACKING", "on"]);
     if (database !== 0) commands.push(["SELECT", String(database)]);
     if (resp3) commands.push(["HELLO", "3"]);
-    return { bytes: latin1(commands.map(encodeCommand).join("")), count: commands.length };
+    return { bytes: concat(commands.map(encodeCommand)), count: commands.length };
   }
 
   /** Returns the next request, or undefined when all have been sent. */

@@ -7,7 +7,7 @@ const map = "%".charCodeAt(0);
 const minus = "-".charCodeAt(0);
 const lineFeed = 0x0a;
 
-/** Counts the replies in a stream of RESP without decoding them. */
+/** Counts the replies in a stream of RESP. `ReplyReader` would copy every value, and so slow the benchmark down. */
 export class ReplyCounter {
   /** The first error reply. */
   error: string | undefined;

@@ -1,5 +1,5 @@
 /** What the server's COMMAND DOCS says about its commands. Used by `help`, by completion and by hints. */
-import type { Reply } from "./reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { Session } from "./session.ts";
 
 export interface CommandHelp {

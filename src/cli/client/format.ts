@@ -1,6 +1,6 @@
 /** Shows replies in the output formats of redis-cli 7.0. */
 import { quote } from "../../config/quoting.ts";
-import type { Reply } from "./reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 
 export type OutputFormat = "standard" | "raw" | "csv" | "json" | "quoted-json";
 

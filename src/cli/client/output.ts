@@ -5,8 +5,8 @@
 import { writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { latin1 } from "../../base/bytes.ts";
+import { systemText } from "../shared/system-text.ts";
 import { visible } from "../shared/visible.ts";
-import { systemText } from "./connection.ts";
 import { Exit } from "./exit.ts";
 import type { OutputFormat } from "./format.ts";
 

@@ -2,10 +2,9 @@
 import { encodeReply } from "../../base/reply.ts";
 import { commandDocs } from "../../commands/introspect.ts";
 import { CommandTable } from "../../commands/table.ts";
-import { type Reply, ReplyReader } from "./reply.ts";
+import { ReplyReader } from "../../resp/reader.ts";
+import type { Reply } from "../../resp/reply.ts";
 
 export function ownCommandDocs(): Reply | undefined {
-  const reader = new ReplyReader();
-  reader.push(Buffer.from(encodeReply(commandDocs(new CommandTable(), []), 3)));
-  return reader.next();
+  return new ReplyReader().read(encodeReply(commandDocs(new CommandTable(), []), 3))[0];
 }

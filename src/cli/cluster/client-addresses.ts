@@ -1,5 +1,5 @@
 /** Checks the cluster from a client's side: can the addresses that it is sent to be reached from this machine? */
-import type { Reply } from "../client/reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { ClusterManager } from "./manager.ts";
 import { ManagedNode } from "./node.ts";
 

@@ -2,8 +2,8 @@
 
 import { messageOf } from "../../base/attempt.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection } from "../client/connection.ts";
-import type { Reply } from "../client/reply.ts";
 import { infoNumber } from "../shared/info-fields.ts";
 import { addressIn, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";

@@ -1,6 +1,6 @@
 /** `--json` for cluster commands: one object on standard output. What people read goes to standard error. */
 import { fromByteText, toByteText } from "../../base/bytes.ts";
-import type { Reply } from "../client/reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { describeAsJson } from "./backup.ts";
 import type { ClusterManager } from "./manager.ts";
 

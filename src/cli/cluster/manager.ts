@@ -1,13 +1,13 @@
 /** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { encodeCommand, ServerConnection } from "../client/connection.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
 import type { ClusterOptions, Options } from "../client/options.ts";
 import type { Output } from "../client/output.ts";
 import { PipedLines } from "../client/piped-lines.ts";
-import type { Reply } from "../client/reply.ts";
 import { infoNumber } from "../shared/info-fields.ts";
 import { ManagedNode, type NodeAddress } from "./node.ts";
 import { type NodeLine, parseClusterNodes } from "./node-lines.ts";
@@ -193,7 +193,7 @@ export class ClusterManager implements ClusterTool {
     args: readonly string[],
   ): Promise<Reply[] | undefined> {
     const commands = args.map((arg) => encodeCommand([...command, arg]));
-    node.connection?.sendBytes(latin1(commands.join("")));
+    node.connection?.sendBytes(Buffer.concat(commands));
     const replies: Reply[] = [];
     for (const _ of args) {
       const reply = await this.nextReply(node);

@@ -1,5 +1,5 @@
 /** Moves a slot with its keys from one node to another, while both continue to serve clients. */
-import type { Reply } from "../client/reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { forEachDatabase } from "./databases.ts";
 import { copyLibraries, reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";

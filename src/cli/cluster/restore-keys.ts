@@ -1,7 +1,6 @@
 /** Sends the keys of a backup to a primary, for `restore`. */
-import { latin1 } from "../../base/bytes.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
-import { encodeCommand } from "../client/connection.ts";
+import { encodeAround, encodeCommand } from "../../resp/command.ts";
 import type { BackupKey } from "./backup-files.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
@@ -30,17 +29,17 @@ export async function sendKeys(
   const { connection } = node;
   if (connection === undefined) return false;
   const pieces: Uint8Array[] = [];
-  const end = latin1("\r\n$6\r\nABSTTL\r\n$7\r\nREPLACE\r\n");
   let selected = node.databaseCount > 1 ? -1 : 0;
   let replies = keys.length;
   for (const { database, key, expiresMs, payload } of keys) {
     if (database !== selected) {
-      pieces.push(latin1(encodeCommand(["SELECT", String(database)])));
+      pieces.push(encodeCommand(["SELECT", String(database)]));
       selected = database;
       replies++;
     }
-    const head = encodeCommand(["RESTORE", key, String(expiresMs)]).replace("*3", "*6");
-    pieces.push(latin1(`${head}$${payload.length}\r\n`), payload, end);
+    pieces.push(
+      ...encodeAround(["RESTORE", key, String(expiresMs)], [payload], ["ABSTTL", "REPLACE"]),
+    );
   }
   connection.sendBytes(Buffer.concat(pieces));
   for (; replies > 0; replies--) {

@@ -1,14 +1,14 @@
 /** Makes a cluster of the running nodes of `atoll up`, and checks it, with the steps of `atoll cluster`. */
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { type Reply, ReplyError } from "../../base/resp-decode.ts";
+import { isError, type Reply } from "../../resp/reply.ts";
 import { checkAgreement, checkCoverage } from "../cluster/check.ts";
 import { applyPlan, planReplica, planSlots, printPlan } from "../cluster/formation.ts";
 import { doAgree, type Views, viewsOf, waitForViews } from "../cluster/join.ts";
 import { ManagedNode } from "../cluster/node.ts";
 import type { NodeLine } from "../cluster/node-lines.ts";
 import type { ClusterTool, Level } from "../cluster/tool.ts";
-import type { RespClient } from "../resp-client.ts";
 import { poll } from "../shared/poll.ts";
+import type { RespClient } from "../shared/resp-client.ts";
 
 const LOADED_WITHIN_MS = 600_000;
 
@@ -77,10 +77,10 @@ export class UpCluster implements ClusterTool {
   /** Waits while the node loads data, as a new replica may do at any time. */
   async view(node: ManagedNode, topic: "INFO" | "NODES"): Promise<string> {
     const client = this.clients.get(node)!;
-    let reply: Reply = null;
+    let reply!: Reply;
     await poll(async () => {
       reply = await client.send(["CLUSTER", topic]);
-      return !(reply instanceof ReplyError && reply.code === "LOADING");
+      return !isError(reply, /^LOADING /);
     }, LOADED_WITHIN_MS);
     return client.textIn(reply, "CLUSTER", topic);
   }

@@ -11,9 +11,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../base/attempt.ts";
-import { ReplyError } from "../../base/resp-decode.ts";
 import { sharingMemory } from "../../io/process/machine-memory.ts";
-import { RespClient } from "../resp-client.ts";
+import { isError } from "../../resp/reply.ts";
+import { RespClient } from "../shared/resp-client.ts";
 import type { TlsOptions } from "../shared/tls-options.ts";
 
 export interface NodePlace {
@@ -189,7 +189,7 @@ async function conditionOf(place: NodePlace): Promise<Condition> {
     client = await RespClient.connect({ ...place, timeoutMs: 1000 });
     const reply = await client.send(["PING"]);
     // An error that asks for a password also shows that the node is ready.
-    return reply instanceof ReplyError && reply.code === "LOADING" ? "loading" : "ready";
+    return isError(reply, /^LOADING /) ? "loading" : "ready";
   } catch {
     return "silent";
   } finally {

@@ -2,8 +2,8 @@
 
 import { messageOf } from "../../base/attempt.ts";
 import { type NodeLine, parseClusterNodes } from "../cluster/node-lines.ts";
-import { RespClient } from "../resp-client.ts";
 import { infoNumber } from "../shared/info-fields.ts";
+import { RespClient } from "../shared/resp-client.ts";
 import type { NodePlace, NodeProcess } from "./node.ts";
 
 export interface RestarterModules {
@@ -170,7 +170,7 @@ export class NodeRestarter {
       try {
         const nodes = parseClusterNodes(await client.text("CLUSTER", "NODES"));
         const timeout = await client.call("CONFIG", "GET", "cluster-node-timeout");
-        return { nodes, nodeTimeoutMs: Number(Array.isArray(timeout) ? timeout[1] : 0) };
+        return { nodes, nodeTimeoutMs: Number(timeout.items[1]?.text ?? 0) };
       } catch {
         // Try the next node.
       } finally {

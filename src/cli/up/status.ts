@@ -1,8 +1,8 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { RespClient } from "../resp-client.ts";
 import { infoNumber, infoText } from "../shared/info-fields.ts";
+import { RespClient } from "../shared/resp-client.ts";
 import { type NodePlace, suspension } from "./node.ts";
 
 export interface NodeStatus {

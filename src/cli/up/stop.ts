@@ -3,8 +3,8 @@
  * is left running. No node with unsaved data is killed.
  */
 
-import { RespClient } from "../resp-client.ts";
 import { infoNumber } from "../shared/info-fields.ts";
+import { RespClient } from "../shared/resp-client.ts";
 import { type NodeProcess, suspension } from "./node.ts";
 
 type Print = (text: string) => void;

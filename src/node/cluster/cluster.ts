@@ -242,7 +242,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     if (primaryId === null || primary === null) return;
     callPeer(this.node, this.modules.connect, primary, ["CLUSTER", "MYSHARDID"], (reply) => {
       if (queries.primaryId !== primaryId) return;
-      const text = String(reply);
+      const { text } = reply;
       if (isNodeId(text)) this.dispatch({ kind: "shardId", shardId: text });
       else if (lacksSubcommand(reply)) {
         this.dispatch({ kind: "shardId", shardId: primaryId });

@@ -1,37 +1,33 @@
-import { bulks, encodeReply, type Text } from "../../base/reply.ts";
-import type { Reply } from "../../base/resp-decode.ts";
-import type { Client, ClientLink } from "../clients/client.ts";
+import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
+import type { ClientLink } from "../clients/client.ts";
 import type { Node } from "../node.ts";
-import { OpenCalls, type Peer } from "./peer.ts";
+import { Peer } from "./peer.ts";
 
 /** This node itself: its commands run as those of a client without a connection. */
-export class LocalPeer implements Peer {
-  private readonly calls = new OpenCalls();
-  private readonly client: Client | undefined;
-
-  constructor(private readonly node: Node) {
-    const { system } = node.modules;
-    const deliver = (bytes: Uint8Array): void => system.soon(() => this.calls.receive(bytes));
-    const lose = (): void => system.soon(() => this.calls.fail("closed"));
-    this.client = node.openClient(new LocalLink(deliver, lose));
-    if (this.client === undefined) return;
-    node.access.trust(this.client);
+export class LocalPeer extends Peer {
+  constructor(node: Node) {
+    super(node.modules, (events) => connectLocally(node, events));
   }
+}
 
-  /** The command runs in a later turn, because another one may be running now. */
-  call(words: readonly Text[], done: (reply: Reply) => void): void {
-    const { client, node } = this;
-    this.calls.add(done);
-    node.modules.system.soon(() => {
-      if (client === undefined || client.closed) this.calls.fail("out of memory, or killed");
-      else node.execution.receive(client, encodeReply(bulks(words), 2));
-    });
-  }
-
-  close(): void {
-    this.calls.clear();
-    if (this.client !== undefined) this.node.removeClient(this.client);
-  }
+/** Everything happens in a later turn, because another command may be running now. */
+function connectLocally(node: Node, events: SocketEvents): LinkSocket {
+  const { system } = node.modules;
+  const deliver = (bytes: Uint8Array): void => system.soon(() => events.onData(bytes));
+  const lose = (): void => system.soon(() => events.onClose("out of memory, or killed"));
+  const client = node.openClient(new LocalLink(deliver, lose));
+  if (client !== undefined) node.access.trust(client);
+  return {
+    unsentBytes: 0,
+    write: (bytes) =>
+      system.soon(() => {
+        if (client === undefined || client.closed) lose();
+        else node.execution.receive(client, bytes);
+      }),
+    close: () => {
+      if (client !== undefined) node.removeClient(client);
+    },
+  };
 }
 
 /** Passes replies on inside of the process. */

@@ -1,6 +1,7 @@
 import { stepDownAloneMsMax, stepDownMsMax, stepDownPollMs } from "../../base/limits.ts";
+import { isStatus } from "../../resp/reply.ts";
 import type { Connect } from "../migration/target.ts";
-import { callPeer, replyText } from "./peer.ts";
+import { callPeer } from "./peer.ts";
 import type { SlotOwner } from "./ports.ts";
 
 /**
@@ -27,9 +28,9 @@ export function stepDown(cluster: SlotOwner, connect: Connect, done: () => void)
     const address = `${next.host}:${next.port}`;
     node.log.notice(`Asking replica ${address} to take over before this master stops.`);
     callPeer(node, connect, next, ["CLUSTER", "FAILOVER"], (reply) => {
-      if (reply === "OK") awaitRole();
+      if (isStatus(reply, "OK")) awaitRole();
       else {
-        node.log.warning(`Replica ${address} does not take over: ${replyText(reply)}`);
+        node.log.warning(`Replica ${address} does not take over: ${reply.text}`);
         askNext();
       }
     });

@@ -4,7 +4,6 @@ import {
   bigNumber,
   boolean,
   bulk,
-  bulks,
   double,
   encodeReply,
   error,
@@ -19,6 +18,7 @@ import {
   verbatim,
 } from "../../base/reply.ts";
 import { parseMemory } from "../../config/numbers.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import { isLocal } from "../clients/client.ts";
 import {
   type HostCall,
@@ -226,7 +226,7 @@ function changeReplicationId(call: HostCall): ReplyValue {
 
 /** Sends a command to the replicas that this server does not execute. */
 function replicate({ node, argv }: HostCall): ReplyValue {
-  if (node.feedsReplicas) node.sendToReplicas(-1, encodeReply(bulks(argv.slice(2)), 2));
+  if (node.feedsReplicas) node.sendToReplicas(-1, encodeCommand(argv.slice(2)));
   return ok;
 }
 

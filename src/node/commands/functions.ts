@@ -16,6 +16,7 @@ import {
   set,
   simple,
 } from "../../base/reply.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "../host-call.ts";
 import { type HostReply, noReply } from "../host-reply.ts";
 import type { Library, LibraryFunction, RestorePolicy } from "../scripts/libraries.ts";
@@ -62,9 +63,7 @@ function run(call: HostCall, readsOnly: boolean): ReplyValue {
 /** Adds the command to the replication stream and the append-only file: the libraries are part of the data. */
 function replicate(call: HostCall): void {
   const { node } = call;
-  const parts = call.argv.flatMap((word) => [latin1(`$${word.length}\r\n`), word, latin1("\r\n")]);
-  const command = Buffer.concat([latin1(`*${call.count}\r\n`), ...parts]);
-  node.engine.journalAppend(-1, command);
+  node.engine.journalAppend(-1, encodeCommand(call.argv));
   node.engine.counters.countChange();
   node.scheduleJournal(call.client);
 }

@@ -1,14 +1,7 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1 } from "../../base/bytes.ts";
-import {
-  array,
-  bulk,
-  bulks,
-  encodeReply,
-  error,
-  integer,
-  type ReplyValue,
-} from "../../base/reply.ts";
+import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "../host-call.ts";
 import { type HostReply, noReply } from "../host-reply.ts";
 import type { TopicKind } from "../pubsub/topics.ts";
@@ -66,7 +59,7 @@ function publish(call: HostCall, sharded: boolean): ReplyValue {
     : node.publisher.publish(channel, message);
   if (node.cluster !== undefined) node.cluster.publish(channel, message, sharded);
   else if (node.feedsReplicas) {
-    node.sendToReplicas(call.database, encodeReply(bulks(call.argv), 2));
+    node.sendToReplicas(call.database, encodeCommand(call.argv));
   }
   return integer(receivers);
 }

@@ -1,4 +1,3 @@
-import { latin1 } from "../../base/bytes.ts";
 import {
   keyByKeyBatch,
   keyByKeyPatienceMs,
@@ -7,7 +6,7 @@ import {
   keyByKeyRetryMs,
 } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
-import { type Reply, ReplyError } from "../../base/resp-decode.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { LocalPeer } from "../cluster/local-peer.ts";
 import { type Peer, peerCredentials, RemotePeer } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
@@ -56,7 +55,7 @@ export class KeyByKeyMigration {
     const peers = this.connect();
     const question = ["CONFIG", "GET", "cluster-databases"];
     const next = (reply: Reply): void => {
-      this.databaseCount = Array.isArray(reply) ? Number(reply[1] ?? 1) : 1;
+      this.databaseCount = Number(reply.items[1]?.text ?? 1);
       const warn = (reason: string): void => warnOfLibrary(log, job, reason);
       copyLibraries(peers, warn, () => this.moveNext());
     };
@@ -104,7 +103,7 @@ export class KeyByKeyMigration {
     accepts = /$^/,
   ): void {
     peer?.call(words, (reply) => {
-      if (reply instanceof ReplyError && !accepts.test(reply.message)) this.retry(reply.message);
+      if (reply.type === "error" && !accepts.test(reply.text)) this.retry(reply.text);
       else next(reply);
     });
   }
@@ -123,7 +122,7 @@ export class KeyByKeyMigration {
       this.target,
       setSlot("IMPORTING", job.sourceId),
       (reply) => {
-        if (reply instanceof ReplyError) this.changeOwner(slot);
+        if (reply.type === "error") this.changeOwner(slot);
         else {
           this.isSplit = true;
           this.call(this.source, setSlot("MIGRATING", job.targetId), () => this.moveKeys(slot));
@@ -141,7 +140,7 @@ export class KeyByKeyMigration {
     const isLocal = this.source instanceof LocalPeer;
     const count = String(isLocal ? keyByKeyBatch : keyByKeyRemoteBatch);
     const next = (reply: Reply): void => {
-      const keys = Array.isArray(reply) ? reply.map((key) => latin1(String(key))) : [];
+      const keys = reply.items.map(({ text }) => text);
       if (keys.length > 0) {
         this.call(this.source, this.migrateCommand(keys, database), () => {
           this.noteProgress();
@@ -159,7 +158,7 @@ export class KeyByKeyMigration {
     }
   }
 
-  private migrateCommand(keys: readonly Uint8Array[], database: number): Text[] {
+  private migrateCommand(keys: readonly string[], database: number): Text[] {
     const { host = "", port = 0 } = this.modules.cluster.core.queries.node(this.job.targetId) ?? {};
     const [, ...credentials] = peerCredentials(this.node.configuration) ?? [];
     if (credentials.length > 0) credentials.unshift(credentials.length === 1 ? "AUTH" : "AUTH2");
@@ -205,7 +204,7 @@ export class KeyByKeyMigration {
     const leaveOpen = (): void => this.end("failed", `${reason}; ${advice}`);
     const ifEmpty = (then: () => void, otherwise: () => void): void =>
       this.target?.call(["CLUSTER", "COUNTKEYSINSLOT", slot], (count) => {
-        if (count === 0 || !this.isSplit) then();
+        if (count.text === "0" || !this.isSplit) then();
         else otherwise();
       });
     const closeSource = (): void =>

@@ -1,8 +1,9 @@
 import { MoveStatus } from "../../../assembly/abi.ts";
-import { concat, latin1 } from "../../base/bytes.ts";
 import { migrationAheadBytes, migrationSliceMs, migrationStepBytes } from "../../base/limits.ts";
-import { bulks, encodeReply, error, type ReplyValue, simple } from "../../base/reply.ts";
+import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
+import { encodeAround, encodeCommand } from "../../resp/command.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { Client } from "../clients/client.ts";
 import type { Node } from "../node.ts";
 import type { LossReason, Target, Targets } from "./target.ts";
@@ -73,7 +74,7 @@ export class KeyMigration {
         get isAbandoned() {
           return client.closed;
         },
-        onReply: (line) => this.onReply(line),
+        onReply: (reply) => this.onReply(reply),
         onLost: (reason) => this.onLost(reason),
       },
       options.timeoutMs,
@@ -87,7 +88,7 @@ export class KeyMigration {
   }
 
   private introduce(target: Target, words: readonly (string | Uint8Array)[]): void {
-    target.send(commandBytes(words));
+    target.send(encodeCommand(words));
     this.introductions++;
   }
 
@@ -150,10 +151,8 @@ export class KeyMigration {
     const replaces = this.command.options.replace || this.replaced.has(key);
     const name = node.cluster === undefined ? "RESTORE" : "RESTORE-ASKING";
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    const head = commandBytes([name, key, String(ttl)], replaces ? 5 : 4);
-    this.target.send(concat([head, latin1(`$${length}\r\n`)]));
-    for (const part of parts) this.target.send(part);
-    this.target.send(replaces ? replaceEnd : lineEnd);
+    const pieces = encodeAround([name, key, String(ttl)], parts, replaces ? ["REPLACE"] : []);
+    for (const piece of pieces) this.target.send(piece);
     this.parts = [];
     this.sent.push({ key, moving, bytes: length });
     this.aheadBytes += length;
@@ -161,11 +160,12 @@ export class KeyMigration {
 
   // Replies.
 
-  private onReply(line: string): void {
+  private onReply(reply: Reply): void {
+    const refusal = reply.type === "error" ? reply.text : undefined;
     if (this.introductions > 0) {
       this.introductions--;
-      this.isMisdirected ||= line.startsWith("-");
-      if (line.startsWith("-")) this.fail(line);
+      this.isMisdirected ||= refusal !== undefined;
+      if (refusal !== undefined) this.fail(refusal);
       else if (this.introductions === 0) this.target.database = this.command.options.database;
       return;
     }
@@ -173,28 +173,33 @@ export class KeyMigration {
     if (sent === undefined) return;
     this.aheadBytes -= sent.bytes;
     this.anyConfirmed = true;
-    if (line.startsWith("-") || this.isMisdirected) this.refuse(sent, line);
+    if (refusal !== undefined || this.isMisdirected) this.refuse(sent, refusal);
     else this.confirm(sent);
     if (this.waiting.length === 0 && this.sent.length === 0) this.finish();
     else this.schedule();
   }
 
-  private refuse({ key, moving }: Sent, line: string): void {
+  private refuse({ key, moving }: Sent, refusal: string | undefined): void {
     const { transfer } = this.node.engine;
     const isSecond = this.misread.has(key);
-    if (line === badFormat && !isSecond && !this.isMisdirected && transfer.hasValkeyForm(moving)) {
+    if (
+      refusal === badFormat &&
+      !isSecond &&
+      !this.isMisdirected &&
+      transfer.hasValkeyForm(moving)
+    ) {
       this.misread.add(key);
       this.waiting.push({ key, moving });
       return;
     }
-    if (line.startsWith("-")) this.fail(isSecond ? badFormat : line);
+    if (refusal !== undefined) this.fail(isSecond ? badFormat : refusal);
     transfer.end(moving, false, this.node.modules.clock.nowMs());
   }
 
   /** Records the first error of the target, which is the reply of the command. */
-  private fail(line: string): void {
+  private fail(refusal: string): void {
     this.target.database = -1;
-    this.fault ??= `ERR Target instance replied with error: ${line.slice(1)}`;
+    this.fault ??= `ERR Target instance replied with error: ${refusal}`;
   }
 
   /** The target has the key: deletes it here, or sends it again if it has changed in the meantime. */
@@ -251,17 +256,6 @@ export class KeyMigration {
   }
 }
 
-/** Encodes the words of a command. `count` is the number of its arguments if more follow. */
-function commandBytes(words: readonly (string | Uint8Array)[], count = words.length): Uint8Array {
-  const all = words.map((word) => (typeof word === "string" ? latin1(word) : word));
-  const encoded = encodeReply(bulks(all), 2);
-  if (count === words.length) return encoded;
-  return concat([latin1(`*${count}\r\n`), encoded.subarray(encoded.indexOf(lineFeed) + 1)]);
-}
-
-const badFormat = "-ERR Bad data format";
-const lineFeed = 0x0a;
-const lineEnd = latin1("\r\n");
-const replaceEnd = latin1("\r\n$7\r\nREPLACE\r\n");
+const badFormat = "ERR Bad data format";
 const becameReplica =
   "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";

@@ -96,8 +96,8 @@ export class Leftovers {
       const owner = core.queries.node(ownerId ?? "");
       if (owner === null) continue;
       callPeer(node, this.connect, owner, ["CLUSTER", "SYNCSLOTS", question], (reply) => {
-        if (Array.isArray(reply)) {
-          const slots = reply.map(Number);
+        if (reply.type === "array") {
+          const slots = reply.items.map(({ text }) => Number(text));
           this.delete(
             question === "SERVED" ? slots.filter((slot) => this.copies.has(slot)) : slots,
             counts,

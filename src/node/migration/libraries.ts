@@ -2,9 +2,8 @@
  * Function libraries when slots move. Clients call functions on the keys that move, so the target gets the libraries that
  * it lacks. It never loses one of its own: nothing says which of two versions is the newer one.
  */
-import { latin1 } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log.ts";
-import { type Reply, ReplyError } from "../../base/resp-decode.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { Peer } from "../cluster/peer.ts";
 import type { SlotJob } from "./slot-job.ts";
 
@@ -32,10 +31,9 @@ export function copyLibraries(
     const code = codes.pop();
     if (code === undefined) done();
     else {
-      target.call(["FUNCTION", "LOAD", latin1(code)], (reply) => {
+      target.call(["FUNCTION", "LOAD", code], (reply) => {
         // Without a connection, the migration itself fails next.
-        if (reply instanceof ReplyError && !/^(?:IOERR|NOAUTH)/.test(reply.message))
-          warn(reply.message);
+        if (reply.type === "error" && !/^(?:IOERR|NOAUTH)/.test(reply.text)) warn(reply.text);
         load(codes);
       });
     }
@@ -51,8 +49,8 @@ export function copyLibraries(
 
 /** A node that refuses FUNCTION LIST shows no libraries. */
 function codesIn(reply: Reply): string[] {
-  const libraries: readonly Reply[] = Array.isArray(reply) ? reply : [];
-  return libraries.flatMap((fields) =>
-    Array.isArray(fields) ? String(fields[fields.lastIndexOf("library_code") + 1]) : [],
+  return reply.items.flatMap(
+    ({ items }) =>
+      items[items.findLastIndex(({ text }) => text === "library_code") + 1]?.text ?? [],
   );
 }

@@ -1,5 +1,4 @@
 import { SnapshotForm } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import {
   exportAheadBytes,
   exportHeldBytesMax,
@@ -8,15 +7,15 @@ import {
   exportRetryMs,
   exportSilenceNodeTimeouts,
   importTakeOverMsMax,
-  migrationReplyBytesMax,
 } from "../../base/limits.ts";
-import { bulks, encodeReply, type Text } from "../../base/reply.ts";
-import { ReplyError } from "../../base/resp-decode.ts";
+import type { Text } from "../../base/reply.ts";
 import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import { Link } from "../../resp/link.ts";
+import { isStatus, type Reply } from "../../resp/reply.ts";
 import { lacksSubcommand, peerCredentials } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
-import type { PrimarySocket } from "../replication/primary-stream.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import {
   hasEnded,
@@ -26,7 +25,7 @@ import {
   type SlotJob,
   slotsOf,
 } from "./slot-job.ts";
-import type { Connect } from "./target.ts";
+import { type Connect, migrationLimits } from "./target.ts";
 
 const notInTime = "The target has not taken over the slots in time";
 
@@ -46,11 +45,10 @@ const notInTime = "The target has not taken over the slots in time";
  * slots have moved, the target has refused (-ABORTED), or it can no longer get them (`giveUpOffer`).
  */
 export class SlotExport {
-  private readonly socket: PrimarySocket;
+  private readonly link: Link;
   private readonly slots: Uint8Array;
   /** Replies that come before that to BEGIN. */
   private introductions = 0;
-  private line = "";
   /** Writes during the snapshot. They must follow it. */
   private held: Uint8Array[] | undefined = [];
   private heldBytes = 0;
@@ -79,12 +77,17 @@ export class SlotExport {
   ) {
     this.slots = slotSet(slotsOf(job.ranges));
     const { host, port } = modules.address;
-    this.socket = modules.connect(host, port, {
-      onOpen: () => this.begin(),
-      onData: (bytes) => this.onData(latin1Text(bytes)),
-      onClose: (reason) => this.fail(`The connection to the target is lost: ${reason}`),
-      onDrained: () => this.modules.snapshots.resume(),
-    });
+    this.link = new Link(
+      {
+        ...migrationLimits,
+        onOpen: () => this.begin(),
+        onMessage: (reply) => this.onReply(reply),
+        onDrained: () => this.modules.snapshots.resume(),
+        onLoss: ({ text }) => this.fail(`The connection to the target is lost: ${text}`),
+      },
+      this.node.modules,
+      (events) => modules.connect(host, port, events),
+    );
   }
 
   private get node() {
@@ -102,7 +105,7 @@ export class SlotExport {
   }
 
   private send(...words: readonly Text[]): void {
-    this.socket.write(encodeReply(bulks(words), 2));
+    this.link.write(encodeCommand(words));
   }
 
   private begin(): void {
@@ -117,29 +120,19 @@ export class SlotExport {
     this.send("CLUSTER", "SYNCSLOTS", "BEGIN", ...names, "SLOTSRANGE", ...ranges);
   }
 
-  private onData(text: string): void {
-    const lines = (this.line + text).split("\r\n");
-    this.line = lines.pop() ?? "";
-    for (const line of lines) {
-      if (hasEnded(this.job)) return;
-      this.onReply(line);
-    }
-    if (this.line.length > migrationReplyBytesMax) this.end("failed", "The reply is too long");
-  }
-
-  private onReply(line: string): void {
-    const refusal = line.startsWith("-") ? new ReplyError(line.slice(1)) : null;
-    if (this.job.state === "connecting" && lacksSubcommand(refusal)) {
-      this.socket.close();
+  private onReply(reply: Reply): void {
+    const { type, text } = reply;
+    if (this.job.state === "connecting" && lacksSubcommand(reply)) {
+      this.link.close();
       this.modules.onUnsupported();
-    } else if (refusal !== null && isNameTaken(refusal.message)) {
+    } else if (type === "error" && isNameTaken(text)) {
       // A library of the same name may also be the same library.
-      if (!line.includes("Library")) warnOfLibrary(this.node.log, this.job, refusal.message);
-    } else if (line.startsWith("-")) this.end("failed", `The target replied: ${line.slice(1)}`);
+      if (!text.includes("Library")) warnOfLibrary(this.node.log, this.job, text);
+    } else if (type === "error") this.end("failed", `The target replied: ${text}`);
     else if (this.introductions > 0) this.introductions--;
-    else if (line === "+OK") this.onAccepted();
-    else if (line === "+SAVED") this.isSaved = true;
-    else if (line === "+ACK") this.onCaughtUp();
+    else if (isStatus(reply, "OK")) this.onAccepted();
+    else if (isStatus(reply, "SAVED")) this.isSaved = true;
+    else if (isStatus(reply, "ACK")) this.onCaughtUp();
   }
 
   // The data.
@@ -159,13 +152,13 @@ export class SlotExport {
     this.setState("waiting");
     // Earlier writes are in the snapshot.
     node.takeJournal();
-    const { socket } = this;
+    const { link } = this;
     const sink: SnapshotSink = {
       get ready() {
-        return socket.unsentBytes < exportAheadBytes;
+        return link.unsentBytes < exportAheadBytes;
       },
       write: (bytes) => {
-        this.socket.write(bytes.slice());
+        this.link.write(bytes.slice());
         return undefined;
       },
       end: () => this.onSnapshotEnd(),
@@ -194,10 +187,10 @@ export class SlotExport {
     if (bytes.length === 0) return;
     const copy = bytes.slice();
     this.sinceMark += copy.length;
-    if (this.held === undefined) this.socket.write(copy);
+    if (this.held === undefined) this.link.write(copy);
     else this.held.push(copy);
     this.heldBytes += this.held === undefined ? 0 : copy.length;
-    if (this.heldBytes + this.socket.unsentBytes > exportHeldBytesMax) {
+    if (this.heldBytes + this.link.unsentBytes > exportHeldBytesMax) {
       this.end("failed", "The target is too slow: too many writes wait for it");
     }
   }
@@ -206,7 +199,7 @@ export class SlotExport {
     const held = this.held ?? [];
     this.held = undefined;
     this.heldBytes = 0;
-    for (const bytes of held) this.socket.write(bytes);
+    for (const bytes of held) this.link.write(bytes);
     this.setState("streaming");
     this.node.replication.blockSnapshots("migration", false);
     this.mark();
@@ -325,7 +318,7 @@ export class SlotExport {
     if (this.pausedSinceMs > 0) job.pausedMs = nowMs - this.pausedSinceMs;
     this.setState(state);
     job.message = message;
-    this.socket.close();
+    this.link.close();
     node.setSlotStream(undefined);
     if (wasSnapshotting) {
       modules.snapshots.abort();

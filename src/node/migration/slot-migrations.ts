@@ -3,8 +3,9 @@ import { exportRetryMs, requestRepeatMs } from "../../base/limits.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
+import { isStatus } from "../../resp/reply.ts";
 import type { Client } from "../clients/client.ts";
-import { callPeer, lacksSubcommand, replyText } from "../cluster/peer.ts";
+import { callPeer, lacksSubcommand } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { Copies } from "./copies.ts";
@@ -158,7 +159,7 @@ export class SlotMigrations {
     const slots = job.ranges.flat().map(String);
     callPeer(node, this.modules.connect, source, [...words, "SLOTSRANGE", ...slots], (reply) => {
       if (job.state === "connecting" && lacksSubcommand(reply)) this.importKeys(job);
-      else if (reply !== "OK") end(`The source replied: ${replyText(reply)}`);
+      else if (!isStatus(reply, "OK")) end(`The source replied: ${reply.text}`);
       else if (job.state === "connecting") {
         node.modules.system.after(requestRepeatMs, () => {
           if (job.state === "connecting") this.askSource(job);

@@ -1,23 +1,26 @@
-import { latin1Text } from "../../base/bytes.ts";
 import {
   migrationAbandonedMs,
   migrationConnectionMs,
   migrationReplyBytesMax,
 } from "../../base/limits.ts";
-import type { NodeSystem } from "../node.ts";
+import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
+import type { Reply } from "../../resp/reply.ts";
 import type { PrimarySocket, PrimarySocketEvents } from "../replication/primary-stream.ts";
 
 export type Connect = (host: string, port: number, events: PrimarySocketEvents) => PrimarySocket;
 
-/** `timeout`: nothing was received or sent for the time limit. `invalid`: the other side is no server of this kind. */
-export type LossReason = "refused" | "closed" | "timeout" | "invalid";
+/** `refused`: there has been no connection. `closed`: by the other side. `failed`: it is silent, or no server of this kind. */
+export type LossReason = "refused" | "closed" | "failed";
+
+/** Replies to a migration are short. What it sends is bounded by the migration, and one value may have any size. */
+export const migrationLimits = { bytesMax: migrationReplyBytesMax, unsentBytesMax: Infinity };
 
 /** Who uses a connection. */
 export interface TargetUser {
   /** The client that waits for the end has closed its connection. */
   readonly isAbandoned: boolean;
-  /** One reply: a line without its end, which begins with `+` or `-`. */
-  onReply(line: string): void;
+  /** A status or an error. */
+  onReply(reply: Reply): void;
   onLost(reason: LossReason): void;
 }
 
@@ -26,29 +29,28 @@ export class Target {
   /** The database that is selected there; -1: unknown. */
   database = -1;
   private user: TargetUser | undefined;
-  private readonly socket: PrimarySocket;
-  private isOpen = false;
-  private line = "";
+  private readonly link: Link;
   private timeoutMs = 0;
-  private activeMs = 0;
+  /** When the current use began, or the connection was made. */
+  private beganMs = 0;
 
   constructor(
     readonly address: string,
-    private readonly modules: {
-      readonly system: NodeSystem;
-      readonly monotonicMs: () => number;
-      readonly open: (events: PrimarySocketEvents) => PrimarySocket;
-      readonly onClosed: (target: Target) => void;
-    },
+    private readonly modules: LinkModules,
+    connect: OpenSocket,
+    private readonly onClosed: () => void,
   ) {
-    this.socket = modules.open({
-      onOpen: () => {
-        this.isOpen = true;
-        this.noteActivity();
+    this.link = new Link(
+      {
+        ...migrationLimits,
+        depthMax: 0,
+        onOpen: () => this.begin(),
+        onMessage: (reply) => this.onReply(reply),
+        onLoss: ({ code }) => this.lose(code === "dropped" ? "closed" : "failed"),
       },
-      onData: (bytes) => this.onData(latin1Text(bytes)),
-      onClose: () => this.lose(this.isOpen ? "closed" : "refused"),
-    });
+      modules,
+      connect,
+    );
   }
 
   get isFree(): boolean {
@@ -57,13 +59,13 @@ export class Target {
 
   /** Time since something was sent or received, in milliseconds. */
   get idleMs(): number {
-    return this.modules.monotonicMs() - this.activeMs;
+    return Math.min(this.link.idleMs, this.modules.clock.monotonicMs() - this.beganMs);
   }
 
   use(user: TargetUser, timeoutMs: number): void {
     this.user = user;
     this.timeoutMs = timeoutMs;
-    this.noteActivity();
+    this.begin();
     this.watch(user);
   }
 
@@ -72,33 +74,24 @@ export class Target {
   }
 
   send(bytes: Uint8Array): void {
-    this.noteActivity();
-    this.socket.write(bytes);
+    this.link.write(bytes);
   }
 
   close(): void {
     this.user = undefined;
-    this.socket.close();
-    this.modules.onClosed(this);
+    this.link.close();
+    this.onClosed();
   }
 
-  private onData(text: string): void {
-    this.noteActivity();
-    const lines = (this.line + text).split("\r\n");
-    this.line = lines.pop() ?? "";
-    for (const line of lines) {
-      // Nobody has asked for it, or it is no confirmation: the key may only be here.
-      if (this.user === undefined || !/^[+-]/.test(line)) {
-        this.lose("invalid");
-        return;
-      }
-      this.user.onReply(line);
-    }
-    if (this.line.length > migrationReplyBytesMax) this.lose("invalid");
+  private onReply(reply: Reply): void {
+    const isLine = reply.type === "status" || reply.type === "error";
+    // Nobody has asked for it, or it is no confirmation: the key may only be here.
+    if (this.user === undefined || !isLine) this.lose("failed");
+    else this.user.onReply(reply);
   }
 
-  private noteActivity(): void {
-    this.activeMs = this.modules.monotonicMs();
+  private begin(): void {
+    this.beganMs = this.modules.clock.monotonicMs();
   }
 
   /**
@@ -110,16 +103,15 @@ export class Target {
     this.modules.system.after(Math.max(1, Math.ceil(leftMs)), () => {
       if (this.user !== user) return;
       const limitMs = user.isAbandoned ? migrationAbandonedMs : this.timeoutMs;
-      if (this.idleMs >= Math.min(limitMs, this.timeoutMs)) {
-        this.lose(this.isOpen ? "timeout" : "refused");
-      } else this.watch(user);
+      if (this.idleMs >= Math.min(limitMs, this.timeoutMs)) this.lose("failed");
+      else this.watch(user);
     });
   }
 
   private lose(reason: LossReason): void {
     const { user } = this;
     this.close();
-    user?.onLost(reason);
+    user?.onLost(this.link.hasOpened ? reason : "refused");
   }
 }
 
@@ -128,9 +120,7 @@ export class Targets {
   private readonly open = new Set<Target>();
 
   constructor(
-    private readonly modules: {
-      readonly system: NodeSystem;
-      readonly monotonicMs: () => number;
+    private readonly modules: LinkModules & {
       readonly connect: Connect;
       /** Called with the number of open connections. */
       readonly onCount: (count: number) => void;
@@ -141,14 +131,11 @@ export class Targets {
   take(host: string, port: number): Target {
     const address = `${host}:${port}`;
     for (const target of this.open) if (target.isFree && target.address === address) return target;
-    const { connect, onCount, ...modules } = this.modules;
-    const target = new Target(address, {
-      ...modules,
-      open: (events) => connect(host, port, events),
-      onClosed: (closed) => {
-        this.open.delete(closed);
-        onCount(this.open.size);
-      },
+    const { connect, onCount } = this.modules;
+    const open: OpenSocket = (events) => connect(host, port, events);
+    const target: Target = new Target(address, this.modules, open, () => {
+      this.open.delete(target);
+      onCount(this.open.size);
     });
     this.open.add(target);
     onCount(this.open.size);

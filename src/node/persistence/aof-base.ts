@@ -1,6 +1,6 @@
 import { SnapshotForm } from "../../../assembly/abi.ts";
-import { concat, latin1, latin1Text } from "../../base/bytes.ts";
-import { commandText } from "../../replication/context.ts";
+import { concat, latin1 } from "../../base/bytes.ts";
+import { encodeCommand } from "../../resp/command.ts";
 import type { Node } from "../node.ts";
 import { snapshotHeader } from "./header.ts";
 
@@ -27,9 +27,7 @@ export function baseStart(node: Node, format: BaseFormat): BaseStart {
     const header = snapshotHeader({ ...facts, isAppendOnlyBase: true });
     return { form: SnapshotForm.Rdb, header };
   }
-  const parts = libraries.codes.map((code) =>
-    latin1(commandText(["FUNCTION", "LOAD", latin1Text(code)])),
-  );
+  const parts = libraries.codes.map((code) => encodeCommand(["FUNCTION", "LOAD", code]));
   if (configuration.get("aof-timestamp-enabled")) parts.unshift(timestampLine(nowMs));
   return { form: SnapshotForm.Commands, header: concat(parts) };
 }

@@ -4,10 +4,11 @@
  */
 import type { JournalTarget } from "../../../assembly/abi.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
-import { equal, latin1 } from "../../base/bytes.ts";
+import { equal } from "../../base/bytes.ts";
+import { encodeCommand } from "../../resp/command.ts";
 
-const multi = latin1("*1\r\n$5\r\nMULTI\r\n");
-const exec = latin1("*1\r\n$4\r\nEXEC\r\n");
+const multi = encodeCommand(["MULTI"]);
+const exec = encodeCommand(["EXEC"]);
 const targetsMark = 0x3a;
 
 /** Returns the commands of the journal that `target` receives. Transactions that become empty are left out. */

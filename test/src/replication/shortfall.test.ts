@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { commandText } from "../../../src/replication/context.ts";
+import { encodeCommand } from "../../../src/resp/command.ts";
 import { freePorts } from "../../support/ports.ts";
 import { FakePrimary, imageOf, stringRecord } from "../../support/replication/fake-primary.ts";
 import { field, type Peer } from "../../support/replication/pair.ts";
@@ -159,7 +159,7 @@ for (const [name, commands] of Object.entries({
     await follow();
     await untilUp();
     primary.imageSent = 0;
-    primary.send([...commands, getAck].map(commandText).join(""));
+    primary.send(Buffer.concat([...commands, getAck].map(encodeCommand)).toString("latin1"));
     await until(() => primary.requests.length === 2);
     expect([primary.acknowledged, primary.requests[1]]).toEqual([0, "? -1"]);
     expect(await lack()).toMatch(/commands failed: ERR (unknown command 'ARSET'|syntax error)$/);

@@ -1,9 +1,8 @@
 /** `--bigkeys` and `--memkeys`: find the keys with the most elements, or with the most memory. */
-import { latin1 } from "../../../base/bytes.ts";
 import { quote } from "../../../config/quoting.ts";
-import { encodeCommand } from "../connection.ts";
+import { encodeCommand } from "../../../resp/command.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import { refuse } from "../output.ts";
-import type { Reply } from "../reply.ts";
 import type { Session } from "../session.ts";
 import { fixed, percentage } from "./numbers.ts";
 import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
@@ -175,7 +174,7 @@ export async function callAll(
   { connection, output }: Session,
   commands: readonly (readonly string[])[],
 ): Promise<Reply[]> {
-  connection?.sendBytes(latin1(commands.map(encodeCommand).join("")));
+  connection?.sendBytes(Buffer.concat(commands.map(encodeCommand)));
   const replies: Reply[] = [];
   while (replies.length < commands.length) {
     const reply = await connection?.reply().catch(() => undefined);

@@ -1,7 +1,7 @@
 /** `--hotkeys`: finds the keys with the highest access counters. The server must have an LFU policy. */
 import { quote } from "../../../config/quoting.ts";
+import type { Reply } from "../../../resp/reply.ts";
 import { refuse } from "../output.ts";
-import type { Reply } from "../reply.ts";
 import type { Session } from "../session.ts";
 import { callAll, countKeys } from "./big-keys.ts";
 import { percentage } from "./numbers.ts";

@@ -1,6 +1,5 @@
 /** `--pipe`: sends standard input, which is in the Redis protocol, as fast as the server takes it. */
 import { latin1 } from "../../../base/bytes.ts";
-import { encodeCommand } from "../connection.ts";
 import { readSome } from "../input.ts";
 import type { Session } from "../session.ts";
 import { asPlainText } from "../text-input.ts";
@@ -39,7 +38,8 @@ export async function pipeInput({ connection, options, output }: Session): Promi
     isAllSent = true;
     lastReplyAt = Date.now();
     // Redis ignores the empty line. It ends what may be incomplete before.
-    connection.sendBytes(latin1(`\r\n${encodeCommand(["ECHO", mark])}`));
+    connection.sendBytes(latin1("\r\n"));
+    connection.send(["ECHO", mark]);
     output.print("All data transferred. Waiting for the last reply...\n");
     output.flush();
   };

@@ -1,5 +1,7 @@
 /** Receives an RDB file from a server, as a replica does: SYNC, then the file, with its length or with a mark after it. */
-import { latin1, latin1Text } from "../../../base/bytes.ts";
+import { latin1 } from "../../../base/bytes.ts";
+import { shortReplyLimits } from "../../../base/limits.ts";
+import { LineReader } from "../../../replication/line-reader.ts";
 import type { ServerConnection } from "../connection.ts";
 import { Exit } from "../exit.ts";
 import type { Output } from "../output.ts";
@@ -26,16 +28,17 @@ export async function sendReplconf(
 
 export async function startSync(connection: ServerConnection, output: Output): Promise<RdbEnd> {
   connection.sendBytes(latin1("SYNC\r\n"));
-  let head = "";
+  const lines = new LineReader(shortReplyLimits.bytesMax);
+  let line = "";
   // While the server prepares the file, it sends empty lines.
-  while (!/[^\r\n][^\n]*\n/.test(head)) {
+  while (line === "") {
     const bytes = await connection.bytes();
-    if (bytes === undefined) fail(output, "Error reading bulk length while SYNCing");
-    head += latin1Text(bytes);
+    const taken = bytes && lines.take(bytes);
+    if (typeof taken !== "object") fail(output, "Error reading bulk length while SYNCing");
+    connection.unread(Buffer.from(taken.rest));
+    line = taken.line ?? "";
   }
-  const [, line = "", rest = ""] = /^[\r\n]*([^\r\n]*)\r?\n([\s\S]*)$/.exec(head) ?? [];
   if (line.startsWith("-")) fail(output, `SYNC with master failed: ${line}`);
-  connection.unread(Buffer.from(rest, "latin1"));
   if (!line.startsWith("$EOF:")) return { length: Number(line.slice(1)) };
   return { mark: Buffer.from(line.slice("$EOF:".length), "latin1") };
 }

@@ -1,7 +1,7 @@
 /** Calls of the modes that run until the user ends them: they survive a restart of the server. */
 
+import type { Reply } from "../../../resp/reply.ts";
 import { refuse } from "../output.ts";
-import type { Reply } from "../reply.ts";
 import type { Session } from "../session.ts";
 
 const RETRY_MS = 1000;

@@ -1,4 +1,6 @@
 /** `--replica`: prints the commands that the server sends to its replicas. */
+
+import { ReplyReader } from "../../../resp/reader.ts";
 import type { ServerConnection } from "../connection.ts";
 import { formatReply } from "../format.ts";
 import type { Session } from "../session.ts";
@@ -40,10 +42,12 @@ export async function printReplication(
     output.printError("sending REPLCONF ACK 0\n");
     connection.send(["REPLCONF", "ACK", "0"]);
   }
-  for (;;) {
-    const reply = await connection.reply().catch(() => undefined);
-    if (reply === undefined) fail(output, `Error: ${connection.failure}`);
-    output.print(formatReply(reply, "csv", options.delimiters));
+  const reader = new ReplyReader();
+  while (reader.fault === undefined) {
+    const bytes = (await connection.bytes()) ?? fail(output, `Error: ${connection.failure}`);
+    for (const reply of reader.read(bytes))
+      output.print(formatReply(reply, "csv", options.delimiters));
     output.flush();
   }
+  fail(output, `Error: ${reader.fault.text}`);
 }

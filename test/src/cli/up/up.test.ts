@@ -4,9 +4,8 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../../build/executable.ts";
-import { ReplyError } from "../../../../src/base/resp-decode.ts";
 import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
-import { RespClient } from "../../../../src/cli/resp-client.ts";
+import { RespClient } from "../../../../src/cli/shared/resp-client.ts";
 import { suspension } from "../../../../src/cli/up/node.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
@@ -119,13 +118,13 @@ describe("atoll up", () => {
       const client = await RespClient.connect({ host: "127.0.0.1", port: target });
       const reply = await client.send(args);
       client.close();
-      if (!(reply instanceof ReplyError)) return reply;
-      if (reply.code === "CLUSTERDOWN") {
+      if (reply.type !== "error") return reply.text;
+      if (reply.text.startsWith("CLUSTERDOWN ")) {
         await Bun.sleep(100);
         continue;
       }
-      if (reply.code !== "MOVED") throw reply;
-      target = Number(reply.message.split(":").at(-1));
+      if (!reply.text.startsWith("MOVED ")) throw new Error(reply.text);
+      target = Number(reply.text.split(":").at(-1));
     }
     throw new Error("redirected in circles");
   }
@@ -236,7 +235,7 @@ describe("atoll up", () => {
     async function ask(port: number, ...args: readonly string[]): Promise<unknown> {
       const client = await RespClient.connect({ host: "127.0.0.1", port });
       try {
-        return await client.send(args);
+        return (await client.send(args)).text;
       } finally {
         client.close();
       }
@@ -310,7 +309,7 @@ describe("atoll up", () => {
         );
         expect(refused.text).toContain(`kill -9 ${pids[2]}\n`);
         expect(refused.code).toBe(1);
-        expect(await ask(first + 2, "DBSIZE")).toBe(1);
+        expect(await ask(first + 2, "DBSIZE")).toBe("1");
         rmSync(inTheWay, { recursive: true });
 
         expect(run("down", "--dir", home)).toEqual({

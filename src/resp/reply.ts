@@ -1,0 +1,30 @@
+/** A reply of another server, in RESP2 or RESP3. The replies that this server sends are in `src/base/reply.ts`. */
+
+export type ScalarType =
+  | "status"
+  | "error"
+  | "integer"
+  | "string"
+  | "verbatim"
+  | "double"
+  | "number"
+  | "bool"
+  | "nil";
+export type ListType = "array" | "set" | "map" | "push";
+
+export interface Reply {
+  readonly type: ScalarType | ListType;
+  /** The value of a scalar, with one character for each byte. Numbers are as the server wrote them. */
+  readonly text: string;
+  /** The elements of a list. In a map, keys and values alternate. */
+  readonly items: readonly Reply[];
+}
+
+/** Returns true for an error whose text matches. */
+export function isError(reply: Reply, pattern: RegExp): boolean {
+  return reply.type === "error" && pattern.test(reply.text);
+}
+
+export function isStatus(reply: Reply, text: string): boolean {
+  return reply.type === "status" && reply.text === text;
+}

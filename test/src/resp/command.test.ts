@@ -1,0 +1,32 @@
+import { expect, test } from "bun:test";
+import fc from "fast-check";
+import { concat, latin1, latin1Text, utf8 } from "../../../src/base/bytes.ts";
+import { encodeAround, encodeCommand } from "../../../src/resp/command.ts";
+import { encodeCommand as encodeIndependently } from "../../support/resp-client.ts";
+import { testSeed } from "../../support/seed.ts";
+
+const words = fc.array(fc.uint8Array({ maxLength: 300, size: "max" }), { maxLength: 5 });
+
+test("a string counts one byte for each character, and Unicode is given as bytes", () => {
+  expect(latin1Text(encodeCommand(["\xe9", utf8("é"), ""]))).toBe(
+    "*3\r\n$1\r\n\xe9\r\n$2\r\n\xc3\xa9\r\n$0\r\n\r\n",
+  );
+});
+
+test("any bytes are encoded alike, as arrays and as strings", () => {
+  const property = fc.property(words, (args) => {
+    const expected = latin1(encodeIndependently(args).toString("latin1"));
+    expect(encodeCommand(args)).toEqual(expected);
+    expect(encodeCommand(args.map(latin1Text))).toEqual(expected);
+  });
+  fc.assert(property, { seed: testSeed });
+});
+
+test("the parts of a large argument become one argument, without a copy", () => {
+  const property = fc.property(words, words, words, (before, parts, after) => {
+    const pieces = encodeAround(before, parts, after);
+    expect(concat(pieces)).toEqual(encodeCommand([...before, concat(parts), ...after]));
+    for (const part of parts) expect(pieces.includes(part)).toBe(true);
+  });
+  fc.assert(property, { seed: testSeed });
+});
