@@ -10,8 +10,8 @@ import { LoadStatus } from "../../assembly/abi.ts";
 import { Setting } from "../../assembly/settings.ts";
 import { encode, type Instance, Session, startEngines } from "../support/engine/harness.ts";
 import { loadAll, randomValue, snapshotOf } from "../support/engine/rdb.ts";
-import { seeded } from "../support/engine/unit-module.ts";
 import { describeWithRedis } from "../support/oracle.ts";
+import { seeded } from "../support/seed.ts";
 import { startServer, type TestServer } from "../support/server.ts";
 
 type Command = (string | Uint8Array)[];

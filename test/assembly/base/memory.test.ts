@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
-import { type Build, entry, loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { type Build, entry, loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** The allocator alone: `assembly/base/memory.ts`. Each test uses new instances. */
 

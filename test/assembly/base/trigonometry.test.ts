@@ -3,7 +3,8 @@
  * fixed-point numbers.
  */
 import { describe, expect, test } from "bun:test";
-import { entry, loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);
 const COUNT = 3000;

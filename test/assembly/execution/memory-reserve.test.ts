@@ -9,7 +9,8 @@ import {
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
-import { entry, loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** Behaviour when memory cannot grow: replies are normal or -OOM, nothing traps, and deleting keys frees memory. */
 

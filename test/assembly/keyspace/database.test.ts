@@ -7,7 +7,8 @@ import {
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** Compares the slot tables, used through commands, with a JS Map, and checks the invariants in between. */
 

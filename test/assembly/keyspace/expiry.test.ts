@@ -9,7 +9,8 @@ import {
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** Keys that expire: on access, by the active expiry cycle, on replicas. Behaviour: Redis 7.0 expire.c and db.c. */
 

@@ -9,7 +9,8 @@ import {
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** The journal has the effects of commands in canonical form: replaying it gives the same data set. */
 

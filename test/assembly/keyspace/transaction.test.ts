@@ -9,7 +9,8 @@ import {
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** MULTI, EXEC, DISCARD, WATCH. Behaviour: Redis 7.0 multi.c. */
 

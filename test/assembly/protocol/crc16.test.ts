@@ -1,11 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import {
-  entry,
-  growPastTwoGib,
-  loadBuilds,
-  put,
-  seeded,
-} from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { entry, growPastTwoGib, loadBuilds, put } from "../../support/engine/unit-module.ts";
+import { between, bytesOf, forAll, noise, weighted } from "../../support/property.ts";
 
 /** Computes the checksum bit by bit, directly from the definition. */
 function model(bytes: Uint8Array): number {
@@ -56,25 +52,20 @@ for (const build of await loadBuilds()) {
     });
 
     test("matches a bitwise implementation at every length and alignment", () => {
-      const seed = 20260701;
-      const random = seeded(seed);
-      for (let i = 0; i < 10_000; i++) {
-        const bytes = new Uint8Array(random() % (i % 50 === 0 ? 700 : 40));
-        const tagged = random() % 3;
-        for (let at = 0; at < bytes.length; at++) {
-          const value = random();
-          bytes[at] = tagged && value % 5 === 0 ? 0x7a + ((value >>> 8) % 4) : value >>> 8;
-        }
-        const at = build.scratch + (random() % 16);
+      const withBraces = weighted([4, fc.nat(255)], [1, between(0x7a, 0x7d)]);
+      const keys = weighted(
+        [16, noise(39)],
+        [32, bytesOf(39, withBraces)],
+        [1, bytesOf(699, withBraces)],
+      );
+      forAll(10_000, fc.tuple(keys, fc.nat(15)), ([bytes, offset]) => {
+        const at = build.scratch + offset;
         put(build, at - 1, "{");
         put(build, at + bytes.length, "}");
         put(build, at, bytes);
-        const found = [crc16(at, bytes.length), keySlot(at, bytes.length)];
-        const wanted = [model(bytes), modelSlot(bytes)];
-        if (found.join() !== wanted.join()) {
-          throw new Error(`seed ${seed}, case ${i}, key [${bytes}]: ${found}, not ${wanted}`);
-        }
-      }
+        expect(crc16(at, bytes.length)).toBe(model(bytes));
+        expect(keySlot(at, bytes.length)).toBe(modelSlot(bytes));
+      });
     });
   });
 }

@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { entry, loadBuilds, put, seeded, takeText } from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { entry, loadBuilds, put, takeText } from "../../support/engine/unit-module.ts";
+import { between, forAll } from "../../support/property.ts";
 
 const view = new DataView(new ArrayBuffer(8));
 
@@ -70,23 +72,18 @@ function model17(value: number): string {
   return `${padded.slice(0, point)}.${padded.slice(point)}`.replace(/\.?0*$/, "");
 }
 
-/** Returns doubles of all sizes. Common kinds, such as numbers with few decimals, are more frequent. */
-function randomDouble(random: () => number): number {
-  switch (random() % 6) {
-    case 0:
-      return (random() % 1_000_000) / 10 ** (random() % 8);
-    case 1:
-      return random() / 2 ** (random() % 60);
-    case 2:
-      return Number(`${random() % 1000}e${(random() % 600) - 310}`);
-    case 3:
-      return 2 ** ((random() % 2098) - 1074);
-    case 4:
-      return random() * 2 ** 32 + random();
-    default:
-      return fromBits(random(), random());
-  }
-}
+const word = fc.nat(0xffff_ffff);
+
+/** Doubles of all sizes, without a sign. Common kinds, such as numbers with few decimals, are more frequent. */
+const doubles = fc.oneof(
+  fc.tuple(fc.nat(999_999), fc.nat(7)).map(([digits, places]) => digits / 10 ** places),
+  fc.tuple(word, fc.nat(59)).map(([bits, places]) => bits / 2 ** places),
+  fc.tuple(fc.nat(999), between(-310, 289)).map(([digits, power]) => Number(`${digits}e${power}`)),
+  between(-1074, 1023).map((power) => 2 ** power),
+  fc.tuple(word, word).map(([high, low]) => high * 2 ** 32 + low),
+  fc.double({ min: 0 }),
+);
+const positiveDoubles = doubles.filter((value) => Number.isFinite(value) && value > 0);
 
 for (const build of await loadBuilds()) {
   const parseDouble = entry(build, "parseDouble");
@@ -188,35 +185,23 @@ for (const build of await loadBuilds()) {
     });
 
     test("rounds as JavaScript does", () => {
-      const seed = 1234;
-      const random = seeded(seed);
-      for (let i = 0; i < 10_000; i++) {
-        const value = Math.abs(randomDouble(random));
-        if (!Number.isFinite(value) || value === 0) continue;
-        const texts = [
-          String(value),
-          value.toExponential(16),
-          value.toPrecision(1 + (random() % 40)),
-        ];
-        texts.push(`${random()}${random()}${random()}e${(random() % 600) - 320}`);
-        if (i % 8 === 0) {
-          const half = halfwayText(value);
-          const point = half.includes(".") ? "" : ".";
-          texts.push(half, `${half}${point}${"0".repeat(random() % 900)}1`);
-          texts.push(
-            `${half}${point}000`,
-            half.replace(/[1-9](?=[^1-9]*$)/, (c) => `${Number(c) - 1}9`),
-          );
-        }
-        for (const text of texts) {
-          const wanted = Number(text);
-          const valid = Number.isFinite(wanted) && wanted !== 0;
-          const found = parse(text);
-          if (found !== (valid ? wanted : undefined)) {
-            throw new Error(`seed ${seed}, case ${i}: "${text}" read as ${found}, not ${wanted}`);
-          }
-        }
-      }
+      const check = (text: string): void => {
+        const wanted = Number(text);
+        expect(parse(text), text).toBe(
+          Number.isFinite(wanted) && wanted !== 0 ? wanted : undefined,
+        );
+      };
+      forAll(10_000, fc.tuple(positiveDoubles, between(1, 40)), ([value, precision]) => {
+        [String(value), value.toExponential(16), value.toPrecision(precision)].forEach(check);
+      });
+      const digits = fc.tuple(between(1, 0xffff_ffff), word, word).map((parts) => parts.join(""));
+      forAll(10_000, fc.tuple(digits, between(-320, 279)), (parts) => check(parts.join("e")));
+      forAll(1250, fc.tuple(positiveDoubles, fc.nat(899)), ([value, zeros]) => {
+        const half = halfwayText(value);
+        const withPoint = half.includes(".") ? half : `${half}.`;
+        const below = half.replace(/[1-9](?=[^1-9]*$)/, (digit) => `${Number(digit) - 1}9`);
+        [half, `${withPoint}000`, `${withPoint}${"0".repeat(zeros)}1`, below].forEach(check);
+      });
     });
   });
 
@@ -251,20 +236,12 @@ for (const build of await loadBuilds()) {
     });
 
     test("writes the shortest digits that parse to the same value", () => {
-      const seed = 99;
-      const random = seeded(seed);
-      for (let i = 0; i < 20_000; i++) {
-        const value = (random() & 1 ? -1 : 1) * randomDouble(random);
+      forAll(20_000, fc.tuple(doubles, fc.boolean()), ([size, isNegative]) => {
+        const value = isNegative ? -size : size;
         const text = write(value);
-        if (text !== model(value)) {
-          throw new Error(
-            `seed ${seed}, case ${i}: ${value} written "${text}", not "${model(value)}"`,
-          );
-        }
-        if (Number.isFinite(value) && !Object.is(parse(text), value)) {
-          throw new Error(`seed ${seed}, case ${i}: "${text}" does not read back`);
-        }
-      }
+        expect(text).toBe(model(value));
+        if (Number.isFinite(value)) expect(parse(text)).toBe(value);
+      });
     });
 
     test("writes all powers of two and ten and the adjacent values", () => {
@@ -288,16 +265,9 @@ for (const build of await loadBuilds()) {
       expect(write(1e20, "writeDouble17")).toBe("1e+20");
       expect(write(1e-5, "writeDouble17")).toBe("1.0000000000000001e-05");
       expect(write(3, "writeDouble17")).toBe("3");
-      const seed = 5;
-      const random = seeded(seed);
-      for (let i = 0; i < 5_000; i++) {
-        const value = Math.abs(randomDouble(random));
-        if (!Number.isFinite(value) || value === 0) continue;
-        const text = write(value, "writeDouble17");
-        if (text !== model17(value)) {
-          throw new Error(`seed ${seed}: ${value} written "${text}", not "${model17(value)}"`);
-        }
-      }
+      forAll(5_000, positiveDoubles, (value) => {
+        expect(write(value, "writeDouble17")).toBe(model17(value));
+      });
     });
   });
 }

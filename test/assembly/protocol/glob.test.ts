@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { entry, loadBuilds, put, seeded } from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { entry, loadBuilds, put } from "../../support/engine/unit-module.ts";
+import { forAll, textOf } from "../../support/property.ts";
 
 /**
  * Matches by definition: tries every length for every star, and converts classes to the set of bytes that they
@@ -120,21 +122,11 @@ for (const build of await loadBuilds()) {
     });
 
     test("matches a simple recursive implementation", () => {
-      const seed = 31337;
-      const random = seeded(seed);
-      const alphabet = ["a", "b", "A", "B", "c", "-", "*", "?", "[", "]", "^", "\\", "\xe9", "Z"];
-      const word = (length: number, letters: string[]) =>
-        Array.from({ length }, () => letters[random() % letters.length]).join("");
-      for (let i = 0; i < 20_000; i++) {
-        const pattern = word(random() % 9, alphabet);
-        const text = word(random() % 7, random() & 1 ? alphabet : ["a", "b", "A"]);
-        const noCase = (random() & 1) === 1;
-        const found = match(pattern, text, noCase);
-        if (found !== model(pattern, text, noCase)) {
-          const which = JSON.stringify([pattern, text, noCase]);
-          throw new Error(`seed ${seed}, case ${i}: ${which} gave ${found}`);
-        }
-      }
+      const alphabet = "abABc-*?[]^\\\xe9Z";
+      const texts = fc.oneof(textOf(6, alphabet), textOf(6, "abA"));
+      forAll(20_000, fc.tuple(textOf(8, alphabet), texts, fc.boolean()), (input) => {
+        expect(match(...input)).toBe(model(...input));
+      });
     });
   });
 }

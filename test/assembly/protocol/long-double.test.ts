@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { entry, loadBuilds, put, seeded, takeText } from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { entry, loadBuilds, put, takeText } from "../../support/engine/unit-module.ts";
+import { between, forAll } from "../../support/property.ts";
 
 /**
  * A stored text, an increment, and the reply of redis-server 7.0.15 on x86-64 to INCRBYFLOAT. Long replies are given
@@ -193,24 +195,17 @@ for (const build of await loadBuilds()) {
     });
 
     test("sums equal exact arithmetic with one rounding", () => {
-      const seed = 77;
-      const random = seeded(seed);
-      const number = () => {
-        const whole = String(random()).repeat(1 + (random() % 3));
-        const places = String(random()).repeat(1 + (random() % 4));
-        const sign = random() & 1 ? "-" : "";
-        const cut = whole.slice(0, 1 + (random() % whole.length));
-        return `${sign}${cut}.${"0".repeat(random() % 10)}${places.slice(0, 1 + (random() % 40))}`;
-      };
-      for (let i = 0; i < 10_000; i++) {
-        const a = number();
-        const b = i % 10 === 0 ? a.replace(/^-?/, (sign) => (sign ? "" : "-")) : number();
-        const found = add(a, b);
-        const wanted = model(a, b);
-        if (found !== wanted) {
-          throw new Error(`seed ${seed}, case ${i}: ${a} + ${b} gave ${found}, not ${wanted}`);
-        }
-      }
+      const digits = (most: number) =>
+        fc
+          .tuple(fc.nat(), between(1, most))
+          .map(([part, length]) => String(part).repeat(most).slice(0, length));
+      const numbers = fc
+        .tuple(fc.constantFrom("", "-"), digits(30), fc.nat(9), digits(40))
+        .map(([sign, whole, zeros, places]) => `${sign}${whole}.${"0".repeat(zeros)}${places}`);
+      forAll(10_000, fc.tuple(numbers, fc.option(numbers, { freq: 10 })), ([a, other]) => {
+        const b = other ?? a.replace(/^-?/, (sign) => (sign ? "" : "-"));
+        expect(add(a, b)).toBe(model(a, b));
+      });
     });
 
     test("formats doubles in the human-friendly form", () => {

@@ -1,12 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import {
-  entry,
-  loadBuilds,
-  put,
-  seeded,
-  takeText,
-  wideEntry,
-} from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { entry, loadBuilds, put, takeText, wideEntry } from "../../support/engine/unit-module.ts";
+import { forAll, int64 } from "../../support/property.ts";
 
 const MAX = 2n ** 63n - 1n;
 const MIN = -(2n ** 63n);
@@ -71,33 +66,28 @@ for (const build of await loadBuilds()) {
     });
 
     test("reads and writes what BigInt reads and writes", () => {
-      const seed = 42;
-      const random = seeded(seed);
-      for (let i = 0; i < 10_000; i++) {
-        const wide = (BigInt(random()) << 32n) | BigInt(random());
-        const value = BigInt.asIntN(64, BigInt.asIntN(64, wide) >> BigInt(random() % 64));
-        const text = String(value);
-        if (write(value) !== text) throw new Error(`seed ${seed}: ${text} written ${write(value)}`);
-        const edited = [...text];
-        const spot = random() % (edited.length + 1);
-        edited.splice(spot, random() % 2, "0123456789-+ ./:\0"[random() % 17]!);
-        for (const input of [text, edited.join("")]) {
-          const found = parse(input);
-          if (found !== model(input)) throw new Error(`seed ${seed}: "${input}" read as ${found}`);
-        }
-      }
+      const character = fc.constantFrom(..."0123456789-+ ./:\0");
+      forAll(
+        10_000,
+        fc.tuple(int64, fc.nat(), fc.nat(1), character),
+        ([value, at, gone, added]) => {
+          const text = String(value);
+          expect(write(value)).toBe(text);
+          const edited = [...text].toSpliced(at % (text.length + 1), gone, added).join("");
+          for (const input of [text, edited]) expect(parse(input)).toBe(model(input));
+        },
+      );
     });
 
     test("parses eight digits at a time", () => {
       const text = wideEntry(build, "textOfEight");
-      const random = seeded(7);
-      const values = [0, 9, 99, 100, 9_999, 10_000, 99_990_000, 99_999_999];
-      for (let i = 0; i < 10_000; i++) values.push(random() % 100_000_000);
-      for (const value of values) {
+      const check = (value: number): void => {
         const bytes = Buffer.alloc(8);
         bytes.writeBigUInt64LE(BigInt.asUintN(64, text(value)));
         expect(bytes.toString("latin1")).toBe(String(value).padStart(8, "0"));
-      }
+      };
+      [0, 9, 99, 100, 9_999, 10_000, 99_990_000, 99_999_999].forEach(check);
+      forAll(10_000, fc.nat(99_999_999), check);
     });
 
     test("parses every length and every limit", () => {

@@ -9,7 +9,9 @@ import {
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { cutsOf, forAll } from "../../support/property.ts";
+import { seeded } from "../../support/seed.ts";
 
 /** Requests through `Engine.execute`: the result must not depend on how the bytes are cut. */
 
@@ -191,27 +193,12 @@ test("a request that is cut at any byte has the same result", async () => {
 });
 
 test("large arguments in random chunks have the same result", async () => {
-  const seed = 0xb19;
   for (const instance of await startEngines()) {
-    const random = seeded(seed);
     for (const [name, bytes] of Object.entries(large)) {
       const whole = outcome(instance, bytes, []);
-      for (let round = 0; round < 25; round++) {
-        const scale = [50, 1_000, 20_000, 65_536, 200_000][round % 5] as number;
-        const cuts: number[] = [];
-        for (let at = 1 + (random() % scale); at < bytes.length; at += 1 + (random() % scale)) {
-          cuts.push(at);
-        }
-        const parts = outcome(instance, bytes, cuts);
-        if (parts.raw !== whole.raw) {
-          throw new Error(`${instance.name}, ${name}, seed ${seed}, round ${round}: other replies`);
-        }
-        expect({ name, seed, round, closed: parts.closed, digest: parts.digest }).toEqual({
-          name,
-          seed,
-          round,
-          closed: whole.closed,
-          digest: whole.digest,
+      for (const pieceMax of [50, 1_000, 20_000, 65_536, 200_000]) {
+        forAll(5, cutsOf(bytes.length, pieceMax), (cuts) => {
+          expect(Bun.deepEquals(outcome(instance, bytes, cuts), whole), name).toBe(true);
         });
       }
     }

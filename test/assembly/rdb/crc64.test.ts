@@ -1,5 +1,7 @@
 import { describe, expect, test } from "bun:test";
-import { loadBuilds, put, seeded, wideEntry } from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { loadBuilds, put, wideEntry } from "../../support/engine/unit-module.ts";
+import { forAll, noise } from "../../support/property.ts";
 
 /** Computes the checksum bit by bit, directly from the definition. */
 function model(crc: bigint, bytes: Uint8Array): bigint {
@@ -24,18 +26,14 @@ for (const build of await loadBuilds()) {
     });
 
     test("matches a bitwise implementation, in one call and in two", () => {
-      const seed = 64;
-      const random = seeded(seed);
-      for (let i = 0; i < 1000; i++) {
-        const bytes = Uint8Array.from({ length: random() % 80 }, () => random());
-        const start = i % 2 ? (BigInt(random()) << 32n) | BigInt(random()) : 0n;
+      const starts = fc.oneof(fc.constant(0n), fc.bigInt(0n, 2n ** 64n - 1n));
+      forAll(1000, fc.tuple(starts, noise(79), fc.nat()), ([start, bytes, place]) => {
         put(build, at, bytes);
-        const cut = random() % (bytes.length + 1);
+        const cut = place % (bytes.length + 1);
         const wanted = model(start, bytes);
-        const whole = crc64(start, at, bytes.length);
-        const pieces = crc64(crc64(start, at, cut), at + cut, bytes.length - cut);
-        if (whole !== wanted || pieces !== wanted) throw new Error(`seed ${seed}, case ${i}`);
-      }
+        expect(crc64(start, at, bytes.length)).toBe(wanted);
+        expect(crc64(crc64(start, at, cut), at + cut, bytes.length - cut)).toBe(wanted);
+      });
     });
   });
 }

@@ -1,9 +1,11 @@
 import { beforeAll, describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
 import { type Instance, Session, sound, startEngines } from "../../support/engine/harness.ts";
-import { signed } from "../../support/engine/payload.ts";
+import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { forAll } from "../../support/property.ts";
 
 /** DUMP and RESTORE of hashes: the bytes of Redis, the encodings of other versions, and damaged payloads. */
 
@@ -120,9 +122,7 @@ for (const instance of await startEngines()) {
     });
 
     test("damaged payloads are refused or give a valid hash", () => {
-      const seed = Number(process.env["ATOLL_SEED"] ?? 0xd0);
       const session = open(instance);
-      const random = seeded(seed);
       const fields = Array.from({ length: 30 }, (_, at) => [`f${at}`, String(at * 7)]).flat();
       const bodies = [table, listpack, zipmap, ziplist, expiringTable, expiringListpack];
       const whole = bodies.map((body) => Buffer.from(body, "latin1"));
@@ -137,21 +137,19 @@ for (const instance of await startEngines()) {
         session.call("DEL", "source");
       }
       let taken = 0;
-      for (let round = 0; round < rounds; round++) {
-        const body = Buffer.from(whole[random() % whole.length]!);
-        for (let changes = 1 + (random() % 3); changes > 0; changes--) {
-          body[1 + (random() % (body.length - 1))] = random();
-        }
-        const cut = random() % 10 === 0 ? body.subarray(0, random() % body.length) : body;
-        instance.engine.setSetting(Setting.HashMaxListpackEntries, random() % 2 === 0 ? 512 : 4);
-        if (session.call("RESTORE", "h", "0", signed(cut), "REPLACE") !== "OK") continue;
-        taken++;
-        session.call("HSET", "h", "f1", "new", "fresh", "x");
-        session.call("HEXPIRE", "h", "10", "FIELDS", "1", "f1");
-        session.call("HGETALL", "h");
-        session.call("HDEL", "h", "f2", "a");
-        if (round % 50 === 0) expect(sound(instance), `seed ${seed}, round ${round}`).toBe(true);
-      }
+      forAll(
+        rounds,
+        fc.tuple(damagedPayloads(whole), fc.constantFrom(512, 4)),
+        ([payload, entries]) => {
+          instance.engine.setSetting(Setting.HashMaxListpackEntries, entries);
+          if (session.call("RESTORE", "h", "0", payload, "REPLACE") !== "OK") return;
+          session.call("HSET", "h", "f1", "new", "fresh", "x");
+          session.call("HEXPIRE", "h", "10", "FIELDS", "1", "f1");
+          session.call("HGETALL", "h");
+          session.call("HDEL", "h", "f2", "a");
+          if (++taken % 50 === 0) expect(sound(instance)).toBe(true);
+        },
+      );
       expect(taken).toBeGreaterThan(rounds / 100);
       session.call("FLUSHALL");
       instance.engine.lazyFree(1_000_000);

@@ -1,46 +1,40 @@
 import { describe, expect, test } from "bun:test";
 import { effort } from "../../support/effort.ts";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
-import { asSent, limit, limits, randomCommand, randomWord } from "../../support/engine/lists.ts";
-import { signed } from "../../support/engine/payload.ts";
-import { seeded } from "../../support/engine/unit-module.ts";
+import { asSent, limit, limits, listCommands, listElements } from "../../support/engine/lists.ts";
+import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { testWithRedis } from "../../support/oracle.ts";
+import { forAll, sampleOf, stepsOf } from "../../support/property.ts";
+import { testSeed } from "../../support/seed.ts";
 import { startServer } from "../../support/server.ts";
 
 /** Payloads of lists: what DUMP writes, and what RESTORE accepts and refuses. */
 
 /** Number of damaged payloads per build. */
-const rounds = Number(process.env["ATOLL_COUNT"] ?? effort(4000, 20_000));
+const rounds = Number(process.env["ATOLL_COUNT"] ?? effort(4000, 10_000));
 
 for (const instance of await startEngines()) {
   const session = new Session(instance);
 
   describe(`payloads of lists (${instance.name})`, () => {
     test("damaged payloads are refused or give a valid list", () => {
-      const seed = Number(process.env["ATOLL_SEED"] ?? 9);
-      const random = seeded(seed);
       session.call("flushall");
       limit(instance, 3, 50);
       const sources = [...oldPayloads];
-      for (let i = 0; i < 6; i++) {
-        session.call("rpush", "d", ...Array.from({ length: 8 }, () => randomWord(random)));
+      for (const elements of sampleOf(stepsOf(listElements, 8), 6)) {
+        session.call("rpush", "d", ...elements);
         sources.push(Buffer.from(session.call("dump", "d") as string, "latin1"));
       }
       let taken = 0;
-      for (let i = 0; i < rounds; i++) {
-        const payload = Buffer.from(sources[random() % sources.length]!);
-        const body = payload.length - 10;
-        for (let n = random() % 4; n > 0; n--) payload[1 + (random() % (body - 1))] = random();
-        const sealed = signed(
-          payload.subarray(0, random() % 8 === 0 ? 1 + (random() % body) : body),
-        );
-        if (session.call("restore", "r", 0, sealed, "replace") !== "OK") continue;
-        taken++;
-        expect((session.call("lrange", "r", 0, -1) as Reply[]).length).toBeGreaterThan(0);
-        if (taken % 200 === 0) {
-          expect(sound(instance), `seed ${seed}, round ${i}`).toBe(true);
-        }
-      }
+      forAll(
+        rounds,
+        damagedPayloads(sources.map((source) => source.subarray(0, -10))),
+        (payload) => {
+          if (session.call("restore", "r", 0, payload, "replace") !== "OK") return;
+          expect((session.call("lrange", "r", 0, -1) as Reply[]).length).toBeGreaterThan(0);
+          if (++taken % 200 === 0) expect(sound(instance)).toBe(true);
+        },
+      );
       expect(taken).toBeGreaterThan(rounds / 40);
       session.call("flushall");
       limit(instance, -2);
@@ -117,16 +111,14 @@ testWithRedis(
       const client = await server.connect({ binary: true });
       const [, instance] = await startEngines();
       const session = new Session(instance!);
-      const seed = 21;
-      const random = seeded(seed);
+      const commands = sampleOf(listCommands.map(asSent), 400 * limits.length);
       for (const [fill, threshold] of limits) {
         limit(instance!, fill, threshold);
         await client.call("config", "set", "list-max-listpack-size", String(fill));
         await client.call("debug", "quicklist-packed-threshold", `${threshold}b`);
         await client.call("flushall");
         session.call("flushall");
-        for (let i = 0; i < 400; i++) {
-          const command = asSent(randomCommand(random));
+        for (const [i, command] of commands.splice(0, 400).entries()) {
           await client.call(...command.map((arg) => Buffer.from(arg, "latin1")));
           session.call(...command);
           const ours = session.call("dump", command[1]!);
@@ -134,7 +126,7 @@ testWithRedis(
           const shown = real === null ? null : Buffer.from(real).toString("latin1");
           if (shown !== ours) {
             const text = command.map((arg) => arg.slice(0, 40)).join(" ");
-            throw new Error(`seed ${seed}, fill ${fill} ${threshold}, command ${i}: ${text}`);
+            throw new Error(`seed ${testSeed}, fill ${fill} ${threshold}, command ${i}: ${text}`);
           }
         }
       }

@@ -4,7 +4,7 @@ import { Setting } from "../../../assembly/settings.ts";
 import { latin1Text } from "../../../src/base/bytes.ts";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { fill, loadAll, NOW, snapshotOf } from "../../support/engine/rdb.ts";
-import { seeded } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(" ", ""), "hex");
 const signature = (version: string): Buffer => Buffer.from(`REDIS${version}`);

@@ -1,5 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import { entry, loadBuilds, put, seeded, take } from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { Prng } from "../../../src/base/prng.ts";
+import { entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
+import { bytesOf, forAll, listOf, noise, weighted } from "../../support/property.ts";
 
 /** Texts, and their compressed bytes in the DUMP payloads of redis-server 7.0.15. */
 const dumped: [string, string][] = [
@@ -33,14 +36,13 @@ function model(input: Uint8Array, outLength: number): number[] | undefined {
   return output;
 }
 
-/** Returns up to about 20 000 bytes, from random noise to a single repeated byte. */
-function compressible(random: () => number): Uint8Array {
-  const words = Array.from({ length: 1 + (random() % 8) }, () =>
-    Uint8Array.from({ length: 1 + (random() % (random() % 8 === 0 ? 300 : 12)) }, () => random()),
-  );
-  const count = 1 + (random() % (random() % 30 === 0 ? 400 : 40));
-  return Buffer.concat(Array.from({ length: count }, () => words[random() % words.length]!));
-}
+/** A few words, repeated in any order: from random noise to a single repeated byte. */
+const compressible = fc
+  .tuple(
+    listOf(weighted([7, noise(12, 1)], [1, noise(300, 1)]), 8, 1),
+    weighted([29, noise(40, 1)], [1, noise(400, 1)]),
+  )
+  .map(([words, order]) => Buffer.concat(Array.from(order, (at) => words[at % words.length]!)));
 
 for (const build of await loadBuilds()) {
   const input = build.scratch + 64;
@@ -75,45 +77,33 @@ for (const build of await loadBuilds()) {
     });
 
     test("does not compress random bytes and short inputs", () => {
-      const random = seeded(3);
       expect(compress(new Uint8Array(0), 10)).toBeUndefined();
-      expect(compress(Uint8Array.from({ length: 500 }, random), 496)).toBeUndefined();
+      expect(compress(new Prng(3).bytes(500), 496)).toBeUndefined();
       expect(compress(Buffer.from("aaaaaaaaaaaaaaaaaaaaaaaa"), 0)).toBeUndefined();
       expect(compress(Buffer.from("aaaaaaaaaaaaaaaaaaaaaaaa"), 3)).toBeUndefined();
     });
 
     test("compressed data expands to the original for every buffer size", () => {
-      const seed = 1717;
-      const random = seeded(seed);
       let compressed = 0;
-      for (let i = 0; i < 2000; i++) {
-        const bytes = compressible(random);
-        const capacity = random() % 3 ? bytes.length - 4 : random() % (bytes.length + 8);
-        const found = compress(bytes, capacity);
-        if (found === undefined) continue;
+      const rooms = fc.option(fc.nat(), { freq: 2 });
+      forAll(2500, fc.tuple(compressible, rooms), ([bytes, room]) => {
+        const found = compress(bytes, room === null ? bytes.length - 4 : room % (bytes.length + 8));
+        if (found === undefined) return;
         compressed++;
-        const back = decompress(found, bytes.length);
-        if (back === undefined || !Buffer.from(back).equals(bytes)) {
-          throw new Error(`seed ${seed}, case ${i}: ${bytes.length} bytes do not come back`);
-        }
+        expect(decompress(found, bytes.length)).toEqual(new Uint8Array(bytes));
         expect(decompress(found, bytes.length - 1)).toBeUndefined();
-      }
+      });
       expect(compressed).toBeGreaterThan(1000);
     });
 
     test("damaged data is refused or expands as the format defines", () => {
-      const seed = 404;
-      const random = seeded(seed);
-      for (let i = 0; i < 10_000; i++) {
-        const bytes = Uint8Array.from({ length: random() % 40 }, () =>
-          random() & 1 ? random() % 36 : random(),
-        );
-        const outLength = random() % 400;
-        const found = decompress(bytes, outLength);
+      const inputs = fc.tuple(bytesOf(39, fc.oneof(fc.nat(35), fc.nat(255))), fc.nat(399));
+      forAll(10_000, inputs, ([bytes, outLength]) => {
         const wanted = model(bytes, outLength);
-        const same = found?.join() === (wanted?.length ? wanted.join() : undefined);
-        if (!same) throw new Error(`seed ${seed}, case ${i}: [${bytes}] into ${outLength}`);
-      }
+        expect(decompress(bytes, outLength)?.join()).toBe(
+          wanted?.length ? wanted.join() : undefined,
+        );
+      });
     });
   });
 }

@@ -1,9 +1,10 @@
 import { beforeAll, describe, expect, test } from "bun:test";
 import { Setting } from "../../../assembly/settings.ts";
 import { type Instance, Session, sound, startEngines } from "../../support/engine/harness.ts";
-import { signed } from "../../support/engine/payload.ts";
+import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { NOW } from "../../support/engine/rdb.ts";
-import { loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../support/engine/unit-module.ts";
+import { forAll } from "../../support/property.ts";
 
 /** DUMP and RESTORE of sets: the bytes of Redis, the encodings of other versions, and damaged payloads. */
 
@@ -80,25 +81,20 @@ for (const instance of await startEngines()) {
     });
 
     test("damaged payloads do no harm", () => {
-      const seed = Number(process.env["ATOLL_SEED"] ?? 77);
-      const random = seeded(seed);
       const session = open(instance);
       session.call("PING");
       const before = instance.engine.usedMemory;
-      for (let round = 0; round < rounds; round++) {
-        const payload = Buffer.from([intset, table, listpack][random() % 3]!, "latin1");
-        for (let changes = 1 + (random() % 3); changes > 0; changes--) {
-          payload[1 + (random() % (payload.length - 1))] = random() % 2 === 0 ? random() : 255;
-        }
-        const cut = random() % 4 === 0 ? random() % payload.length : payload.length;
-        session.call("RESTORE", "s", "0", signed(payload.subarray(0, cut)), "REPLACE");
-        if (session.call("EXISTS", "s") !== 1) continue;
+      const bodies = [intset, table, listpack].map((body) => Buffer.from(body, "latin1"));
+      let used = 0;
+      forAll(rounds, damagedPayloads(bodies), (payload) => {
+        session.call("RESTORE", "s", "0", payload, "REPLACE");
+        if (session.call("EXISTS", "s") !== 1) return;
         session.call("SADD", "s", "1", "x");
         session.call("SMEMBERS", "s");
         session.call("SPOP", "s");
         session.call("SREM", "s", "1");
-        if (round % 500 === 0) expect(`seed ${seed}: ${sound(instance)}`).toEndWith("true");
-      }
+        if (++used % 500 === 0) expect(sound(instance)).toBe(true);
+      });
       session.call("DEL", "s");
       expect(sound(instance)).toBe(true);
       session.call("PING");

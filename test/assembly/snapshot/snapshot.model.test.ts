@@ -16,7 +16,7 @@ import {
   startEngines,
 } from "../../support/engine/harness.ts";
 import { header, loadAll, NOW, snapshotOf, takeSnapshotBytes } from "../../support/engine/rdb.ts";
-import { seeded } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 type Random = () => number;
 type Command = (string | number)[];

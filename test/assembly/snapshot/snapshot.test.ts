@@ -11,7 +11,8 @@ import {
   snapshotOf,
   takeSnapshotBytes,
 } from "../../support/engine/rdb.ts";
-import { entry, loadBuilds, seeded } from "../../support/engine/unit-module.ts";
+import { entry, loadBuilds } from "../../support/engine/unit-module.ts";
+import { seeded } from "../../support/seed.ts";
 
 for (const instance of await startEngines()) {
   const { engine, name } = instance;

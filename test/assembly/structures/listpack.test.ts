@@ -1,13 +1,8 @@
 import { beforeAll, expect, test } from "bun:test";
-import {
-  type Build,
-  entry,
-  loadBuilds,
-  put,
-  seeded,
-  take,
-} from "../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { type Build, entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
 import { testWithRedis } from "../../support/oracle.ts";
+import { forAll, int64, listOf, repeated, stepsOf, weighted } from "../../support/property.ts";
 import { startServer } from "../../support/server.ts";
 
 /** Compares `assembly/structures/listpack.ts` with an independent encoder of the format. */
@@ -206,70 +201,79 @@ test("more elements than the count field can hold", async () => {
   }
 });
 
-function randomText(random: () => number): string {
-  const kind = random() % 12;
-  if (kind < 5) return String(BigInt.asIntN(64, BigInt(random()) ** 2n) >> BigInt(random() % 64));
-  if (kind === 5) return borders[random() % borders.length]!;
-  const length = kind < 10 ? random() % 30 : random() % (kind === 10 ? 200 : 5000);
-  return "abcdefgh0123"[random() % 12]!.repeat(length);
-}
+const letters = "abcdefgh0123";
+const elements = weighted(
+  [5, int64.map(String)],
+  [1, fc.constantFrom(...borders)],
+  [4, repeated(letters, 29)],
+  [1, repeated(letters, 199)],
+  [1, repeated(letters, 4999)],
+);
+
+const changes = fc.record({
+  action: fc.constantFrom(
+    "append",
+    "prepend",
+    "before",
+    "after",
+    "replace",
+    "replace",
+    "delete",
+    "delete",
+    "delete",
+    "find",
+  ),
+  text: elements,
+  place: fc.nat(),
+  count: fc.nat(2),
+  other: fc.option(fc.nat(), { freq: 2 }),
+});
 
 test("after 10 000 random changes the bytes equal the encoded elements of a model", async () => {
-  const seed = 7;
-  for (const build of await loadBuilds()) {
-    const pack = new Pack(build);
-    const random = seeded(seed);
-    let model: string[] = [];
-    for (let step = 0; step < 10_000; step++) {
-      const text = randomText(random);
-      const index = model.length === 0 ? 0 : random() % model.length;
-      const action = model.length === 0 ? random() % 2 : random() % 10;
-      if (action === 0) {
-        pack.append(text);
-        model.push(text);
-      } else if (action === 1) {
-        pack.prepend(text);
-        model.unshift(text);
-      } else if (action < 4) {
-        const from = random() % 2 === 0 ? index : index - model.length;
-        pack.insert(from, text, action === 2 ? BEFORE : AFTER);
-        model.splice(action === 2 ? index : index + 1, 0, text);
-      } else if (action < 6) {
-        pack.insert(index, text, REPLACE);
-        model[index] = text;
-      } else if (action < 9) {
-        const count = random() % 3;
-        pack.delete(index, count);
-        model.splice(index, count);
-      } else {
-        const skip = random() % 3;
-        let found = -1;
-        const wanted = random() % 2 === 0 ? text : model[random() % model.length]!;
-        for (let i = index; i < model.length; i += skip + 1) {
-          if (model[i] !== wanted) continue;
-          found = i;
-          break;
+  const builds = await loadBuilds();
+  forAll(2, stepsOf(changes, 5000), (steps) => {
+    for (const build of builds) {
+      const pack = new Pack(build);
+      const model: string[] = [];
+      for (const [step, { action, text, place, count, other }] of steps.entries()) {
+        const index = place % model.length;
+        if (action === "prepend") {
+          pack.prepend(text);
+          model.unshift(text);
+        } else if (action === "append" || model.length === 0) {
+          pack.append(text);
+          model.push(text);
+        } else if (action === "before" || action === "after") {
+          const from = other === null ? index : index - model.length;
+          pack.insert(from, text, action === "before" ? BEFORE : AFTER);
+          model.splice(action === "before" ? index : index + 1, 0, text);
+        } else if (action === "replace") {
+          pack.insert(index, text, REPLACE);
+          model[index] = text;
+        } else if (action === "delete") {
+          pack.delete(index, count);
+          model.splice(index, count);
+        } else {
+          const wanted = other === null ? text : model[other % model.length]!;
+          const isTried = (at: number): boolean => at >= index && (at - index) % (count + 1) === 0;
+          const found = model.findIndex((each, at) => each === wanted && isTried(at));
+          expect(pack.find(wanted, index, count)).toBe(found < 0 ? 0 : pack.seek(found));
         }
-        const at = pack.find(wanted, index, skip);
-        expect(at).toBe(found < 0 ? 0 : pack.seek(found));
-      }
-      if (model.length > 200) {
-        pack.delete(20, 100_000);
-        model = model.slice(0, 20);
-      }
-      expect(pack.count).toBe(model.length);
-      if (step % 16 === 0 && !(pack.sound && pack.bytes.equals(encodeAll(model)))) {
-        throw new Error(`seed ${seed}, step ${step}: not what the model holds`);
+        if (model.length > 200) {
+          pack.delete(20, 100_000);
+          model.length = 20;
+        }
+        expect(pack.count).toBe(model.length);
+        if ((steps.length - 1 - step) % 16 !== 0) continue;
+        expect(pack.sound && pack.bytes.equals(encodeAll(model)), `step ${step}`).toBe(true);
       }
     }
-  }
+  });
 });
 
 test("invalid listpacks are refused", async () => {
-  const seed = 11;
   for (const build of await loadBuilds()) {
     const pack = new Pack(build);
-    const random = seeded(seed);
     const sound = encodeAll(["1", "abc", "-5000", "x".repeat(70), "123456789", "9".repeat(19), ""]);
     expect(pack.valid(sound)).toBe(true);
     expect(pack.valid(encodeAll([]))).toBe(true);
@@ -291,19 +295,19 @@ test("invalid listpacks are refused", async () => {
     const [forth, back] = pack.walk();
     expect(forth).toHaveLength(3);
     expect(back).toEqual(forth);
-    for (let i = 0; i < 20_000; i++) {
+    forAll(20_000, listOf(fc.tuple(fc.nat(sound.length - 1), fc.nat(255)), 3, 1), (damage) => {
       const mutated = Buffer.from(sound);
-      for (let n = 1 + (random() % 3); n > 0; n--) mutated[random() % mutated.length] = random();
+      for (const [at, byte] of damage) mutated[at] = byte;
       mutated.writeUInt32LE(mutated.length, 0);
       mutated[mutated.length - 1] = 255;
       // The listpack need not be refused. But if it is accepted, it must be possible to walk through it in both
       // directions.
-      if (!pack.valid(mutated)) continue;
+      if (!pack.valid(mutated)) return;
       put(build, build.scratch + 1000, mutated);
       pack.lp = build.scratch + 1000;
       const [there, back] = pack.walk();
       expect(back).toEqual(there);
-    }
+    });
   }
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text, utf8 } from "../../../src/base/bytes.ts";
 import { printable, printableUnicode } from "../../../src/base/printable.ts";
-import { Prng } from "../../../src/base/prng.ts";
+import { between, bytesOf, forAll } from "../../support/property.ts";
 
 const unprintable = /[\p{Cc}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u;
 
@@ -24,10 +24,8 @@ test("each byte of invalid UTF-8 is replaced", () => {
 });
 
 test("any bytes become valid UTF-8", () => {
-  const random = new Prng(1);
   const strict = new TextDecoder("utf-8", { fatal: true });
-  for (let round = 0; round < 2000; round++) {
-    const bytes = Uint8Array.from({ length: 12 }, () => 0x78 + random.below(0x88));
+  forAll(2000, bytesOf(24, between(0x78, 0xff)), (bytes) => {
     expect(strict.decode(latin1(printable(latin1Text(bytes))))).not.toMatch(unprintable);
-  }
+  });
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { Prng } from "../../../src/base/prng.ts";
 import { quote, splitArguments } from "../../../src/config/quoting.ts";
+import { forAll, textOf } from "../../support/property.ts";
 
 test("words end at whitespace; quoted ones may contain whitespace, escapes and any byte", () => {
   expect(splitArguments("")).toEqual([]);
@@ -21,13 +21,7 @@ test("unbalanced quotes and text directly after a closing quote are errors", () 
 });
 
 test("quoted text is split back into the same text", () => {
-  const seed = 20250131;
-  const prng = new Prng(seed);
-  for (let round = 0; round < 500; round++) {
-    let text = "";
-    for (let length = prng.below(20); length > 0; length--) {
-      text += String.fromCharCode(prng.below(256));
-    }
-    expect([seed, splitArguments(`x ${quote(text)} y`)]).toEqual([seed, ["x", text, "y"]]);
-  }
+  forAll(500, textOf(19), (text) => {
+    expect(splitArguments(`x ${quote(text)} y`)).toEqual(["x", text, "y"]);
+  });
 });

@@ -1,7 +1,9 @@
 /** Tests the scanner of append-only files with files that end anywhere and arrive in any pieces. */
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { latin1 } from "../../../src/base/bytes.ts";
 import { AofScanner } from "../../../src/persistence/aof-scan.ts";
+import { cutsOf, forAll, textOf } from "../../support/property.ts";
 
 function command(...words: readonly string[]): string {
   return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join("")}`;
@@ -138,4 +140,14 @@ test("the pieces in which a file arrives do not matter", () => {
     const limited = facts(scan(text, [], new AofScanner(0, 1_700_000_000)));
     expect(facts(scan(text, everyByte(text), new AofScanner(0, 1_700_000_000)))).toEqual(limited);
   }
+});
+
+test("nor do the pieces of a damaged file", () => {
+  const byte = fc.oneof(textOf(1, "*$#\r\n019"), textOf(1));
+  const damaged = fc
+    .tuple(fc.nat(whole.length - 1), byte)
+    .map(([at, text]) => whole.slice(0, at) + text + whole.slice(at + 1));
+  forAll(1000, fc.tuple(damaged, cutsOf(whole.length - 1, 40)), ([text, ends]) => {
+    expect(facts(scan(text, ends))).toEqual(facts(scan(text)));
+  });
 });

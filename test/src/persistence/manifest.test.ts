@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import {
   type AofManifest,
   emptyManifest,
@@ -9,6 +10,7 @@ import {
   withBase,
   withIncrement,
 } from "../../../src/persistence/manifest.ts";
+import { between, forAll, listOf, textOf } from "../../support/property.ts";
 
 const example = `file appendonly.aof.2.base.rdb seq 2 type b
 file appendonly.aof.1.base.rdb seq 1 type h
@@ -30,6 +32,18 @@ describe("the manifest of an append-only file", () => {
     const manifest = parseManifest(text) as AofManifest;
     expect(manifest.increments).toEqual([{ name: "a b.aof", sequence: 1 }]);
     expect(formatManifest(manifest)).toBe('file "a b.aof" seq 1 type i\n');
+  });
+
+  test("is read as it was written, whatever bytes the names have", () => {
+    const names = textOf(40, undefined, 1).filter((name) => !/^\.\.?$|\//.test(name));
+    const entry = fc.record({ name: names, sequence: between(1, Number.MAX_SAFE_INTEGER) });
+    const increments = fc
+      .uniqueArray(entry, { selector: ({ sequence }) => sequence, minLength: 1 })
+      .map((entries) => entries.toSorted((a, b) => a.sequence - b.sequence));
+    const base = fc.option(entry, { nil: undefined });
+    forAll(300, fc.record({ base, increments, history: listOf(entry, 5) }), (manifest) => {
+      expect(parseManifest(formatManifest(manifest))).toEqual(manifest);
+    });
   });
 
   const faults: readonly (readonly [string, string])[] = [

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { concat, latin1, latin1Text } from "../../../src/base/bytes.ts";
-import { Prng } from "../../../src/base/prng.ts";
 import { DiskSnapshotFiles } from "../../../src/io/files/snapshot-files.ts";
 import { StreamFiles } from "../../../src/node/replication/stream-files.ts";
 import { Backlog } from "../../../src/replication/backlog.ts";
-import { testSeed as seed } from "../../support/seed.ts";
+import { between, forAll, noise, stepsOf, weighted } from "../../support/property.ts";
 
 function readAll(backlog: Backlog, from: number): Uint8Array {
   const parts: Uint8Array[] = [];
@@ -78,45 +78,42 @@ describe("backlog", () => {
   });
 
   test("matches a model in 10 000 random operations", () => {
-    const random = new Prng(seed);
-    let reader = Number.POSITIVE_INFINITY;
-    const logs: string[] = [];
-    const log = { notice: () => undefined, warning: (text: string) => logs.push(text) };
-    const limits = { fileBytes: 50 * kib, allBytes: 64 * 1024 * kib };
-    const files = new StreamFiles(new DiskSnapshotFiles(), log, limits);
-    const backlog = new Backlog(16 * kib, 0, () => reader, files);
-    backlog.memoryBytes = 40 * kib;
+    const operations = weighted(
+      [78, fc.record({ feed: noise(899) })],
+      [2, fc.record({ feed: noise(59_999) })],
+      [5, fc.record({ resize: between(16 * kib, 216 * kib) })],
+      [5, fc.record({ readerBehind: fc.option(fc.nat(300_000), { freq: 3 }) })],
+      [10, fc.record({ readAt: fc.nat() })],
+    );
     // The model keeps everything that was ever fed.
     const model = new Uint8Array(64 * 1024 * kib);
-    let end = 0;
-    for (let step = 0; step < 10_000; step++) {
-      const choice = random.below(100);
-      if (choice < 80) {
-        const bytes = random.bytes(random.below(choice < 2 ? 60_000 : 900));
-        model.set(bytes, end);
-        end += bytes.length;
-        backlog.feed(bytes);
-      } else if (choice < 85) {
-        backlog.resize(16 * kib + random.below(200 * kib));
-      } else if (choice < 90) {
-        reader = random.chance(0.3)
-          ? Number.POSITIVE_INFINITY
-          : Math.max(backlog.start, end - random.below(300_000));
-      } else {
-        const position = backlog.start + random.below(backlog.histlen + 1);
-        const wanted = Buffer.from(model.subarray(position, end));
-        const same = wanted.equals(readAll(backlog, position));
-        expect(same, `seed ${seed}, step ${step}, position ${position}`).toBe(true);
+    forAll(2, stepsOf(operations, 5000), (steps) => {
+      let reader = noReader();
+      const logs: string[] = [];
+      const log = { notice: () => undefined, warning: (text: string) => logs.push(text) };
+      const limits = { fileBytes: 50 * kib, allBytes: 64 * 1024 * kib };
+      const files = new StreamFiles(new DiskSnapshotFiles(), log, limits);
+      const backlog = new Backlog(16 * kib, 0, () => reader, files);
+      backlog.memoryBytes = 40 * kib;
+      let end = 0;
+      for (const step of steps) {
+        if ("feed" in step) {
+          model.set(step.feed, end);
+          end += step.feed.length;
+          backlog.feed(step.feed);
+        } else if ("resize" in step) backlog.resize(step.resize);
+        else if ("readAt" in step) {
+          const position = backlog.start + (step.readAt % (backlog.histlen + 1));
+          expect(Buffer.compare(readAll(backlog, position), model.subarray(position, end))).toBe(0);
+        } else if (step.readerBehind === null) reader = noReader();
+        else reader = Math.max(backlog.start, end - step.readerBehind);
+        expect(backlog.end).toBe(end);
+        expect(backlog.histlen).toBeGreaterThanOrEqual(Math.min(end, 16 * kib));
+        expect(reader === noReader() || backlog.canServe(reader)).toBe(true);
+        expect(end - backlog.memoryStart).toBeLessThanOrEqual(backlog.memoryBytesMax + 60_000);
       }
-      const enough = backlog.histlen >= Math.min(end, 16 * kib);
-      const forReader = reader === Number.POSITIVE_INFINITY || backlog.canServe(reader);
-      const small = backlog.end - backlog.memoryStart <= backlog.memoryBytesMax + 60_000;
-      expect(
-        backlog.end === end && enough && forReader && small,
-        `seed ${seed}, step ${step}`,
-      ).toBe(true);
-    }
-    expect(logs).toEqual([]);
+      expect(logs).toEqual([]);
+    });
   });
 
   test("keeps bytes in memory when the files have no room, and drops what cannot be read", () => {

@@ -1,6 +1,6 @@
 /** Bus messages for tests: a plain one, and random ones of every type. */
 
-import type { Prng } from "../../../src/base/prng.ts";
+import fc from "fast-check";
 import {
   type BusMessage,
   type GossipEntry,
@@ -8,9 +8,9 @@ import {
   MessageFlag,
   MessageType,
   type MessageTypeName,
-  type PingExtensions,
   SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
+import { between, int64, listOf, noise, weighted } from "../property.ts";
 
 export const TYPES = Object.keys(MessageType) as MessageTypeName[];
 
@@ -33,102 +33,94 @@ export function plainMessage(body: MessageBody): BusMessage {
   };
 }
 
-export function randomMessage(random: Prng): BusMessage {
-  const body = randomBody(random, random.pick(TYPES));
-  const extended = "extensions" in body && Object.keys(body.extensions).length > 0;
-  return {
-    sender: random.hex(40),
-    currentEpoch: randomEpoch(random),
-    configEpoch: randomEpoch(random),
-    replicationOffset: randomEpoch(random),
-    slots: random.bytes(SLOT_BITMAP_BYTES),
-    primaryId: random.chance(0.5) ? random.hex(40) : "",
-    myIp: randomIp(random),
-    port: random.below(65_536),
-    plainPort: random.below(65_536),
-    busPort: random.below(65_536),
-    flags: random.below(1024),
-    state: random.chance(0.5) ? "ok" : "fail",
-    messageFlags: random.below(4) | (extended ? MessageFlag.extensions : 0),
-    body,
-  };
-}
+const nodeId = noise(20, 20).map((bytes) => bytes.toHex());
+const slots = noise(SLOT_BITMAP_BYTES, SLOT_BITMAP_BYTES);
+const epoch = int64.map((value) => Number(BigInt.asUintN(53, value)));
+const word = fc.nat(0xffff_ffff);
+const port = fc.nat(65_535);
+const flags = fc.nat(1023);
+const ip = fc.constantFrom(
+  "",
+  "10.0.0.1",
+  "255.255.255.255",
+  "2001:db8::1",
+  "fe80::1%eth0",
+  "1".repeat(45),
+);
 
-function randomBody(random: Prng, type: MessageTypeName): MessageBody {
-  switch (type) {
-    case "ping":
-    case "pong":
-    case "meet": {
-      const gossip = Array.from({ length: random.below(5) }, () => randomEntry(random));
-      return { type, gossip, extensions: randomExtensions(random) };
-    }
-    case "fail":
-      return { type, nodeId: random.hex(40) };
-    case "publish":
-    case "publishShard": {
-      const channel = random.bytes(random.below(20));
-      return { type, channel, message: random.bytes(random.below(200)) };
-    }
-    case "failoverAuthRequest":
-    case "failoverAuthAck":
-    case "mfStart":
-      return { type };
-    case "update": {
-      const slots = random.bytes(SLOT_BITMAP_BYTES);
-      return { type, nodeId: random.hex(40), configEpoch: randomEpoch(random), slots };
-    }
-    case "module": {
-      const moduleId = (BigInt(random.uint32()) << 32n) | BigInt(random.uint32());
-      const payload = random.bytes(random.below(50));
-      return { type, moduleId, moduleType: random.below(256), payload };
-    }
-  }
-}
+const gossipEntry: fc.Arbitrary<GossipEntry> = fc.record({
+  nodeId,
+  pingSentSeconds: word,
+  pongReceivedMs: fc.nat(0xffff_ffff * 1000 + 999),
+  ip,
+  port,
+  busPort: port,
+  flags,
+  plainPort: port,
+});
 
-function randomEntry(random: Prng): GossipEntry {
-  return {
-    nodeId: random.hex(40),
-    pingSentSeconds: random.uint32(),
-    pongReceivedMs: random.uint32() * 1000 + random.below(1000),
-    ip: randomIp(random),
-    port: random.below(65_536),
-    busPort: random.below(65_536),
-    flags: random.below(1024),
-    plainPort: random.below(65_536),
-  };
-}
+const padded = fc.nat(5).chain((words) => noise(8 * words, 8 * words));
+const unknown = fc.record({ type: between(8, 1007), payload: padded });
+const allExtensions = fc.record(
+  {
+    hostname: between(1, 250).map((from) => "a.very-long.host".repeat(16).slice(from)),
+    clientIpv4: fc.constant("198.51.100.7"),
+    clientIpv6: fc.constant("2001:db8::7"),
+    clientPort: between(1, 65_535),
+    clientTlsPort: between(1, 65_535),
+    forgotten: fc.tuple(fc.record({ nodeId, seconds: fc.constant(60) })),
+    unknown: listOf(unknown, 2, 1),
+  },
+  { requiredKeys: [] },
+);
+const extensions = weighted([1, fc.constant({})], [4, allExtensions]);
 
-function randomExtensions(random: Prng): PingExtensions {
-  const extensions: PingExtensions = {};
-  if (random.chance(0.5))
-    extensions.hostname = "a.very-long.host".repeat(16).slice(1 + random.below(250));
-  if (random.chance(0.2)) extensions.clientIpv4 = "198.51.100.7";
-  if (random.chance(0.2)) extensions.clientIpv6 = "2001:db8::7";
-  if (random.chance(0.2)) extensions.clientPort = 1 + random.below(65_535);
-  if (random.chance(0.2)) extensions.clientTlsPort = 1 + random.below(65_535);
-  if (random.chance(0.2)) extensions.forgotten = [{ nodeId: random.hex(40), seconds: 60 }];
-  if (random.chance(0.3)) {
-    const type = 8 + random.below(1000);
-    extensions.unknown = [
-      { type, payload: random.bytes(8 * random.below(6)) },
-      { type: type + 1, payload: random.bytes(8 * random.below(6)) },
-    ];
-  }
-  return extensions;
-}
+const type = <const T extends MessageTypeName[]>(...names: T) =>
+  fc.constantFrom<T[number]>(...names);
 
-function randomEpoch(random: Prng): number {
-  const bits = random.below(54);
-  return Math.floor((random.uint32() / 0x1_0000_0000) * 2 ** bits);
-}
+/** The weights are the numbers of types. */
+const bodies: fc.Arbitrary<MessageBody> = weighted(
+  [
+    3,
+    fc.record({ type: type("ping", "pong", "meet"), gossip: listOf(gossipEntry, 4), extensions }),
+  ],
+  [1, fc.record({ type: type("fail"), nodeId })],
+  [
+    2,
+    fc.record({ type: type("publish", "publishShard"), channel: noise(19), message: noise(199) }),
+  ],
+  [3, fc.record({ type: type("failoverAuthRequest", "failoverAuthAck", "mfStart") })],
+  [1, fc.record({ type: type("update"), nodeId, configEpoch: epoch, slots })],
+  [
+    1,
+    fc.record({
+      type: type("module"),
+      moduleId: fc.bigInt(0n, 2n ** 64n - 1n),
+      moduleType: fc.nat(255),
+      payload: noise(49),
+    }),
+  ],
+);
 
-function randomIp(random: Prng): string {
-  return random.pick([
-    "",
-    "10.0.0.1",
-    "255.255.255.255",
-    "2001:db8::1",
-    "fe80::1%eth0",
-    "1".repeat(45),
-  ]);
-}
+export const messages: fc.Arbitrary<BusMessage> = fc
+  .record({
+    sender: nodeId,
+    currentEpoch: epoch,
+    configEpoch: epoch,
+    replicationOffset: epoch,
+    slots,
+    primaryId: fc.oneof(fc.constant(""), nodeId),
+    myIp: ip,
+    port,
+    plainPort: port,
+    busPort: port,
+    flags,
+    state: fc.constantFrom("ok", "fail"),
+    messageFlags: fc.nat(3),
+    body: bodies,
+  })
+  .map((message) => {
+    const { body, messageFlags } = message;
+    const isExtended = "extensions" in body && Object.keys(body.extensions).length > 0;
+    return { ...message, messageFlags: messageFlags | (isExtended ? MessageFlag.extensions : 0) };
+  });

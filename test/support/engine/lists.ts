@@ -1,5 +1,8 @@
 /** Settings and random commands that the tests of lists share. */
+
+import fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
+import { between, commandOf, listOf, repeated, weighted } from "../property.ts";
 import type { Instance } from "./harness.ts";
 
 export function limit(instance: Instance, fill: number, packedThreshold = 0): void {
@@ -7,59 +10,32 @@ export function limit(instance: Instance, fill: number, packedThreshold = 0): vo
   instance.engine.setSetting(Setting.QuicklistPackedThreshold, packedThreshold);
 }
 
-export const words = [
-  "a",
-  "b",
-  "1",
-  "-5",
-  "70000",
-  "",
-  "12345678901",
-  "x".repeat(25),
-  "y".repeat(90),
-];
+const words = ["a", "b", "1", "-5", "70000", "", "12345678901", "x".repeat(25), "y".repeat(90)];
 
-export function randomWord(random: () => number): string {
-  const kind = random() % 20;
-  if (kind < 14) return words[random() % words.length]!;
-  if (kind < 17) return String((random() | 0) >> (random() % 32));
-  return "abc"[random() % 3]!.repeat(random() % (kind === 19 ? 3000 : 100));
-}
+export const listElements: fc.Arbitrary<string> = weighted(
+  [14, fc.constantFrom(...words)],
+  [3, fc.tuple(fc.integer(), fc.nat(31)).map(([value, shift]) => String(value >> shift))],
+  [2, repeated("abc", 99)],
+  [1, repeated("abc", 2999)],
+);
 
-export function randomCommand(random: () => number): string[] {
-  const key = `l${random() % 3}`;
-  const index = String((random() % 30) - 15);
-  const word = (): string => randomWord(random);
-  const side = (): string => (random() % 2 === 0 ? "left" : "right");
-  const name = ["rpush", "lpush", "rpush", "lpush", "lpop", "rpop", "llen", "lindex", "lrange"];
-  name.push("ltrim", "lset", "linsert", "linsert", "linsert", "lrem", "lpos", "lmove", "lmove");
-  const chosen = name[random() % name.length]!;
-  switch (chosen) {
-    case "rpush":
-    case "lpush":
-      return [chosen, key, ...Array.from({ length: 1 + (random() % 5) }, word)];
-    case "lpop":
-    case "rpop":
-      return random() % 2 === 0 ? [chosen, key] : [chosen, key, String(random() % 8)];
-    case "llen":
-      return [chosen, key];
-    case "lindex":
-      return [chosen, key, index];
-    case "lrange":
-      return [chosen, key, index, String((random() % 30) - 15)];
-    case "ltrim":
-      return [chosen, key, String(random() % 3), String(-1 - (random() % 3))];
-    case "lset":
-    case "lrem":
-      return [chosen, key, index, word()];
-    case "linsert":
-      return [chosen, key, random() % 2 === 0 ? "after" : "before", word(), word()];
-    case "lpos":
-      return [chosen, key, word(), String(random() % 2 === 0 ? 1 + (random() % 3) : -1)];
-    default:
-      return [chosen, key, `l${random() % 3}`, side(), side()];
-  }
-}
+export const listKeys = ["l0", "l1", "l2"];
+const key = fc.constantFrom(...listKeys);
+const index = between(-15, 14);
+const side = fc.constantFrom("left", "right");
+
+export const listCommands: fc.Arbitrary<string[]> = weighted(
+  [4, commandOf(fc.constantFrom("rpush", "lpush"), key, listOf(listElements, 5, 1))],
+  [2, commandOf(fc.constantFrom("lpop", "rpop"), key, listOf(fc.nat(7), 1))],
+  [1, commandOf("llen", key)],
+  [1, commandOf("lindex", key, index)],
+  [1, commandOf("lrange", key, index, index)],
+  [1, commandOf("ltrim", key, fc.nat(2), between(-3, -1))],
+  [2, commandOf(fc.constantFrom("lset", "lrem"), key, index, listElements)],
+  [3, commandOf("linsert", key, fc.constantFrom("after", "before"), listElements, listElements)],
+  [1, commandOf("lpos", key, listElements, fc.oneof(between(1, 3), fc.constant(-1)))],
+  [2, commandOf("lmove", key, key, side, side)],
+);
 
 /** Returns the command to send. LPOS is sent with COUNT 0, so that it returns all matches from its rank on. */
 export function asSent(args: readonly string[]): string[] {

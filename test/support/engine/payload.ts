@@ -1,4 +1,7 @@
-/** The version and checksum that DUMP adds to a value. */
+/** Payloads for RESTORE: the version and checksum that DUMP adds to a value, and random damage. */
+
+import fc from "fast-check";
+import { between, listOf, weighted } from "../property.ts";
 
 /** Returns a payload with `body` as its type and value (bytes, or a text with one character per byte). */
 export function signed(body: string | Uint8Array): Buffer {
@@ -7,6 +10,26 @@ export function signed(body: string | Uint8Array): Buffer {
   const footer = Buffer.alloc(8);
   footer.writeBigUInt64LE(crc64(content));
   return Buffer.concat([content, footer]);
+}
+
+/** Payloads with a right checksum of bodies that have a few wrong bytes, end too early, or claim one of `types`. */
+export function damagedPayloads(
+  bodies: readonly Uint8Array[],
+  types: readonly number[] = [],
+): fc.Arbitrary<Buffer> {
+  const byte = weighted([2, fc.nat(255)], [1, fc.nat(23)], [1, fc.constant(255)]);
+  const ofOne = (body: Uint8Array): fc.Arbitrary<Buffer> => {
+    const type = weighted([4, fc.constant(body[0]!)], [1, fc.constantFrom(body[0]!, ...types)]);
+    const changes = listOf(fc.tuple(between(1, body.length - 1), byte), 3, 1);
+    const end = weighted([6, fc.constant(body.length)], [1, fc.nat(body.length - 1)]);
+    return fc.tuple(type, changes, end).map(([first, changed, length]) => {
+      const damaged = Buffer.from(body);
+      damaged[0] = first;
+      for (const [at, value] of changed) damaged[at] = value;
+      return signed(damaged.subarray(0, length));
+    });
+  };
+  return fc.oneof(...bodies.map(ofOne));
 }
 
 const table = Array.from({ length: 256 }, (_, byte) => {

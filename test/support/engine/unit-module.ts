@@ -80,18 +80,3 @@ export function growPastTwoGib(build: Build): number {
   build.memory.grow(32768 + 64 - pages);
   return 32768 * 65536;
 }
-
-/**
- * Returns a seeded generator of unsigned 32-bit integers (similar to splitmix). Failure messages should contain the
- * seed.
- */
-export function seeded(seed: number): () => number {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x9e3779b9) >>> 0;
-    let mixed = state;
-    mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);
-    mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
-    return (mixed ^ (mixed >>> 16)) >>> 0;
-  };
-}

@@ -1,12 +1,14 @@
 import { beforeAll, expect, test } from "bun:test";
+import fc from "fast-check";
 import {
   type Build,
   entry,
   loadBuilds,
   put,
-  seeded,
   wideEntry,
 } from "../../../support/engine/unit-module.ts";
+import { forAll, int64, stepsOf } from "../../../support/property.ts";
+import { seeded } from "../../../support/seed.ts";
 
 /** The hash table of members alone: compared with a JS Map, with invariant checks, and with scans while it changes. */
 
@@ -133,55 +135,49 @@ class Table {
   }
 }
 
-function keyOf(random: () => number, range: number): string {
-  const number = random() % range;
+function keyOf(number: number): string {
   return number % 5 === 0 ? `${number}` : `member:${"x".repeat(number % 40)}${number}`;
 }
 
 test("random changes match a Map while the table grows and shrinks", () => {
-  for (const build of builds) {
-    for (const [seed, range, steps] of [
-      [1, 20, 3_000],
-      [2, 600, 20_000],
-      [3, 30_000, 120_000],
-    ] as const) {
-      const where = `${build.name}, seed ${seed}`;
-      const before = entry(build, "usedMemory")();
-      const random = seeded(seed);
-      const table = new Table(build);
-      const model = new Map<string, number>();
-      for (let step = 0; step < steps; step++) {
-        const key = keyOf(random, range);
-        const growing = (step / (steps / 4)) % 2 < 1.2;
-        const action = random() % 10;
-        if (action < (growing ? 8 : 1)) {
-          const value = random();
-          table.set(key, value);
-          model.set(key, value);
-        } else if (action === 9) {
-          const record = table.find(key);
-          const found = record === 0 ? undefined : table.value(record);
-          if (found !== model.get(key)) throw new Error(`${where}, step ${step}: ${key}`);
-        } else if (action === 8 && model.size > 0) {
-          const removed = table.removeRandom((BigInt(random()) << 32n) | BigInt(random()));
-          if (!model.delete(removed)) throw new Error(`${where}, step ${step}: ${removed}`);
-        } else if (table.delete(key) !== model.delete(key)) {
-          throw new Error(`${where}, step ${step}: ${key}`);
+  for (const [range, count] of [
+    [20, 3_000],
+    [600, 20_000],
+    [30_000, 120_000],
+  ] as const) {
+    forAll(1, stepsOf(fc.tuple(fc.nat(9), fc.nat(range - 1), fc.nat()), count), (steps) => {
+      for (const build of builds) {
+        const before = entry(build, "usedMemory")();
+        const table = new Table(build);
+        const model = new Map<string, number>();
+        for (const [step, [action, number, value]] of steps.entries()) {
+          const key = keyOf(number);
+          const growing = (step / (count / 4)) % 2 < 1.2;
+          if (action < (growing ? 8 : 1)) {
+            table.set(key, value);
+            model.set(key, value);
+          } else if (action === 9) {
+            const record = table.find(key);
+            expect(record === 0 ? undefined : table.value(record)).toBe(model.get(key));
+          } else if (action === 8 && model.size > 0) {
+            const removed = table.removeRandom(BigInt(value) * 0x9e37_79b9_7f4a_7c15n);
+            expect(model.delete(removed)).toBe(true);
+          } else expect(table.delete(key)).toBe(model.delete(key));
+          if (step % (count / 8) === 0) expect(table.sound()).toBe(true);
         }
-        if (step % (steps / 8) === 0) expect(`${where}: ${table.sound()}`).toEndWith("true");
+        expect(table.count).toBe(model.size);
+        const walked = new Map<string, number>();
+        for (const record of table.walk()) walked.set(table.key(record), table.value(record));
+        expect(walked).toEqual(model);
+        // An emptied table is as small as a new one.
+        for (const key of model.keys()) table.delete(key);
+        expect(table.sound()).toBe(true);
+        expect(table.count).toBe(0);
+        expect(table.bytes).toBeLessThanOrEqual(16 + 128);
+        table.free();
+        expect(entry(build, "usedMemory")()).toBe(before);
       }
-      expect(table.count).toBe(model.size);
-      const walked = new Map<string, number>();
-      for (const record of table.walk()) walked.set(table.key(record), table.value(record));
-      expect(walked).toEqual(model);
-      // An emptied table is as small as a new one.
-      for (const key of model.keys()) table.delete(key);
-      expect(table.sound()).toBe(true);
-      expect(table.count).toBe(0);
-      expect(table.bytes).toBeLessThanOrEqual(16 + 128);
-      table.free();
-      expect(entry(build, "usedMemory")()).toBe(before);
-    }
+    });
   }
 });
 
@@ -242,11 +238,7 @@ test("a scan of an unchanged table returns each record once; invalid cursors do 
     } while (cursor !== 0n);
     expect(seen.length).toBe(10_000);
     expect(new Set(seen).size).toBe(10_000);
-    const random = seeded(5);
-    for (let index = 0; index < 1_000; index++) {
-      const wild = (BigInt(random()) << BigInt(random() % 32)) & 0xffffffffffffffffn;
-      expect(table.scan(BigInt.asIntN(64, wild)).keys.length).toBeLessThan(100);
-    }
+    forAll(1_000, int64, (wild) => expect(table.scan(wild).keys.length).toBeLessThan(100));
     table.free();
   }
 });

@@ -11,8 +11,9 @@ import {
 } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { bytes, listpack, text } from "../../../support/engine/rdb-file.ts";
-import { entry, seeded } from "../../../support/engine/unit-module.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
+import { seeded } from "../../../support/seed.ts";
 import { startServer } from "../../../support/server.ts";
 
 type Random = () => number;

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
-import { entry, loadBuilds, seeded, wideEntry } from "../../../support/engine/unit-module.ts";
+import fc from "fast-check";
+import { entry, loadBuilds, wideEntry } from "../../../support/engine/unit-module.ts";
+import { between, forAll, stepsOf } from "../../../support/property.ts";
 
 /** Compares the ordered map of identifiers with a sorted array. */
 
@@ -17,51 +19,47 @@ for (const build of await loadBuilds()) {
   const pop = entry(build, "treePop");
   const used = entry(build, "usedMemory");
 
+  const reached = (found: number) => (found ? BigInt.asUintN(64, high()) : undefined);
   const walk = (tree: number): bigint[] => {
     const seen: bigint[] = [];
     for (let more = seek(tree, 0n, 0n); more; more = next()) seen.push(BigInt.asUintN(64, high()));
     return seen;
   };
 
-  for (const [name, range, growth] of [
-    ["few", 200, 0.5],
-    ["many", 20_000, 0.6],
-    ["shrinking", 3000, 0.45],
+  for (const [name, range, insertPercent] of [
+    ["few", 200, 50],
+    ["many", 20_000, 60],
+    ["shrinking", 3000, 45],
   ] as const) {
     test(`${name} identifiers in any order (${build.name})`, () => {
-      const seed = range;
-      const random = seeded(seed);
-      const tree = entry(build, "alloc")(8);
-      entry(build, "treeInit")(tree);
-      const model = new Map<bigint, number>();
-      for (let round = 0; round < 20_000; round++) {
-        const key = BigInt(random() % range);
-        if (random() % 100 < growth * 100) {
-          const value = 1 + (random() % 1_000_000);
-          expect(insert(tree, key, 5n, value)).toBe(model.has(key) ? 0 : 1);
-          if (!model.has(key)) model.set(key, value);
-        } else {
-          expect(remove(tree, key, 5n)).toBe(model.get(key) ?? 0);
-          model.delete(key);
+      const keys = fc.nat(range - 1).map(BigInt);
+      const changes = stepsOf(fc.tuple(keys, fc.nat(99), between(1, 1_000_000)), 20_000);
+      forAll(1, fc.tuple(changes, stepsOf(keys, 500)), ([steps, searched]) => {
+        const tree = entry(build, "alloc")(8);
+        entry(build, "treeInit")(tree);
+        const model = new Map<bigint, number>();
+        for (const [step, [key, percent, value]] of steps.entries()) {
+          if (percent < insertPercent) {
+            expect(insert(tree, key, 5n, value)).toBe(model.has(key) ? 0 : 1);
+            if (!model.has(key)) model.set(key, value);
+          } else {
+            expect(remove(tree, key, 5n)).toBe(model.get(key) ?? 0);
+            model.delete(key);
+          }
+          if (step % 1000 === 0) expect(check(tree)).toBe(1);
         }
-        if (round % 1000 === 0) expect(check(tree), `seed ${seed}, round ${round}`).toBe(1);
-      }
-      const sorted = [...model.keys()].sort((a, b) => (a < b ? -1 : 1));
-      expect(walk(tree)).toEqual(sorted);
-      expect(count(tree)).toBe(sorted.length);
-      for (let round = 0; round < 500; round++) {
-        const key = BigInt(random() % range);
-        expect(find(tree, key, 5n)).toBe(model.get(key) ?? 0);
-        const above = sorted.find((other) => other >= key);
-        expect(seek(tree, key, 0n) ? BigInt.asUintN(64, high()) : undefined).toBe(above as bigint);
-        const below = sorted.findLast((other) => other < key);
-        expect(seekBack(tree, key, 0n) ? BigInt.asUintN(64, high()) : undefined).toBe(
-          below as bigint,
-        );
-      }
-      for (let left = sorted.length; left > 0; left--) expect(pop(tree)).not.toBe(0);
-      expect(check(tree)).toBe(1);
-      expect(pop(tree)).toBe(0);
+        const sorted = [...model.keys()].sort((a, b) => (a < b ? -1 : 1));
+        expect(walk(tree)).toEqual(sorted);
+        expect(count(tree)).toBe(sorted.length);
+        for (const key of searched) {
+          expect(find(tree, key, 5n)).toBe(model.get(key) ?? 0);
+          expect(reached(seek(tree, key, 0n))).toBe(sorted.find((other) => other >= key));
+          expect(reached(seekBack(tree, key, 0n))).toBe(sorted.findLast((other) => other < key));
+        }
+        for (let left = sorted.length; left > 0; left--) expect(pop(tree)).not.toBe(0);
+        expect(check(tree)).toBe(1);
+        expect(pop(tree)).toBe(0);
+      });
     });
   }
 

@@ -5,8 +5,9 @@
 import { expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
 import { encode, type Instance, Session, startEngines } from "../../../support/engine/harness.ts";
-import { entry, seeded } from "../../../support/engine/unit-module.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
+import { seeded } from "../../../support/seed.ts";
 import { startServer } from "../../../support/server.ts";
 
 type Random = () => number;

@@ -1,7 +1,18 @@
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { Setting } from "../../../../assembly/settings.ts";
-import { Prng } from "../../../../src/base/prng.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import {
+  between,
+  forAll,
+  int64,
+  listOf,
+  noise,
+  repeated,
+  stepsOf,
+  textOf,
+  weighted,
+} from "../../../support/property.ts";
 
 const OFFSET = { error: "ERR bit offset is not an integer or out of range" };
 const BIT = { error: "ERR bit is not an integer or out of range" };
@@ -142,26 +153,24 @@ for (const instance of await startEngines()) {
       expect(call("STRLEN", "f")).toBe(1);
     });
 
-    const seed = Number(process.env["ATOLL_SEED"] ?? 4711);
-    test(`ranges and operations against a model (ATOLL_SEED=${seed})`, () => {
-      const prng = new Prng(seed);
+    test("ranges and operations against a model", () => {
       const bitsOf = (text: string): number[] =>
         [...Buffer.from(text, "latin1")].flatMap((byte) =>
           Array.from({ length: 8 }, (_, at) => (byte >> (7 - at)) & 1),
         );
-      for (let round = 0; round < 600; round++) {
-        const length = prng.below(prng.chance(0.3) ? 200 : 12);
-        const kind = prng.below(3);
-        const text = Buffer.from(
-          Array.from({ length }, () => (kind === 0 ? prng.below(256) : kind === 1 ? 0 : 255)),
-        ).toString("latin1");
+      const upTo = (length: number) =>
+        fc.oneof(textOf(length), repeated("\0", length), repeated("\xff", length));
+      const inputs = fc.tuple(
+        weighted([7, upTo(11)], [3, upTo(199)]),
+        fc.boolean(),
+        fc.nat(),
+        fc.nat(),
+      );
+      forAll(600, inputs, ([text, inBits, ...ends]) => {
         call("SET", "m", text);
         const bits = bitsOf(text);
-        const inBits = prng.chance(0.5);
-        const total = inBits ? length * 8 : length;
-        const [first, last] = [prng.below(total * 3 + 6), prng.below(total * 3 + 6)].map(
-          (at) => at - total - 3,
-        ) as [number, number];
+        const total = inBits ? bits.length : text.length;
+        const [first = 0, last = 0] = ends.map((end) => (end % (total * 3 + 6)) - total - 3);
         const clip = (at: number): number => (at < 0 ? Math.max(0, at + total) : at);
         let [from, to] = [clip(first), Math.min(clip(last), total - 1)];
         if (first < 0 && last < 0 && first > last) [from, to] = [1, 0];
@@ -182,20 +191,16 @@ for (const instance of await startEngines()) {
             found < 0 ? -1 : found + start,
           );
         }
-      }
+      });
     });
 
-    test(`BITOP of long strings against a model (ATOLL_SEED=${seed})`, () => {
-      const prng = new Prng(seed);
+    test("BITOP of long strings against a model", () => {
       const operations = {
         AND: (a: number, b: number) => a & b,
         OR: (a: number, b: number) => a | b,
         XOR: (a: number, b: number) => a ^ b,
       };
-      for (let round = 0; round < 60; round++) {
-        const values = Array.from({ length: 1 + prng.below(4) }, () =>
-          prng.bytes(prng.below(3000)),
-        );
+      forAll(60, listOf(noise(2999), 4, 1), (values) => {
         for (const [at, value] of values.entries()) session.call("SET", `v${at}`, value);
         const longest = Math.max(...values.map((value) => value.length));
         for (const [word, apply] of Object.entries(operations)) {
@@ -215,61 +220,59 @@ for (const instance of await startEngines()) {
             Buffer.from(first.map((byte) => ~byte)).toString("latin1"),
           );
         }
-      }
+      });
       expect(sound(instance)).toBe(true);
     });
 
-    test(`BITFIELD against a model (ATOLL_SEED=${seed})`, () => {
-      const prng = new Prng(seed);
-      call("DEL", "f");
-      let bits: number[] = [];
-      for (let round = 0; round < 1500; round++) {
-        const signed = prng.chance(0.5);
-        const width = 1 + prng.below(signed ? 64 : 63);
-        const offset = prng.below(120);
-        const type = `${signed ? "i" : "u"}${width}`;
-        const raw = Array.from({ length: width }, (_, at) => bits[offset + at] ?? 0);
-        const unsigned = BigInt(`0b${raw.join("")}`);
-        const before = signed ? BigInt.asIntN(width, unsigned) : unsigned;
-        const amount =
-          BigInt.asIntN(64, (BigInt(prng.uint32()) << 32n) | BigInt(prng.uint32())) >>
-          BigInt(prng.below(64));
-        const mode = prng.pick(["WRAP", "SAT", "FAIL"]);
-        const adds = prng.chance(0.5);
-        // For an unsigned field, the value to set is treated as an unsigned 64-bit integer.
-        const base = adds ? before : signed ? amount : BigInt.asUintN(64, amount);
-        const sum = adds ? base + amount : base;
-        const least = signed ? -(1n << BigInt(width - 1)) : 0n;
-        const most = signed ? (1n << BigInt(width - 1)) - 1n : (1n << BigInt(width)) - 1n;
-        const fits = sum >= least && sum <= most;
-        let after: bigint | null = sum;
-        if (!fits) {
-          if (mode === "FAIL") after = null;
-          else if (mode === "SAT") after = sum > most ? most : least;
-          else after = signed ? BigInt.asIntN(width, sum) : BigInt.asUintN(width, sum);
-        }
-        const operation = adds ? "INCRBY" : "SET";
-        session.feed(
-          Buffer.from(`BITFIELD f OVERFLOW ${mode} ${operation} ${type} ${offset} ${amount}\r\n`),
-        );
-        const shown = after === null ? "$-1" : `:${adds ? after : before}`;
-        const where = `${mode} ${operation} ${type} ${offset} ${amount} on ${before}`;
-        expect(session.raw(), where).toBe(`*1\r\n${shown}\r\n`);
-        const total = Math.max(bits.length, Math.ceil((offset + width) / 8) * 8);
-        while (bits.length < total) bits.push(0);
-        if (after !== null) {
-          const text = BigInt.asUintN(width, after).toString(2).padStart(width, "0");
-          for (let at = 0; at < width; at++) bits[offset + at] = Number(text[at]);
-        }
-        if (prng.chance(0.02)) {
-          const bytes = Array.from({ length: bits.length / 8 }, (_, at) =>
-            Number.parseInt(bits.slice(at * 8, at * 8 + 8).join(""), 2),
+    test("BITFIELD against a model", () => {
+      const operations = fc.record({
+        signed: fc.boolean(),
+        size: between(1, 64),
+        offset: fc.nat(119),
+        amount: int64,
+        mode: fc.constantFrom("WRAP", "SAT", "FAIL"),
+        adds: fc.boolean(),
+      });
+      forAll(30, stepsOf(operations, 50), (steps) => {
+        call("DEL", "f");
+        const bits: number[] = [];
+        for (const { signed, size, offset, amount, mode, adds } of steps) {
+          const width = Math.min(size, signed ? 64 : 63);
+          const type = `${signed ? "i" : "u"}${width}`;
+          const raw = Array.from({ length: width }, (_, at) => bits[offset + at] ?? 0);
+          const unsigned = BigInt(`0b${raw.join("")}`);
+          const before = signed ? BigInt.asIntN(width, unsigned) : unsigned;
+          // For an unsigned field, the value to set is treated as an unsigned 64-bit integer.
+          const base = adds ? before : signed ? amount : BigInt.asUintN(64, amount);
+          const sum = adds ? base + amount : base;
+          const least = signed ? -(1n << BigInt(width - 1)) : 0n;
+          const most = signed ? (1n << BigInt(width - 1)) - 1n : (1n << BigInt(width)) - 1n;
+          const fits = sum >= least && sum <= most;
+          let after: bigint | null = sum;
+          if (!fits) {
+            if (mode === "FAIL") after = null;
+            else if (mode === "SAT") after = sum > most ? most : least;
+            else after = signed ? BigInt.asIntN(width, sum) : BigInt.asUintN(width, sum);
+          }
+          const operation = adds ? "INCRBY" : "SET";
+          session.feed(
+            Buffer.from(`BITFIELD f OVERFLOW ${mode} ${operation} ${type} ${offset} ${amount}\r\n`),
           );
-          expect(call("GET", "f")).toBe(Buffer.from(bytes).toString("latin1"));
-          call("DEL", "f");
-          bits = [];
+          const shown = after === null ? "$-1" : `:${adds ? after : before}`;
+          const where = `${mode} ${operation} ${type} ${offset} ${amount} on ${before}`;
+          expect(session.raw(), where).toBe(`*1\r\n${shown}\r\n`);
+          const total = Math.max(bits.length, Math.ceil((offset + width) / 8) * 8);
+          while (bits.length < total) bits.push(0);
+          if (after !== null) {
+            const text = BigInt.asUintN(width, after).toString(2).padStart(width, "0");
+            for (let at = 0; at < width; at++) bits[offset + at] = Number(text[at]);
+          }
         }
-      }
+        const bytes = Array.from({ length: bits.length / 8 }, (_, at) =>
+          Number.parseInt(bits.slice(at * 8, at * 8 + 8).join(""), 2),
+        );
+        expect(call("GET", "f") ?? "").toBe(Buffer.from(bytes).toString("latin1"));
+      });
       expect(sound(instance)).toBe(true);
     });
   });

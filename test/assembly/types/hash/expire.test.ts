@@ -9,7 +9,8 @@ import {
   startEngine,
 } from "../../../support/engine/harness.ts";
 import { loadAll, NOW, snapshotOf } from "../../../support/engine/rdb.ts";
-import { loadBuilds, seeded } from "../../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../../support/engine/unit-module.ts";
+import { seeded } from "../../../support/seed.ts";
 
 /** Expiring fields, as in Redis 7.4: replies, deletion of expired fields, and the commands that replicas get. */
 

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { Client } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
 import {
@@ -9,7 +10,15 @@ import {
   startEngines,
 } from "../../../support/engine/harness.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
-import { loadBuilds, seeded } from "../../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../../support/engine/unit-module.ts";
+import {
+  between,
+  commandOf,
+  forAll,
+  repeated,
+  stepsOf,
+  weighted,
+} from "../../../support/property.ts";
 
 /** The hash commands of Redis 7.0, and hashes compared with a JS Map while their encoding changes. */
 
@@ -237,58 +246,57 @@ for (const instance of await startEngines()) {
     });
 
     test("random commands against a model, through all encodings and sizes", () => {
-      const seed = Number(process.env["ATOLL_SEED"] ?? 0x4a5);
+      const values = weighted(
+        [1, repeated("v", 4999)],
+        [5, between(-50_000, 49_999).map(String)],
+        [6, repeated("w", 19)],
+      );
       for (const [entries, longest, universe] of [
         [512, 64, 40],
         [8, 12, 30],
         [16, 64, 3000],
         [0, 0, 20],
       ] as const) {
-        const session = open(instance, entries, longest);
-        const random = seeded(seed);
-        const where = `seed ${seed}, ${entries} entries, ${instance.name}`;
-        let model = new Map<string, string>();
-        const value = (): string => {
-          const kind = random() % 12;
-          if (kind === 0) return "v".repeat(random() % 5000);
-          if (kind < 6) return String((random() % 100_000) - 50_000);
-          return "w".repeat(random() % 20);
-        };
-        for (let step = 0; step < 4000; step++) {
-          const field = String(random() % universe);
-          const kind = random() % 20;
-          if (kind < 9) {
-            const stored = value();
-            const added = model.has(field) ? 0 : 1;
-            expect(session.call("HSET", "h", field, stored), where).toBe(added);
-            model.set(field, stored);
-          } else if (kind < 14) {
-            const removed = model.delete(field) ? 1 : 0;
-            expect(session.call("HDEL", "h", field), where).toBe(removed);
-          } else if (kind < 16) {
-            expect(session.call("HGET", "h", field), where).toBe(model.get(field) ?? null);
-          } else if (kind === 16) {
-            const had = model.get(field) ?? "0";
-            if (/^-?[1-9]\d{0,9}$|^0$/.test(had)) {
-              const sum = Number(had) + 7;
-              expect(session.call("HINCRBY", "h", field, 7), where).toBe(sum);
+        const field = fc.nat(universe - 1);
+        const commands = weighted(
+          [4500, commandOf("HSET", field, values)],
+          [2500, commandOf("HDEL", field)],
+          [1000, commandOf("HGET", field)],
+          [500, commandOf("HINCRBY", field)],
+          [1450, commandOf("HLEN")],
+          [50, commandOf("COPY")],
+          [1, commandOf("DEL")],
+        );
+        forAll(1, stepsOf(commands, 4000), (steps) => {
+          const session = open(instance, entries, longest);
+          const model = new Map<string, string>();
+          for (const [step, [name, field = "", value = ""]] of steps.entries()) {
+            if (name === "HSET") {
+              expect(session.call(name, "h", field, value)).toBe(model.has(field) ? 0 : 1);
+              model.set(field, value);
+            } else if (name === "HDEL") {
+              expect(session.call(name, "h", field)).toBe(model.delete(field) ? 1 : 0);
+            } else if (name === "HGET") {
+              expect(session.call(name, "h", field)).toBe(model.get(field) ?? null);
+            } else if (name === "HINCRBY" && /^-?\d+$/.test(model.get(field) ?? "0")) {
+              const sum = Number(model.get(field) ?? 0) + 7;
+              expect(session.call(name, "h", field, 7)).toBe(sum);
               model.set(field, String(sum));
-            }
-          } else if (kind === 17 && step % 10 === 0) {
-            session.call("COPY", "h", "i", "REPLACE");
-            session.call("RENAME", "i", "h");
-          } else if (kind === 18 && step % 500 === 0) {
-            session.call("DEL", "h");
-            model = new Map();
-          } else expect(session.call("HLEN", "h"), where).toBe(model.size);
-          if (step % 1000 === 999) {
-            expect(pairsOf(session.call("HGETALL", "h")), where).toEqual(model);
-            expect(sound(instance), where).toBe(true);
+            } else if (name === "COPY") {
+              session.call(name, "h", "i", "REPLACE");
+              session.call("RENAME", "i", "h");
+            } else if (name === "DEL") {
+              session.call(name, "h");
+              model.clear();
+            } else expect(session.call("HLEN", "h")).toBe(model.size);
+            if ((steps.length - 1 - step) % 1000 !== 0) continue;
+            expect(pairsOf(session.call("HGETALL", "h"))).toEqual(model);
+            expect(sound(instance)).toBe(true);
           }
-        }
-        session.call("FLUSHALL");
-        instance.engine.lazyFree(1_000_000);
-        expect(sound(instance), where).toBe(true);
+          session.call("FLUSHALL");
+          instance.engine.lazyFree(1_000_000);
+          expect(sound(instance)).toBe(true);
+        });
       }
     });
   });

@@ -3,7 +3,7 @@ import { Setting } from "../../../../assembly/settings.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { NOW, randomValue } from "../../../support/engine/rdb.ts";
-import { seeded } from "../../../support/engine/unit-module.ts";
+import { seeded } from "../../../support/seed.ts";
 
 /** Values, and their DUMP payloads from redis-server 7.0.15. */
 const payloads: [string, string][] = [

@@ -1,8 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
-import { asSent, limit, limits, randomCommand } from "../../../support/engine/lists.ts";
-import { entry, seeded } from "../../../support/engine/unit-module.ts";
+import { asSent, limit, limits, listCommands, listKeys } from "../../../support/engine/lists.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
+import { forAll, stepsOf } from "../../../support/property.ts";
 
 /** List commands. The expected replies are those of redis-server 7.0.15. */
 
@@ -302,23 +303,17 @@ for (const instance of await startEngines()) {
     });
 
     test("random commands match an array", () => {
-      const seed = 5;
-      const random = seeded(seed);
       for (const [fill, threshold] of limits) {
-        session.call("flushall");
         limit(instance, fill, threshold);
-        const model = new Model();
-        for (let i = 0; i < 1500; i++) {
-          const args = randomCommand(random);
-          const expected = model.call(args);
-          const reply = session.call(...asSent(args)) as Reply;
-          const same = JSON.stringify(reply) === JSON.stringify(expected);
-          if (!same || (i % 50 === 0 && !sound(instance))) {
-            const text = args.map((arg) => arg.slice(0, 40)).join(" ");
-            throw new Error(`seed ${seed}, fill ${fill}, command ${i}: ${text}`);
+        forAll(1, stepsOf(listCommands, 1500), (commands) => {
+          session.call("flushall");
+          const model = new Model();
+          for (const [step, command] of commands.entries()) {
+            expect(session.call(...asSent(command)), `fill ${fill}`).toEqual(model.call(command));
+            if (step % 50 === 0) expect(sound(instance)).toBe(true);
+            if (step % 100 === 0) checkCopies(session, listKeys[step % listKeys.length]!);
           }
-          if (i % 100 === 0) checkCopies(session, random);
-        }
+        });
       }
       limit(instance, -2);
       session.call("flushall");
@@ -347,8 +342,7 @@ for (const instance of await startEngines()) {
 }
 
 /** Checks that copies and restored payloads have the same elements. */
-function checkCopies(session: Session, random: () => number): void {
-  const key = `l${random() % 3}`;
+function checkCopies(session: Session, key: string): void {
   const elements = session.call("lrange", key, 0, -1) as Reply[];
   if (elements.length === 0) return;
   const payload = Buffer.from(session.call("dump", key) as string, "latin1");

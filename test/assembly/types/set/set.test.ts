@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { LoadStatus } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
 import {
@@ -9,7 +10,15 @@ import {
   startEngines,
 } from "../../../support/engine/harness.ts";
 import { loadAll, NOW, snapshotOf } from "../../../support/engine/rdb.ts";
-import { loadBuilds, seeded } from "../../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../../support/engine/unit-module.ts";
+import {
+  between,
+  commandOf,
+  forAll,
+  listOf,
+  stepsOf,
+  weighted,
+} from "../../../support/property.ts";
 
 /**
  * Sets in both builds: commands, encodings, a model, payloads. Expected texts and bytes are from redis-server 7.0.15.
@@ -304,12 +313,14 @@ for (const instance of await startEngines()) {
     });
 
     test("random commands against a model, saved, loaded and replayed", () => {
-      for (const [seed, intsetMax, range] of [
-        [1, 512, 40],
-        [2, 4, 40],
-        [3, 64, 4_000],
+      for (const [intsetMax, range] of [
+        [512, 40],
+        [4, 40],
+        [64, 4_000],
       ] as const) {
-        modelRun(instance, seed, intsetMax, range);
+        forAll(1, stepsOf(setCommands(range), 6_000), (steps) =>
+          runModel(instance, intsetMax, steps),
+        );
       }
     }, 60_000);
 
@@ -336,100 +347,82 @@ for (const instance of await startEngines()) {
   });
 }
 
-function modelRun(instance: Instance, seed: number, intsetMax: number, range: number): void {
+function setCommands(range: number): fc.Arbitrary<string[]> {
+  const key = fc.constantFrom("k0", "k1", "k2", "k3", "k4");
+  const keys = listOf(key, 3, 1);
+  const integer = fc.nat(range - 1).map((number) => (number % 3 === 0 ? -number : number));
+  const member = weighted([199, integer], [1, integer.map((number) => `x${number}`)]);
+  const members = listOf(member, 8, 1);
+  return weighted(
+    [12, commandOf("SADD", key, members)],
+    [6, commandOf("SREM", key, members)],
+    [3, commandOf("SPOP", key, fc.nat())],
+    [3, commandOf("SRANDMEMBER", key, between(-20, 39))],
+    [3, commandOf("SMOVE", key, key, member)],
+    [5, commandOf("SMISMEMBER", key, members)],
+    [9, commandOf(fc.constantFrom("SINTER", "SUNION", "SDIFF"), keys)],
+    [6, commandOf(fc.constantFrom("SINTERSTORE", "SDIFFSTORE"), key, keys)],
+    [1, commandOf("SUNIONSTORE", key, keys)],
+  );
+}
+
+function runModel(instance: Instance, intsetMax: number, commands: readonly string[][]): void {
   const { engine } = instance;
   const session = open(instance, intsetMax);
+  session.call("FLUSHALL");
   engine.setSetting(Setting.Journal, 1);
   session.take();
   session.journalText();
-  const random = seeded(seed);
   const model = new Map<string, Set<string>>();
-  const key = (): string => `k${random() % 5}`;
-  const member = (): string => {
-    const number = random() % range;
-    return random() % 200 === 0 ? `x${number}` : String(number % 3 === 0 ? -number : number);
+  const of = (key: string): Set<string> => model.get(key) ?? new Set();
+  const put = (key: string, members: Set<string>): number => {
+    model.set(key, members);
+    return members.size;
   };
-  const of = (name: string): Set<string> => model.get(name) ?? new Set();
-  const put = (name: string, members: Iterable<string>): number => {
-    const set = new Set(members);
-    if (set.size === 0) model.delete(name);
-    else model.set(name, set);
-    return set.size;
+  const combined = (name: string, keys: string[]): Set<string> => {
+    const method = name.startsWith("SINTER")
+      ? "intersection"
+      : name.startsWith("SUNION")
+        ? "union"
+        : "difference";
+    return keys.map(of).reduce((all, each) => all[method](each));
   };
-  const journal: Buffer[] = [];
-  const same = (reply: Reply | undefined, expected: Iterable<string>): boolean =>
-    sorted(reply).join(" ") === [...expected].toSorted().join(" ");
-  for (let step = 0; step < 6_000; step++) {
-    const name = key();
-    const names = [key(), key(), key()].slice(0, 1 + (random() % 3));
-    const some = Array.from({ length: 1 + (random() % 8) }, member);
-    const set = of(name);
-    const sets = names.map(of);
-    const inter = [...sets[0]!].filter((one) => sets.every((each) => each.has(one)));
-    const union = new Set(sets.flatMap((each) => [...each]));
-    const diff = [...sets[0]!].filter((one) => !sets.slice(1).some((each) => each.has(one)));
-    const action = random() % 16;
-    let good = true;
-    if (action < 4) {
-      const size = set.size;
-      const reply = session.call("SADD", name, ...some);
-      good = reply === put(name, [...set, ...some]) - size;
-    } else if (action < 6) {
-      const left = [...set].filter((one) => !some.includes(one));
-      good = session.call("SREM", name, ...some) === set.size - left.length;
-      put(name, left);
-    } else if (action === 6) {
-      const count = random() % (set.size + 3);
-      const popped = session.call("SPOP", name, count) as string[];
-      const taken = new Set(popped);
-      good = popped.length === Math.min(count, set.size) && popped.every((one) => set.has(one));
-      good &&= taken.size === popped.length;
-      put(
-        name,
-        [...set].filter((one) => !taken.has(one)),
+  for (const [step, [name = "", key = "", ...rest]] of commands.entries()) {
+    const set = of(key);
+    if (name === "SPOP") rest[0] = String(Number(rest[0]) % (set.size + 3));
+    const reply = session.call(name, key, ...rest);
+    if (name === "SADD") expect(reply).toBe(put(key, set.union(new Set(rest))) - set.size);
+    else if (name === "SREM")
+      expect(reply).toBe(set.size - put(key, set.difference(new Set(rest))));
+    else if (name === "SPOP" || name === "SRANDMEMBER") {
+      const count = Number(rest[0]);
+      const picked = new Set(reply as string[]);
+      expect(reply).toHaveLength(
+        count < 0 && set.size > 0 ? -count : Math.min(Math.abs(count), set.size),
       );
-    } else if (action === 7) {
-      const count = (random() % 60) - 20;
-      const picked = session.call("SRANDMEMBER", name, count) as string[];
-      const wanted = count < 0 ? (set.size > 0 ? -count : 0) : Math.min(count, set.size);
-      good = picked.length === wanted && picked.every((one) => set.has(one));
-      if (count > 0) good &&= new Set(picked).size === picked.length;
-    } else if (action === 8) {
-      const [one = "", target = name] = [some[0], names[0]];
-      const moves = set.has(one);
-      good = session.call("SMOVE", name, target, one) === (moves ? 1 : 0);
-      if (moves && target !== name) {
-        put(
-          name,
-          [...set].filter((each) => each !== one),
-        );
-        put(target, [...of(target), one]);
-      }
-    } else if (action === 9) good = same(session.call("SINTER", ...names), inter);
-    else if (action === 10) good = same(session.call("SUNION", ...names), union);
-    else if (action === 11) good = same(session.call("SDIFF", ...names), diff);
-    else if (action === 12) {
-      good = session.call("SINTERSTORE", name, ...names) === put(name, inter);
-    } else if (action === 13 && random() % 3 === 0) {
-      good = session.call("SUNIONSTORE", name, ...names) === put(name, union);
-    } else if (action === 14) {
-      good = session.call("SDIFFSTORE", name, ...names) === put(name, diff);
-    } else {
-      const flags = session.call("SMISMEMBER", name, ...some) as number[];
-      good = some.every((one, at) => flags[at] === (set.has(one) ? 1 : 0));
-      good &&= session.call("SCARD", name) === set.size;
-      good &&= session.call("SINTERCARD", names.length, ...names) === inter.length;
+      expect(picked.isSubsetOf(set)).toBe(true);
+      if (count > 0) expect(reply).toHaveLength(picked.size);
+      if (name === "SPOP") put(key, set.difference(picked));
+    } else if (name === "SMOVE") {
+      const [target = "", member = ""] = rest;
+      expect(reply).toBe(set.has(member) ? 1 : 0);
+      if (set.delete(member)) put(target, of(target).add(member));
+    } else if (name === "SMISMEMBER") {
+      expect(reply).toEqual(rest.map((member) => (set.has(member) ? 1 : 0)));
+      expect(session.call("SCARD", key)).toBe(set.size);
+    } else if (name.endsWith("STORE")) expect(reply).toBe(put(key, new Set(combined(name, rest))));
+    else {
+      const wanted = [...combined(name, [key, ...rest])];
+      expect(sorted(reply)).toEqual(wanted.toSorted());
+      if (name === "SINTER")
+        expect(session.call("SINTERCARD", 1 + rest.length, key, ...rest)).toBe(wanted.length);
     }
-    const where = `${instance.name}, seed ${seed}, step ${step}, action ${action}`;
-    if (!good) throw new Error(where);
-    if (step % 500 === 0) expect(`${where}: ${sound(instance)}`).toEndWith("true");
+    if (step % 500 === 0) expect(sound(instance)).toBe(true);
     for (const [each, members] of step % 100 === 0 ? model : []) {
-      expect(`${where} ${sorted(session.call("SMEMBERS", each)).join()}`).toBe(
-        `${where} ${[...members].toSorted().join()}`,
-      );
+      expect(sorted(session.call("SMEMBERS", each))).toEqual([...members].toSorted());
     }
-    journal.push(...session.journal.splice(0));
   }
+  const journal = session.journal.splice(0);
   const digest = engine.debug.digest();
   engine.setSetting(Setting.Journal, 0);
   const file = snapshotOf(engine);

@@ -1,5 +1,6 @@
 /** Sorted sets in both encodings: an example of every command, then random commands compared with a simple model. */
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { Setting } from "../../../../assembly/settings.ts";
 import {
   type Instance,
@@ -8,8 +9,9 @@ import {
   sound,
   startEngines,
 } from "../../../support/engine/harness.ts";
-import { signed } from "../../../support/engine/payload.ts";
-import { seeded } from "../../../support/engine/unit-module.ts";
+import { damagedPayloads } from "../../../support/engine/payload.ts";
+import { between, commandOf, forAll, stepsOf, weighted } from "../../../support/property.ts";
+import { seeded } from "../../../support/seed.ts";
 
 /** Number of damaged payloads per build. */
 const rounds = Number(process.env["ATOLL_COUNT"] ?? 10_000);
@@ -142,15 +144,18 @@ for (const instance of await startEngines()) {
   }
 
   test(`random commands match a model (${instance.name})`, () => {
-    for (const [seed, entries] of [
-      [1, 8],
-      [2, 0],
-      [3, 0],
+    for (const [runs, entries, members] of [
+      [1, 8, 40],
+      [2, 0, 4000],
     ] as const) {
       limits(instance, entries);
-      call("FLUSHALL");
-      expect(playModel(call, seed, entries === 0 ? 4000 : 40), `seed ${seed}`).toBe("");
-      expect(sound(instance), `seed ${seed}`).toBe(true);
+      forAll(runs, stepsOf(sortedSetCommands(members), 6000), (commands) => {
+        call("FLUSHALL");
+        const model = new Map<string, number>();
+        for (const command of commands)
+          expect(call(...command)).toEqual(modelReply(model, command));
+        expect(sound(instance)).toBe(true);
+      });
     }
   });
 
@@ -186,97 +191,83 @@ for (const instance of await startEngines()) {
       limits(instance, 128);
       return [small, Buffer.from(call("DUMP", "big") as string, "latin1")];
     });
-    const seed = Number(process.env["ATOLL_SEED"] ?? 11);
-    const random = seeded(seed);
+    const bodies = payloads.flat().map((payload) => payload.subarray(0, -10));
     let taken = 0;
-    for (let i = 0; i < rounds; i++) {
-      const source = payloads.flat()[random() % 4]!;
-      const body = Buffer.from(source.subarray(0, source.length - 8));
-      for (let changes = 1 + (random() % 3); changes > 0; changes--) {
-        body[random() % (body.length - 2)] = random() % 4 === 0 ? random() : random() % 24;
-      }
-      if (random() % 5 === 0) body[0] = [3, 5, 12, 17][random() % 4]!;
-      const cut = random() % 8 === 0 ? random() % body.length : body.length - 2;
-      const reply = call("RESTORE", "k", 0, signed(body.subarray(0, cut)), "REPLACE");
-      if (reply !== "OK") continue;
+    forAll(rounds, damagedPayloads(bodies, [3, 5, 12, 17]), (payload) => {
+      if (call("RESTORE", "k", 0, payload, "REPLACE") !== "OK") return;
       taken++;
-      if (call("TYPE", "k") !== "zset") continue;
+      if (call("TYPE", "k") !== "zset") return;
       call("ZADD", "k", 1, "new", "0.5", "a");
       call("ZRANGEBYSCORE", "k", "-inf", 5, "WITHSCORES");
       call("ZREMRANGEBYRANK", "k", 0, 1);
       call("ZPOPMAX", "k", 2);
-      if (taken % 200 === 0) expect(sound(instance), `seed ${seed}, round ${i}`).toBe(true);
-    }
+      if (taken % 200 === 0) expect(sound(instance)).toBe(true);
+    });
     expect(taken).toBeGreaterThan(rounds / 100);
-    expect(sound(instance), `seed ${seed}`).toBe(true);
+    expect(sound(instance)).toBe(true);
     call("FLUSHALL");
   }, 600_000);
 }
 
-type Call = (...argv: (string | number | Uint8Array)[]) => Reply | undefined;
+function sortedSetCommands(members: number): fc.Arbitrary<string[]> {
+  const score = weighted([3, between(-3, 8)], [1, between(-24, 975).map((eighths) => eighths / 8)]);
+  const member = fc.nat(members - 1).map((number) => `m${number}`);
+  const ranks = (fromMax: number, count: number) =>
+    fc.nat(fromMax).map((from) => [from, from + count - 1]);
+  return weighted(
+    [50, commandOf("ZADD", "k", score, member)],
+    [20, commandOf("ZREM", "k", member)],
+    [4, commandOf("ZRANK", "k", member)],
+    [
+      4,
+      commandOf(
+        "ZCOUNT",
+        "k",
+        score.map((from) => `(${from}`),
+        score,
+      ),
+    ],
+    [4, commandOf("ZRANGE", "k", ranks(49, 20), "WITHSCORES")],
+    [4, commandOf("ZREVRANGEBYSCORE", "k", score, "-inf", "LIMIT", 1, 10)],
+    [6, commandOf("ZPOPMIN", "k", 3)],
+    [1, commandOf("ZREMRANGEBYRANK", "k", ranks(39, 30))],
+    [7, commandOf("ZCARD", "k")],
+  );
+}
 
-/** Runs random commands on one key. Returns the first difference from the model, or "". */
-function playModel(call: Call, seed: number, members: number): string {
-  const random = seeded(seed);
-  const model = new Map<string, number>();
-  const ordered = (): [string, number][] =>
-    [...model].sort(([a, x], [b, y]) => x - y || (a < b ? -1 : 1));
-  const score = (): number => (random() % 4 === 0 ? (random() % 1000) / 8 : random() % 12) - 3;
-  const member = (): string => `m${random() % members}`;
-  for (let i = 0; i < 6000; i++) {
-    const kind = random() % 100;
-    let expected: unknown;
-    let actual: unknown;
-    if (kind < 50) {
-      const [name, value] = [member(), score()];
-      expected = model.has(name) ? 0 : 1;
-      model.set(name, value);
-      actual = call("ZADD", "k", value, name);
-    } else if (kind < 70) {
-      const name = member();
-      expected = model.delete(name) ? 1 : 0;
-      actual = call("ZREM", "k", name);
-    } else if (kind < 74) {
-      const name = member();
-      const at = ordered().findIndex(([other]) => other === name);
-      expected = at < 0 ? null : at;
-      actual = call("ZRANK", "k", name);
-    } else if (kind < 78) {
-      const [from, to] = [score(), score()];
-      expected = [...model.values()].filter((value) => value > from && value <= to).length;
-      actual = call("ZCOUNT", "k", `(${from}`, to);
-    } else if (kind < 82) {
-      const from = random() % 50;
-      expected = ordered()
-        .slice(from, from + 20)
-        .flatMap(([name, value]) => [name, String(value)]);
-      actual = call("ZRANGE", "k", from, from + 19, "WITHSCORES");
-    } else if (kind < 86) {
-      const from = score();
-      expected = ordered()
-        .filter(([, value]) => value <= from)
+/** Runs one of `sortedSetCommands` on a Map of scores. */
+function modelReply(
+  model: Map<string, number>,
+  [name, , a = "", b = ""]: readonly string[],
+): Reply {
+  const ordered = () => [...model].sort(([m, x], [n, y]) => x - y || (m < n ? -1 : 1));
+  const ranked = () => ordered().slice(Number(a), Number(b) + 1);
+  const removed = (gone: [string, number][]) => gone.filter(([member]) => model.delete(member));
+  switch (name) {
+    case "ZADD": {
+      const { size } = model;
+      return model.set(b, Number(a)).size - size;
+    }
+    case "ZREM":
+      return model.delete(a) ? 1 : 0;
+    case "ZRANK":
+      return model.has(a) ? ordered().findIndex(([member]) => member === a) : null;
+    case "ZCOUNT":
+      return [...model.values()].filter((x) => x > Number(a.slice(1)) && x <= Number(b)).length;
+    case "ZRANGE":
+      return ranked().flat().map(String);
+    case "ZREVRANGEBYSCORE": {
+      const below = ordered().filter(([, score]) => score <= Number(a));
+      return below
         .reverse()
         .slice(1, 11)
-        .map(([name]) => name);
-      actual = call("ZREVRANGEBYSCORE", "k", from, "-inf", "LIMIT", 1, 10);
-    } else if (kind < 92) {
-      const first = ordered().slice(0, 3);
-      for (const [name] of first) model.delete(name);
-      expected = first.flatMap(([name, value]) => [name, String(value)]);
-      actual = call("ZPOPMIN", "k", 3);
-    } else if (kind === 92) {
-      const from = random() % 40;
-      const gone = ordered().slice(from, from + 30);
-      for (const [name] of gone) model.delete(name);
-      expected = gone.length;
-      actual = call("ZREMRANGEBYRANK", "k", from, from + 29);
-    } else {
-      expected = model.size;
-      actual = call("ZCARD", "k");
+        .map(([member]) => member);
     }
-    if (!Bun.deepEquals(actual, expected)) {
-      return `step ${i}, kind ${kind}: ${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`;
-    }
+    case "ZPOPMIN":
+      return removed(ordered().slice(0, 3)).flat().map(String);
+    case "ZREMRANGEBYRANK":
+      return removed(ranked()).length;
+    default:
+      return model.size;
   }
-  return "";
 }

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { Yield } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
 import {
@@ -8,9 +9,10 @@ import {
   sound,
   startEngines,
 } from "../../../support/engine/harness.ts";
-import { signed } from "../../../support/engine/payload.ts";
+import { damagedPayloads, signed } from "../../../support/engine/payload.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
-import { loadBuilds, seeded } from "../../../support/engine/unit-module.ts";
+import { loadBuilds } from "../../../support/engine/unit-module.ts";
+import { between, forAll, listOf, repeated, stepsOf, weighted } from "../../../support/property.ts";
 
 /**
  * Streams in both builds: commands, groups, a model, payloads. Expected texts and bytes are from redis-server 7.0.15.
@@ -270,52 +272,68 @@ for (const instance of await startEngines()) {
     });
 
     test("random commands match a sorted list", () => {
-      for (const [seed, entriesMax] of [
-        [1, 3],
-        [2, 100],
-        [3, 0],
-      ] as const) {
-        const session = open(instance, entriesMax);
-        const random = seeded(seed);
-        let model: [number, string[]][] = [];
-        let last = 0;
-        const show = (list: typeof model): Reply => list.map(([id, f]) => [`${id}-0`, f]);
-        for (let round = 0; round < 1500; round++) {
-          const some = random() % (last + 3);
-          const kind = random() % 20;
-          if (kind < 11) {
-            last += 1 + (random() % 3);
-            const pairs = Array.from({ length: 1 + (random() % 3) }, (_, i) => [
-              `f${(random() % 4) + i}`,
-              random() % 2 ? String(random()) : "v".repeat(random() % 100),
-            ]).flat();
-            expect(session.call("XADD", "s", `${last}-0`, ...pairs)).toBe(`${last}-0`);
-            model.push([last, pairs]);
-          } else if (kind < 14) {
-            const had = model.length;
-            model = model.filter(([id]) => id !== some);
-            expect(session.call("XDEL", "s", `${some}-0`)).toBe(had - model.length);
-          } else if (kind < 15) {
-            const most = random() % 60;
-            const gone = Math.max(0, model.length - most);
-            expect(session.call("XTRIM", "s", "MAXLEN", most)).toBe(gone);
-            model = model.slice(gone);
-          } else if (kind < 16 && random() % 3 === 0) {
-            const gone = model.filter(([id]) => id < some).length;
-            expect(session.call("XTRIM", "s", "MINID", some)).toBe(gone);
-            model = model.slice(gone);
-          } else {
-            const end = some + (random() % 30);
-            const range = model.filter(([id]) => id >= some && id <= end);
-            expect(session.call("XRANGE", "s", some, end)).toEqual(show(range));
-            const back = range.toReversed().slice(0, 5);
-            expect(session.call("XREVRANGE", "s", end, some, "COUNT", 5)).toEqual(show(back));
+      const pair = fc.tuple(
+        fc.nat(5).map((number) => `f${number}`),
+        fc.oneof(fc.nat(0xffff_ffff).map(String), repeated("v", 99)),
+      );
+      const operations = weighted(
+        [33, fc.record({ add: between(1, 3), pairs: listOf(pair, 3, 1) })],
+        [9, fc.record({ delete: fc.nat() })],
+        [3, fc.record({ maxLength: fc.nat(59) })],
+        [1, fc.record({ minId: fc.nat() })],
+        [14, fc.record({ from: fc.nat(), span: fc.nat(29) })],
+      );
+      for (const entriesMax of [3, 100, 0]) {
+        forAll(1, stepsOf(operations, 1500), (steps) => {
+          const session = open(instance, entriesMax);
+          let model: [number, string[]][] = [];
+          let last = 0;
+          const show = (list: typeof model): Reply => list.map(([id, f]) => [`${id}-0`, f]);
+          const expectLeft = (left: typeof model, ...command: (string | number)[]): void => {
+            expect(session.call(...command)).toBe(model.length - left.length);
+            model = left;
+          };
+          for (const [index, step] of steps.entries()) {
+            if ("add" in step) {
+              last += step.add;
+              expect(session.call("XADD", "s", `${last}-0`, ...step.pairs.flat())).toBe(
+                `${last}-0`,
+              );
+              model.push([last, step.pairs.flat()]);
+            } else if ("delete" in step) {
+              const gone = step.delete % (last + 3);
+              expectLeft(
+                model.filter(([id]) => id !== gone),
+                "XDEL",
+                "s",
+                `${gone}-0`,
+              );
+            } else if ("maxLength" in step) {
+              const left = model.slice(Math.max(0, model.length - step.maxLength));
+              expectLeft(left, "XTRIM", "s", "MAXLEN", step.maxLength);
+            } else if ("minId" in step) {
+              const least = step.minId % (last + 3);
+              expectLeft(
+                model.filter(([id]) => id >= least),
+                "XTRIM",
+                "s",
+                "MINID",
+                least,
+              );
+            } else {
+              const from = step.from % (last + 3);
+              const to = from + step.span;
+              const range = model.filter(([id]) => id >= from && id <= to);
+              expect(session.call("XRANGE", "s", from, to)).toEqual(show(range));
+              const back = range.toReversed().slice(0, 5);
+              expect(session.call("XREVRANGE", "s", to, from, "COUNT", 5)).toEqual(show(back));
+            }
+            if (index % 300 === 0) expect(sound(instance)).toBe(true);
           }
-          if (round % 300 === 0) expect(sound(instance), `seed ${seed}`).toBe(true);
-        }
-        expect(session.call("XLEN", "s")).toBe(model.length);
-        expect(session.call("XRANGE", "s", "-", "+")).toEqual(show(model));
-        expect(sound(instance), `seed ${seed}`).toBe(true);
+          expect(session.call("XLEN", "s")).toBe(model.length);
+          expect(session.call("XRANGE", "s", "-", "+")).toEqual(show(model));
+          expect(sound(instance)).toBe(true);
+        });
       }
     });
 
@@ -328,33 +346,28 @@ for (const instance of await startEngines()) {
       session.call("XREADGROUP", "GROUP", "g", "d", "COUNT", "2", "STREAMS", "s", ">");
       instance.engine.setSetting(Setting.RdbCompression, 0);
       const payload = Buffer.from(session.call("DUMP", "s") as string, "latin1").subarray(0, -10);
-      const seed = Number(process.env["ATOLL_SEED"] ?? 11);
-      const random = seeded(seed);
       let taken = 0;
-      for (let round = 0; round < rounds; round++) {
-        const body = Buffer.from(payload);
-        for (let n = 1 + (random() % 3); n > 0; n--) body[random() % body.length] = random();
-        if (random() % 8 === 0) body[0] = [15, 19, 21][random() % 3]!;
-        const end = random() % 8 === 0 ? random() % body.length : body.length;
-        const text = body.subarray(0, end).toString("latin1");
-        const reply = session.call("RESTORE", "k", "0", signed(text), "REPLACE");
-        if (reply !== "OK") continue;
-        taken++;
-        if (session.call("TYPE", "k") !== "stream") continue;
-        session.call("XRANGE", "k", "-", "+");
-        session.call("XREVRANGE", "k", "+", "-");
-        session.call("XREADGROUP", "GROUP", "g", "e", "STREAMS", "k", ">");
-        session.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "k", "0");
-        session.call("XAUTOCLAIM", "k", "g", "z", "0", "-");
-        session.call("XADD", "k", "*", "f", "1", "g", "2");
-        session.call("XTRIM", "k", "MAXLEN", random() % 8);
-        session.call("XDEL", "k", "5-0", "6-0");
-        session.call("XINFO", "STREAM", "k", "FULL");
-        session.call("DUMP", "k");
-        if (round % 500 === 0) expect(sound(instance), `seed ${seed}, round ${round}`).toBe(true);
-      }
+      forAll(
+        rounds,
+        fc.tuple(damagedPayloads([payload], [15, 19, 21]), fc.nat(7)),
+        ([damaged, kept]) => {
+          if (session.call("RESTORE", "k", "0", damaged, "REPLACE") !== "OK") return;
+          if (session.call("TYPE", "k") !== "stream") return;
+          session.call("XRANGE", "k", "-", "+");
+          session.call("XREVRANGE", "k", "+", "-");
+          session.call("XREADGROUP", "GROUP", "g", "e", "STREAMS", "k", ">");
+          session.call("XREADGROUP", "GROUP", "g", "c", "STREAMS", "k", "0");
+          session.call("XAUTOCLAIM", "k", "g", "z", "0", "-");
+          session.call("XADD", "k", "*", "f", "1", "g", "2");
+          session.call("XTRIM", "k", "MAXLEN", kept);
+          session.call("XDEL", "k", "5-0", "6-0");
+          session.call("XINFO", "STREAM", "k", "FULL");
+          session.call("DUMP", "k");
+          if (++taken % 500 === 0) expect(sound(instance)).toBe(true);
+        },
+      );
       expect(taken).toBeGreaterThan(0);
-      expect(sound(instance), `seed ${seed}`).toBe(true);
+      expect(sound(instance)).toBe(true);
     }, 600_000);
 
     test("XREAD and XREADGROUP wait for later entries", () => {

@@ -1,18 +1,15 @@
 /** Tests encoding and decoding of bus messages with recorded, patched and random messages. */
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { Prng } from "../../../../src/base/prng.ts";
 import { decodeMessage } from "../../../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { GOSSIP_BYTES, HEADER_BYTES, Header } from "../../../../src/cluster/bus/layout.ts";
-import {
-  type BusMessage,
-  isPing,
-  MessageType,
-  NodeFlag,
-} from "../../../../src/cluster/bus/message.ts";
+import { type BusMessage, isPing, NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import { slotRangesText } from "../../../../src/cluster/slots/slot-bitmap.ts";
-import { plainMessage, randomMessage, TYPES } from "../../../support/cluster/messages.ts";
+import { messages, plainMessage, TYPES } from "../../../support/cluster/messages.ts";
 import { readFixtures } from "../../../support/cluster/recorded.ts";
+import { between, forAll, listOf, stepsOf, weighted } from "../../../support/property.ts";
 
 function decoded(bytes: Uint8Array): BusMessage {
   const result = decodeMessage(bytes);
@@ -208,72 +205,75 @@ describe("what is refused", () => {
 });
 
 test("messages of every type are equal after encoding and decoding", () => {
-  const seed = 20_240_611;
-  const random = new Prng(seed);
-  for (let i = 0; i < 2000; i++) {
-    const message = randomMessage(random);
-    const bytes = encodeMessage(message);
-    expect(decoded(bytes), `seed ${seed}, message ${i}`).toEqual(message);
-  }
+  const seen = new Set<string>();
+  forAll(2000, messages, (message) => {
+    seen.add(message.body.type);
+    expect(decoded(encodeMessage(message))).toEqual(message);
+  });
+  expect(seen).toEqual(new Set(TYPES));
 });
 
 test("decoded messages share no memory with the bytes", () => {
-  const random = new Prng(5);
-  for (let i = 0; i < 200; i++) {
-    const bytes = encodeMessage(randomMessage(random));
-    const message = decoded(bytes);
-    const before = structuredClone(message);
-    bytes.fill(0xff);
-    expect(message).toEqual(before);
-  }
+  forAll(200, messages.map(encodeMessage), (bytes) => {
+    const lent = bytes.slice();
+    const message = decoded(lent);
+    lent.fill(0xff);
+    expect(message).toEqual(decoded(bytes));
+  });
 });
 
-test("20 000 mutated messages never throw, and those that decode encode to the same bytes", () => {
-  const seed = 77;
-  const random = new Prng(seed);
-  let accepted = 0;
-  for (let i = 0; i < 20_000; i++) {
-    const bytes = mutated(random, encodeMessage(randomMessage(random)));
-    // The message lies between other bytes, so that a read out of bounds would find them.
-    const wide = new Uint8Array(bytes.length + 64).fill(0x5a);
-    wide.set(bytes, 32);
-    const result = decodeMessage(wide.subarray(32, 32 + bytes.length));
-    if ("reason" in result) {
-      if (result.reason === "") throw new Error(`seed ${seed}, message ${i}: no reason`);
-      continue;
-    }
-    accepted++;
-    const again = decodeMessage(encodeMessage(result.message));
-    if ("reason" in again) throw new Error(`seed ${seed}, message ${i}: ${again.reason}`);
-    if (!Bun.deepEquals(again.message, result.message)) {
-      throw new Error(`seed ${seed}, message ${i}: another message after a round`);
-    }
-  }
-  expect(accepted).toBeGreaterThan(1000);
+const fields = [0, 16, 40, 2128, 2168, 2210, 2246, HEADER_BYTES, HEADER_BYTES, HEADER_BYTES];
+const inField = fc
+  .tuple(fc.constantFrom(...fields), fc.oneof(fc.nat(1), fc.nat(15), fc.nat(119)))
+  .map(([field, offset]) => field + offset);
+const newByte = fc.tuple(weighted([4, inField], [1, fc.nat()]), fc.oneof(fc.nat(8), fc.nat(255)));
+const newType = fc.tuple(fc.constant(13), fc.nat(TYPES.length));
+
+interface Damage {
+  readonly longerBy: number;
+  readonly isLengthAnnounced: boolean;
+  readonly changes: readonly (readonly [at: number, byte: number])[];
+}
+
+/** Changes the length, the type, or bytes: mostly in the fields that matter. */
+const damage: fc.Arbitrary<Damage> = fc.record({
+  longerBy: weighted([7, fc.constant(0)], [3, between(-120, 119)]),
+  isLengthAnnounced: fc.nat(9).map((tenth) => tenth < 9),
+  changes: listOf(weighted([7, newByte], [1, newType]), 4),
 });
 
-/** Changes bytes (mostly in the fields that matter), the length or the type. */
-function mutated(random: Prng, original: Uint8Array): Uint8Array {
-  let bytes = original;
-  if (random.chance(0.3)) {
-    bytes = new Uint8Array(Math.max(0, original.length + random.below(240) - 120));
-    bytes.set(original.subarray(0, bytes.length));
-    if (bytes.length >= 8 && random.chance(0.9)) {
-      new DataView(bytes.buffer).setUint32(4, bytes.length);
-    }
-  }
-  if (bytes.length > 14 && random.chance(0.2)) {
-    bytes[13] = random.below(Object.keys(MessageType).length + 1);
-  }
-  for (let left = random.below(4); left > 0 && bytes.length > 0; left--) {
-    const fields = [0, 16, 40, 2128, 2168, 2210, 2246, HEADER_BYTES, HEADER_BYTES, HEADER_BYTES];
-    const at = random.chance(0.2)
-      ? random.below(bytes.length)
-      : random.pick(fields) + random.below(random.pick([2, 16, 120]));
-    if (at < bytes.length) bytes[at] = random.chance(0.5) ? random.below(256) : random.below(9);
-  }
+function damaged(
+  original: Uint8Array,
+  { longerBy, isLengthAnnounced, changes }: Damage,
+): Uint8Array {
+  const bytes = new Uint8Array(original.length + longerBy);
+  bytes.set(original.subarray(0, bytes.length));
+  if (isLengthAnnounced) new DataView(bytes.buffer).setUint32(4, bytes.length);
+  for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
   return bytes;
 }
+
+test("20 000 mutated messages never throw, and those that decode encode to the same bytes", () => {
+  let accepted = 0;
+  forAll(
+    2000,
+    fc.tuple(messages.map(encodeMessage), stepsOf(damage, 10)),
+    ([original, damages]) => {
+      for (const bytes of damages.map((each) => damaged(original, each))) {
+        // The message lies between other bytes, so that a read out of bounds would find them.
+        const wide = new Uint8Array(bytes.length + 64).fill(0x5a);
+        wide.set(bytes, 32);
+        const result = decodeMessage(wide.subarray(32, 32 + bytes.length));
+        if ("reason" in result) expect(result.reason).not.toBe("");
+        else {
+          accepted++;
+          expect(decoded(encodeMessage(result.message))).toEqual(result.message);
+        }
+      }
+    },
+  );
+  expect(accepted).toBeGreaterThan(1000);
+});
 
 test("the secret of Redis 8 is not taken for Valkey's client address, whose number it has", () => {
   for (const payload of [new Prng(1).bytes(40), new Uint8Array(40).fill(0x61)]) {

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { concat } from "../../../../src/base/bytes.ts";
-import { Prng } from "../../../../src/base/prng.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { BusFramer, busMessageBytesMax } from "../../../../src/cluster/bus/framer.ts";
-import { plainMessage, randomMessage } from "../../../support/cluster/messages.ts";
+import { messages, plainMessage } from "../../../support/cluster/messages.ts";
+import { between, forAll, noise, sampleOf, stepsOf, weighted } from "../../../support/property.ts";
 
 /** Returns the frames as hex digests, so that thousands compare fast, and the reason why the link must be closed. */
 function outcome(framer: BusFramer, chunks: readonly Uint8Array[]): string[] {
@@ -31,10 +32,9 @@ function prefix(length: number): Uint8Array {
 }
 
 describe("a stream that arrives in pieces", () => {
-  const random = new Prng(11);
-  const messages = Array.from({ length: 3 }, () => encodeMessage(randomMessage(random)));
-  const stream = concat(messages);
-  const whole = messages.map(digest);
+  const three = sampleOf(messages, 3).map(encodeMessage);
+  const stream = concat(three);
+  const whole = three.map(digest);
 
   test("cut into two at every byte", () => {
     for (let cut = 0; cut <= stream.length; cut++) {
@@ -49,20 +49,17 @@ describe("a stream that arrives in pieces", () => {
   });
 
   test("random pieces, messages of all sizes", () => {
-    for (let seed = 1; seed <= 60; seed++) {
-      const dice = new Prng(seed);
-      const sent = Array.from({ length: 12 }, () =>
-        dice.chance(0.1) ? publish(dice.below(100_000)) : encodeMessage(randomMessage(dice)),
-      );
-      const bytes = concat(sent);
-      const parts: Uint8Array[] = [];
-      for (let at = 0; at < bytes.length; ) {
-        const length = 1 + dice.below(dice.pick([4, 40, 3000, 70_000]));
-        parts.push(bytes.subarray(at, at + length));
-        at += length;
-      }
-      expect(outcome(new BusFramer(), parts), `seed ${seed}`).toEqual(sent.map(digest));
-    }
+    const frames = weighted([9, messages.map(encodeMessage)], [1, fc.nat(100_000).map(publish)]);
+    const pieces = fc.oneof(...[4, 40, 3000, 70_000].map((most) => between(1, most)));
+    forAll(60, fc.tuple(stepsOf(frames, 12), stepsOf(pieces, 100)), ([sent, lengths]) => {
+      let rest = concat(sent);
+      const parts = lengths.map((length) => {
+        const part = rest.subarray(0, length);
+        rest = rest.subarray(length);
+        return part;
+      });
+      expect(outcome(new BusFramer(), [...parts, rest])).toEqual(sent.map(digest));
+    });
   });
 });
 
@@ -116,18 +113,18 @@ describe("memory", () => {
   });
 
   test("garbage never uses more memory than its own length", () => {
-    for (let seed = 1; seed <= 200; seed++) {
-      const random = new Prng(seed);
+    const announced = fc
+      .tuple(fc.nat(9999), noise(4999))
+      .map(([length, rest]) => concat([prefix(length), rest]));
+    forAll(200, stepsOf(weighted([4, noise(4999)], [1, announced]), 20), (chunks) => {
       const framer = new BusFramer();
       let arrived = 0;
-      for (let i = 0; i < 20; i++) {
-        const chunk = random.bytes(random.below(5000));
-        if (random.chance(0.2)) chunk.set(prefix(random.below(10_000)).subarray(0, chunk.length));
+      for (const chunk of chunks) {
         arrived += chunk.length;
         if (framer.push(chunk).reason !== undefined) break;
-        expect(framer.bufferBytes, `seed ${seed}`).toBeLessThanOrEqual(2 * arrived + 4096);
+        expect(framer.bufferBytes).toBeLessThanOrEqual(2 * arrived + 4096);
       }
-    }
+    });
   });
 });
 

@@ -1,7 +1,7 @@
 /** Tests reading and writing nodes.conf, and that redis-server and Atoll can load each other's files. */
 import { describe, expect, test } from "bun:test";
+import fc from "fast-check";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
-import { Prng } from "../../../../src/base/prng.ts";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import {
   type NodeRecord,
@@ -23,6 +23,7 @@ import {
   slotRangesText,
 } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
+import { between, forAll, listOf, stepsOf, weighted } from "../../../support/property.ts";
 import { spawnServer, startServer } from "../../../support/server.ts";
 
 const me = "1111111111111111111111111111111111111111";
@@ -234,28 +235,27 @@ describe("reading", () => {
   }
 
   test("20 000 mutated files never throw, and those that load are written back unchanged", () => {
-    const seed = 4242;
-    const random = new Prng(seed);
     const alphabet = "0123456789abcdef :@,-[]<>\n\t\r\0\"'\\myselfvarsMASTER\u00ff";
-    for (let i = 0; i < 20_000; i++) {
-      let mutant = file;
-      for (let left = 1 + random.below(4); left > 0; left--) {
-        const at = random.below(mutant.length + 1);
-        const skip = random.chance(0.5) ? 1 : random.below(random.pick([4, 200]));
-        const insert = random.chance(0.3)
-          ? mutant.slice(random.below(mutant.length)).slice(0, random.below(60))
-          : random.chance(0.8)
-            ? (alphabet[random.below(alphabet.length)] ?? "")
-            : "";
-        mutant = mutant.slice(0, at) + insert + mutant.slice(at + skip);
-      }
+    const copied = fc
+      .tuple(fc.nat(file.length), fc.nat(59))
+      .map(([at, length]) => file.slice(at, at + length));
+    const edit = fc.tuple(
+      fc.nat(),
+      weighted([2, fc.constant(1)], [1, fc.nat(3)], [1, fc.nat(199)]),
+      weighted([2, copied], [4, fc.constantFrom(...alphabet)], [1, fc.constant("")]),
+    );
+    const mutants = listOf(edit, 4, 1).map((edits) =>
+      edits.reduce((mutant, [place, gone, added]) => {
+        const at = place % (mutant.length + 1);
+        return mutant.slice(0, at) + added + mutant.slice(at + gone);
+      }, file),
+    );
+    forAll(20_000, mutants, (mutant) => {
       const parsed = parseClusterConfig(latin1(mutant));
-      if ("reason" in parsed) continue;
-      const handshake = parsed.config.nodes.some(({ flags }) => flags & NodeFlag.handshake);
-      if (!handshake && !Bun.deepEquals(config(text(parsed.config)), parsed.config)) {
-        throw new Error(`seed ${seed}, file ${i} does not go round:\n${mutant}`);
-      }
-    }
+      if ("reason" in parsed) return;
+      if (parsed.config.nodes.some(({ flags }) => flags & NodeFlag.handshake)) return;
+      expect(config(text(parsed.config))).toEqual(parsed.config);
+    });
   });
 });
 
@@ -291,29 +291,23 @@ describe("writing", () => {
 });
 
 test("slot bitmaps match a Set", () => {
-  const seed = 9;
-  const random = new Prng(seed);
-  for (let round = 0; round < 20; round++) {
+  const lengths = fc.oneof(fc.constant(1), between(1, 20), between(1, 2000));
+  forAll(20, stepsOf(fc.tuple(fc.nat(16_383), lengths, fc.nat(4)), 200), (ranges) => {
     const slots = emptySlots();
     const model = new Set<number>();
-    for (let i = 0; i < 200; i++) {
-      const first = random.below(16_384);
-      const last = Math.min(16_383, first + random.below(random.pick([1, 20, 2000])));
-      const add = random.chance(0.6);
-      for (let slot = first; slot <= last; slot++) {
-        if (add) addSlot(slots, slot);
-        else removeSlot(slots, slot);
-        if (add) model.add(slot);
-        else model.delete(slot);
+    for (const [first, length, action] of ranges) {
+      for (let slot = first; slot < Math.min(16_384, first + length); slot++) {
+        (action < 3 ? addSlot : removeSlot)(slots, slot);
+        model[action < 3 ? "add" : "delete"](slot);
       }
     }
     expect(countSlots(slots)).toBe(model.size);
     const listed = slotRanges(slots).flatMap(([first, last]) =>
       Array.from({ length: last - first + 1 }, (_, i) => first + i),
     );
-    expect(listed, `seed ${seed}`).toEqual([...model].sort((left, right) => left - right));
+    expect(listed).toEqual([...model].sort((left, right) => left - right));
     expect(hasSlot(slots, 16_383)).toBe(model.has(16_383));
-  }
+  });
   expect(slotRangesText(emptySlots())).toBe("");
   expect(slotRangesText(emptySlots().fill(255))).toBe("0-16383");
 });
