@@ -245,7 +245,7 @@ function movesOf(moves: ReadonlyMap<number, string>): SlotMove[] {
  * Does the same as C's atoi, without its overflow: ignores what follows the digits, and returns 0 when there are none.
  */
 function leadingInteger(text: string): number {
-  return Number(/^\s*([+-]?\d+)/.exec(text)?.[1] ?? 0);
+  return Number(/^\s*([+-]?\d+)/.exec(text)?.[1]) || 0;
 }
 
 /** After a restart, only whether a time is 0 matters. */

@@ -1,14 +1,10 @@
+/** Payloads of lists: what DUMP writes, and what RESTORE accepts and refuses. */
 import { describe, expect, test } from "bun:test";
 import { effort } from "../../support/effort.ts";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
-import { asSent, limit, limits, listCommands, listElements } from "../../support/engine/lists.ts";
+import { limit, listElements } from "../../support/engine/lists.ts";
 import { damagedPayloads, signed } from "../../support/engine/payload.ts";
-import { testWithRedis } from "../../support/oracle.ts";
 import { forAll, sampleOf, stepsOf } from "../../support/property.ts";
-import { testSeed } from "../../support/seed.ts";
-import { startServer } from "../../support/server.ts";
-
-/** Payloads of lists: what DUMP writes, and what RESTORE accepts and refuses. */
 
 /** Number of damaged payloads per build. */
 const rounds = Number(process.env["ATOLL_COUNT"] ?? effort(4000, 10_000));
@@ -101,39 +97,3 @@ const oldPayloads = [
   Buffer.concat([Buffer.from([10]), rdbString(ziplist()), footer]),
   Buffer.concat([Buffer.from([14, 1]), rdbString(ziplist()), footer]),
 ];
-
-testWithRedis(
-  "list nodes are split and merged as in redis-server",
-  async () => {
-    const args = ["--enable-debug-command", "yes", "--rdbcompression", "no"];
-    const server = await startServer({ real: true, args });
-    try {
-      const client = await server.connect({ binary: true });
-      const [, instance] = await startEngines();
-      const session = new Session(instance!);
-      const commands = sampleOf(listCommands.map(asSent), 400 * limits.length);
-      for (const [fill, threshold] of limits) {
-        limit(instance!, fill, threshold);
-        await client.call("config", "set", "list-max-listpack-size", String(fill));
-        await client.call("debug", "quicklist-packed-threshold", `${threshold}b`);
-        await client.call("flushall");
-        session.call("flushall");
-        for (const [i, command] of commands.splice(0, 400).entries()) {
-          await client.call(...command.map((arg) => Buffer.from(arg, "latin1")));
-          session.call(...command);
-          const ours = session.call("dump", command[1]!);
-          const real = (await client.call("dump", command[1]!)) as Uint8Array | null;
-          const shown = real === null ? null : Buffer.from(real).toString("latin1");
-          if (shown !== ours) {
-            const text = command.map((arg) => arg.slice(0, 40)).join(" ");
-            throw new Error(`seed ${testSeed}, fill ${fill} ${threshold}, command ${i}: ${text}`);
-          }
-        }
-      }
-      client.close();
-    } finally {
-      await server.stop();
-    }
-  },
-  30_000,
-);

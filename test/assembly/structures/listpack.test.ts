@@ -230,10 +230,10 @@ const changes = fc.record({
 });
 
 test("after 10 000 random changes the bytes equal the encoded elements of a model", async () => {
-  const builds = await loadBuilds();
+  const packs = (await loadBuilds()).map((build) => new Pack(build));
   forAll(2, stepsOf(changes, 5000), (steps) => {
-    for (const build of builds) {
-      const pack = new Pack(build);
+    for (const pack of packs) {
+      if (pack.count > 0) pack.delete(0, pack.count);
       const model: string[] = [];
       for (const [step, { action, text, place, count, other }] of steps.entries()) {
         const index = place % model.length;

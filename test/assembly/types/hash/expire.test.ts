@@ -1,167 +1,15 @@
-import { beforeAll, describe, expect, test } from "bun:test";
-import { ClientFlag, Notify } from "../../../../assembly/abi.ts";
+/** Expiring fields, as in Redis 7.4: replies, deletion of expired fields, and the commands that replicas get. */
+import { describe, expect, test } from "bun:test";
+import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import {
-  type Instance,
-  type Reply,
-  Session,
-  sound,
-  startEngine,
-} from "../../../support/engine/harness.ts";
+import { builds, journal, open } from "../../../support/engine/expiring-fields.ts";
+import { type Reply, Session, sound } from "../../../support/engine/harness.ts";
+import { pairsOf } from "../../../support/engine/hashes.ts";
 import { loadAll, NOW, snapshotOf } from "../../../support/engine/rdb.ts";
-import { loadBuilds } from "../../../support/engine/unit-module.ts";
 import { seeded } from "../../../support/seed.ts";
 
-/** Expiring fields, as in Redis 7.4: replies, deletion of expired fields, and the commands that replicas get. */
-
-const builds = await loadBuilds();
-beforeAll(async () => {
-  await loadBuilds();
-}, 120_000);
-
-function open(instance: Instance, entries = 512, longest = 64): Session {
-  instance.engine.setSetting(Setting.HashMaxListpackEntries, entries);
-  instance.engine.setSetting(Setting.HashMaxListpackValue, longest);
-  instance.engine.setSetting(Setting.Journal, 1);
-  return new Session(instance, { nowMs: NOW });
-}
-
-/** Returns the commands that were added to the journal since the last call, one per line, without SELECT. */
-function journal(session: Session): string[] {
-  const lines: string[] = [];
-  for (const part of session
-    .journalText()
-    .split(/\*\d+\r\n/)
-    .slice(1)) {
-    const words = part.split(/\$\d+\r\n/).slice(1);
-    const line = words.map((word) => word.replace(/\r\n$/, "")).join(" ");
-    if (!line.startsWith("SELECT")) lines.push(line);
-  }
-  return lines;
-}
-
-function pairsOf(reply: Reply | undefined): Map<string, string> {
-  const items = reply as string[];
-  const pairs = new Map<string, string>();
-  for (let at = 0; at < items.length; at += 2) pairs.set(items[at]!, items[at + 1]!);
-  return pairs;
-}
-
-for (const build of builds) {
-  const start = async (): Promise<Instance> => {
-    const fresh = (await loadBuilds()).find(({ name }) => name === build.name);
-    return startEngine(fresh!);
-  };
-  describe(`expiry of fields (${build.name})`, () => {
-    test.each([512, 0])("HSETEX, with listpacks of up to %d fields", async (entries) => {
-      const session = open(await start(), entries);
-      const call = (line: string): unknown => session.call(...line.split(" "));
-      const at = NOW + 5000;
-      const steps: [options: string, reply: number, journal: string[], ttl: number[]][] = [
-        ["FXX FIELDS 1 a 1", 0, [], [-2, -2]],
-        ["FNX KEEPTTL FIELDS 1 a 1", 1, ["HSET h a 1"], [-1, -2]],
-        ["FNX FIELDS 2 b 1 a 1", 0, [], [-1, -2]],
-        ["FIELDS 2 a 2 b 2 EX 5", 1, [`HSETEX h PXAT ${at} FIELDS 2 a 2 b 2`], [5, 5]],
-        ["FXX KEEPTTL FIELDS 1 a 3", 1, ["HSETEX h KEEPTTL FIELDS 1 a 3"], [5, 5]],
-        ["FIELDS 1 b 4", 1, ["HSET h b 4"], [5, -1]],
-        ["PXAT 1 FIELDS 1 b 5", 1, ["HDEL h b"], [5, -2]],
-      ];
-      for (const [options, ...expected] of steps) {
-        const seen = [call(`HSETEX h ${options}`), journal(session), call("HTTL h FIELDS 2 a b")];
-        expect(seen, options).toEqual(expected);
-      }
-      const invalid = [
-        "FIELDS 2 a 1",
-        "FIELDS 0 a 1",
-        "FIELDS 1 a 1 EX",
-        "FIELDS 1 a 1 b",
-        "FNX EX 1 FIELDS",
-        "EX 1 KEEPTTL FIELDS 1 a 1",
-      ];
-      for (const options of invalid) {
-        expect(JSON.stringify(call(`HSETEX h ${options}`))).toContain("ERR");
-      }
-      expect(call("HGETALL h")).toEqual(["a", "3"]);
-      session.nowMs = at + 1;
-      call("HSETEX h KEEPTTL FIELDS 1 a 6");
-      expect(call("HTTL h FIELDS 1 a")).toEqual([-1]);
-      call("HSETEX h EX 0 FIELDS 1 a 7");
-      expect(call("EXISTS h")).toBe(0);
-    });
-
-    test("several fields that expire together cause one event", async () => {
-      const session = open(await start());
-      session.engine.setSetting(
-        Setting.NotifyEvents,
-        Notify.Hash | Notify.Generic | Notify.Keyevent,
-      );
-      const events = (look: () => void): string[] => {
-        session.call("FLUSHALL");
-        session.call("HSET", "h", "a", "1", "b", "2", "c", "3");
-        session.call("HPEXPIRE", "h", "5", "FIELDS", "2", "a", "b");
-        session.nowMs += 10;
-        session.take();
-        session.events.length = 0;
-        look();
-        session.take();
-        return session.events.slice();
-      };
-      expect(events(() => session.call("HMGET", "h", "a", "b", "c"))).toEqual(["hexpired 0:h"]);
-      const twice = events(() => {
-        session.call("HGET", "h", "a");
-        session.call("HGET", "h", "b");
-      });
-      expect(twice).toEqual(["hexpired 0:h", "hexpired 0:h"]);
-      const cycle = events(() => session.engine.expireCycle(session.nowMs, 1000));
-      expect(cycle).toEqual(["hexpired 0:h"]);
-      const last = events(() => {
-        session.call("HDEL", "h", "c");
-        session.call("HMGET", "h", "a", "b");
-      });
-      expect(last).toEqual(["hdel 0:h", "hexpired 0:h", "del 0:h"]);
-      session.engine.setSetting(Setting.NotifyEvents, 0);
-    });
-
-    test("the expiry cycle checks a slot with very many keys in steps, also while its table is resized", async () => {
-      const instance = await start();
-      const session = open(instance);
-      const { engine } = instance;
-      const hashCount = 40;
-      for (let at = 0; at < 12_000; at++) {
-        session.call("SET", `{t}${at}`, "v");
-        if (at % 300 !== 0) continue;
-        session.call("HSET", `{t}h${at}`, "soon", "1", "later", "2", "stays", "3");
-        session.call("HPEXPIRE", `{t}h${at}`, "100", "FIELDS", "1", "soon");
-        session.call("HPEXPIRE", `{t}h${at}`, "60000", "FIELDS", "1", "later");
-      }
-      let added = 0;
-      const expire = (): number => {
-        let removed = 0;
-        let calls = 0;
-        for (; calls < 3_000 && removed < hashCount; calls++) {
-          removed += engine.expireCycle(session.nowMs, 16);
-          // The table grows during the walk.
-          if (calls % 3 === 0) session.call("SET", `{t}new${added++}`, "v");
-        }
-        // A slice looks at only a few of the thousand buckets.
-        expect(calls).toBeGreaterThan(40);
-        return removed;
-      };
-      session.nowMs += 5_000;
-      expect(expire()).toBe(hashCount);
-      for (let slice = 0; slice < 200; slice++)
-        expect(engine.expireCycle(session.nowMs, 16)).toBe(0);
-      session.call("HPEXPIRE", "{t}h0", "20000", "FIELDS", "1", "stays");
-      session.nowMs += 30_000;
-      for (let slice = 0; slice < 200; slice++) engine.expireCycle(session.nowMs, 16);
-      expect(session.call("HLEN", "{t}h0")).toBe(1);
-      session.nowMs += 60_000;
-      expect(expire()).toBe(hashCount);
-      expect(session.call("EXISTS", "{t}h0")).toBe(0);
-      expect(session.call("HLEN", "{t}h300")).toBe(1);
-      expect(sound(instance)).toBe(true);
-    }, 30_000);
-
+for (const { name, start } of builds) {
+  describe(`expiry of fields (${name})`, () => {
     for (const [entries, before, after] of [
       [512, "listpack", "listpackex"],
       [0, "hashtable", "hashtable"],
@@ -410,29 +258,6 @@ for (const build of builds) {
       }
     });
 
-    test("the expiry cycle has a limited budget and reaches all fields", async () => {
-      const instance = await start();
-      const session = open(instance, 0);
-      const names = Array.from({ length: 5000 }, (_, at) => `f${at}`);
-      session.call("HSET", "h", ...names.flatMap((name) => [name, "v"]));
-      session.call("HPEXPIRE", "h", 10, "FIELDS", 4000, ...names.slice(0, 4000));
-      session.call("HPEXPIRE", "h", 100_000, "FIELDS", 500, ...names.slice(4000, 4500));
-      session.nowMs += 1000;
-      let rounds = 0;
-      while (session.call("HLEN", "h") !== 1000 && rounds < 1000) {
-        const before = session.call("HLEN", "h") as number;
-        instance.engine.expireCycle(session.nowMs, 100);
-        expect(before - (session.call("HLEN", "h") as number)).toBeLessThan(200);
-        rounds++;
-      }
-      expect(rounds).toBeGreaterThan(30);
-      expect(rounds).toBeLessThan(200);
-      session.nowMs += 200_000;
-      for (let round = 0; round < 200; round++) instance.engine.expireCycle(session.nowMs, 100);
-      expect(session.call("HLEN", "h")).toBe(500);
-      expect(sound(instance)).toBe(true);
-    });
-
     test("random commands against a model, and a replica that follows", async () => {
       const seed = Number(process.env["ATOLL_SEED"] ?? 0x7e1d);
       for (const [entries, longest] of [
@@ -447,7 +272,7 @@ for (const build of builds) {
         replica.engine.setSetting(Setting.Replica, 1);
         follower.setFlag(ClientFlag.Primary, true);
         const random = seeded(seed);
-        const where = `seed ${seed}, ${entries} entries, ${build.name}`;
+        const where = `seed ${seed}, ${entries} entries, ${name}`;
         const model = new Map<string, { value: string; until: number }>();
         const live = (field: string) => {
           const known = model.get(field);

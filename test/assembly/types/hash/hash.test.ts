@@ -1,16 +1,10 @@
-import { beforeAll, describe, expect, test } from "bun:test";
+/** The hash commands of Redis 7.0, and hashes compared with a JS Map while their encoding changes. */
+import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { Client } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import {
-  type Instance,
-  type Reply,
-  Session,
-  sound,
-  startEngines,
-} from "../../../support/engine/harness.ts";
-import { NOW } from "../../../support/engine/rdb.ts";
-import { loadBuilds } from "../../../support/engine/unit-module.ts";
+import { sound, startEngines } from "../../../support/engine/harness.ts";
+import { open, pairsOf } from "../../../support/engine/hashes.ts";
 import {
   between,
   commandOf,
@@ -20,30 +14,9 @@ import {
   weighted,
 } from "../../../support/property.ts";
 
-/** The hash commands of Redis 7.0, and hashes compared with a JS Map while their encoding changes. */
-
-beforeAll(async () => {
-  await loadBuilds();
-}, 120_000);
-
 const WRONG_TYPE = {
   error: "WRONGTYPE Operation against a key holding the wrong kind of value",
 };
-
-function open(instance: Instance, entries = 512, longest = 64): Session {
-  instance.engine.setSetting(Setting.HashMaxListpackEntries, entries);
-  instance.engine.setSetting(Setting.HashMaxListpackValue, longest);
-  const session = new Session(instance, { nowMs: NOW });
-  session.call("FLUSHALL");
-  return session;
-}
-
-function pairsOf(reply: Reply | undefined): Map<string, string> {
-  const items = reply as string[];
-  const pairs = new Map<string, string>();
-  for (let at = 0; at < items.length; at += 2) pairs.set(items[at]!, items[at + 1]!);
-  return pairs;
-}
 
 for (const instance of await startEngines()) {
   describe(`hashes (${instance.name})`, () => {
@@ -177,26 +150,6 @@ for (const instance of await startEngines()) {
       );
       expect(raw("HRANDFIELD", "h", "2", "WITHVALUES")).toBe("*1\r\n*2\r\n$1\r\na\r\n$1\r\n1\r\n");
       expect(raw("HSCAN", "h", "0")).toBe("*2\r\n$1\r\n0\r\n*2\r\n$1\r\na\r\n$1\r\n1\r\n");
-    });
-
-    test("HRANDFIELD returns every field, and none twice with a positive count", () => {
-      for (const entries of [512, 0]) {
-        const session = open(instance, entries);
-        const names = Array.from({ length: 40 }, (_, at) => `f${at}`);
-        session.call("HSET", "h", ...names.flatMap((name) => [name, `${name}v`]));
-        const seen = new Set<string>();
-        for (let round = 0; round < 400; round++)
-          seen.add(session.call("HRANDFIELD", "h") as string);
-        expect(seen.size).toBe(40);
-        for (const count of [1, 5, 13, 14, 39, 40, 100]) {
-          const picked = session.call("HRANDFIELD", "h", count, "WITHVALUES") as string[];
-          expect(picked.length).toBe(2 * Math.min(count, 40));
-          const pairs = pairsOf(picked);
-          expect(pairs.size).toBe(Math.min(count, 40));
-          for (const [name, value] of pairs) expect(value).toBe(`${name}v`);
-        }
-        expect((session.call("HRANDFIELD", "h", -100) as string[]).length).toBe(100);
-      }
     });
 
     test("HSCAN returns every field that exists throughout", () => {

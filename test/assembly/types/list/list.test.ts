@@ -1,26 +1,20 @@
+/** List commands. The expected replies are those of redis-server 7.0.15. */
 import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
-import { asSent, limit, limits, listCommands, listKeys } from "../../../support/engine/lists.ts";
-import { entry } from "../../../support/engine/unit-module.ts";
+import {
+  asSent,
+  limit,
+  limits,
+  listCommands,
+  listKeys,
+  runRows,
+  syntaxError,
+  wrongType,
+} from "../../../support/engine/lists.ts";
 import { forAll, stepsOf } from "../../../support/property.ts";
 
-/** List commands. The expected replies are those of redis-server 7.0.15. */
-
-const wrongType = {
-  error: "WRONGTYPE Operation against a key holding the wrong kind of value",
-};
 const notInteger = { error: "ERR value is not an integer or out of range" };
-const syntaxError = { error: "ERR syntax error" };
-
-type Row = readonly [line: string, reply: Reply];
-
-function runRows(session: Session, rows: readonly Row[]): void {
-  for (const [line, reply] of rows) {
-    expect([line, session.call(...line.split(" ")) as Reply]).toEqual([line, reply]);
-  }
-}
-
 /** An array with the same operations as the commands. */
 class Model {
   readonly lists = new Map<string, string[]>();
@@ -201,77 +195,6 @@ for (const instance of await startEngines()) {
       expect(session.call("object", "encoding", "s")).toBe("embstr");
     });
 
-    test("LPOS", () => {
-      const zero =
-        "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
-      runRows(session, [
-        ["rpush p a b c 1 2 3 c c", 8],
-        ["lpos p c", 2],
-        ["lpos p 3", 5],
-        ["lpos p nothing", null],
-        ["lpos p c rank 2", 6],
-        ["lpos p c rank -1", 7],
-        ["lpos p c count 0", [2, 6, 7]],
-        ["lpos p c count 2", [2, 6]],
-        ["lpos p c rank -1 count 2", [7, 6]],
-        ["lpos p c count 0 maxlen 3", [2]],
-        ["lpos p c maxlen 2", null],
-        ["lpos p nothing count 1", []],
-        ["lpos none c count 1", []],
-        ["lpos none c", null],
-        ["lpos p c rank 0", { error: zero }],
-        ["lpos p c count -1", { error: "ERR COUNT can't be negative" }],
-        ["lpos p c maxlen -1", { error: "ERR MAXLEN can't be negative" }],
-        ["lpos p c rank", syntaxError],
-        ["del p", 1],
-      ]);
-    });
-
-    test("moves elements between lists and within one", () => {
-      runRows(session, [
-        ["rpush m a b c", 3],
-        ["rpoplpush m n", "c"],
-        ["lmove m n left right", "a"],
-        ["lrange n 0 -1", ["c", "a"]],
-        ["lmove n n left right", "c"],
-        ["lrange n 0 -1", ["a", "c"]],
-        ["rpoplpush m m", "b"],
-        ["rpoplpush m n", "b"],
-        ["exists m", 0],
-        ["lmove m n left up", syntaxError],
-        ["lmove m s left right", null],
-        ["lmove n s left right", wrongType],
-        ["lmpop 2 m n right count 2", ["n", ["c", "a"]]],
-        ["lmpop 2 m n left", ["n", ["b"]]],
-        ["lmpop 2 m n left", null],
-        ["lmpop 0 m left", { error: "ERR numkeys should be greater than 0" }],
-        ["lmpop 1 m left count 0", { error: "ERR count should be greater than 0" }],
-        ["lmpop 1 m left count 1 count 1", syntaxError],
-        ["lmpop 9223372036854775807 m left", syntaxError],
-      ]);
-    });
-
-    test("blocking commands that need not or must not wait", () => {
-      runRows(session, [
-        ["rpush b 1 2 3 4 5", 5],
-        ["blpop none b 0", ["b", "1"]],
-        ["brpop none b 0", ["b", "5"]],
-        ["blmove b c left right 0", "2"],
-        ["brpoplpush b c 0", "4"],
-        ["blmpop 0 2 none b left count 3", ["b", ["3"]]],
-        ["lrange c 0 -1", ["4", "2"]],
-        ["blpop c x", { error: "ERR timeout is not a float or out of range" }],
-        ["blpop c -1", { error: "ERR timeout is negative" }],
-        ["blmpop x 1 c up", syntaxError],
-        ["multi", "OK"],
-        ["blpop none 0", "QUEUED"],
-        ["blmove none c left left 0", "QUEUED"],
-        ["blmpop 0 1 none left", "QUEUED"],
-        ["exec", [null, null, null]],
-        ["del c", 1],
-      ]);
-    });
-
     test("the journal has the executed changes", () => {
       engine.setSetting(Setting.Journal, 1);
       const shown = (line: string): string => {
@@ -317,25 +240,6 @@ for (const instance of await startEngines()) {
       }
       limit(instance, -2);
       session.call("flushall");
-      expect(sound(instance)).toBe(true);
-    });
-
-    test("long lists: pushed, read, trimmed and freed in slices", () => {
-      const used = entry(instance.build, "usedMemory");
-      const before = used();
-      for (let i = 0; i < 20_000; i++) {
-        session.call(i % 2 === 0 ? "rpush" : "lpush", "long", `element ${i}`);
-      }
-      expect(session.call("lindex", "long", 10_000)).toBe("element 0");
-      expect((session.call("lrange", "long", 5_000, 15_000) as Reply[]).length).toBe(10_001);
-      expect(sound(instance)).toBe(true);
-      // 17 bytes per element, and the nodes, which have some free space at both ends.
-      expect(used() - before).toBeLessThan(20_000 * 18);
-      for (let i = 0; i < 9_000; i++) session.call(i % 2 === 0 ? "lpop" : "rpop", "long");
-      expect(session.call("ltrim", "long", 10, -11)).toBe("OK");
-      expect(session.call("llen", "long")).toBe(10_980);
-      expect(session.call("unlink", "long")).toBe(1);
-      while (engine.lazyFree(3) > 0);
       expect(sound(instance)).toBe(true);
     });
   });

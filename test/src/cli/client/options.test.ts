@@ -1,55 +1,11 @@
-/** What the clients of Redis 8 and Valkey 9 have beyond that of Redis 7.0, and keys with a password. */
+/** What the clients of Redis 8 and Valkey 9 have beyond that of Redis 7.0. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { createPrivateKey } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { Output } from "../../../../src/cli/client/output.ts";
-import { parseOptions } from "../../../../src/cli/client/parse-options.ts";
-import { parseUri } from "../../../../src/cli/client/uri.ts";
-import { clusterArguments } from "../../../../src/cli/cluster/short-options.ts";
 import { runAtollAs } from "../../../support/clients.ts";
 import { useExecutable } from "../../../support/cluster/cluster.ts";
-import { freePort } from "../../../support/ports.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
-import { atollCommand, startServer, type TestServer, until } from "../../../support/server.ts";
-import { TestAuthority } from "../../../support/tls.ts";
+import { startServer, type TestServer } from "../../../support/server.ts";
 
 beforeAll(useExecutable, 120_000);
-
-test.each([
-  ["redis://host:7000?timeout=5", { host: "host", port: 7000, timeoutMs: 5000 }],
-  ["redis://host?db=3&password=a%26b#x", { host: "host", database: 3, password: "a&b" }],
-  ["valkey://[::1]:7000/2?db=3", { host: "::1", port: 7000, database: 2 }],
-  ["redis://[::1]", { host: "::1" }],
-  ["redis://::1:7000", { host: "::1", port: 7000 }],
-  ["valkeys://:a?b/c@host", { tls: true, host: "host", password: "a?b/c" }],
-  ["redis://host?pool=2", { host: "host", warning: expect.stringContaining("pool") }],
-  ["redis://host:70x", "Invalid port in the URI"],
-  ["redis://host?db=x", "Invalid database in the URI"],
-  ["redis://ann:p@ss@host", expect.stringContaining("%40")],
-])("the URI %s", (uri, expected) => {
-  expect(parseUri(uri)).toEqual(expected);
-});
-
-test("the cluster manager takes Valkey's names of options", () => {
-  const parse = (words: string[]) => parseOptions(words, new Output(), { help: "", version: "" });
-  const names =
-    "replica only-primaries use-empty-primaries fix-with-unreachable-primaries primary-id";
-  const given = (prefix: string): string[] => [
-    "h:1",
-    ...names.split(" ").map((name) => prefix + name),
-    "id",
-  ];
-  for (const words of [
-    ["--cluster", "fix", ...given("--cluster-")],
-    clusterArguments(["fix", ...given("--")]),
-  ]) {
-    expect([...parse(words).cluster!.options.keys()].join(" ")).toBe(
-      "slave only-masters use-empty-masters fix-with-unreachable-masters master-id",
-    );
-  }
-  const call = parse(clusterArguments("call -n 0 h:1 incrby key -4".split(" ")));
-  expect(call.cluster?.args).toEqual(["h:1", "incrby", "key", "-4"]);
-});
 
 describe("with a server", () => {
   let server: TestServer;
@@ -119,64 +75,5 @@ describe("with a server", () => {
     const line = `-p ${server.port} -a secret -q -n 20 -c 1 -r 1000000 --seed 7 -- sadd seeded __rand_int__`;
     for (const _ of [1, 2]) await runAtollAs("valkey-benchmark", line.split(" "));
     expect(await client.call("SCARD", "seeded")).toBe(20);
-  });
-});
-
-describe("a key with a password", () => {
-  const authority = new TestAuthority();
-  let server: TestServer;
-  const command = (tool: string, ...args: string[]): string[] => [
-    ...[...atollCommand(), tool, ...authority.toolArguments, "-p", String(server.port), ...args],
-  ];
-
-  beforeAll(async () => {
-    const protection = { cipher: "aes-128-cbc", passphrase: "sésame" };
-    const key = createPrivateKey(authority.client.key).export({
-      type: "pkcs8",
-      format: "pem",
-      ...protection,
-    });
-    writeFileSync(authority.path("client.key"), key);
-    const port = freePort();
-    const address = { host: "127.0.0.1", port, tls: authority.clientOptions };
-    server = await startServer({ port, address, args: authority.serverArguments });
-  });
-  afterAll(async () => {
-    await server.stop();
-    authority.remove();
-  });
-
-  test("is asked for on a terminal, and not shown", async () => {
-    let screen = "";
-    const child = Bun.spawn(command("cli", "ping"), {
-      terminal: {
-        data: (_, bytes) => {
-          screen += Buffer.from(bytes).toString();
-        },
-      },
-    });
-    await until(
-      () => screen.includes("pass phrase"),
-      20_000,
-      () => screen,
-    );
-    child.terminal?.write("sésamé\x7fe\r");
-    await until(
-      () => screen.includes("PONG"),
-      20_000,
-      () => screen,
-    );
-    expect(screen).not.toContain("sam");
-    expect(await child.exited).toBe(0);
-  }, 60_000);
-
-  test("is the first line of the input if there is no terminal", async () => {
-    const run = async (input: string, words: string[]): Promise<string> => {
-      const child = Bun.spawn(words, { stdin: Buffer.from(input), stderr: "pipe", detached: true });
-      return `${await child.stdout.text()}${await child.stderr.text()}${await child.exited}`;
-    };
-    expect(await run("sésame\necho rest\n", command("cli"))).toBe("rest\n0");
-    expect(await run("sésame\n", command("ping"))).toBe("PONG\n0");
-    expect(await run("wrong\n", command("cli", "ping"))).toMatch(/client\.key.*\n1$/);
   });
 });

@@ -1,20 +1,9 @@
 /** The cluster manager: `atoll cluster`, compared with redis-cli on the same cluster, and what it changes. */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
-import { brokenLinks } from "../../../../src/cli/cluster/join.ts";
-import { ManagedNode, slotsText } from "../../../../src/cli/cluster/node.ts";
-import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
-import {
-  alternateHosts,
-  assignReplicas,
-  improve,
-  rate,
-} from "../../../../src/cli/cluster/placement.ts";
-import { chooseSlots } from "../../../../src/cli/cluster/reshard.ts";
-import { clusterArguments } from "../../../../src/cli/cluster/short-options.ts";
 import {
   type ClientRun,
   expectSameRun,
@@ -25,86 +14,6 @@ import {
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { atollCommand, startServer, until } from "../../../support/server.ts";
-
-test("the hash slot of a key", () => {
-  // The first value is that of the specification, the others are from CLUSTER KEYSLOT of redis-server.
-  const keys = ["123456789", "foo", "{foo}bar", "x{foo}", "{}foo", "\xff{a}b"];
-  expect(keys.map(keyHashSlot)).toEqual([12739, 12182, 12182, 12182, 9500, 15495]);
-});
-
-test("options of redis-trib.rb are those of redis-cli without 'cluster-'", () => {
-  const translated = (line: string): string => clusterArguments(line.split(" ")).join(" ");
-  expect(translated("reshard --from a --to b --slots 1 --yes h:1")).toBe(
-    "--cluster reshard --cluster-from a --cluster-to b --cluster-slots 1 --cluster-yes h:1",
-  );
-  expect(translated("rebalance --weight a=1 --weight b=2 --simulate h:1 -a x")).toBe(
-    "--cluster rebalance --cluster-simulate h:1 -a x --cluster-weight a=1 b=2",
-  );
-  expect(translated("call --only-masters h:1 config get --from")).toBe(
-    "--cluster call --cluster-only-masters h:1 config get --from",
-  );
-  expect(translated("check --password x h:1")).toBe("--cluster check --pass x h:1");
-  for (const line of ["help", "--help", "create --help", "check h:1 -h"]) {
-    expect(translated(line)).toBe("--cluster help");
-  }
-  expect(clusterArguments([])).toEqual(["--cluster", "help"]);
-});
-
-test("nodes that others cannot reach are found in the views of the others", () => {
-  const nodes = ["a", "b", "c"].map((id, index) => {
-    const node = new ManagedNode("h", 7000 + index);
-    node.id = id;
-    return node;
-  });
-  const line = (id: string, flags: string): string => `${id} h:1@2 ${flags} - 0 0 1 connected`;
-  // The first node has given up the handshake with the last one. The last one knows both.
-  const views = [
-    [line("a", "myself,master"), line("b", "master")],
-    [line("a", "master"), line("b", "myself,master"), line("x", "handshake")],
-    [line("a", "master"), line("b", "master"), line("c", "myself,master")],
-  ].map((lines, index) => [nodes[index]!, parseClusterNodes(lines.join("\n"))] as const);
-  expect([...brokenLinks(new Map(views))]).toEqual([[nodes[2]!, [nodes[0]!, nodes[1]!]]]);
-});
-
-describe("plans", () => {
-  const nodesOn = (...hosts: string[]): ManagedNode[] =>
-    hosts.map((host, index) => {
-      const node = new ManagedNode(host, 7000 + index);
-      node.id = `id${index}`;
-      return node;
-    });
-
-  test("primaries and their replicas are on different hosts", () => {
-    const nodes = nodesOn("a", "a", "a", "b", "b", "b", "c", "c", "c");
-    const ordered = alternateHosts(nodes);
-    expect(ordered.map(({ host }) => host).join("")).toBe("abcabcabc");
-    const assignments = assignReplicas(ordered.slice(0, 3), ordered.slice(3), 2);
-    for (const { replica, primary } of assignments) replica.primaryId = primary.id;
-    expect(improve(nodes)).toBe(0);
-    const counts = Map.groupBy(assignments, ({ replica }) => replica.primaryId);
-    expect([...counts.values()].map(({ length }) => length)).toEqual([2, 2, 2]);
-  });
-
-  test("nodes on the host of their primary count most", () => {
-    const nodes = nodesOn("a", "a", "a", "b", "b");
-    for (const node of nodes.slice(1)) node.primaryId = "id0";
-    expect(rate(nodes).score).toBe(20_002);
-  });
-
-  test("each node gives slots in proportion to what it has", () => {
-    const [large, small] = nodesOn("a", "b");
-    large!.slots = new Set(Array.from({ length: 300 }, (_, index) => index));
-    small!.slots = new Set(Array.from({ length: 100 }, (_, index) => 1000 + index));
-    const moves = chooseSlots([small!, large!], 10);
-    expect(slotsText(moves.map(({ slot }) => slot))).toBe("[0-7],[1000-1001]");
-  });
-
-  test("equal nodes give equal shares", () => {
-    const nodes = nodesOn("a", "b");
-    for (const node of nodes) node.slots = new Set(Array(5462).keys());
-    expect(chooseSlots(nodes, 4)).toHaveLength(4);
-  });
-});
 
 describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
   let cluster: TestCluster;

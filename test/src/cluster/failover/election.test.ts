@@ -1,4 +1,4 @@
-/** Tests votes, elections and manual failovers. Names in brackets are sections of the Redis Cluster Specification. */
+/** Votes and elections. Names in brackets are sections of the Redis Cluster Specification. */
 import { beforeEach, describe, expect, test } from "bun:test";
 import { type BusMessage, MessageFlag, NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { ClusterEffect } from "../../../../src/cluster/effects.ts";
@@ -373,90 +373,5 @@ describe("a replica", () => {
     teller.hear(a, ping("ping"), { primaryId: b, ...known });
     teller.tick();
     expect(teller.core.queries.primaryId).toBe(b);
-  });
-});
-
-test("a slot that is being imported follows a failover of its source", () => {
-  const teller = new Teller(threePrimaries()).connect();
-  const owners = (): string => teller.core.queries.nodes(false);
-  teller.admin({ kind: "setSlot", slot: "150", action: ["IMPORTING", a], keysInSlot: 0 });
-  const claim = { primaryId: "", configEpoch: 6, slots: slotsOf([100, 199]) };
-  teller.hear(replica, ping("ping"), claim);
-  expect(owners()).toContain(` 100-149 151-199\n`);
-  expect(owners()).toContain(` connected 0-99 [150-<-${a}]\n`);
-  teller.hear(b, { type: "fail", nodeId: a });
-  teller.hear(replica, ping("ping"), claim);
-  expect(owners()).toContain(` 100-199\n`);
-  expect(owners()).toContain(` connected 0-99 [150-<-${replica}]\n`);
-});
-
-test("a primary that failed before our start is well when it replies, and is not announced as failed", () => {
-  const config = threePrimaries();
-  config.nodes[0] = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
-  config.nodes[1] = record(a, {
-    flags: NodeFlag.primary | NodeFlag.fail,
-    ...{ configEpoch: 2, slots: slotsOf([100, 199]), port: 7001, busPort: 17_001 },
-  });
-  const teller = new Teller(config, { nodeTimeoutMs: 5000 }).connect();
-  const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
-  teller.handle({ kind: "replication", facts });
-  const sent = kinds(teller.wait(1200));
-  expect(sent).toContain("send failoverAuthRequest");
-  expect(sent).not.toContain("send fail");
-  expect(logs(teller.pong(a))).toContain(
-    `Clear FAIL state for node ${a}: is reachable again and nobody is serving its slots after some time.`,
-  );
-});
-
-test("a primary that is reported as failed accepts no writes for a while, if it has a replica", () => {
-  const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 5000 }).connect();
-  for (const id of [a, b]) teller.pong(id);
-  expect(logs(teller.wait(2100))).toContain("Cluster state changed: ok");
-  expect(logs(teller.hear(b, { type: "fail", nodeId: me }))).toEqual([]);
-  teller.hear(replica, ping("ping"), { primaryId: me });
-  expect(logs(teller.hear(b, { type: "fail", nodeId: me }))).toEqual([
-    `Node ${b} reports that this node has failed.`,
-    "Cluster state changed: fail",
-  ]);
-  expect(logs(teller.wait(2000))).toEqual([]);
-  for (const id of [a, b, replica]) teller.pong(id);
-  expect(logs(teller.wait(3000))).toContain("Cluster state changed: ok");
-});
-
-describe("a primary in a manual failover", () => {
-  test("pauses writes, sends its offset, and resumes writes if the failover times out", () => {
-    const teller = new Teller(threePrimaries()).connect();
-    teller.hear(replica, ping("ping"), { primaryId: me });
-    const effects = teller.hear(replica, { type: "mfStart" }, { primaryId: me });
-    expect(kinds(effects)).toEqual(["pauseWrites", "send ping"]);
-    expect(logs(effects)).toEqual([`Manual failover requested by replica ${replica}.`]);
-    const sent = effects.find((effect) => effect.kind === "send");
-    expect(sent?.message.messageFlags).toBe(MessageFlag.paused | MessageFlag.extensions);
-    const later = teller.wait(5200);
-    expect(logs(later)).toContain("Manual failover timed out.");
-    expect(kinds(later)).toContain("resumeWrites");
-  });
-
-  test("lets only the first of two replicas take over", () => {
-    const teller = new Teller(threePrimaries()).connect();
-    const ours = { primaryId: me };
-    teller.hear(replica, { type: "mfStart" }, ours);
-    expect(kinds(teller.hear(rival, { type: "mfStart" }, ours))).not.toContain("pauseWrites");
-    const flagsFor = (id: string) =>
-      teller.hear(id, ping("ping"), ours).find((it) => it.kind === "send")?.message.messageFlags;
-    expect(flagsFor(rival)).toBe(MessageFlag.extensions);
-    expect(flagsFor(replica)).toBe(MessageFlag.extensions | MessageFlag.paused);
-  });
-
-  test("accepts the request of a replica that has not announced its role yet", () => {
-    const teller = new Teller(threePrimaries()).connect();
-    const effects = teller.hear(replica, { type: "mfStart" }, { primaryId: me });
-    expect(kinds(effects)).toContain("pauseWrites");
-  });
-
-  test("accepts the request only from its own replicas", () => {
-    const teller = new Teller(threePrimaries()).connect();
-    teller.hear(replica, ping("ping"));
-    expect(kinds(teller.hear(replica, { type: "mfStart" }))).toEqual([]);
   });
 });

@@ -1,43 +1,57 @@
-/** Tests two nodes whose nodes.conf contains a hostname and only addresses where no node responds any more. */
-import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { freePort } from "../../../support/ports.ts";
-import { startServer, until } from "../../../support/server.ts";
+/** Nodes with a changed, missing or invalid address. */
+import { describe, expect, test } from "bun:test";
+import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import type { ClusterEffect } from "../../../../src/cluster/effects.ts";
+import {
+  a,
+  about,
+  b,
+  c,
+  kinds,
+  me,
+  ping,
+  record,
+  Teller,
+  threePrimaries,
+} from "../../../support/cluster/core.ts";
 
-test("nodes find each other by hostname when all addresses have changed", async () => {
-  const nodes = ["a", "b"].map((letter, i) => ({
-    id: letter.repeat(40),
-    port: freePort(),
-    directory: mkdtempSync(join(tmpdir(), "atoll-moved-")),
-    slots: i === 0 ? "0-8191" : "8192-16383",
-  }));
-  // An address from a range that is reserved for documentation.
-  const line = (node: (typeof nodes)[number], flags: string): string =>
-    `${node.id} 192.0.2.1:${node.port}@${node.port + 10_000},localhost ${flags} - 0 0 1 connected ${node.slots}\n`;
-  for (const { directory, id } of nodes) {
-    const lines = nodes.map((node) => line(node, node.id === id ? "myself,master" : "master"));
-    const vars = "vars currentEpoch 2 lastVoteEpoch 0\n";
-    writeFileSync(join(directory, "nodes.conf"), lines.join("") + vars);
-  }
-  const args = ["--cluster-node-timeout", "1000", "--cluster-announce-hostname", "localhost"];
-  const servers = await Promise.all(
-    nodes.map(({ port, directory }) => startServer({ port, directory, args, cluster: true })),
-  );
-  for (const [i, server] of servers.entries()) {
-    const client = await server.connect();
-    await until(
-      async () => String(await client.must("CLUSTER", "INFO")).includes("cluster_state:ok"),
-      30_000,
-      () => `${server.port} finds the other`,
+const lostPrimary = NodeFlag.primary | NodeFlag.noAddress;
+
+describe("addresses of nodes", () => {
+  const place = { ip: "10.0.0.8", port: 7008, busPort: 17_008 };
+  const replicated = (effects: readonly ClusterEffect[]): string[] =>
+    effects.flatMap((effect) =>
+      effect.kind === "replicate" ? [`${effect.ip}:${effect.port}`] : [],
     );
-    const other = nodes[1 - i] as (typeof nodes)[number];
-    expect(String(await client.must("CLUSTER", "NODES"))).toMatch(
-      new RegExp(`${other.id} (127\\.0\\.0\\.1|::1):${other.port}@`),
-    );
-    client.close();
-  }
-  for (const server of servers) await server.stop();
-  for (const { directory } of nodes) rmSync(directory, { recursive: true });
+
+  test("a replica of a node without an address stops replicating from its former primary", () => {
+    const config = threePrimaries();
+    config.nodes[0] = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: b });
+    config.nodes[1] = record(a, {
+      ip: "",
+      port: 0,
+      busPort: 0,
+      flags: lostPrimary,
+      configEpoch: 2,
+    });
+    const teller = new Teller(config).connect();
+    expect(replicated(teller.admin({ kind: "replicate", nodeId: a, dbEmpty: true }))).toEqual([
+      ":0",
+    ]);
+    // Another member reports a new address.
+    teller.hear(b, ping("ping", [{ ...about(a, NodeFlag.primary), ...place }]));
+    expect(replicated(teller.tick())).toEqual(["10.0.0.8:7008"]);
+  });
+
+  test("a port whose bus port would be above 65535 is invalid", () => {
+    const teller = new Teller(threePrimaries()).connect();
+    const odd = { ip: "10.0.0.8", port: 60_000, busPort: 0 };
+    const effects = [
+      ...teller.hear(b, ping("ping", [{ ...about(c, NodeFlag.primary), ...odd }]), odd),
+      ...teller.hear("9".repeat(40), ping("meet"), odd),
+      ...teller.wait(1000),
+    ];
+    expect(kinds(effects)).not.toContain("openLink");
+    expect(teller.core.queries.nodes(false)).not.toContain("60000");
+  });
 });

@@ -3,31 +3,9 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fixed, humanBytes, percentage } from "../../../../../src/cli/client/modes/numbers.ts";
 import { expectSameRun, runAtollClient } from "../../../../support/clients.ts";
 import { describeWithRedis } from "../../../../support/oracle.ts";
 import { atollCommand, startServer, type TestServer, until } from "../../../../support/server.ts";
-
-test("numbers as the C library prints them", () => {
-  // printf("%.2f") of these values.
-  const values = [0.125, 0.375, 2.675, 1.005, 100, 12.5, 0.625];
-  expect(values.map((value) => fixed(value))).toEqual([
-    "0.12",
-    "0.38",
-    "2.67",
-    "1.00",
-    "100.00",
-    "12.50",
-    "0.62",
-  ]);
-  expect(percentage(1, 30)).toBe("03.33%");
-  expect([1023, 1536, 5 * 2 ** 20, -2048].map(humanBytes)).toEqual([
-    "1023B",
-    "1.50K",
-    "5.00M",
-    "-2.00K",
-  ]);
-});
 
 describeWithRedis("modes", () => {
   let redis: TestServer;

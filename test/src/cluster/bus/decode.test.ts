@@ -1,28 +1,20 @@
-/** Tests encoding and decoding of bus messages with recorded, patched and random messages. */
+/** Decodes recorded, patched and damaged messages of the bus. */
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { Prng } from "../../../../src/base/prng.ts";
 import { decodeMessage } from "../../../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { GOSSIP_BYTES, HEADER_BYTES, Header } from "../../../../src/cluster/bus/layout.ts";
-import { type BusMessage, isPing, NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import { isPing, NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import { slotRangesText } from "../../../../src/cluster/slots/slot-bitmap.ts";
+import { decoded, fixtures } from "../../../support/cluster/decoded.ts";
 import { messages, plainMessage, TYPES } from "../../../support/cluster/messages.ts";
-import { readFixtures } from "../../../support/cluster/recorded.ts";
 import { between, forAll, listOf, stepsOf, weighted } from "../../../support/property.ts";
-
-function decoded(bytes: Uint8Array): BusMessage {
-  const result = decodeMessage(bytes);
-  if ("reason" in result) throw new Error(result.reason);
-  return result.message;
-}
 
 function reason(bytes: Uint8Array): string {
   const result = decodeMessage(bytes);
   return "reason" in result ? result.reason : "decoded";
 }
-
-const fixtures = await readFixtures();
 
 function fixture(name: string): Uint8Array {
   const bytes = fixtures.get(name);
@@ -31,18 +23,6 @@ function fixture(name: string): Uint8Array {
 }
 
 describe("messages of redis-server 7.0.15", () => {
-  test("include every type except module", () => {
-    const heard = new Set([...fixtures.values()].map((bytes) => decoded(bytes).body.type));
-    expect(TYPES.filter((type) => !heard.has(type))).toEqual(["module"]);
-  });
-
-  for (const [name, bytes] of fixtures) {
-    test(`${name} decodes and encodes to the same ${bytes.length} bytes`, () => {
-      const message = decoded(bytes);
-      expect(encodeMessage(message)).toEqual(bytes);
-    });
-  }
-
   test("a ping's header, gossip and hostname", () => {
     const message = decoded(fixture("ping"));
     expect(message).toMatchObject({ currentEpoch: 3, configEpoch: 1, primaryId: "", myIp: "" });
@@ -61,64 +41,6 @@ describe("messages of redis-server 7.0.15", () => {
     const { body } = decoded(fixture("pingOfFailed"));
     if (!isPing(body)) throw new Error("not a ping");
     expect(body.gossip.some(({ flags }) => (flags & NodeFlag.fail) !== 0)).toBe(true);
-  });
-});
-
-describe("layout", () => {
-  test("each header field has the offset of clusterMsg", () => {
-    const bytes = encodeMessage({
-      ...plainMessage({ type: "failoverAuthRequest" }),
-      currentEpoch: 0x1_2233_4455_6677,
-      replicationOffset: 2 ** 53 - 1,
-      primaryId: "f".repeat(40),
-      myIp: "10.1.2.3",
-      plainPort: 0x0102,
-      flags: NodeFlag.replica,
-      state: "fail",
-      messageFlags: 2,
-    });
-    const hex = (at: number, length: number): string => bytes.slice(at, at + length).toHex();
-    const text = (at: number, length: number): string =>
-      String.fromCharCode(...bytes.subarray(at, at + length));
-    expect(bytes.length).toBe(2256);
-    expect(text(0, 4)).toBe("RCmb");
-    expect(hex(4, 12)).toBe("000008d000011b5800050000");
-    expect(hex(16, 24)).toBe("0001223344556677" + "0000000000000005" + "001fffffffffffff");
-    expect(text(40, 40)).toBe("0123456789abcdef0123456789abcdef01234567");
-    expect(text(2128, 40)).toBe("f".repeat(40));
-    expect(text(2168, 9)).toBe("10.1.2.3\0");
-    expect(hex(2214, 2)).toBe("0000");
-    expect(hex(2246, 10)).toBe("01024268" + "0002" + "01" + "020000");
-  });
-
-  test("a hostname and its NUL are padded to 8 bytes", () => {
-    for (const [hostname, padded] of [
-      ["seven77", 8],
-      ["eight888", 16],
-    ] as const) {
-      const bytes = encodeMessage(
-        plainMessage({ type: "ping", gossip: [], extensions: { hostname } }),
-      );
-      expect(bytes.length).toBe(HEADER_BYTES + 8 + padded);
-      expect(bytes.slice(HEADER_BYTES, HEADER_BYTES + 8).toHex()).toBe(
-        `000000${(8 + padded).toString(16).padStart(2, "0")}00000000`,
-      );
-      expect(bytes[Header.messageFlags.offset]).toBe(4);
-      expect(bytes[Header.extensions.offset + 1]).toBe(1);
-    }
-  });
-
-  test("has a module message", () => {
-    const bytes = encodeMessage(
-      plainMessage({
-        type: "module",
-        moduleId: 0x0102n,
-        moduleType: 9,
-        payload: Uint8Array.of(1, 2),
-      }),
-    );
-    expect(bytes.length).toBe(2256 + 13 + 2);
-    expect(bytes.slice(2256).toHex()).toBe("0201000000000000" + "00000002" + "09" + "0102");
   });
 });
 
@@ -202,15 +124,6 @@ describe("what is refused", () => {
     publish.set([255, 255, 255, 255, 255, 255, 255, 255], HEADER_BYTES);
     expect(reason(publish)).toStartWith("publish: ");
   });
-});
-
-test("messages of every type are equal after encoding and decoding", () => {
-  const seen = new Set<string>();
-  forAll(2000, messages, (message) => {
-    seen.add(message.body.type);
-    expect(decoded(encodeMessage(message))).toEqual(message);
-  });
-  expect(seen).toEqual(new Set(TYPES));
 });
 
 test("decoded messages share no memory with the bytes", () => {

@@ -1,0 +1,34 @@
+/** What `atoll check-rdb` and `check-aof` do without a file that they can read. */
+import { expect, test } from "bun:test";
+import { join } from "node:path";
+import {
+  atoll,
+  compare,
+  directoryWith,
+  type Program,
+  useFiles,
+} from "../../../support/file-checks.ts";
+import { describeWithRedis } from "../../../support/oracle.ts";
+
+describeWithRedis("the tools for files", () => {
+  useFiles();
+
+  test("a pipe is refused at once", async () => {
+    const directory = directoryWith({});
+    Bun.spawnSync(["mkfifo", join(directory, "pipe")]);
+    for (const program of ["redis-check-aof", "redis-check-rdb"] as const) {
+      const { code, text } = await atoll(program, ["pipe"], directory);
+      expect([code, text]).toEqual([1, "Cannot open file pipe: Not a regular file\n"]);
+    }
+  });
+
+  test("wrong arguments get the usage", async () => {
+    const directory = directoryWith({});
+    for (const program of ["redis-check-aof", "redis-check-rdb"] as const) {
+      expect((await compare(directory, program, [])).text).toStartWith(`Usage: ${program} `);
+    }
+    const { code, text } = await atoll("atoll" as Program, ["check-aof"], directory);
+    expect(code).toBe(1);
+    expect(text).toStartWith("Usage: atoll check-aof ");
+  });
+});

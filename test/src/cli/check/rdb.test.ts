@@ -1,0 +1,37 @@
+/** `atoll check-rdb` gives the verdicts of redis-check-rdb for the same files. */
+import { expect, test } from "bun:test";
+import {
+  atoll,
+  base,
+  compare,
+  directoryWith,
+  rdbFile,
+  redis,
+  useFiles,
+} from "../../../support/file-checks.ts";
+import { describeWithRedis } from "../../../support/oracle.ts";
+
+describeWithRedis("the tools for files", () => {
+  useFiles();
+
+  test("check-rdb accepts a valid file", async () => {
+    const { code, text } = await compare(directoryWith({}), "redis-check-rdb", [base]);
+    expect(code).toBe(0);
+    expect(text).toContain("RDB looks OK!");
+  });
+
+  test("check-rdb refuses a damaged file, one that is too short, and none", async () => {
+    const damaged = Buffer.from(rdbFile);
+    damaged[damaged.length - 12] = 0x7f;
+    const directory = directoryWith({ damaged, short: rdbFile.subarray(0, -9) });
+    for (const [name, reason] of [
+      ["damaged", "RDB CRC error"],
+      ["short", "Unexpected EOF reading RDB file"],
+      ["none", "No such file or directory"],
+    ] as const) {
+      const ours = await atoll("redis-check-rdb", [name], directory);
+      expect(ours).toEqual({ code: 1, text: expect.stringContaining(reason) });
+      expect((await redis("redis-check-rdb", [name], directory)).code).toBe(1);
+    }
+  });
+});
