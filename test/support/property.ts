@@ -11,17 +11,21 @@ import { testSeed } from "./seed.ts";
 const SHRINK_MS_MAX = 10_000;
 const SHOWN_LENGTH_MAX = 2000;
 
-/** Calls `check` with `runs` inputs. If it throws, the error has the seed and the smallest input that was found. */
+/**
+ * Calls `check` with `runs` inputs, twice as many with full effort. If it throws, the error has the seed and the smallest
+ * input that was found. `check` must not change its input, and must not depend on earlier calls.
+ */
 export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) => void): void {
-  let shrinkUntilMs: number | undefined;
+  // After a trap the engine may be damaged, and smaller inputs may fail for that reason. So the first error is kept.
+  let first: { readonly error: unknown; readonly atMs: number } | undefined;
   const property = fc.property(inputs, (input) => {
-    if (shrinkUntilMs !== undefined && performance.now() > shrinkUntilMs) {
+    if (first !== undefined && performance.now() > first.atMs + SHRINK_MS_MAX) {
       throw new fc.PreconditionFailure(true);
     }
     try {
       check(input);
     } catch (error) {
-      shrinkUntilMs ??= performance.now() + SHRINK_MS_MAX;
+      first ??= { error, atMs: performance.now() };
       throw error;
     }
   });
@@ -30,7 +34,7 @@ export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) 
   const repeat = `${result.numRuns > runs ? "ATOLL_FULL=1 " : ""}ATOLL_SEED=${testSeed}`;
   const input = fc.stringify(result.counterexample?.[0]).slice(0, SHOWN_LENGTH_MAX);
   throw new Error(`To repeat: ${repeat}\nInput: ${input}\n${result.errorInstance}`, {
-    cause: result.errorInstance,
+    cause: first?.error,
   });
 }
 

@@ -13,5 +13,5 @@ export function withLaterValues(text: string): string {
   return longerLists.reduce((result, [old, now]) => result.replace(old, now), text);
 }
 
-/** Lines that the recorded Redis 7.0.15 has refused. later-versions.test.ts shows that Atoll takes such values. */
+/** Lines that the recorded Redis 7.0.15 has refused. Atoll takes them: directives.later-versions.test.ts. */
 export const validInLaterVersions = ["activedefrag yes", "loglevel nothing", "io-threads 129"];
