@@ -82,6 +82,9 @@ for (const instance of await startEngines()) {
 
     test("damaged payloads do no harm", () => {
       const session = open(instance);
+      // The first write of an engine allocates memory that stays.
+      session.call("SADD", "s", "x");
+      session.call("DEL", "s");
       session.call("PING");
       const before = instance.engine.usedMemory;
       const bodies = [intset, table, listpack].map((body) => Buffer.from(body, "latin1"));

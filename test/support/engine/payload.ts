@@ -38,7 +38,17 @@ const table = Array.from({ length: 256 }, (_, byte) => {
   return crc;
 });
 
-/** Computes the checksum of RDB files, directly from its definition. */
+const highs = Int32Array.from(table, (crc) => Number(crc >> 32n));
+const lows = Int32Array.from(table, (crc) => Number(crc & 0xffff_ffffn));
+
+/** Computes the checksum of RDB files. In two halves: with BigInt it takes longer than the RESTORE that is tested. */
 function crc64(bytes: Uint8Array): bigint {
-  return bytes.reduce((crc, byte) => table[Number((crc ^ BigInt(byte)) & 255n)]! ^ (crc >> 8n), 0n);
+  let high = 0;
+  let low = 0;
+  for (const byte of bytes) {
+    const row = (low ^ byte) & 255;
+    low = lows[row]! ^ ((low >>> 8) | (high << 24));
+    high = highs[row]! ^ (high >>> 8);
+  }
+  return (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 }
