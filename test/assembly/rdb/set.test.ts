@@ -82,9 +82,8 @@ for (const instance of await startEngines()) {
 
     test("damaged payloads do no harm", () => {
       const session = open(instance);
-      // The first write of an engine allocates memory that stays.
-      session.call("SADD", "s", "x");
-      session.call("DEL", "s");
+      // The first payload that an engine refuses allocates a few bytes that stay.
+      session.call("RESTORE", "s", "0", signed(table.slice(0, 2)));
       session.call("PING");
       const before = instance.engine.usedMemory;
       const bodies = [intset, table, listpack].map((body) => Buffer.from(body, "latin1"));

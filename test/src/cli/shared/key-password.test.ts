@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { createPrivateKey } from "node:crypto";
 import { writeFileSync } from "node:fs";
-import { useExecutable } from "../../support/cluster/cluster.ts";
-import { freePort } from "../../support/ports.ts";
-import { atollCommand, startServer, type TestServer, until } from "../../support/server.ts";
-import { TestAuthority } from "../../support/tls.ts";
+import { useExecutable } from "../../../support/cluster/cluster.ts";
+import { freePort } from "../../../support/ports.ts";
+import { atollCommand, startServer, type TestServer, until } from "../../../support/server.ts";
+import { TestAuthority } from "../../../support/tls.ts";
 
 beforeAll(useExecutable, 120_000);
 
