@@ -94,8 +94,8 @@ async function runTests(
     ],
     {
       cwd: root,
-      // Tests use the compiled program. Beside other tests, turns show whether work is sliced, but not how fast it is.
-      env: { ATOLL_BINARY: executablePath(), ATOLL_TURN_MS: "25", ...process.env },
+      // Tests use the compiled program.
+      env: { ATOLL_BINARY: executablePath(), ...process.env },
       stdin: "ignore",
       stdout: "inherit",
       stderr: "pipe",

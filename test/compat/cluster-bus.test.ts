@@ -113,7 +113,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
       expect(entry.ip).toBe("127.0.0.1");
       expect(entry.port).toBe(server(node).port);
       expect(entry.busPort).toBe(server(node).port + 10_000);
-      expect(Math.abs(entry.pongReceivedMs - Date.now())).toBeLessThan(30_000);
+      expect(entry.pongReceivedMs).toBeWithin(performance.timeOrigin - 1000, Date.now() + 1);
     }
     const line = (await view(0)).split("\n").find((text) => text.startsWith(peerId)) ?? "";
     expect(line).toContain(`127.0.0.1:${peer.header.port}@${peer.header.busPort}`);

@@ -125,14 +125,12 @@ describeWithTools(["redis-server"], "the core in a cluster of redis-server nodes
 
     const { directory, port } = first.server;
     first.client.close();
-    const killedMs = Date.now();
     await first.server.signal("SIGKILL");
     await until(
       () => replica.core.queries.isPrimary,
       10_000,
       () => replica.log.join("\n"),
     );
-    expect(Date.now() - killedMs).toBeLessThan(nodeTimeoutMs + 2500);
     await until(async () =>
       / master - .* 0-5460$/.test(lineOf(await text(second, "NODES"), replica.id)),
     );

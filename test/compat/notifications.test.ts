@@ -7,6 +7,7 @@ import { Prng } from "../../src/base/prng.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import type { Reply, RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer } from "../support/server.ts";
+import { within } from "../support/time.ts";
 import { genericCommands, stringCommands, withoutSoon } from "./differential/commands.ts";
 import { choose } from "./differential/generate.ts";
 import { tinyEncodings, usualEncodings } from "./differential/settings.ts";
@@ -63,17 +64,6 @@ describeWithTools(["redis-server"], "keyspace notifications", () => {
 
 const batch = 50;
 
-/** Rejects with the message `awaited` when the promise takes too long. */
-async function within<T>(promise: Promise<T>, awaited: string): Promise<T> {
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(new Error(awaited)), 20_000);
-  try {
-    return await Promise.race([promise, late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
 class Ear {
   heard = 0;
   private mark = 0;
@@ -96,7 +86,7 @@ class Ear {
       ["PUBLISH", "__key__:mark", String(++this.mark)],
     ]);
     const unanswered = `no reply to one of ${JSON.stringify(lines)}`;
-    const replies = within(this.speaker.pipeline(marked), unanswered);
+    const replies = within(this.speaker.pipeline(marked), 20_000, unanswered);
     // The promise is awaited below. Until then this handles its rejection.
     replies.catch(() => {});
     const told: string[] = [];
@@ -104,7 +94,11 @@ class Ear {
     while (told.length < lines.length) {
       const name = lines[told.length]?.[0] ?? "";
       const awaited = `no event, nor the mark after ${JSON.stringify(lines[told.length])}`;
-      const [, , channel, message] = (await within(this.listener.next(), awaited)) as Reply[];
+      const [, , channel, message] = (await within(
+        this.listener.next(),
+        20_000,
+        awaited,
+      )) as Reply[];
       if (channel === "__key__:mark") {
         // SORT reads the members of a set in the order of its hash table.
         if (/^sort/i.test(name)) events.sort();

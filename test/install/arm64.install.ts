@@ -7,6 +7,7 @@ import { buildExecutable } from "../../build/executable.ts";
 import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { requireTool, testWithTools } from "../support/oracle.ts";
 import { freePort } from "../support/ports.ts";
+import { pace } from "../support/time.ts";
 
 const LIBRARIES = "/usr/aarch64-linux-gnu";
 /** The emulated program takes seconds to start, and the first build downloads its runtime. */
@@ -58,7 +59,7 @@ async function connectWhenReady(
     try {
       return await RespClient.connect({ host: "127.0.0.1", port, timeoutMs: 20_000 });
     } catch {
-      await Bun.sleep(100);
+      await pace(100);
     }
   }
   throw new Error(`the arm64 server does not answer:\n${readFileSync(log, "utf8")}`);

@@ -8,6 +8,7 @@ import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { freePorts } from "../support/ports.ts";
 import { outputOf } from "../support/programs.ts";
 import { until } from "../support/server.ts";
+import { pace } from "../support/time.ts";
 import type { Needs } from "./needs.ts";
 
 export interface Emulator {
@@ -87,7 +88,7 @@ export async function expectKeyAfterKilledPrimary(
       async () => {
         const values = await Promise.all(ports.slice(1).map(valueAt));
         holder = ports.slice(1).find((_, index) => values[index] === "wörld42");
-        if (holder === undefined) await Bun.sleep(250);
+        if (holder === undefined) await pace(250);
         return holder !== undefined;
       },
       WITHIN_MS,

@@ -13,9 +13,7 @@ const rounds = Number(process.env["SOAK_ROUNDS"] ?? 100);
 test(
   `${rounds} kills, seed ${seed}`,
   async () => {
-    const times = await runWitnessKills({ rounds, seed });
-    const median = times[times.length >> 1];
-    console.log(`${times.length} failovers: p50 ${median} ms, worst ${times.at(-1)} ms`);
+    console.log(`${await runWitnessKills({ rounds, seed })} failovers`);
   },
   (rounds + 1) * 60_000,
 );

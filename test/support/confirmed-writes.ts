@@ -3,9 +3,10 @@
  * that leaves one of the two nodes.
  */
 import { expect } from "bun:test";
-import { type ClusterMember, type TestCluster, within } from "./cluster/cluster.ts";
+import type { ClusterMember, TestCluster } from "./cluster/cluster.ts";
 import { hashSlot } from "./hash-slot.ts";
 import { ReplyError, RespClient } from "./resp-client.ts";
+import { pace, within } from "./time.ts";
 
 /** Several clients, so that a shard that is down does not stop the writes to the others. */
 const CLIENTS = 4;
@@ -61,7 +62,7 @@ export class ConfirmedWrites {
       const owner = this.noteOwner(slot, replies?.[0]);
       if (owner !== undefined) replies = await connections.pipeline(owner, commands);
       if (replies?.[0] === "OK" && Number(replies[1]) >= 1) this.values.set(key, value);
-      await Bun.sleep(PAUSE_MS);
+      await pace(PAUSE_MS);
     }
     connections.close();
   }

@@ -2,6 +2,7 @@
  * A small RESP2 and RESP3 client for tests. It supports pipelines, shows raw replies, and never hides an error reply.
  */
 import type { Socket } from "bun";
+import { within } from "./time.ts";
 
 /** An error reply as a value, so that tests can compare its text. */
 export class ReplyError extends Error {
@@ -49,6 +50,11 @@ export function encodeCommand(args: readonly Argument[]): Buffer {
     } else text += `$${Buffer.byteLength(String(arg))}\r\n${arg}\r\n`;
   }
   return parts.length === 0 ? Buffer.from(text) : Buffer.concat([...parts, Buffer.from(text)]);
+}
+
+/** What can send a command to a server: a client, or a helper that has one. */
+export interface Caller {
+  call(...args: Argument[]): Promise<Reply>;
 }
 
 export class RespClient {
@@ -144,16 +150,8 @@ export class RespClient {
   /** Resolves when the connection has closed on either side. Rejects after `timeoutMs`. */
   untilClosed(timeoutMs = 5000): Promise<void> {
     if (this.closed) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(
-        () => reject(new Error(`still connected after ${timeoutMs} ms`)),
-        timeoutMs,
-      );
-      this.closeListeners.push(() => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
+    const closed = new Promise<void>((resolve) => this.closeListeners.push(resolve));
+    return within(closed, timeoutMs, "the end of the connection");
   }
 
   /** Stops reading from the socket, so that the server's output accumulates. */

@@ -10,6 +10,7 @@ import type { Subprocess } from "bun";
 import { buildStale, serverModules } from "../../build/wasm.ts";
 import { freePort } from "./ports.ts";
 import { type Address, RespClient } from "./resp-client.ts";
+import { pace, within } from "./time.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -58,6 +59,8 @@ export class TestServer {
     private readonly address: Address,
     private readonly ownsDirectory: boolean,
     private readonly output: { text: string },
+    /** Resolves when the process has ended and `log` is complete. */
+    readonly outputEnded: Promise<unknown>,
   ) {}
 
   get pid(): number {
@@ -91,9 +94,7 @@ export class TestServer {
   async stop(): Promise<number | null> {
     if (this.process.exitCode === null && this.process.signalCode === null) {
       this.process.kill("SIGTERM");
-      const timer = setTimeout(() => this.process.kill("SIGKILL"), 5000);
-      await this.process.exited;
-      clearTimeout(timer);
+      await within(this.process.exited, 5000, "the end").catch(() => this.signal("SIGKILL"));
     }
     if (this.ownsDirectory) rmSync(this.directory, { recursive: true, force: true });
     return this.process.exitCode;
@@ -115,14 +116,14 @@ export async function startServer(options: ServerOptions = {}): Promise<TestServ
       const isLoading = String(await client.call("PING")).includes("LOADING");
       client.close();
       if (!isLoading || options.whileLoading) return server;
-      await Bun.sleep(15);
+      await pace(15);
     } catch (reason) {
       if (Date.now() > deadline) {
         const log = server.log;
         await server.stop();
         throw new Error(`no answer from the server: ${reason}\n${log}`);
       }
-      await Bun.sleep(15);
+      await pace(15);
     }
   }
 }
@@ -153,10 +154,17 @@ export async function spawnServer(options: ServerOptions = {}): Promise<TestServ
     env: { ...process.env, ...options.env },
   });
   const output = { text: "" };
-  void collect(child.stdout, output);
-  void collect(child.stderr, output);
+  const ended = Promise.all([collect(child.stdout, output), collect(child.stderr, output)]);
   const address = options.address ?? { port };
-  return new TestServer(port, directory, child, address, options.directory === undefined, output);
+  return new TestServer(
+    port,
+    directory,
+    child,
+    address,
+    options.directory === undefined,
+    output,
+    ended,
+  );
 }
 
 async function collect(stream: ReadableStream<Uint8Array>, into: { text: string }): Promise<void> {
@@ -173,6 +181,6 @@ export async function until(
   const deadline = Date.now() + timeoutMs;
   while (!(await condition())) {
     if (Date.now() > deadline) throw new Error(`timed out waiting for ${what()}`);
-    await Bun.sleep(10);
+    await pace(10);
   }
 }

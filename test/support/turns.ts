@@ -1,35 +1,41 @@
-/** Checks that turns of the event loop are short. They are measured inside the server, in processor time. */
-import { expect } from "bun:test";
-import type { RespClient } from "./resp-client.ts";
-
-/** Turns must be shorter than this, in milliseconds of processor time. `build/test.ts` allows more. */
-const turnMsMax = Number(process.env["ATOLL_TURN_MS"] ?? 10);
-const attempts = 5;
-
 /**
- * Fails if turns are too long. `measure` returns the longest turn in milliseconds. A virtual machine charges a process with
- * time that others have used, but a turn that is long because of our code is long each time. So the best attempt counts.
+ * Checks that a large job is done in slices, between which clients are served. The server counts the turns of its event
+ * loop in which the job ran. A slice ends after a time, so a busy machine only makes them more. How long the turns are
+ * is measured by `npm run bench -- --tests turns`.
  */
-export async function expectShortTurns(
-  name: string,
-  measure: () => Promise<number>,
-): Promise<void> {
-  let longest = await measure();
-  for (let attempt = 1; longest >= turnMsMax && attempt < attempts; attempt++) {
-    console.log(`${name}: a turn of ${longest} ms; measuring again`);
-    longest = await measure();
-  }
-  expect({ name, fits: longest < turnMsMax, longest }).toEqual({ name, fits: true, longest });
+import type { Caller, Reply } from "./resp-client.ts";
+
+/** A job without slices takes one or two turns. Tests choose jobs that take several times this many. */
+const turnsMin = 5;
+
+/** Returns the reply to DEBUG TURN-LENGTH by field. */
+export async function meterFields(
+  client: Caller,
+  word: "COUNTS" | "STOP",
+): Promise<Map<string, Reply>> {
+  const reply = await client.call("DEBUG", "TURN-LENGTH", word);
+  if (!Array.isArray(reply)) throw new Error(`DEBUG TURN-LENGTH ${word}: ${reply}`);
+  const fields = new Map<string, Reply>();
+  for (let at = 0; at < reply.length; at += 2)
+    fields.set(String(reply[at]), reply[at + 1] as Reply);
+  return fields;
 }
 
-/** Ends DEBUG TURN-LENGTH. Returns its report by field, and the longest turn in milliseconds of processor time. */
-export async function stopMeter(
-  client: RespClient,
-): Promise<{ readonly fields: ReadonlyMap<string, string>; readonly longest: number }> {
-  const report = (await client.must("DEBUG", "TURN-LENGTH", "STOP")) as unknown[];
-  const fields = new Map<string, string>();
-  for (let at = 0; at < report.length; at += 2) {
-    fields.set(String(report[at]), String(report[at + 1]));
-  }
-  return { fields, longest: Number(fields.get("longest-cpu-us")) / 1000 };
+/** Returns in how many turns since START the server has run `work`: a command, or a function of the engine. */
+export async function turnsWith(client: Caller, work: string): Promise<number> {
+  return Number((await meterFields(client, "COUNTS")).get(work) ?? 0);
+}
+
+/** Fails unless `work` is spread over many turns while `job` runs. */
+export async function expectSlices(
+  client: Caller,
+  work: string,
+  job: () => Promise<unknown>,
+): Promise<void> {
+  await client.call("DEBUG", "TURN-LENGTH", "START");
+  await job();
+  const counts = await meterFields(client, "COUNTS");
+  await meterFields(client, "STOP");
+  if (Number(counts.get(work)) >= turnsMin) return;
+  throw new Error(`${work} ran in fewer than ${turnsMin} turns: ${[...counts].join(" ")}`);
 }

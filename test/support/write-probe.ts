@@ -1,21 +1,27 @@
-/** Finds out when a node accepts writes to a key, and whether two nodes did at the same time. */
+/** Counts the writes to a key that a node accepts, and those that another node accepted at the same time. */
 import type { ClusterMember } from "./cluster/cluster.ts";
 import { Connections } from "./confirmed-writes.ts";
 import { until } from "./server.ts";
+import { pace } from "./time.ts";
 
 const PERIOD_MS = 10;
-/** A node that accepts nothing for longer has stopped serving the key. */
-const PAUSE_MS = 250;
+const TIMEOUT_MS = 20_000;
+/** A node that has accepted none of so many writes has stopped serving the key. */
+const GAP_WRITES = 25;
 
-interface Run {
-  readonly sinceMs: number;
-  lastMs: number;
+/** Returns how many writes a probe sends at most in this time. On a busy machine they are fewer. */
+export function writesIn(milliseconds: number): number {
+  return milliseconds / PERIOD_MS;
 }
 
 /** Writes to one node again and again, whether the node has the key's slot or not. */
 export class WriteProbe {
-  /** When the node accepted writes without a pause. */
-  private readonly runs: Run[] = [];
+  /** The probe of the other node that may serve the key. */
+  rival: WriteProbe | undefined;
+  accepted = 0;
+  /** The longest run of accepted writes during which the rival's node accepted writes, too. */
+  sideBySide = 0;
+  private refused = 0;
   private readonly done: Promise<void>;
   private stopping = false;
 
@@ -28,40 +34,38 @@ export class WriteProbe {
 
   private async probe(): Promise<void> {
     const connections = new Connections();
+    let run = 0;
+    let lastShared = 0;
     for (let number = 0; !this.stopping; number++) {
+      const ofRival = this.rival?.accepted;
       const replies = await connections.pipeline(this.member, [["SET", this.key, number]]);
-      if (replies?.[0] === "OK") this.note(performance.now());
-      await Bun.sleep(PERIOD_MS);
+      const isAccepted = replies?.[0] === "OK";
+      if (isAccepted) this.accepted++;
+      else this.refused++;
+      await pace(PERIOD_MS);
+      if (!isAccepted || this.rival?.accepted === ofRival) continue;
+      run = number - lastShared > GAP_WRITES ? 1 : run + 1;
+      lastShared = number;
+      this.sideBySide = Math.max(this.sideBySide, run);
     }
     connections.close();
   }
 
-  private note(nowMs: number): void {
-    const run = this.runs.at(-1);
-    if (run !== undefined && nowMs - run.lastMs <= PAUSE_MS) run.lastMs = nowMs;
-    else this.runs.push({ sinceMs: nowMs, lastMs: nowMs });
+  /** Waits until the node accepts a write. */
+  untilAccepted(what: string): Promise<void> {
+    return this.untilNext(() => this.accepted, what);
   }
 
-  get lastMs(): number {
-    return this.runs.at(-1)?.lastMs ?? 0;
+  /** Waits until the node refuses a write. */
+  untilRefused(what: string): Promise<void> {
+    return this.untilNext(() => this.refused, what);
   }
 
-  /** Waits until the node accepts a write. Returns the time since `sinceMs`. */
-  async untilAccepted(sinceMs: number, timeoutMs: number, what: () => string): Promise<number> {
-    await until(() => this.lastMs > sinceMs, timeoutMs, what);
-    return this.lastMs - sinceMs;
-  }
-
-  /** Returns the longest time in which both nodes accepted writes. */
-  sideBySideMs(other: WriteProbe): number {
-    let longest = 0;
-    for (const run of this.runs) {
-      for (const { sinceMs, lastMs } of other.runs) {
-        const both = Math.min(run.lastMs, lastMs) - Math.max(run.sinceMs, sinceMs);
-        longest = Math.max(longest, both);
-      }
-    }
-    return longest;
+  private untilNext(count: () => number, what: string): Promise<void> {
+    // The write that is under way was sent too early to count.
+    const wanted = count() + 2;
+    const text = (): string => `${what}; its log:\n${this.member.log}`;
+    return until(() => count() >= wanted, TIMEOUT_MS, text);
   }
 
   async stop(): Promise<void> {

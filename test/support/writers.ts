@@ -6,10 +6,10 @@
 import { fileURLToPath } from "node:url";
 import { Cluster } from "ioredis";
 import { createCluster } from "redis";
-import { within } from "./cluster/cluster.ts";
 import { hashSlot } from "./hash-slot.ts";
 import { ReplyError, RespClient } from "./resp-client.ts";
 import { until } from "./server.ts";
+import { pace, within } from "./time.ts";
 
 const WRITE_TIMEOUT_MS = 2000;
 /** Timeout that applications set so that the client gives up a node that hangs. */
@@ -66,10 +66,10 @@ class LibraryWriter implements Writer {
         );
         this.confirmed.push({ key, value, atMs: Date.now() });
         number++;
-        await Bun.sleep(PAUSE_MS);
+        await pace(PAUSE_MS);
       } catch (reason) {
         count(this.errors, reason instanceof Error ? reason.message : String(reason));
-        await Bun.sleep(RETRY_AFTER_MS);
+        await pace(RETRY_AFTER_MS);
       }
     }
   }

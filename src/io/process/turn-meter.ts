@@ -31,6 +31,7 @@ export class LoopTurnMeter implements TurnMeter {
     this.turns = 0;
     this.longestMs = 0;
     this.longest = shortestTurn;
+    this.parts.clear();
     if (this.running) return;
     this.running = true;
     this.usage ??= loadThreadUsage();
@@ -76,11 +77,15 @@ export class LoopTurnMeter implements TurnMeter {
   note(name: string, cpuMs: number): void {
     let part = this.parts.get(name);
     if (part === undefined) {
-      part = { name, count: 0, cpuMs: 0 };
+      part = { name, turns: 0, count: 0, cpuMs: 0 };
       this.parts.set(name, part);
     }
-    part.count++;
+    if (part.count++ === 0) part.turns++;
     part.cpuMs += cpuMs;
+  }
+
+  counts(): readonly Part[] {
+    return [...this.parts.values()];
   }
 
   stop(): TurnReport {
@@ -91,6 +96,7 @@ export class LoopTurnMeter implements TurnMeter {
 
 interface Part {
   readonly name: string;
+  turns: number;
   count: number;
   cpuMs: number;
 }

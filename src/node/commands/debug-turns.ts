@@ -11,7 +11,8 @@ const partsMax = 6;
 /**
  * DEBUG TURN-LENGTH START | STOP, which Redis does not have. STOP returns the number of turns since START and the
  * longest ones, in microseconds of wall time and of processor time. For the latter it lists the work: calls of the
- * engine by name (for commands, by command), and the rest as the host's.
+ * engine by name (for commands, by command), and the rest as the host's. COUNTS returns for each of these names in how
+ * many turns since START it was called.
  */
 export function debugTurnLength(call: HostCall): ReplyValue {
   const { node } = call;
@@ -21,6 +22,9 @@ export function debugTurnLength(call: HostCall): ReplyValue {
     turnMeter.start();
     observeEngine(node, turnMeter);
     return ok;
+  }
+  if (call.word(2) === "counts") {
+    return array(turnMeter.counts().flatMap(({ name, turns }) => [bulk(name), integer(turns)]));
   }
   if (call.word(2) !== "stop") return syntaxError;
   node.engine.observe(undefined);

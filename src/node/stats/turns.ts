@@ -25,6 +25,8 @@ export interface TurnMeter {
   /** Starts a new measurement. Until `stop` the event loop does not sleep, so it uses a whole processor. */
   start(): void;
   stop(): TurnReport;
+  /** Returns for each kind of work in how many turns it was done since `start`. */
+  counts(): readonly { readonly name: string; readonly turns: number }[];
   /** Returns the thread's processor time so far. */
   cpuMs(): number;
   /** Records work of the current turn. */

@@ -324,22 +324,15 @@ test("limits: bulk length, query buffer, what comes before AUTH, long lines", as
   }
 });
 
-test("a command with a million arguments takes linear time", async () => {
+// A parser that began again for each piece would take 50 billion steps, and not end within the time limit of a test.
+test("a command with a million arguments in many pieces takes linear time", async () => {
+  const request = text(`*1000001\r\n$3\r\nDEL\r\n${"$1\r\nk\r\n".repeat(1_000_000)}`);
+  const cuts = Array.from({ length: 100_000 }, (_, piece) => piece * 70);
   for (const instance of await startEngines()) {
-    const request = (count: number): Buffer =>
-      text(`*${count + 1}\r\n$3\r\nDEL\r\n${"$1\r\nk\r\n".repeat(count)}`);
     const session = new Session(instance);
     session.call("SET", "x", "y");
     const before = instance.engine.usedMemory;
-    const elapsed = (count: number): number => {
-      const bytes = request(count);
-      const started = performance.now();
-      expect(session.feed(bytes).raw()).toBe(":0\r\n");
-      return performance.now() - started;
-    };
-    elapsed(10_000);
-    const small = elapsed(100_000);
-    expect(elapsed(1_000_000)).toBeLessThan(Math.max(small, 5) * 60);
+    expect(session.feed(request, cuts).raw()).toBe(":0\r\n");
     expect(instance.engine.usedMemory).toBe(before);
   }
 });

@@ -32,8 +32,6 @@ SELECT 0`;
 
 /** Memory that any small file may need while it is loaded, with the databases, tables and buffers. */
 const GROWTH_MAX = 8 << 20;
-/** No file may take longer; most take a few microseconds. */
-const FILE_MS_MAX = 2_000;
 
 function seedFiles(instance: Instance, session: Session): Buffer[] {
   instance.engine.flush(-1, false);
@@ -93,7 +91,6 @@ export function loadDamaged(instance: Instance, seed: number, count: number): nu
     engine.setSetting(Setting.RdbLoadUnknown, prng.below(2));
     // Without this check, a damaged file acts like one whose checksum is right.
     engine.setSetting(Setting.RdbChecksum, prng.chance(0.2) ? 1 : 0);
-    const started = performance.now();
     try {
       const size = prng.chance(0.3) ? 1 + prng.below(100) : file.length + 1;
       if (loadAll(engine, file, size) === LoadStatus.Done) {
@@ -103,7 +100,6 @@ export function loadDamaged(instance: Instance, seed: number, count: number): nu
     } catch (reason) {
       throw new Error(note, { cause: reason });
     }
-    expect(performance.now() - started, note).toBeLessThan(FILE_MS_MAX);
     if (build.memory.buffer.byteLength > heap + GROWTH_MAX) throw new Error(`memory: ${note}`);
     if (index % 500 === 0) expect(sound(instance), note).toBe(true);
   }

@@ -1,5 +1,6 @@
 /** Sends the same steps to redis-server and to Atoll, and finds the first reply that differs. */
 import { type ServerOptions, startServer, type TestServer } from "../../support/server.ts";
+import { elapse, pace } from "../../support/time.ts";
 import { movingSlots } from "./cluster.ts";
 import { Comparer } from "./compare.ts";
 import { Coverage } from "./coverage.ts";
@@ -99,7 +100,7 @@ export class Pair {
     // A server that is just ending may not be detected at once.
     for (let attempt = 0; !(await this.connectAll()); attempt++) {
       if (attempt === 20) throw new Error("a server does not answer");
-      await Bun.sleep(100);
+      await pace(100);
       await this.restartEnded();
     }
     const first: string[][] = [
@@ -211,7 +212,7 @@ export class Pair {
   private async special(step: Step): Promise<[string, string] | undefined> {
     switch (step.kind) {
       case "sleep":
-        await Bun.sleep(step.ms);
+        await elapse(step.ms);
         return undefined;
       case "digest":
         return this.digests();

@@ -1,5 +1,6 @@
 /** Adds a replica of the other kind to each server. Their data must be equal too. */
 import { startServer, type TestServer } from "../../support/server.ts";
+import { pace } from "../../support/time.ts";
 import { encodeStep } from "./step.ts";
 import { bulkOf, Wire } from "./wire.ts";
 
@@ -40,7 +41,7 @@ export class Replicas {
       (await offset(main, "master_repl_offset")) !== (await offset(replica, "slave_repl_offset"))
     ) {
       if (Date.now() > deadline) return "(the replica does not catch up)";
-      await Bun.sleep(2);
+      await pace(2);
     }
     return String(await ask(replica, "DEBUG", "DIGEST"));
   }
@@ -61,7 +62,7 @@ async function untilSynced(main: Wire): Promise<void> {
     const info = String(bulkOf(await ask(main, "INFO", "everything")) ?? "");
     if (/^slave0:.*state=online/m.test(info) && info.includes("rdb_bgsave_in_progress:0")) return;
     if (Date.now() > deadline) throw new Error("a replica is not in sync in time");
-    await Bun.sleep(10);
+    await pace(10);
   }
 }
 

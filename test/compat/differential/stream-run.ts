@@ -1,16 +1,14 @@
 /** Sends a byte stream to both servers and compares everything that they return until the connection closes. */
 import { Prng } from "../../../src/base/prng.ts";
+import { settle } from "../../support/barriers.ts";
+import { RespClient } from "../../support/resp-client.ts";
 import type { TestServer } from "../../support/server.ts";
 import { showText } from "./step.ts";
 import { randomStream, type Stream } from "./stream.ts";
 import { Wire } from "./wire.ts";
 
-/**
- * Time in milliseconds without data after which a server counts as waiting for input. The longer one is used to verify
- * a mismatch.
- */
-const QUIET_MS = 150;
-const QUIET_LONG_MS = 2000;
+/** redis-server reads at least so much of a connection in each turn (PROTO_IOBUF_LEN). */
+const READ_BYTES = 16 * 1024;
 /** Number of streams that are sent at the same time. */
 const PARALLEL = 24;
 
@@ -24,12 +22,8 @@ export async function compareStream(
   real: TestServer,
   atoll: TestServer,
   stream: Stream,
-  quietMs: number,
 ): Promise<string | undefined> {
-  const [one, other] = await Promise.all([
-    play(real.port, stream, quietMs),
-    play(atoll.port, stream, quietMs),
-  ]);
+  const [one, other] = await Promise.all([play(real.port, stream), play(atoll.port, stream)]);
   if (one.closed === other.closed && withoutId(one.bytes) === withoutId(other.bytes)) {
     return undefined;
   }
@@ -47,25 +41,28 @@ function withoutId(bytes: Buffer): string {
   return bytes.toString("latin1").replace(/(\$2\r\nid\r\n):\d+/g, "$1");
 }
 
-async function play(port: number, stream: Stream, quietMs: number): Promise<Outcome> {
-  const wire = await Wire.open(port);
+async function play(port: number, stream: Stream): Promise<Outcome> {
+  const [wire, witness] = await Promise.all([Wire.open(port), RespClient.connect({ port })]);
   const bytes = Buffer.from(stream.bytes, "latin1");
   let from = 0;
   for (const cut of [...stream.cuts, bytes.length]) {
     wire.send(bytes.subarray(from, cut));
+    for (; from < cut; from += READ_BYTES) await settle(witness);
     from = cut;
-    if (cut < bytes.length) await Bun.sleep(2);
   }
-  const received = await wire.everything(quietMs);
+  // Long replies take several turns.
+  let received = wire.everything();
+  for (let before = -1; received.length > before; received = wire.everything()) {
+    before = received.length;
+    await settle(witness);
+  }
   const { closed } = wire;
   wire.close();
+  witness.close();
   return { bytes: received, closed };
 }
 
-/**
- * Compares many streams at the same time. Returns a report for each that differs, after verifying it with a longer
- * timeout.
- */
+/** Compares many streams at the same time. Returns a report for each that differs. */
 export async function compareStreams(
   real: TestServer,
   atoll: TestServer,
@@ -76,9 +73,7 @@ export async function compareStreams(
   const worker = async (): Promise<void> => {
     while (next < streams.length) {
       const stream = streams[next++] as Stream;
-      // On a busy machine a server may only be slow, so a difference is verified with a longer timeout.
-      if ((await compareStream(real, atoll, stream, QUIET_MS)) === undefined) continue;
-      const report = await compareStream(real, atoll, stream, QUIET_LONG_MS);
+      const report = await compareStream(real, atoll, stream);
       if (report !== undefined) reports.push(report);
     }
   };

@@ -2,6 +2,7 @@
  * A connection that returns replies as raw bytes. It does not decode values, because it handles millions of replies.
  */
 import type { Socket } from "bun";
+import { within } from "../../support/time.ts";
 
 /**
  * Returns the end of the reply at `at`, or -1 when more bytes are needed. Invalid data extends to the end of the
@@ -122,9 +123,8 @@ export class Wire {
     }
   }
 
-  /** Returns everything that arrives until the peer closes the connection, or no data arrives for `quietMs`. */
-  async everything(quietMs: number): Promise<Buffer> {
-    while (!this.closed && (await this.more(quietMs))) this.gather();
+  /** Returns everything that has arrived. */
+  everything(): Buffer {
     this.gather();
     return this.received;
   }
@@ -149,11 +149,9 @@ export class Wire {
   private async more(timeoutMs: number): Promise<boolean> {
     if (this.closed || this.chunks.length > 0) return true;
     const { promise, resolve } = Promise.withResolvers<boolean>();
-    const timer = setTimeout(() => resolve(false), timeoutMs);
     this.wake = () => resolve(true);
-    const woken = await promise;
+    const woken = await within(promise, timeoutMs, "data").catch(() => false);
     this.wake = undefined;
-    clearTimeout(timer);
     return woken;
   }
 

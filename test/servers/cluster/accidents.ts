@@ -10,6 +10,7 @@ import type { NodeLine } from "../../../src/cli/cluster/node-lines.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
 import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
 import { until } from "../../support/server.ts";
+import { randomMoment } from "../../support/time.ts";
 import { ioredisWriter, nodeRedisWriter, plainWriter, type Writer } from "../../support/writers.ts";
 
 const SHARDS = 3;
@@ -100,7 +101,7 @@ class World {
   }
 
   wait(): Promise<void> {
-    return Bun.sleep(this.random.below(DURATION_MAX_MS));
+    return randomMoment(this.random, DURATION_MAX_MS);
   }
 
   /** Calls `change` while the nodes are down. */
@@ -124,7 +125,7 @@ class World {
 /** Moves slots from the primary with the most to the one with the fewest, until `isOver`. Many attempts fail. */
 async function moveSlots(cluster: TestCluster, random: Prng, isOver: () => boolean): Promise<void> {
   while (!isOver()) {
-    await Bun.sleep(random.below(200));
+    await randomMoment(random, 200);
     const nodes = (await cluster.runningMembers[0]?.clusterNodes().catch(() => [])) ?? [];
     const count = ({ slots }: NodeLine): number =>
       slots.reduce((sum, { first, last }) => sum + last - first + 1, 0);

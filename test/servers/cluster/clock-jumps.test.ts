@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
+import { elapse } from "../../support/time.ts";
 
 const preload = join(import.meta.dir, "../../support/settable-clock.ts");
 const hourMs = 3_600_000;
@@ -75,7 +76,7 @@ test("keys expire when the clock is set forward, but clients and replicas stay",
     expect(await client.must("WAIT", 1, 20_000)).toBe(1);
     await Promise.all([setClock(primary, hourMs), setClock(replica, hourMs)]);
     // Both kinds of timeouts are checked once a second.
-    await Bun.sleep(2500);
+    await elapse(2500);
     expect(await client.must("GET", "key")).toBe(null);
     expect(await client.must("INFO", "stats")).toContain("sync_partial_ok:0");
   } finally {

@@ -1,9 +1,9 @@
 /**
- * Stops a primary while clients write. Its replica must take over within the node timeout plus two seconds, the clients
- * must recover by themselves, and the old primary must return as a replica.
+ * Stops a primary while clients write. Its replica must take over, the clients must recover by themselves, and the old
+ * primary must return as a replica. How long that takes is measured by `npm run bench -- --tests failover`.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
-import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
+import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { until } from "../../support/server.ts";
 import {
@@ -17,19 +17,15 @@ import {
 } from "../../support/writers.ts";
 
 const TIMEOUT_MS = 60_000;
-const WRITABLE_WITHIN_MS = NODE_TIMEOUT_MS + 2000;
 /** Counted from when the replica accepts writes. Client libraries have their own delays before they try again. */
 const CLIENTS_RECOVER_WITHIN_MS = 10_000;
 const WRITES_AFTER_RECOVERY = 30;
 /** Replication is asynchronous: the last writes that a primary has confirmed before it dies may be lost. */
-const WINDOW_MS = 250;
-/** Extra time for a single failover. */
-const SLOW_MACHINE_MS = 2000;
+const LOST_PER_WRITER_MAX = 50;
 
 describe("a primary is lost under load", () => {
   let cluster: TestCluster;
   const writers: Writer[] = [];
-  const writableAfterMs: number[] = [];
 
   beforeAll(async () => {
     cluster = await TestCluster.start({
@@ -71,26 +67,19 @@ describe("a primary is lost under load", () => {
 
   type Shard = Awaited<ReturnType<typeof shard>>;
 
-  /** Returns the milliseconds until the replica accepts writes. */
-  async function untilWritable({ replica, owns }: Shard): Promise<number> {
-    const startedAt = performance.now();
+  async function untilWritable({ replica, owns }: Shard): Promise<void> {
     let probe = 0;
     while (!owns(`probe:${probe}`)) probe++;
     await until(
       async () => (await replica.call("SET", `probe:${probe}`, "1").catch(() => "")) === "OK",
-      WRITABLE_WITHIN_MS * 3,
+      20_000,
       () => `the replica to take writes; its log:\n${replica.log}`,
     );
-    return Math.round(performance.now() - startedAt);
   }
 
-  /**
-   * Waits until every client writes again, also to the slots of the lost primary. Returns the time that each one
-   * needed.
-   */
-  async function untilClientsRecovered({ owns }: Shard, sinceMs: number): Promise<string> {
+  /** Waits until every client writes again, also to the slots of the lost primary. */
+  async function untilClientsRecovered({ owns }: Shard): Promise<void> {
     const writableAt = Date.now();
-    const times: string[] = [];
     for (const writer of writers) {
       const later = (): Confirmed[] => writer.confirmed.filter(({ atMs }) => atMs > writableAt);
       await until(
@@ -98,10 +87,7 @@ describe("a primary is lost under load", () => {
         CLIENTS_RECOVER_WITHIN_MS,
         () => `${writer.name} to go on: ${JSON.stringify([...writer.errors])}`,
       );
-      const first = writer.confirmed.find(({ key, atMs }) => atMs > sinceMs + 200 && owns(key));
-      times.push(`${writer.name} ${(first?.atMs ?? 0) - sinceMs} ms`);
     }
-    return times.join(", ");
   }
 
   async function untilMarkedFailed(lost: ClusterMember): Promise<void> {
@@ -220,29 +206,24 @@ describe("a primary is lost under load", () => {
         const victim = await shard(loss.shard);
         const { primary, replica } = victim;
         await until(() => writers.every(({ confirmed }) => confirmed.length > 100), 20_000);
-        const lostAt = Date.now();
         await loss.lose(primary);
-        const writableMs = await untilWritable(victim);
+        await untilWritable(victim);
+        const earlier = new Set(writers.flatMap(({ confirmed }) => confirmed));
         const marked = untilMarkedFailed(primary);
-        let clients = loss.hangs ? "" : await untilClientsRecovered(victim, lostAt);
+        if (!loss.hangs) await untilClientsRecovered(victim);
         await marked;
         const before = await syncs(replica);
 
         await loss.bringBack(primary);
         await untilReplicaOf(primary, replica);
-        if (loss.hangs) clients = await untilClientsRecovered(victim, lostAt);
+        if (loss.hangs) await untilClientsRecovered(victim);
         const after = await syncs(replica);
         const lost = await lostWrites();
-        console.log(
-          `${loss.name}: writable after ${writableMs} ms; ${clients}; ${lost.length} writes lost; ` +
-            `${after.full - before.full} full and ${after.partial - before.partial} partial syncs`,
-        );
-        // One failover may be slow: gossip and election delays are random (the latter half a second to a second), and
-        // the machine may be busy. The median of all failovers must meet the stricter limit below.
-        expect(writableMs).toBeLessThanOrEqual(WRITABLE_WITHIN_MS + SLOW_MACHINE_MS);
-        writableAfterMs.push(writableMs);
-        for (const { atMs, key } of lost) {
-          expect(Math.abs(atMs - lostAt), `${key} was lost`).toBeLessThan(WINDOW_MS);
+        // A primary that wakes up after it was replaced must not confirm anything.
+        expect(lost.filter((each) => !earlier.has(each))).toEqual([]);
+        for (const { name, confirmed } of writers) {
+          const own = lost.filter((each) => confirmed.includes(each));
+          expect(own.length, `lost writes of ${name}`).toBeLessThan(LOST_PER_WRITER_MAX);
         }
         if (loss.orderly) expect(lost).toEqual([]);
         // A signal may come between a write and its sending, even before it is confirmed. Then only the old primary has
@@ -258,10 +239,4 @@ describe("a primary is lost under load", () => {
       TIMEOUT_MS,
     );
   }
-
-  test("the median failover takes at most the node timeout plus two seconds", () => {
-    const sorted = writableAfterMs.toSorted((a, b) => a - b);
-    expect(sorted).toHaveLength(losses.length);
-    expect(sorted[Math.floor(sorted.length / 2)]).toBeLessThanOrEqual(WRITABLE_WITHIN_MS);
-  });
 });

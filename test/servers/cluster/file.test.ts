@@ -18,6 +18,7 @@ import { freePort } from "../../support/ports.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { testSeed as seed } from "../../support/seed.ts";
 import { spawnServer, type TestServer } from "../../support/server.ts";
+import { pace, randomMoment } from "../../support/time.ts";
 
 const KILLS = effort(25, 120);
 /** One in this many processes is killed during its start, the others after their first changes. */
@@ -60,8 +61,7 @@ describe("nodes.conf", () => {
   async function failedStart(directory: string, port: number) {
     const server = await spawnNode(directory, port);
     const status = await server.process.exited;
-    const streamsEnd = Date.now() + 1000;
-    while (!server.log.includes("conf") && Date.now() < streamsEnd) await Bun.sleep(5);
+    await server.outputEnded;
     return { status, log: server.log };
   }
 
@@ -87,7 +87,7 @@ describe("nodes.conf", () => {
           onChanged: changed.resolve,
         });
         if (round % EARLY_KILLS !== 0) await Promise.race([changed.promise, changes]);
-        await Bun.sleep(prng.below(round % EARLY_KILLS === 0 ? START_MS : LIFE_MAX_MS));
+        await randomMoment(prng, round % EARLY_KILLS === 0 ? START_MS : LIFE_MAX_MS);
         const context = `seed ${seed}, round ${round}; the log:\n${server.log}`;
         if (server.process.exitCode !== null) throw new Error(`ended by itself: ${context}`);
         running.pop();
@@ -224,7 +224,7 @@ async function connectSoon(server: TestServer): Promise<RespClient> {
       return await server.connect();
     } catch (reason) {
       if (server.process.exitCode !== null || server.process.signalCode !== null) throw reason;
-      await Bun.sleep(2);
+      await pace(2);
     }
   }
 }

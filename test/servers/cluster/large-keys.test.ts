@@ -1,10 +1,10 @@
-/** Keys with a million elements move to another node, and no turn of either node is long: clients are served meanwhile. */
+/** Keys with a million elements move to another node, in many turns of both nodes: clients are served meanwhile. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
-import { expectShortTurns, stopMeter } from "../../support/turns.ts";
+import { expectSlices } from "../../support/turns.ts";
 
 const elementCount = 1_000_000;
 const perCommand = 5000;
@@ -43,14 +43,6 @@ const migrateSlots: Move = async (source, target) => {
   await until(async () => /success|failed/.test((await jobs()).split("name,")[1] ?? ""), 60_000);
 };
 
-/** Returns the longest turn of either node, in milliseconds of processor time. */
-async function longestTurn(action: () => Promise<unknown>): Promise<number> {
-  for (const client of clients) await client.must("DEBUG", "TURN-LENGTH", "START");
-  await action();
-  const meters = await Promise.all(clients.map(stopMeter));
-  return Math.max(...meters.map(({ longest }) => longest));
-}
-
 for (const [kind, command, count] of [
   ["set", "SADD", "SCARD"],
   ["list", "RPUSH", "LLEN"],
@@ -61,15 +53,19 @@ for (const [kind, command, count] of [
       const elements = Array.from({ length: perCommand }, (_, at) => `element:${first + at}`);
       await cluster.callCluster(command, "big", ...elements);
     }
-    for (const [name, move] of Object.entries({ migrate, migrateSlots })) {
-      await expectShortTurns(`${name} of a ${kind}`, async () => {
-        await cluster.untilOk();
-        const isFirst = (await cluster.member(0).must("CLUSTER", "COUNTKEYSINSLOT", slot)) === 1;
-        const [source, target] = isFirst ? [0, 1] : [1, 0];
-        const turn = await longestTurn(() => move(cluster.member(source), cluster.member(target)));
-        expect(await cluster.member(target).must(count, "big")).toBe(elementCount);
-        return turn;
-      });
+    // Each way to move a key, with what the source and the target do in slices. RESTORE parks its client between two.
+    for (const [move, writing, reading] of [
+      [migrate, "moveNext", "park"],
+      [migrateSlots, "snapshotNext", command.toLowerCase()],
+    ] as const) {
+      await cluster.untilOk();
+      const isFirst = (await cluster.member(0).must("CLUSTER", "COUNTKEYSINSLOT", slot)) === 1;
+      const [from, to] = isFirst ? [0, 1] : [1, 0];
+      const [source, target] = [cluster.member(from), cluster.member(to)];
+      await expectSlices(clients[from]!, writing, () =>
+        expectSlices(clients[to]!, reading, () => move(source, target)),
+      );
+      expect(await target.must(count, "big")).toBe(elementCount);
     }
   }, 120_000);
 }

@@ -1,6 +1,7 @@
 /** Atomic migrations between nodes with append-only files, and what a restart makes of keys in other nodes' slots. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { cpSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
+import { untilCronRuns } from "../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { until } from "../../support/server.ts";
@@ -45,7 +46,7 @@ async function moveWithoutSync(key: string): Promise<void> {
 
 test("the source keeps its keys until they are on the target's disk", async () => {
   await moveWithoutSync("b");
-  await Bun.sleep(500);
+  for (const member of [target, source]) await untilCronRuns(member, 2);
   expect(await source.call("GET", "b")).toBe("old");
   await target.must("BGSAVE", "CANCEL");
   await untilMoved("b");
@@ -152,18 +153,27 @@ test("keys that MIGRATE has moved after a failed atomic migration do not count a
   expect(await source.must("CLUSTER", "SYNCSLOTS", "SETTLED")).not.toContain(slot);
 });
 
+/** Waits until a stopped node has unread input on a connection with this port at its own end, or at the other. */
+function untilUnread(end: "own" | "other", port: number): Promise<void> {
+  const named = `\\w+:${port.toString(16).toUpperCase().padStart(4, "0")}`;
+  const ends = end === "own" ? `${named} \\S+` : `\\S+ ${named}`;
+  // The fields after the ends: the state (01 is established), and the bytes to send and to read.
+  const line = new RegExp(`: ${ends} 01 \\w+:0*[1-9A-F]`);
+  return until(() => line.test(readFileSync("/proc/net/tcp", "latin1")), 20_000);
+}
+
 test("a migration does not take the snapshot from a rewrite that has just begun", async () => {
   await source.must("SET", "n", "old");
   await source.must("CONFIG", "SET", "rdb-key-save-delay", 100_000);
   // With these pauses, the target's acceptance arrives right after BGREWRITEAOF.
   target.pause();
   await source.must(...moveOf("n"));
-  await Bun.sleep(100);
+  await untilUnread("own", target.port);
   source.pause();
   const started = source.must("BGREWRITEAOF");
-  await Bun.sleep(50);
+  await untilUnread("own", source.port);
   target.resume();
-  await Bun.sleep(200);
+  await untilUnread("other", target.port);
   source.resume();
   await started;
   await untilMoved("n");

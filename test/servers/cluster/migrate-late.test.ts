@@ -6,6 +6,7 @@ import { importTakeOverMsMax } from "../../../src/base/limits.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { until } from "../../support/server.ts";
+import { elapse } from "../../support/time.ts";
 
 /** The message that lets the target take over, while the proxy holds it back. */
 interface Held {
@@ -92,7 +93,7 @@ test("no replica of the source takes over while the target may", async () => {
 });
 
 test("the target refuses the slots when the pause of the source may be over", async () => {
-  expect(await writeDuringHandOver("f", () => Bun.sleep(importTakeOverMsMax + 100))).toBe("OK");
+  expect(await writeDuringHandOver("f", () => elapse(importTakeOverMsMax + 100))).toBe("OK");
   expect(String(await target.call("GET", "f"))).toContain("MOVED");
 });
 

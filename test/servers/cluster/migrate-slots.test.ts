@@ -1,5 +1,6 @@
 /** CLUSTER MIGRATESLOTS: slots move with their keys, all at once, while clients write. */
 import { expect, test } from "bun:test";
+import { untilCronRuns } from "../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import type { ReplyError } from "../../support/resp-client.ts";
@@ -60,6 +61,7 @@ test(
     const cluster = await TestCluster.start({
       kinds: Array(4).fill("atoll"),
       nodeTimeoutMs: 15_000,
+      args: ["--enable-debug-command", "yes"],
     });
     try {
       await cluster.form(3, () => 0);
@@ -210,6 +212,7 @@ test(
     const cluster = await TestCluster.start({
       kinds: Array(4).fill("atoll"),
       nodeTimeoutMs: 15_000,
+      args: ["--enable-debug-command", "yes"],
     });
     try {
       await cluster.form(3, () => 0);
@@ -218,7 +221,7 @@ test(
       replica.pause();
       expect(await migrate(source, target)).toBe("OK");
       await until(async () => (await newest(target, "state")) === "streaming");
-      await Bun.sleep(300);
+      for (const member of [target, source]) await untilCronRuns(member, 2);
       expect(await newest(source, "state")).toBe("streaming");
       replica.resume();
       expect(await untilEnded(source)).toBe("success");
@@ -257,6 +260,7 @@ test(
     const cluster = await TestCluster.start({
       kinds: Array(4).fill("atoll"),
       nodeTimeoutMs: 15_000,
+      args: ["--enable-debug-command", "yes"],
     });
     try {
       await cluster.form(3, () => 0);
@@ -270,10 +274,10 @@ test(
       await target.start();
       await until(async () => {
         await migrate(source, target);
-        await Bun.sleep(50);
+        await untilCronRuns(source, 1);
         return (await newest(source, "state")) !== "failed";
       });
-      await Bun.sleep(300);
+      for (const member of [target, source]) await untilCronRuns(member, 2);
       replica.resume();
       await until(async () => (await replica.call("SET", "{b}2", "new")) === "OK", 10_000);
       expect(await replica.must("GET", "{b}")).toBe("confirmed");
@@ -290,6 +294,7 @@ test(
     const cluster = await TestCluster.start({
       kinds: Array(4).fill("atoll"),
       nodeTimeoutMs: 15_000,
+      args: ["--enable-debug-command", "yes"],
     });
     try {
       await cluster.form(3, () => 1);
@@ -300,7 +305,7 @@ test(
       replica.pause();
       await source.start();
       expect(await migrate(source, target)).toBe("OK");
-      await Bun.sleep(500);
+      for (const member of [source, target]) await untilCronRuns(member, 3);
       replica.resume();
       await until(async () => (await source.fields("replication")).get("role") === "slave", 10_000);
       await until(async () => (await replica.call("GET", moving)) === "confirmed", 20_000);

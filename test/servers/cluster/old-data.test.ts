@@ -1,12 +1,13 @@
 /**
  * A primary is killed and started again at once, before the others notice. Its file is missing or old, but its replica
- * has every write. The replica must take over within the node timeout, and nothing may be lost.
+ * has every write. The replica must take over without waiting for the node timeout, and nothing may be lost.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { until } from "../../support/server.ts";
 
-const nodeTimeoutMs = 5000;
+/** Longer than a test may take. */
+const nodeTimeoutMs = 120_000;
 let cluster: TestCluster;
 
 beforeAll(async () => {
@@ -52,15 +53,13 @@ for (const { name, primary, replica: other, key, saves } of [
     expect(await old.must("WAIT", 1, 5000)).toBe(1);
 
     await old.kill();
-    const startedAt = performance.now();
     await old.start();
     await until(
       async () => (await replica.call("SET", `${key}3`, "new").catch(() => "")) === "OK",
-      nodeTimeoutMs,
+      20_000,
       () =>
         `the replica to take over; its log:\n${replica.log}\nthe log of the old one:\n${old.log}`,
     );
-    expect(performance.now() - startedAt).toBeLessThan(nodeTimeoutMs);
     await until(async () => (await roleOf(old)) === "slave", 10_000);
     await cluster.untilOk();
     for (const [at, value] of ["saved", "not saved", "new"].entries()) {

@@ -2,7 +2,8 @@
  * Tests operators' work on a cluster: manual failovers, forgetting and resetting nodes, and running with missing nodes.
  */
 import { afterEach, describe, expect, test } from "bun:test";
-import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
+import { untilPongs } from "../../support/barriers.ts";
+import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { ReplyError } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
@@ -57,16 +58,13 @@ describe("operating a cluster", () => {
         plainWriter(ports, PATIENT_MS),
         plainWriter(ports, PATIENT_MS),
       ];
-      const times: number[] = [];
       try {
         for (let round = 0; round < MANUAL_FAILOVERS; round++) {
           const pair = [cluster.member(round % 3), cluster.member((round % 3) + 3)];
           const [primary, replica] = (await roleOf(pair[0]!)) === "master" ? pair : pair.reverse();
           const confirmed = writers.map((writer) => writer.confirmed.length);
-          const startedAt = performance.now();
           expect(await replica!.call("CLUSTER", "FAILOVER")).toBe("OK");
           await untilRole(replica!, "master");
-          times.push(Math.round(performance.now() - startedAt));
           await untilRole(primary!, "slave");
           await until(
             () => writers.every((writer, at) => writer.confirmed.length > confirmed[at]! + 50),
@@ -78,7 +76,6 @@ describe("operating a cluster", () => {
         await Promise.all(writers.map((writer) => writer.stop()));
       }
       await cluster.untilOk();
-      console.log(`manual failovers took ${times.join(", ")} ms`);
       const pool = new PlainPool(ports, PATIENT_MS);
       for (const { confirmed, errors } of writers) {
         for (const { key, value } of confirmed)
@@ -104,12 +101,11 @@ describe("operating a cluster", () => {
       );
       expect(await errorOf(ofFirst!, "CLUSTER", "FAILOVER", "SOON")).toBe("ERR syntax error");
 
-      // FORCE works long before the other nodes notice that the primary is stopped.
+      // FORCE works although the primary is stopped. The replica would not take over by itself.
+      await ofFirst!.must("CONFIG", "SET", "cluster-replica-no-failover", "yes");
       first!.pause();
-      const startedAt = performance.now();
       expect(await ofFirst!.call("CLUSTER", "FAILOVER", "FORCE")).toBe("OK");
       await untilRole(ofFirst!, "master");
-      expect(performance.now() - startedAt).toBeLessThan(NODE_TIMEOUT_MS);
       first!.resume();
       await untilRole(first!, "slave");
       await cluster.untilOk();
@@ -240,13 +236,10 @@ describe("operating a cluster", () => {
       expect(info.get("cluster_known_nodes")).toBe("1");
       expect(info.get("cluster_current_epoch")).toBe("0");
       // Gossip must not add the node again.
-      const quietUntil = Date.now() + 2 * NODE_TIMEOUT_MS;
-      await until(async () => {
-        for (const member of [first!, second!, third!]) {
-          expect(await member.clusterNodes()).toHaveLength(3);
-        }
-        return Date.now() > quietUntil;
-      });
+      for (const member of [first!, second!, third!]) {
+        await untilPongs(member, 4);
+        expect(await member.clusterNodes()).toHaveLength(3);
+      }
       await cluster.member(1).must("CLUSTER", "MEET", "127.0.0.1", replica!.port);
       await cluster.untilAllKnow(4);
       expect(await replica!.call("CLUSTER", "REPLICATE", second!.id)).toBe("OK");

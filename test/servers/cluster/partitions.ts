@@ -10,13 +10,13 @@ import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
 import { keyOfPart } from "../../support/hash-slot.ts";
 import { TestNetwork } from "../../support/network.ts";
 import { until } from "../../support/server.ts";
-import { WriteProbe } from "../../support/write-probe.ts";
+import { randomMoment } from "../../support/time.ts";
+import { WriteProbe, writesIn } from "../../support/write-probe.ts";
 
 const SHARDS = 3;
 const NODES = 2 * SHARDS;
-const TAKES_OVER_WITHIN_MS = NODE_TIMEOUT_MS + 2000;
 /** A node sends pings twice per node timeout, and notices the loss of the others a node timeout after the next one. */
-const REFUSES_WITHIN_MS = 1.5 * NODE_TIMEOUT_MS + 500;
+const CUT_OFF_WRITES_MAX = writesIn(1.5 * NODE_TIMEOUT_MS + 500);
 const HEALS_WITHIN_MS = 30_000;
 
 export const faults = ["node", "side", "mute", "deaf", "link", "flapping"] as const;
@@ -61,6 +61,8 @@ class Partitions {
     this.probes = cluster.members.map(
       (member, index) => new WriteProbe(member, keyOfPart(index % SHARDS, SHARDS)),
     );
+    for (const [index, probe] of this.probes.entries())
+      probe.rival = this.probes[(index + SHARDS) % NODES];
   }
 
   async run(): Promise<void> {
@@ -69,7 +71,7 @@ class Partitions {
       await until(() => writes.values.size > 100, HEALS_WITHIN_MS);
       for (const [round, fault] of options.faults.entries()) {
         const what = `fault ${round} (${fault}), seed ${options.seed}`;
-        await Bun.sleep(random.below(NODE_TIMEOUT_MS));
+        await randomMoment(random, NODE_TIMEOUT_MS);
         if (fault === "flapping") await this.flap();
         else await this.partition(fault, what);
         network.heal();
@@ -84,22 +86,21 @@ class Partitions {
 
   /** Cuts connections, and checks what both sides do. */
   private async partition(fault: Exclude<Fault, "flapping">, what: string): Promise<void> {
-    const { cluster, probes, random } = this;
+    const { probes, random } = this;
     const primaries = await this.primaries();
-    const sinceMs = performance.now();
     const cutOff = this.cut(fault, primaries);
+    const before = probes.map(({ accepted }) => accepted);
     for (const primary of primaries) {
       const isCutOff = cutOff.includes(primary);
       const server = isCutOff ? (primary + SHARDS) % NODES : primary;
-      const { log } = cluster.member(server);
-      const text = (): string => `${what}: a write at node ${server}; its log:\n${log}`;
-      await probes[server]!.untilAccepted(sinceMs, TAKES_OVER_WITHIN_MS, text);
+      await probes[server]!.untilAccepted(`${what}: a write at node ${server}`);
     }
-    await Bun.sleep(Math.max(0, sinceMs + REFUSES_WITHIN_MS - performance.now()));
-    await Bun.sleep(random.below(2 * NODE_TIMEOUT_MS));
+    for (const index of cutOff)
+      await probes[index]!.untilRefused(`${what}: node ${index} to refuse`);
+    await randomMoment(random, 2 * NODE_TIMEOUT_MS);
     for (const index of cutOff) {
-      const acceptedMs = probes[index]!.lastMs - sinceMs;
-      expect(acceptedMs, `${what}: node ${index} is cut off`).toBeLessThan(REFUSES_WITHIN_MS);
+      const accepted = probes[index]!.accepted - before[index]!;
+      expect(accepted, `${what}: node ${index} is cut off`).toBeLessThan(CUT_OFF_WRITES_MAX);
     }
   }
 
@@ -152,7 +153,7 @@ class Partitions {
       network.cut(from, to);
       if (random.chance(0.7)) network.cut(to, from);
       if (random.chance(0.2)) network.heal();
-      await Bun.sleep(random.below(NODE_TIMEOUT_MS));
+      await randomMoment(random, NODE_TIMEOUT_MS);
     }
   }
 
@@ -165,9 +166,8 @@ class Partitions {
 
   /** A primary that is cut off serves its slots until it notices. Its replica must not serve them for long meanwhile. */
   private expectOnePrimary(what: string): void {
-    for (let shard = 0; shard < SHARDS; shard++) {
-      const [first, second] = [this.probes[shard]!, this.probes[shard + SHARDS]!];
-      expect(first.sideBySideMs(second), `${what}: two primaries`).toBeLessThan(NODE_TIMEOUT_MS);
+    for (const probe of this.probes) {
+      expect(probe.sideBySide, `${what}: two primaries`).toBeLessThan(writesIn(NODE_TIMEOUT_MS));
     }
   }
 }

@@ -1,6 +1,7 @@
 /** Scripts in a cluster of three primaries, of which the first has a replica. */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { settle } from "../../support/barriers.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { until } from "../../support/server.ts";
@@ -93,7 +94,7 @@ test("an import of slots neither adds nor deletes keys in the middle of a script
       const reply = caller.call("EVAL", watch, 0);
       await until(async () => String(await target.call("PING")).includes("BUSY"), 10_000);
       disturb();
-      await Bun.sleep(100);
+      await settle(target);
       expect(await target.call("SCRIPT", "KILL")).toBe("OK");
       await reply;
       const keyCount = () => target.call("CLUSTER", "COUNTKEYSINSLOT", hashSlot("b"));

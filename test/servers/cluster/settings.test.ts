@@ -2,6 +2,7 @@
  * Settings and states of cluster nodes. Where redis-server has them, clients of its nodes and of Atoll's must see the same.
  */
 import { afterEach, expect, test } from "bun:test";
+import { untilPongs } from "../../support/barriers.ts";
 import { ClusterMember, type NodeKind, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { describeWithTools } from "../../support/oracle.ts";
@@ -232,7 +233,8 @@ test(
     await until(async () => (await flags(replica)).includes("nofailover"));
     await primary.kill();
     await until(async () => (await flags(primary)).includes("fail"), 10_000);
-    await Bun.sleep(1500);
+    // An election would begin within a second. The two other primaries answer twice a second each.
+    await untilPongs(replica, 8);
     expect((await replica.fields("replication")).get("role")).toBe("slave");
     await replica.must("CONFIG", "SET", "cluster-replica-no-failover", "no");
     await until(
@@ -278,7 +280,7 @@ test(
       // The other nodes of its cluster find it there.
       const addressAtFriend = async () => (await stranger.viewOf(friend))?.port;
       await until(async () => (await addressAtFriend()) === lost.port, 15_000);
-      await Bun.sleep(3000);
+      await Promise.all([untilPongs(stranger, 4), untilPongs(moved, 4)]);
       const known = async (at: ClusterMember) =>
         (await at.clusterNodes()).map(({ id }) => id).sort();
       expect(await known(first)).toEqual([first.id, lost.id].sort());

@@ -4,9 +4,9 @@ import { Prng } from "../../../src/base/prng.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
 import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
 import { until } from "../../support/server.ts";
-import { WriteProbe } from "../../support/write-probe.ts";
+import { randomMoment } from "../../support/time.ts";
+import { WriteProbe, writesIn } from "../../support/write-probe.ts";
 
-const SERVED_WITHIN_MS = NODE_TIMEOUT_MS + 2000;
 const RETURNS_WITHIN_MS = 20_000;
 
 export interface KillOptions {
@@ -14,14 +14,14 @@ export interface KillOptions {
   readonly seed: number;
 }
 
-/** Returns the milliseconds until the other node accepted writes, of each kill of a primary. */
-export async function runWitnessKills({ rounds, seed }: KillOptions): Promise<number[]> {
+/** Returns the number of failovers. */
+export async function runWitnessKills({ rounds, seed }: KillOptions): Promise<number> {
   const random = new Prng(seed);
   const cluster = await TestCluster.start({
     kinds: ["atoll", "atoll", "atoll"],
     ownArgs: { 2: ["--cluster-witness", "yes"] },
   });
-  const times: number[] = [];
+  let failovers = 0;
   let writes: ConfirmedWrites | undefined;
   let probes: WriteProbe[] = [];
   try {
@@ -29,33 +29,26 @@ export async function runWitnessKills({ rounds, seed }: KillOptions): Promise<nu
     const pair = [cluster.member(0), cluster.member(1)] as const;
     writes = new ConfirmedWrites(cluster);
     probes = pair.map((member) => new WriteProbe(member, "probe"));
+    for (const [index, probe] of probes.entries()) probe.rival = probes[1 - index];
     for (let round = 0; round < rounds; round++) {
       const what = `round ${round}, seed ${seed}`;
       const before = writes.values.size;
       await until(() => writes!.values.size > before + 20);
-      await Bun.sleep(random.below(NODE_TIMEOUT_MS));
+      await randomMoment(random, NODE_TIMEOUT_MS);
       // The first one is a primary, so that there is at least one failover.
       const first = (await isPrimary(pair[0])) ? 0 : 1;
       const victim = round === 0 ? first : random.below(2);
       const [lost, left] = [pair[victim]!, pair[1 - victim]!];
       const wasPrimary = await isPrimary(lost);
-      const sinceMs = performance.now();
       await lost.kill();
       // Sometimes the node is back before the others suspect it. It has lost its data, so it must not stay the primary.
       const isQuick = random.chance(0.25) && round > 0;
-      if (isQuick) await Bun.sleep(random.below(NODE_TIMEOUT_MS));
+      if (isQuick) await randomMoment(random, NODE_TIMEOUT_MS);
       else {
-        const servedMs = await probes[1 - victim]!.untilAccepted(
-          sinceMs,
-          RETURNS_WITHIN_MS,
-          () => `${what}: a write at ${left.port}; its log:\n${left.log}`,
-        );
-        expect(servedMs, `${what}; its log:\n${left.log.slice(-3000)}`).toBeLessThanOrEqual(
-          SERVED_WITHIN_MS,
-        );
-        if (wasPrimary) times.push(Math.round(servedMs));
+        await probes[1 - victim]!.untilAccepted(`${what}: a write at ${left.port}`);
+        if (wasPrimary) failovers++;
         expect((await left.fields("cluster")).get("cluster_slots_ok")).toBe("16384");
-        await Bun.sleep(random.below(2 * NODE_TIMEOUT_MS));
+        await randomMoment(random, 2 * NODE_TIMEOUT_MS);
       }
       await lost.start();
       await until(
@@ -65,13 +58,13 @@ export async function runWitnessKills({ rounds, seed }: KillOptions): Promise<nu
       );
       await cluster.untilOk();
       await writes.expectKept(what);
-      expect(probes[0]!.sideBySideMs(probes[1]!), what).toBeLessThanOrEqual(NODE_TIMEOUT_MS);
+      expect(probes[0]!.sideBySide, what).toBeLessThan(writesIn(NODE_TIMEOUT_MS));
     }
   } finally {
     await Promise.all([writes?.stop(), ...probes.map((probe) => probe.stop())]);
     await cluster.stop();
   }
-  return times.sort((left, right) => left - right);
+  return failovers;
 }
 
 async function isPrimary(member: ClusterMember): Promise<boolean> {

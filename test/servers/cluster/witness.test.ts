@@ -3,6 +3,5 @@ import { expect, test } from "bun:test";
 import { runWitnessKills } from "./witness-kills.ts";
 
 test("either data node may die, and the other serves all slots", async () => {
-  const times = await runWitnessKills({ rounds: 3, seed: 3 });
-  expect(times.length).toBeGreaterThan(0);
+  expect(await runWitnessKills({ rounds: 3, seed: 3 })).toBeGreaterThan(0);
 }, 60_000);

@@ -9,6 +9,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import { BusPeer } from "../../support/cluster/bus-peer.ts";
 import { freePort } from "../../support/ports.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
+import { pace, randomMoment } from "../../support/time.ts";
 import { expectAlive } from "./alive.ts";
 import { attackWithCommands } from "./commands.ts";
 import { HostileMembers } from "./members.ts";
@@ -84,7 +85,8 @@ export function primary(seed: number, rounds: number): Promise<void> {
       for (let round = 0; round < rounds; round++) {
         if (prng.chance(0.6)) await client.must("REPLICAOF", "NO", "ONE");
         await client.must("REPLICAOF", "127.0.0.1", port);
-        await Bun.sleep(20 + prng.below(100));
+        await pace(20);
+        await randomMoment(prng, 100);
         await expectAlive(server, () => `round ${round} of a hostile primary`);
       }
     } finally {

@@ -8,11 +8,12 @@ import { connect, type Socket } from "node:net";
 import { Prng } from "../../../src/base/prng.ts";
 import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
 import { HEADER_BYTES, Header } from "../../../src/cluster/bus/layout.ts";
-import { type ClusterMember, TestCluster, within } from "../../support/cluster/cluster.ts";
+import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { plainMessage } from "../../support/cluster/messages.ts";
 import { testWithTools } from "../../support/oracle.ts";
 import { testSeed as seed } from "../../support/seed.ts";
 import { until } from "../../support/server.ts";
+import { pace, within } from "../../support/time.ts";
 
 const TIMEOUT_MS = 60_000;
 const ANSWER_TIMEOUT_MS = 5000;
@@ -121,7 +122,7 @@ describe("invalid input", () => {
     await until(
       async () => {
         const previous = last;
-        await Bun.sleep(50);
+        await pace(50);
         last = await held();
         const quiet = previous.descriptors === last.descriptors;
         return quiet && (descriptors === undefined || last.descriptors <= descriptors);

@@ -5,6 +5,7 @@ import { edgeCases } from "../../src/lua/edge-cases.ts";
 import { scripts } from "../../src/lua/scripts.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
+import { pace } from "../../support/time.ts";
 
 const loop = "local function loop() while true do end end";
 /** A few tables that mean 10^15 values. */
@@ -107,7 +108,7 @@ export class Victim {
   async runAndKill(command: string, what: string, ...rest: (string | number)[]): Promise<string> {
     const reply = this.client.rawCall(command, what, ...rest);
     for (;;) {
-      const early = await Promise.race([reply, Bun.sleep(5)]);
+      const early = await Promise.race([reply, pace(5)]);
       if (early !== undefined) return early;
       await this.other.call(command === "FCALL" ? "FUNCTION" : "SCRIPT", "KILL");
     }

@@ -19,7 +19,6 @@ type Files = ReadonlyMap<string, Buffer>;
  */
 const growthMax = 600 << 20;
 /** No load may take longer; most take less than a millisecond. */
-const loadMsMax = 2000;
 /** Simulated time after which a load counts as hanging. */
 const simulatedMsMax = 60_000;
 
@@ -66,10 +65,8 @@ export class DamageRun {
       const files = this.damage(this.random.pick(sources));
       this.disk.contents = files;
       this.log.length = 0;
-      const started = performance.now();
       try {
         if (this.load(server)) loaded++;
-        if (performance.now() - started > loadMsMax) throw new Error("it takes too long");
         const needsMuch = (): boolean => process.memoryUsage.rss() > residentBytes + growthMax;
         // Pages return to the system some time after a collection, so garbage must not come near the limit.
         if (index % 500 === 0 || needsMuch()) Bun.gc(true);

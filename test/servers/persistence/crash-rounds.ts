@@ -13,6 +13,7 @@ import {
   type TestServer,
   until,
 } from "../../support/server.ts";
+import { randomMoment } from "../../support/time.ts";
 import { CrashWriter, type Survival } from "./crash-writer.ts";
 
 export interface CrashOptions {
@@ -30,11 +31,6 @@ export interface CrashReport {
   readonly lostMs: number;
 }
 
-/**
- * While the system syncs the file, new writes wait in the server's memory for up to two seconds (`aof-writer.ts`). The
- * rest is for a machine that is busy.
- */
-const lostMsMax = 2500;
 const writerCount = 6;
 
 export async function runCrashes(options: CrashOptions): Promise<CrashReport> {
@@ -58,13 +54,14 @@ export async function runCrashes(options: CrashOptions): Promise<CrashReport> {
       // Some servers die while they load.
       if (random.chance(0.1)) {
         server = await spawnServer({ directory, args });
-        await Bun.sleep(random.below(100));
+        await randomMoment(random, 100);
         await server.signal("SIGKILL");
       }
       server = await startLoaded({ directory, args });
       const survivals = await checkData(server, writers, crashedMs);
       const lostMs = Math.max(...survivals.map((survival) => survival.lostMs));
-      if (lostMs > (policy === "always" ? 0 : lostMsMax)) {
+      // With `everysec`, writes wait in memory during a sync. The tests of `AofWriter` check for how long.
+      if (policy === "always" && lostMs > 0) {
         throw new Error(`writes of the last ${lostMs} ms are lost`);
       }
       for (const { answered } of survivals) report.answered += answered;
@@ -99,11 +96,11 @@ async function crashWhileWriting(
   const control = await server.connect();
   const clients = await Promise.all(writers.map((writer) => writer.connect(server)));
   const runs = writers.map((writer, index) => writer.run(clients[index]!));
-  await Bun.sleep(random.below(writeMsMax));
+  await randomMoment(random, writeMsMax);
   if (random.chance(0.4)) {
     // An error reply only says that an automatic rewrite is already running.
     await control.call("BGREWRITEAOF");
-    await Bun.sleep(random.below(random.pick([5, 50, 200])));
+    await randomMoment(random, random.pick([5, 50, 200]));
   }
   const crashedMs = performance.now();
   await server.signal("SIGKILL");

@@ -10,6 +10,7 @@ import {
   type RespClient,
 } from "../../support/resp-client.ts";
 import type { TestServer } from "../../support/server.ts";
+import { pace } from "../../support/time.ts";
 
 const writesAheadMax = 200;
 const listLengthMax = 20;
@@ -80,7 +81,7 @@ export class CrashWriter {
       client.send(Buffer.concat(pipeline.map(encodeCommand)));
       // Most pipelines are sent before the replies to the last one have come.
       const mustWait = this.writes.length - this.answered > writesAheadMax;
-      await (mustWait || this.random.chance(0.3) ? answers.at(-1) : Bun.sleep(0));
+      await (mustWait || this.random.chance(0.3) ? answers.at(-1) : pace(0));
     }
     await Promise.all(answers);
   }

@@ -145,9 +145,9 @@ test.concurrent("a replica reports a write as synced only when it is in new file
   const follows = ["--replicaof", "127.0.0.1", String(primary.server.port)];
   const { server, client } = await system.start([...withLog("always"), ...follows]);
   await server.untilLogged("Background AOF rewrite terminated with success");
+  await client.must("CONFIG", "SET", "replica-ignore-disk-write-errors", "yes");
   system.fail("rename", "EIO", "*.base.rdb");
   system.fail("sync.once", "EIO", "*.aof");
-  await client.must("CONFIG", "SET", "replica-ignore-disk-write-errors", "yes");
   await primary.client.must("SET", "a", 1);
   await server.untilLogged("Background AOF rewrite failed");
   expect(await primary.client.must("WAITAOF", 0, 1, 100)).toEqual([0, 0]);

@@ -16,6 +16,7 @@ import { Values } from "../../compat/differential/values.ts";
 import { Wire } from "../../compat/differential/wire.ts";
 import { Recent, showDifference } from "../../support/replication/difference.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
+import { pace } from "../../support/time.ts";
 
 export interface ConvergenceOptions {
   readonly seed: number;
@@ -164,7 +165,7 @@ async function digestsOf(wires: readonly Wire[]): Promise<string[]> {
       const wanted = await offset(primary, "master_repl_offset");
       if ((await offset(replica, "slave_repl_offset")) === wanted) break;
       if (Date.now() > deadline) return ["(a replica does not catch up)", ""];
-      await Bun.sleep(5);
+      await pace(5);
     }
   }
   return await Promise.all(wires.map(async (wire) => String(await ask(wire, "DEBUG", "DIGEST"))));

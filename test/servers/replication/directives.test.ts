@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { missingReason, testWithRedis } from "../../support/oracle.ts";
 import { field, follow, type Peer, Peers, settled } from "../../support/replication/pair.ts";
 import { until } from "../../support/server.ts";
+import { elapse, expectAtLeast } from "../../support/time.ts";
 
 type Start = (args?: readonly string[]) => Promise<Peer>;
 
@@ -48,7 +49,8 @@ bothServers("repl-diskless-sync-delay and -max-replicas", async (start, startOth
   const [first, second] = [await startOther(), await startOther()];
   await follow(first, primary);
   await until(async () => (await replicaLine(primary)).includes("state=wait_bgsave"));
-  await Bun.sleep(1200);
+  // The delay is checked once a second.
+  await elapse(1200);
   expect(await isOnline(primary)).toBe(false);
   await follow(second, primary);
   await until(async () => (await isOnline(primary)) && (await isOnline(primary, 1)));
@@ -209,10 +211,10 @@ bothServers("shutdown-timeout and SHUTDOWN ABORT", async (start, startOther) => 
   expect(String(await aborted)).toContain(shutdownError);
 
   // redis-server crashes if the same client asks again.
-  const startedAt = performance.now();
-  client.call("SHUTDOWN").catch(() => undefined);
-  await server.process.exited;
-  expect(performance.now() - startedAt).toBeGreaterThan(1900);
+  await expectAtLeast(1900, async () => {
+    client.call("SHUTDOWN").catch(() => undefined);
+    await server.process.exited;
+  });
   expect(server.process.exitCode).toBe(0);
 });
 

@@ -45,7 +45,7 @@ async function story(first: Kind, second: Kind): Promise<void> {
     async () => (await field(replica, "replication", "master_link_status")) === "up",
     9000,
   );
-  await Bun.sleep(100);
+  await load.untilMore(500);
   await load.stop();
   await settled(primary, replica);
   await expectSameData(primary, replica);
@@ -127,7 +127,7 @@ async function chain(first: Kind, second: Kind, third: Kind): Promise<void> {
   await settled(middle, leaf);
   const load = new Load(top);
   await top.client.must("SET", "in nine too", 2);
-  await Bun.sleep(150);
+  await load.untilMore(500);
   await load.stop();
   await settled(top, leaf);
   await expectSameData(top, leaf);

@@ -350,7 +350,7 @@ describe("restarts", () => {
     expect(facts.get("rdb_last_bgsave_time_sec")).toBe("0");
     expect(String(await client.call("BGSAVE", "now"))).toContain("syntax error");
     const seconds = Number(await client.must("LASTSAVE"));
-    expect(Math.abs(seconds - Date.now() / 1000)).toBeLessThan(3);
+    expect(seconds).toBeWithin(Math.floor(performance.timeOrigin / 1000), Date.now() / 1000 + 1);
     await client.pipeline([
       ["INCR", "a"],
       ["INCR", "a"],

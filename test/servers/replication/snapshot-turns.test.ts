@@ -1,5 +1,5 @@
 /**
- * Tests that no turn of the event loop is long while a snapshot is taken, for a file or for a replica, even if one
+ * Tests that a snapshot is taken in many turns of the event loop, for a file or for a replica, even if one
  * value is very large. Clients that write to this value wait until it is saved; others do not wait. The RDB
  * file must contain the data from the snapshot's start.
  */
@@ -7,20 +7,22 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
+import { settle } from "../../support/barriers.ts";
 import { effort } from "../../support/effort.ts";
 import { describeWithTools } from "../../support/oracle.ts";
 import { field, type Peer, Peers } from "../../support/replication/pair.ts";
 import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
-import { expectShortTurns, stopMeter } from "../../support/turns.ts";
+import { expectSlices } from "../../support/turns.ts";
 
 const members = effort(500_000, 2_000_000);
 const keys = 200_000;
 const perCommand = 500;
 const timeoutMs = 240_000;
+/** The function of the engine that writes the next part of a snapshot. */
+const saving = "snapshotNext";
 
-async function fill(client: RespClient): Promise<void> {
-  await client.must("DEBUG", "POPULATE", keys);
+async function fillSet(client: RespClient): Promise<void> {
   for (let from = 0; from < members; from += perCommand * 10) {
     await client.pipeline(
       Array.from({ length: 10 }, (_, line) => {
@@ -30,15 +32,18 @@ async function fill(client: RespClient): Promise<void> {
       }),
     );
   }
+}
+
+async function fill(client: RespClient): Promise<void> {
+  await client.must("DEBUG", "POPULATE", keys);
+  await fillSet(client);
   const fields = Array.from({ length: 20_000 }, (_, at) => ["HSET", "hash", `f${at}`, "value"]);
   await client.pipeline(fields);
 }
 
 /** Starts clients that read and write small keys and the big one, until `stop`. */
-function startLoad(peer: Peer): { stop(): Promise<{ written: number; small: number }> } {
+function startLoad(peer: Peer): { stop(): Promise<void> } {
   let going = true;
-  let written = 0;
-  let small = 0;
   const run = async (body: (client: RespClient, at: number) => Promise<void>): Promise<void> => {
     const client = await peer.server.connect();
     for (let at = 0; going; at++) await body(client, at);
@@ -49,11 +54,9 @@ function startLoad(peer: Peer): { stop(): Promise<{ written: number; small: numb
       await client.must("SET", `key:${(at * 7919) % keys}`, `changed ${at}`);
       await client.must("GET", `key:${at % keys}`);
       expect(await client.must("SISMEMBER", "big", `member:${at}`)).toBe(1);
-      small++;
     }),
     run(async (client, at) => {
       await client.must("SADD", "big", `more:${at}`);
-      written++;
     }),
     run(async (client, at) => {
       await client.pipeline([
@@ -68,12 +71,11 @@ function startLoad(peer: Peer): { stop(): Promise<{ written: number; small: numb
     stop: async () => {
       going = false;
       await work;
-      return { written, small };
     },
   };
 }
 
-describeWithTools(["redis-server"], "short turns while a large set is saved", () => {
+describeWithTools(["redis-server"], "a large set is saved in slices", () => {
   const peers = new Peers();
   let primary: Peer;
 
@@ -103,28 +105,32 @@ describeWithTools(["redis-server"], "short turns while a large set is saved", ()
     );
   }
 
-  /** Checks that turns are short while `make` runs under load. */
-  function expectShort(name: string, peer: Peer, make: () => Promise<void>): Promise<void> {
-    return expectShortTurns(name, async () => {
-      await peer.client.must("DEBUG", "TURN-LENGTH", "START");
-      await make();
-      const { fields, longest } = await stopMeter(peer.client);
-      console.log(`${name}: ${longest} ms, ${fields.get("spent-on")}`);
-      return longest;
-    });
-  }
+  test(
+    "even if it is the only key, and a client waits to change it",
+    async () => {
+      const peer = await peers.start("atoll", ["--save", ""]);
+      await fillSet(peer.client);
+      await expectSlices(peer.client, saving, async () => {
+        await peer.client.must("BGSAVE");
+        await bgsaveDone(peer);
+      });
+      await expectSlices(peer.client, saving, () =>
+        peer.client.pipeline([["BGSAVE"], ["SADD", "big", "more"]]),
+      );
+    },
+    timeoutMs,
+  );
 
   test(
     "BGSAVE",
     async () => {
       let before: unknown;
-      await expectShort("BGSAVE", primary, async () => {
+      await expectSlices(primary.client, saving, async () => {
         before = await primary.client.must("SCARD", "big");
         await primary.client.must("BGSAVE");
         const load = startLoad(primary);
         await bgsaveDone(primary);
-        const { small } = await load.stop();
-        expect(small).toBeGreaterThan(10);
+        await load.stop();
         expect(await field(primary, "persistence", "rdb_last_bgsave_status")).toBe("ok");
         // A command that had to wait was executed afterwards.
         await until(async () => Number(await primary.client.must("SCARD", "big")) > Number(before));
@@ -157,7 +163,7 @@ describeWithTools(["redis-server"], "short turns while a large set is saved", ()
       for (let at = 0; at < 20; at++) {
         const client = await primary.server.connect();
         client.send(encodeCommand(["SADD", "big", `last will ${at}`]));
-        await Bun.sleep(1);
+        await settle(primary.client);
         client.close();
       }
       await bgsaveDone(primary);
@@ -174,9 +180,7 @@ describeWithTools(["redis-server"], "short turns while a large set is saved", ()
     "a full synchronization",
     async () => {
       const replica = await peers.start("redis", ["--save", ""]);
-      await expectShort("full synchronization", primary, async () => {
-        await replica.client.must("REPLICAOF", "NO", "ONE");
-        await replica.client.must("FLUSHALL");
+      await expectSlices(primary.client, saving, async () => {
         await replica.client.must("REPLICAOF", "127.0.0.1", primary.server.port);
         const load = startLoad(primary);
         await until(
@@ -199,7 +203,7 @@ describeWithTools(["redis-server"], "short turns while a large set is saved", ()
         async () => (await field(replica, "replication", "master_link_status")) === "up",
         120_000,
       );
-      await expectShort("BGSAVE of a replica", replica, async () => {
+      await expectSlices(replica.client, saving, async () => {
         const load = startLoad(primary);
         await replica.client.must("BGSAVE");
         await bgsaveDone(replica);

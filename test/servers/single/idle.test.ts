@@ -1,10 +1,12 @@
 /**
  * An idle server must rarely wake up. The number of wake-ups is measured, because a busy machine does not increase it.
  */
-import { expect, test } from "bun:test";
+import { test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { TestCluster } from "../../support/cluster/cluster.ts";
 import { startServer, until } from "../../support/server.ts";
+import { elapse } from "../../support/time.ts";
 
 const windowMs = 2_000;
 
@@ -17,7 +19,7 @@ function sleeps(pid: number): number {
 async function sleepsPerSecond(pid: number): Promise<number> {
   const before = sleeps(pid);
   const startedMs = performance.now();
-  await Bun.sleep(windowMs);
+  await elapse(windowMs);
   return ((sleeps(pid) - before) * 1000) / (performance.now() - startedMs);
 }
 
@@ -42,7 +44,7 @@ test("an idle server wakes up once a second, and on time when there is work", as
     // A key with an expiry time is checked ten times a second.
     const client = await server.connect();
     await client.call("SET", "key", "value", "EX", "100");
-    expect(await sleepsPerSecond(server.pid)).toBeGreaterThan(5);
+    await until(async () => (await sleepsPerSecond(server.pid)) > 5, 20_000);
     client.close();
   } finally {
     await server.stop();
@@ -62,23 +64,24 @@ test("a node of an idle cluster wakes up for little except its peers' messages",
   }
 }, 60_000);
 
-test("a node whose idle peer dies notices it within a tick or two", async () => {
+test("a node whose idle peer dies does not wait for a late tick to notice it", async () => {
+  const preload = fileURLToPath(new URL("../../support/endless-slack.ts", import.meta.url));
   const cluster = await TestCluster.start({
-    kinds: ["atoll", "atoll", "atoll"],
+    kinds: ["atoll", "atoll"],
+    places: [{ host: "127.0.0.1", preload }],
     nodeTimeoutMs: 16_000,
     args: ["--loglevel", "verbose"],
   });
   try {
-    await cluster.form(3);
+    await cluster.form(2);
     const [observer, peer] = [cluster.member(0), cluster.member(1)];
-    const refusals = (): number => observer.log.split(`Node ${peer.id} at`).length;
-    // After a few seconds without clients, a node's ticks come up to a second late.
-    await Bun.sleep(3000);
-    const before = refusals();
-    const startedMs = performance.now();
+    const count = (text: string): number => observer.log.split(text).length;
+    const lateTicks = count("a timer with slack");
+    await observer.must("PING");
+    await until(() => count("a timer with slack") > lateTicks, 20_000);
+    const refusals = count(`Node ${peer.id} at`);
     await peer.kill();
-    await until(() => refusals() > before);
-    expect(performance.now() - startedMs).toBeLessThan(300);
+    await until(() => count(`Node ${peer.id} at`) > refusals, 20_000);
   } finally {
     await cluster.stop();
   }

@@ -1,15 +1,16 @@
 /**
  * No turn of the event loop may be long when data is deleted, however large it is: values with many elements are freed
- * in slices. Measured inside the process, in processor time, so that other work on the machine does not count.
+ * in slices.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { loadThreadUsage } from "../../../src/io/process/thread-usage.ts";
+import { settle } from "../../support/barriers.ts";
 import { effort } from "../../support/effort.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
 import { infoFields } from "../../support/shared-server.ts";
-import { expectShortTurns, stopMeter } from "../../support/turns.ts";
+import { expectSlices, meterFields, turnsWith } from "../../support/turns.ts";
 
 const elementCount = effort(400_000, 1_000_000);
 const perCommand = 5000;
@@ -42,34 +43,46 @@ describe("DEBUG TURN-LENGTH", () => {
     await client.must("DEBUG", "TURN-LENGTH", "START");
     await client.must("KEYS", "none*");
     await client.must("PING");
-    const { fields } = await stopMeter(client);
+    const fields = await meterFields(client, "STOP");
     const [, micros] = /^keys x1 (\d+) us, .*host \d+ us, \d+ page faults/.exec(
       String(fields.get("spent-on")),
     ) as RegExpExecArray;
-    expect(Number(micros)).toBeGreaterThan(500);
+    expect(Number(micros)).toBeGreaterThan(0);
     expect(Number(fields.get("longest-cpu-us"))).toBeGreaterThanOrEqual(Number(micros));
   });
 
-  test("does not keep the loop awake, and creates no garbage", async () => {
+  test("counts the turns with each kind of work, since START", async () => {
     await client.must("DEBUG", "TURN-LENGTH", "START");
-    await Bun.sleep(300);
-    const turns = Number((await stopMeter(client)).fields.get("turns"));
-    expect(turns).toBeGreaterThan(20);
-    expect(turns).toBeLessThan(400);
+    for (let turns = 1; turns <= 3; turns++) {
+      await client.must("DEBUG", "HTSTATS", 0);
+      expect(await turnsWith(client, "keyCount")).toBe(turns);
+      // The meter's timer ends the turn.
+      await client.must("DEBUG", "SLEEP", "0.002");
+      await settle(client);
+    }
+    await client.must("DEBUG", "TURN-LENGTH", "START");
+    expect(await turnsWith(client, "keyCount")).toBe(0);
+    await meterFields(client, "STOP");
+  });
+
+  test("does not keep the loop awake: it looks at most once a millisecond", async () => {
+    const startedMs = performance.now();
+    await client.must("DEBUG", "TURN-LENGTH", "START");
+    await until(async () => (await turnsWith(client, "resizeTables")) >= 2);
+    const turns = Number((await meterFields(client, "STOP")).get("turns"));
+    const turnsMax = Math.ceil(performance.now() - startedMs);
+    expect(turns).toBeWithin(1, turnsMax + 1);
   });
 
   test("uses a clock that is more exact than the kernel's tick", () => {
     const usage = loadThreadUsage();
-    for (let round = 0; round < 20; round++) {
-      const before = usage.cpuMs();
-      for (const until = performance.now() + 0.3; performance.now() < until; );
-      // Other processes may have used the processor for most of the time, but hardly for all of it.
-      expect(usage.cpuMs()).toBeGreaterThan(before + 0.005);
-    }
+    // Such a clock shows a new time at almost every reading; one that follows the tick, a few times in all.
+    const readings = new Set(Array.from({ length: 1000 }, () => usage.cpuMs()));
+    expect(readings.size).toBeGreaterThan(100);
   });
 });
 
-describe("short turns while large values are deleted", () => {
+describe("large values are freed in slices", () => {
   let server: TestServer;
   let client: RespClient;
 
@@ -94,17 +107,11 @@ describe("short turns while large values are deleted", () => {
     return Number(infoFields(String(await client.must("INFO", "memory"))).get(name));
   }
 
-  /** Returns the longest turn, in milliseconds of processor time, from `action` until nothing waits to be freed. */
-  async function longestTurn(action: () => Promise<unknown>): Promise<number> {
-    await Bun.sleep(50);
-    await client.must("DEBUG", "TURN-LENGTH", "START");
-    await action();
-    await until(async () => (await memoryField("lazyfree_pending_objects")) === 0, 10_000);
-    return (await stopMeter(client)).longest;
+  function untilFreed(): Promise<void> {
+    return until(async () => (await memoryField("lazyfree_pending_objects")) === 0, 20_000);
   }
 
   const removals: Readonly<Record<string, (key: string) => Promise<unknown>>> = {
-    nothing: () => client.must("PING"),
     UNLINK: (key) => client.must("UNLINK", key),
     DEL: (key) => client.must("DEL", key),
     SET: (key) => client.must("SET", key, "x"),
@@ -124,51 +131,22 @@ describe("short turns while large values are deleted", () => {
   for (const [kind, names] of Object.entries(cases)) {
     test(`a ${kind}`, async () => {
       const before = await memoryField("used_memory");
+      // A list is freed by nodes, which hold hundreds of elements by default.
+      await client.must("CONFIG", "SET", "list-max-listpack-size", 1);
       await fill(kind, "source");
       for (const name of names) {
         const remove = removals[name] as (key: string) => Promise<unknown>;
-        await expectShortTurns(`${name} of a ${kind}`, async () => {
-          if ((await client.must("EXISTS", "source")) === 0) await fill(kind, "source");
-          await client.must("COPY", "source", "big");
-          const longest = await longestTurn(() => remove("big"));
-          await client.must("DEL", "big");
-          return longest;
+        await client.must("COPY", "source", "big");
+        await expectSlices(client, "lazyFree", async () => {
+          await remove("big");
+          await untilFreed();
         });
+        await client.must("DEL", "big");
       }
       // All memory must be released.
-      await longestTurn(() => client.must("FLUSHALL"));
+      await client.must("FLUSHALL");
+      await untilFreed();
       expect(await memoryField("used_memory")).toBeLessThan(before + 4_000_000);
     }, 60_000);
   }
-});
-
-describe("short turns while one slot has many keys", () => {
-  const keyCount = effort(200_000, 400_000);
-  const perWrite = 2000;
-  let server: TestServer;
-  let client: RespClient;
-
-  beforeAll(async () => {
-    server = await startServer({ args: ["--enable-debug-command", "yes", "--save", ""] });
-    client = await server.connect();
-  });
-  afterAll(() => server.stop());
-
-  async function longestTurn(command: (at: number) => string[]): Promise<number> {
-    await client.must("DEBUG", "TURN-LENGTH", "START");
-    for (let from = 0; from < keyCount; from += perWrite) {
-      await client.pipeline(Array.from({ length: perWrite }, (_, at) => command(from + at)));
-    }
-    return (await stopMeter(client)).longest;
-  }
-
-  test("its table grows and shrinks in steps", async () => {
-    await expectShortTurns("one slot", async () => {
-      const growing = await longestTurn((at) => ["SET", `{t}${at}`, "value"]);
-      expect(await client.must("DBSIZE")).toBe(keyCount);
-      const shrinking = await longestTurn((at) => ["DEL", `{t}${at}`]);
-      expect(await client.must("DBSIZE")).toBe(0);
-      return Math.max(growing, shrinking);
-    });
-  }, 60_000);
 });

@@ -35,9 +35,8 @@ test("glob: case is significant unless ignoreCase is set", () => {
   expect(globMatch("GE*", "get", true)).toBe(true);
 });
 
+// With an effort that grows exponentially, this would never end.
 test("glob: many stars do not need exponential time", () => {
-  const started = performance.now();
   expect(globMatch("a*".repeat(200), "a".repeat(10_000) + "b".repeat(10_000), false)).toBe(true);
   expect(globMatch(`${"a*".repeat(200)}c`, "a".repeat(20_000), false)).toBe(false);
-  expect(performance.now() - started).toBeLessThan(2000);
 });

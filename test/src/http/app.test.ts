@@ -204,7 +204,8 @@ test("the page stays valid with hostile names, and a scrape counts as no command
   expect(metrics['redis_errors_total{err="A\\"\\\\_}"}']).toBe(1);
   expect(metrics["atoll_ready"]).toBe(1);
   const expiry = metrics['atoll_tls_certificate_expiry_timestamp_seconds{use="server"}'] ?? 0;
-  expect((expiry - Date.now() / 1000) / 86_400).toBeCloseTo(2, 1);
+  const twoDays = 2 * 86_400;
+  expect(expiry - twoDays).toBeWithin(performance.timeOrigin / 1000 - 1, Date.now() / 1000 + 1);
   expect(await node.metrics()).toHaveProperty(
     "redis_commands_processed_total",
     metrics["redis_commands_processed_total"],

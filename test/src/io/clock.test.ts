@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
+import { untilBlocked } from "../../support/barriers.ts";
 import { Shared } from "../../support/shared-server.ts";
+import { expectAtLeast } from "../../support/time.ts";
 
 /** The time does not change during a transaction, but after it (`fixed_time_expire` in Redis's server.c). */
 
@@ -30,7 +32,7 @@ test("no key expires during a transaction", async () => {
 test("a key that expires before the end of its transaction does not serve blocked clients", async () => {
   const waiting = await shared.server.connect();
   const served = waiting.call("BLPOP", "list", "0");
-  await blocked();
+  await untilBlocked(shared, 1);
   await pipeline(["MULTI", "RPUSH list old", "PEXPIRE list 20", "DEBUG SLEEP 0.1", "EXEC"]);
   await shared.call("RPUSH", "list", "new");
   expect(await served).toEqual(["list", "new"]);
@@ -39,16 +41,12 @@ test("a key that expires before the end of its transaction does not serve blocke
 
 test("a pause that starts late in a transaction has its full length", async () => {
   const other = await shared.server.connect();
-  const startedMs = performance.now();
-  await pipeline(["MULTI", "DEBUG SLEEP 0.15", "CLIENT PAUSE 100 WRITE", "EXEC"]);
-  await other.call("SET", "k", "v");
-  expect(performance.now() - startedMs).toBeGreaterThanOrEqual(249);
+  await expectAtLeast(249, async () => {
+    await pipeline(["MULTI", "DEBUG SLEEP 0.15", "CLIENT PAUSE 100 WRITE", "EXEC"]);
+    await other.call("SET", "k", "v");
+  });
   other.close();
 });
-
-async function blocked(): Promise<void> {
-  while ((await shared.info("clients")).get("blocked_clients") !== "1") await Bun.sleep(5);
-}
 
 test("TIME never decreases", async () => {
   const times = (await pipeline(Array.from({ length: 20_000 }, () => "TIME"))).map(

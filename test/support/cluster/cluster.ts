@@ -10,6 +10,7 @@ import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster/node-
 import { freePorts } from "../ports.ts";
 import { type Argument, type Reply, ReplyError, RespClient } from "../resp-client.ts";
 import { startServer, type TestServer, until } from "../server.ts";
+import { pace, within } from "../time.ts";
 
 export type NodeKind = "atoll" | "redis";
 
@@ -352,7 +353,7 @@ export class TestCluster {
       const reply = await target.call(...args);
       if (!(reply instanceof ReplyError)) return reply;
       if (/^(CLUSTERDOWN|TRYAGAIN) /.test(reply.message) && Date.now() < deadline) {
-        await Bun.sleep(20);
+        await pace(20);
         hop = -1;
         continue;
       }
@@ -387,17 +388,4 @@ async function layoutSeenBy(member: ClusterMember): Promise<string> {
     return `${id.slice(0, 8)} ${role} ${primaryId?.slice(0, 8)} ${JSON.stringify(slots)}`;
   });
   return lines.sort().join("\n");
-}
-
-/** Rejects if `promise` takes longer than `timeoutMs`. */
-export async function within<T>(promise: Promise<T>, timeoutMs: number, what: string): Promise<T> {
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`${what}: nothing in ${timeoutMs} ms`)), timeoutMs);
-  });
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -2,6 +2,7 @@
 import { expect } from "bun:test";
 import type { RespClient } from "../resp-client.ts";
 import { startServer, type TestServer, until } from "../server.ts";
+import { pace } from "../time.ts";
 
 export type Kind = "atoll" | "redis";
 
@@ -130,6 +131,12 @@ export class Load {
     this.done = this.run();
   }
 
+  /** Waits until `count` more commands have been answered. */
+  untilMore(count: number): Promise<void> {
+    const wanted = this.commands + count;
+    return until(() => this.commands >= wanted, 20_000);
+  }
+
   async stop(): Promise<void> {
     this.running = false;
     await this.done;
@@ -154,7 +161,7 @@ export class Load {
       ];
       await client.pipeline(batch);
       this.commands += batch.length;
-      await Bun.sleep(1);
+      await pace(1);
     }
     client.close();
   }

@@ -10,6 +10,7 @@ import { suspension } from "../../../../src/cli/up/node.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
 import { until } from "../../../support/server.ts";
+import { pace } from "../../../support/time.ts";
 
 const NODES = 6;
 const UP_WITHIN_MS = 60_000;
@@ -59,7 +60,7 @@ class Up {
         await this.stop("SIGTERM");
         throw new Error(`atoll up never printed ${wanted}:\n${this.text}\n${this.errors}`);
       }
-      await Bun.sleep(50);
+      await pace(50);
     }
   }
 
@@ -120,7 +121,7 @@ describe("atoll up", () => {
       client.close();
       if (reply.type !== "error") return reply.text;
       if (reply.text.startsWith("CLUSTERDOWN ")) {
-        await Bun.sleep(100);
+        await pace(100);
         continue;
       }
       if (!reply.text.startsWith("MOVED ")) throw new Error(reply.text);
@@ -343,7 +344,7 @@ describe("atoll up", () => {
 
         const config = join(home, String(first), "redis.conf");
         const byHand = Bun.spawn([executable, "server", config], { cwd: "/", stdout: "ignore" });
-        while (!existsSync(join(home, String(first), "atoll.pid"))) await Bun.sleep(20);
+        await until(() => existsSync(join(home, String(first), "atoll.pid")), UP_WITHIN_MS);
         const again = up();
         await again.prints("cluster ok");
         expect(again.text).toStartWith("1 of the 3 nodes are already running");

@@ -8,7 +8,7 @@ import type { ClusterOptions } from "../../../../src/cluster/options.ts";
 import { defaultClusterOptions } from "../../../support/cluster/options.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
-import { startServer, type TestServer } from "../../../support/server.ts";
+import { startServer, type TestServer, until } from "../../../support/server.ts";
 
 const nowMs = 1_700_000_000_000;
 
@@ -157,9 +157,7 @@ describeWithTools(["redis-server"], "the core compared with redis-server", () =>
     expect(admin.run({ kind: "addSlotsRange", bounds: ["0", "16383"] })).toBe("OK");
     await ask("ADDSLOTSRANGE 0 16383");
     // A new primary accepts writes after two seconds.
-    for (let tries = 0; tries < 400 && (await client.call("SET", "key", "x")) !== "OK"; tries++) {
-      await Bun.sleep(10);
-    }
+    await until(async () => (await client.call("SET", "key", "x")) === "OK", 20_000);
     expect(admin.run({ kind: "flushSlots", dbEmpty: false })).toBe(await ask("FLUSHSLOTS"));
     expect(admin.run({ kind: "reset", hard: false, dbEmpty: false })).toBe(await ask("RESET"));
   });

@@ -145,16 +145,20 @@ async function connect(): Promise<Peer> {
   };
 }
 
-/** Uses the timers of our own loop, because a timer of the runtime waits for the next turn of the runtime's loop. */
-function sleep(milliseconds: number): Promise<void> {
-  return new Promise((resolve) => loop.after(milliseconds, resolve));
+/**
+ * Waits until our loop has served what is ready now. The first action may still run in the current turn, whose events
+ * are older.
+ */
+async function nextTurn(): Promise<void> {
+  for (let turn = 0; turn < 2; turn++) await new Promise<void>((resolve) => loop.soon(resolve));
 }
 
 /** Waits for a condition. If it fails, the error names `what` was missing. */
 async function until(what: string, holds: () => boolean): Promise<void> {
   for (let waited = 0; waited < 5000; waited += 5) {
     if (holds()) return;
-    await sleep(5);
+    // A timer of the runtime would wait for the next turn of the runtime's loop.
+    await new Promise<void>((resolve) => loop.after(5, resolve));
   }
   throw new Error(`waited in vain: ${what}`);
 }
@@ -191,7 +195,7 @@ test("data after an urgent byte is read", async () => {
   peer.write(bytesOf(100));
   peer.writeUrgent();
   peer.write(bytesOf(50));
-  await sleep(20);
+  await nextTurn();
   peer.owner.socket.resume();
   await until("all bytes", () => peer.owner.bytes === 150);
   peer.end();
@@ -202,16 +206,15 @@ test("data that arrives during a pause is read after it", async () => {
   const peer = await connect();
   peer.owner.socket.pause();
   peer.write(bytesOf(1000));
-  await sleep(30);
+  await nextTurn();
   expect(peer.owner.bytes).toBe(0);
   peer.owner.socket.resume();
   await until("the bytes", () => peer.owner.bytes === 1000);
   peer.owner.socket.pause();
   peer.write(bytesOf(10));
   peer.end();
-  await sleep(30);
+  await until("the peer's end", () => peer.owner.peerDone);
   expect(peer.owner.closed).toBe(false);
-  expect(peer.owner.peerDone).toBe(true);
   peer.owner.socket.resume();
   await until("the end", () => peer.owner.closed);
   expect(peer.owner.bytes).toBe(1010);
@@ -330,7 +333,7 @@ test("the last reply arrives even if there is unread input", async () => {
   const peer = await connect();
   peer.owner.socket.pause();
   peer.write(bytesOf(200_000));
-  await sleep(20);
+  await nextTurn();
   const reply = bytesOf(50);
   peer.owner.socket.write(reply, 0, reply.length);
   peer.owner.socket.end();
@@ -342,7 +345,7 @@ test("only clients that send count as active", async () => {
   const before = waitPolicy.counted;
   const peers: Peer[] = [];
   for (let count = 0; count < 10; count++) peers.push(await connect());
-  await sleep(5);
+  await nextTurn();
   expect(waitPolicy.counted).toBe(before);
   peers[0]?.write(bytesOf(10));
   await until("the bytes", () => peers[0]?.owner.bytes === 10);
@@ -364,7 +367,7 @@ function listenHere(): { fd: number; port: number; byRuntime: number; stop(): vo
 
 async function connectTo(port: number): Promise<void> {
   const socket = await Bun.connect({ hostname: "127.0.0.1", port, socket: { data() {} } });
-  await sleep(20);
+  await nextTurn();
   socket.end();
 }
 
@@ -476,7 +479,8 @@ test("many actions do not delay timers", async () => {
   const done = Promise.withResolvers<void>();
   for (let count = left; count > 0; count--) {
     loop.soon(() => {
-      Bun.sleepSync(1);
+      // Stands for a millisecond of work.
+      for (const endMs = performance.now() + 1; performance.now() < endMs; );
       if (--left === 0) done.resolve();
     });
   }

@@ -42,7 +42,9 @@ function tests(shared: Shared): void {
     await client.call("SET", "wide", "w".repeat(10_000));
     const replies = client.pipeline(Array.from({ length: 2000 }, () => ["GET", "wide"]));
     client.pause();
-    await Bun.sleep(50);
+    const other = await shared.server.connect();
+    await until(async () => /omem=[1-9]/.test(String(await other.must("CLIENT", "LIST"))));
+    other.close();
     client.resume();
     expect(new Set(await replies)).toEqual(new Set(["w".repeat(10_000)]));
   });

@@ -1,8 +1,10 @@
 /** CLIENT and its subcommands. */
 import { describe, expect, test } from "bun:test";
+import { settle } from "../../../support/barriers.ts";
 import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 import { Shared } from "../../../support/shared-server.ts";
+import { expectAtLeast } from "../../../support/time.ts";
 
 const shared = new Shared();
 
@@ -167,7 +169,7 @@ describe("CLIENT", () => {
         return replies;
       });
     expect(await shared.call("GET", "nothing")).toBeNull();
-    await Bun.sleep(50);
+    await settle(shared);
     expect(done).toBe(false);
     expect(await shared.call("CLIENT", "UNPAUSE")).toBe("OK");
     expect(await writing).toEqual(["OK", 2]);
@@ -178,7 +180,7 @@ describe("CLIENT", () => {
     const writer = await shared.server.connect();
     await shared.call("CLIENT", "PAUSE", "10000", "WRITE");
     const writing = writer.pipeline([["SET", "paused", "1"], ["WAIT", "1", "300"], ["PING"]]);
-    await Bun.sleep(50);
+    await settle(shared);
     const unpause = ["CLIENT", "UNPAUSE"];
     expect(await shared.client.pipeline([unpause, unpause])).toEqual(["OK", "OK"]);
     expect(await writing).toEqual(["OK", 0, "PONG"]);
@@ -186,10 +188,10 @@ describe("CLIENT", () => {
   });
 
   test("PAUSE ends after its timeout", async () => {
-    const started = Date.now();
-    expect(await shared.call("CLIENT", "PAUSE", "120")).toBe("OK");
-    expect(await shared.call("PING")).toBe("PONG");
-    expect(Date.now() - started).toBeGreaterThanOrEqual(115);
+    await expectAtLeast(115, async () => {
+      expect(await shared.call("CLIENT", "PAUSE", "120")).toBe("OK");
+      expect(await shared.call("PING")).toBe("PONG");
+    });
     expect(await shared.fails("CLIENT", "PAUSE", "x")).toBe(
       "ERR timeout is not an integer or out of range",
     );
@@ -204,7 +206,7 @@ describe("CLIENT", () => {
     await shared.call("SETRANGE", "big", 1_500_000, "x");
     reader.pause();
     const reading = reader.call("GET", "big");
-    await Bun.sleep(50);
+    await settle(shared);
     expect(await shared.call("CLIENT", "KILL", "ID", id)).toBe(1);
     reader.resume();
     expect(String(await reading)).toHaveLength(1_500_001);
@@ -216,7 +218,7 @@ describe("CLIENT", () => {
     const id = await idOf(writer);
     await shared.call("CLIENT", "PAUSE", "5000", "WRITE");
     writer.send("SET x y\r\n");
-    await Bun.sleep(30);
+    await settle(shared);
     expect(await shared.call("CLIENT", "KILL", "ID", id)).toBe(1);
     await shared.call("CLIENT", "UNPAUSE");
     await until(async () => !String(await shared.call("CLIENT", "LIST")).includes(`id=${id} `));

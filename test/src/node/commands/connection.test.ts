@@ -2,10 +2,12 @@
 import { describe, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { networkInterfaces } from "node:os";
+import { settle } from "../../../support/barriers.ts";
 import { ReplyError, RespClient } from "../../../support/resp-client.ts";
 import { testSeed as seed } from "../../../support/seed.ts";
 import { startServer, until } from "../../../support/server.ts";
 import { Shared } from "../../../support/shared-server.ts";
+import { expectAtLeast } from "../../../support/time.ts";
 
 const shared = new Shared();
 
@@ -203,7 +205,9 @@ describe("limits", () => {
     slow.send(Buffer.from(`*2\r\n$4\r\nECHO\r\n$100000\r\n${value}\r\n`));
     await other.must("SET", "big", value);
     slow.send("GET big\r\n".repeat(wanted));
-    await Bun.sleep(300);
+    await until(async () => /omem=[1-9]/.test(String(await other.call("CLIENT", "LIST"))));
+    // Each of these turns would add to the replies if the client were not stopped.
+    for (let turns = 0; turns < 30; turns++) await settle(other);
     const listed = String(await other.call("CLIENT", "LIST"));
     const held = Math.max(...[...listed.matchAll(/omem=(\d+)/g)].map((match) => Number(match[1])));
     expect(held).toBeGreaterThan(0);
@@ -315,12 +319,12 @@ describe("pipelines", () => {
 
   test("WAIT inside and outside of MULTI", async () => {
     expect(await shared.call("WAIT", "0", "10")).toBe(0);
-    const started = Date.now();
     const other = await shared.server.connect();
-    const waiting = other.pipeline([["WAIT", "1", "150"], ["PING"]]);
-    expect(await shared.call("PING")).toBe("PONG");
-    expect(await waiting).toEqual([0, "PONG"]);
-    expect(Date.now() - started).toBeGreaterThanOrEqual(145);
+    await expectAtLeast(145, async () => {
+      const waiting = other.pipeline([["WAIT", "1", "150"], ["PING"]]);
+      expect(await shared.call("PING")).toBe("PONG");
+      expect(await waiting).toEqual([0, "PONG"]);
+    });
     const replies = await other.pipeline([["MULTI"], ["WAIT", "1", "0"], ["EXEC"]]);
     expect(replies.at(-1)).toEqual([0]);
     expect(await shared.fails("WAIT", "1", "-1")).toBe("ERR timeout is negative");

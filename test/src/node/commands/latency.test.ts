@@ -5,6 +5,7 @@ import { describeWithRedis } from "../../../support/oracle.ts";
 import type { Reply, RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
 import { Shared } from "../../../support/shared-server.ts";
+import { elapse } from "../../../support/time.ts";
 
 const sameReplies = [
   "LATENCY",
@@ -59,7 +60,8 @@ describeWithRedis("LATENCY as redis-server answers it", () => {
     await both(async (client) => {
       const replies: string[] = [];
       await client.must("DEBUG", "SLEEP", "0.21");
-      await Bun.sleep(1000);
+      // Events of the same second are merged.
+      await elapse(1000);
       await client.must("DEBUG", "SLEEP", "0.6");
       for (const line of [
         "LATENCY LATEST",

@@ -164,19 +164,17 @@ describe("targets that are no servers of this kind", () => {
   }
 
   test("a reply that nobody waits for does not confirm the next key", async () => {
-    let closed = Promise.resolve();
+    let surplus = (): Promise<void> => Promise.reject(new Error("no connection"));
     const port = await fakeTarget((socket, number) => {
       if (number > 1) return;
-      closed = new Promise((resolve) => socket.on("close", () => resolve()));
-      socket.once("data", () => {
-        // For SELECT and RESTORE.
-        socket.write("+OK\r\n+OK\r\n");
-        setTimeout(() => socket.write("+OK\r\n"), 20);
-      });
+      // For SELECT and RESTORE.
+      socket.once("data", () => socket.write("+OK\r\n+OK\r\n"));
+      surplus = () =>
+        new Promise((resolve) => socket.on("close", () => resolve()).write("+OK\r\n"));
     });
     await client.must("MSET", "first", 1, "second", 2);
     expect(await client.must("MIGRATE", "127.0.0.1", port, "first", 0, 5000)).toBe("OK");
-    await closed;
+    await surplus();
     const reply = await client.call("MIGRATE", "127.0.0.1", port, "second", 0, 100);
     expect(String(reply)).toContain(reading);
     expect(await client.must("GET", "second")).toBe("2");

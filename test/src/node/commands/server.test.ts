@@ -2,10 +2,12 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { settle, untilCronRuns } from "../../../support/barriers.ts";
 import { freePort } from "../../../support/ports.ts";
 import { type Reply, RespClient } from "../../../support/resp-client.ts";
 import { startServer, until } from "../../../support/server.ts";
 import { Shared } from "../../../support/shared-server.ts";
+import { expectAtLeast } from "../../../support/time.ts";
 
 const shared = new Shared({
   args: ["--enable-debug-command", "yes"],
@@ -19,7 +21,7 @@ async function setting(name: string): Promise<Reply> {
 test("REPLICAOF accepts any host name, also one that cannot be reached", async () => {
   for (const host of ["", "no such host", "["]) {
     expect(await shared.call("REPLICAOF", host, "1")).toBe("OK");
-    await Bun.sleep(20);
+    await untilCronRuns(shared, 1);
     expect(await shared.call("PING")).toBe("PONG");
   }
   expect(await shared.call("REPLICAOF", "NO", "ONE")).toBe("OK");
@@ -142,7 +144,7 @@ describe("expiry", () => {
     await shared.client.pipeline(
       Array.from({ length: 1000 }, (_, i) => ["SET", `e${i}`, "v", "PX", "1"]),
     );
-    await Bun.sleep(300);
+    await untilCronRuns(shared, 2);
     expect(await shared.call("DBSIZE")).toBe(1000);
     await shared.call("DEBUG", "SET-ACTIVE-EXPIRE", "1");
     await until(async () => (await shared.call("DBSIZE")) === 0);
@@ -189,12 +191,11 @@ describe("SLOWLOG", () => {
 describe("DEBUG and others", () => {
   test("SLEEP stops the whole server", async () => {
     const other = await shared.server.connect();
-    const started = Date.now();
-    const sleeping = shared.call("DEBUG", "SLEEP", "0.2");
-    await Bun.sleep(20);
-    expect(await other.call("PING")).toBe("PONG");
-    expect(Date.now() - started).toBeGreaterThanOrEqual(195);
-    expect(await sleeping).toBe("OK");
+    await expectAtLeast(195, async () => {
+      shared.client.send("DEBUG SLEEP 0.2\r\n");
+      await settle(other);
+    });
+    expect(await shared.client.next()).toBe("OK");
     other.close();
   });
 
@@ -220,10 +221,14 @@ describe("DEBUG and others", () => {
   });
 
   test("TIME and LASTSAVE are seconds since 1970", async () => {
+    const before = Math.floor(Date.now() / 1000);
+    await shared.call("SAVE");
+    const saved = Number(await shared.call("LASTSAVE"));
     const [seconds, micros] = (await shared.call("TIME")) as string[];
-    expect(Math.abs(Number(seconds) - Date.now() / 1000)).toBeLessThan(5);
+    const after = Math.ceil(Date.now() / 1000);
+    expect(saved).toBeWithin(before, after + 1);
+    expect(Number(seconds)).toBeWithin(before, after + 1);
     expect(Number(micros)).toBeLessThan(1_000_000);
-    expect(Math.abs(Number(await shared.call("LASTSAVE")) - Date.now() / 1000)).toBeLessThan(600);
   });
 
   test("ROLE of a primary without replicas", async () => {

@@ -4,7 +4,9 @@
  * line before the next one is sent.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { fileURLToPath } from "node:url";
 import { Prng } from "../../../../src/base/prng.ts";
+import { settle, untilBlocked } from "../../../support/barriers.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { type Argument, encodeCommand, type RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
@@ -14,7 +16,7 @@ import { infoFields } from "../../../support/shared-server.ts";
 type Transcript = Record<string, string>;
 
 /**
- * Runs a script. `wait N` is also a line; `a| one | two` sends several commands in one write; `@b` is replaced by the
+ * Runs a script. `until TEXT` waits for a line of INFO or CLUSTER INFO; `a| one | two` sends several commands in one write; `@b` is replaced by the
  * ID of client b.
  */
 async function play(server: TestServer, lines: readonly string[]): Promise<Transcript> {
@@ -24,9 +26,14 @@ async function play(server: TestServer, lines: readonly string[]): Promise<Trans
   const control = await server.connect();
   await control.must("FLUSHALL");
   for (const line of lines) {
-    const waits = /^wait (\d+)$/.exec(line);
-    if (waits !== null) {
-      await Bun.sleep(Number(waits[1]));
+    if (line.startsWith("until ")) {
+      const facts = async () => (await control.pipeline([["INFO"], ["CLUSTER", "INFO"]])).join();
+      await until(
+        async () => (await facts()).includes(`${line.slice(6)}\r`),
+        20_000,
+        () => line,
+      );
+      await settle(control);
       continue;
     }
     const [, name, mark, rest] = /^(\w+)([:|]) *(.*)$/.exec(line) as string[] as [
@@ -62,27 +69,19 @@ async function play(server: TestServer, lines: readonly string[]): Promise<Trans
       client.send(Buffer.concat(parsed.map(encodeCommand)));
     }
     // After this the server has executed the line and has replied to the clients that it unblocked.
-    await Bun.sleep(4);
-    await control.must("PING");
+    await settle(control);
   }
-  await Bun.sleep(20);
   for (const client of clients.values()) client.close();
   control.close();
   return heard;
 }
 
-/**
- * Plays the script on both servers, and once more if they differ: if the machine stops Atoll for some milliseconds, a
- * client's time in the turn is over and others run before its next command. A real difference stays.
- */
-async function playBoth(
+function playBoth(
   atoll: TestServer,
   redis: TestServer,
   lines: readonly string[],
 ): Promise<readonly Transcript[]> {
-  const both = () => Promise.all([play(atoll, lines), play(redis, lines)]);
-  const first = await both();
-  return Bun.deepEquals(first[0], first[1]) ? first : both();
+  return Promise.all([play(atoll, lines), play(redis, lines)]);
 }
 
 function wordsOf(text: string, ids: ReadonlyMap<string, string>): Argument[] {
@@ -170,7 +169,7 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
     "a: RENAME s t",
     "b: XREADGROUP GROUP g one BLOCK 0 STREAMS t >",
     "a: PEXPIRE t 5",
-    "wait 300",
+    "until blocked_clients:0",
     "a: XGROUP CREATE s g $ MKSTREAM",
     "b: XREADGROUP GROUP g one BLOCK 0 STREAMS s >",
     "a: FLUSHALL",
@@ -211,7 +210,7 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
     "a: XREAD BLOCK -1 STREAMS k 0",
     "a| MULTI | XREAD BLOCK 0 STREAMS k $ | EXEC",
     "b: XREAD BLOCK 10 STREAMS k 0",
-    "wait 200",
+    "until blocked_clients:0",
   ],
   "all readers get the new entries of the stream that is ready": [
     "a: XADD s 1-1 a 1",
@@ -262,7 +261,7 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
     "d: HELLO 3",
     "d: BRPOP k l 0.02",
     "e: BZPOPMIN k 0.001",
-    "wait 250",
+    "until blocked_clients:0",
     "a: RPUSH k 1",
     "a: LLEN k",
   ],
@@ -299,7 +298,6 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
     "c: BLPOP k 0",
     "d: BLPOP k 0",
     "b: close",
-    "wait 20",
     "a: CLIENT KILL ID @c",
     "a: RPUSH k 1 2",
     "a: LLEN k",
@@ -312,7 +310,7 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
     "c: RPUSH k c",
     "d: RPUSH k d",
     "b: RPUSH k b",
-    "wait 400",
+    "until blocked_clients:0",
     "a: LRANGE k 0 -1",
   ],
   "timeouts during a pause": [
@@ -327,7 +325,7 @@ const scripts: Readonly<Record<string, readonly string[]>> = {
     "b: BLPOP l 0.05",
     "a: CLIENT PAUSE 200 WRITE",
     "a: BLPOP l 0.01",
-    "wait 400",
+    "until blocked_clients:0",
   ],
   "a key of a type that no client waits for is not ready": [
     "b: BZPOPMIN k l 0",
@@ -477,7 +475,8 @@ describeWithTools(
     let redis: TestServer;
 
     beforeAll(async () => {
-      [atoll, redis] = await Promise.all([startServer(), startServer({ real: true })]);
+      const preload = fileURLToPath(new URL("../../../support/endless-slices.ts", import.meta.url));
+      [atoll, redis] = await Promise.all([startServer({ preload }), startServer({ real: true })]);
     });
     afterAll(async () => {
       await Promise.all([atoll.stop(), redis.stop()]);
@@ -509,13 +508,7 @@ describeWithTools(
     }
 
     test("a blocking command is counted once", async () => {
-      const lines = [
-        "b: BLPOP k 0",
-        "b: BLPOP k 0.01",
-        "wait 150",
-        "b: BLPOP k 0",
-        "a: RPUSH k 1 2",
-      ];
+      const lines = ["b: BLPOP k 0", "b: BLPOP k 0.01", "b: BLPOP k 0", "a: RPUSH k 1 2"];
       const counts = await Promise.all(
         [atoll, redis].map(async (server) => {
           const control = await server.connect();
@@ -535,14 +528,19 @@ describeWithTools(
     });
 
     const accounts: Readonly<Record<string, readonly string[]>> = {
-      "a client that is served": ["b: BLPOP k 0", "a: RPUSH k 1", "b: BZPOPMIN k 0.02", "wait 150"],
+      "a client that is served": [
+        "b: BLPOP k 0",
+        "a: RPUSH k 1",
+        "b: BZPOPMIN k 0.02",
+        "until blocked_clients:0",
+      ],
       "CLIENT UNBLOCK": [
         "b: BLPOP k 0",
         "a: CLIENT UNBLOCK @b",
         "b: WAIT 1 0",
         "a: CLIENT UNBLOCK @b ERROR",
         "b: WAIT 1 20",
-        "wait 150",
+        "until blocked_clients:0",
       ],
       "an error when served": [
         "b: BLMOVE k target LEFT LEFT 0",
@@ -583,7 +581,7 @@ describeWithTools(
             return {
               slow: slow
                 .map(([, , , argv]) => argv.join(" ").replace(/UNBLOCK \d+/, "UNBLOCK"))
-                .filter((text) => !/^(?:PING|SLOWLOG|CONFIG|CLIENT ID)/.test(text)),
+                .filter((text) => !/^(?:PING|INFO|CLUSTER INFO|SLOWLOG|CONFIG|CLIENT ID)/.test(text)),
               stats: [...stats.matchAll(/^(cmdstat_\w+.*?):(calls=\d+,).*?(rejected_.*)\r$/gm)]
                 .map(([, command, calls, failures]) => `${command} ${calls}${failures}`)
                 .filter((text) => !/ping|config|info|slowlog|client\|id/.test(text))
@@ -614,7 +612,7 @@ describeWithTools(
         const fields = infoFields(String(await control.must("INFO", "clients")));
         return fields.get("blocked_clients") === "1000";
       });
-      await Bun.sleep(1600);
+      await untilBlocked(control, 900);
       await control.pipeline(
         Array.from({ length: 900 }, (_, at) => ["RPUSH", "k", String(at)] as const),
       );
@@ -657,9 +655,9 @@ describeWithTools(["redis-server"], "blocked clients of a cluster", () => {
         "b: BLPOP {reef}:1 {reef}:2 0",
         "c: BLPOP other 0",
         "a: CLUSTER DELSLOTS SLOT",
-        "wait 1500",
+        `until blocked_clients:${coverage === "no" ? 1 : 0}`,
         "a: CLUSTER ADDSLOTS SLOT",
-        "wait 500",
+        "until cluster_state:ok",
         "a: RPUSH other 1",
         "a: RPUSH {reef}:2 1",
       ];
@@ -692,7 +690,7 @@ describeWithTools(["redis-server"], "blocked clients of a cluster", () => {
     await control.must("CLUSTER", "MEET", "127.0.0.1", redis.port);
     await until(async () => String(await control.must("CLUSTER", "NODES")).includes(otherId));
     const reply = waiting.call("BLPOP", "{reef}:1", 0);
-    await Bun.sleep(20);
+    await untilBlocked(control, 1);
     await control.must("CLUSTER", "SETSLOT", own, "NODE", otherId);
     expect(String(await reply)).toContain(`MOVED ${own} 127.0.0.1:${redis.port}`);
     expect(await waiting.call("PING")).toBe("PONG");

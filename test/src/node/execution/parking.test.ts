@@ -6,6 +6,7 @@ import type { ClientLink } from "../../../../src/node/clients/client.ts";
 import { bareNode } from "../../../support/bare-node.ts";
 import { encode, startEngines } from "../../../support/engine/harness.ts";
 import { entry } from "../../../support/engine/unit-module.ts";
+import { until } from "../../../support/server.ts";
 
 test("it gets an error before its connection ends, and the log hides its name", async () => {
   const { build, engine } = (await startEngines()).find(({ name }) => name === "engine-verify")!;
@@ -32,7 +33,7 @@ test("it gets an error before its connection ends, and the log hides its name", 
   };
   const input = [encode(["BLPOP", "list", "0.001"]), encode(["SET", "k", "v"])];
   node.execution.receive(client, Buffer.concat(input));
-  while (replies === "") await Bun.sleep(1);
+  await until(() => replies !== "");
   expect(replies).toEndWith(
     "-OOM not enough memory to receive the command. Closing the connection.\r\n",
   );

@@ -4,6 +4,7 @@ import { describeWithTools } from "../../../support/oracle.ts";
 import { RawConnection } from "../../../support/raw-connection.ts";
 import type { Reply, RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
+import { elapse } from "../../../support/time.ts";
 
 /** Each line is a command; `~ n` waits n milliseconds. */
 const lines = `
@@ -277,8 +278,9 @@ describeWithTools(["redis-server"], "keyspace notifications equal redis-server's
         const listener = await Events.open(server);
         const client = await server.connect();
         await client.must("SELECT", 5);
+        const sizeBefore = await client.must("DBSIZE");
         await client.must("SET", "soon", "v", "PX", 5);
-        await Bun.sleep(400);
+        await until(async () => (await client.must("DBSIZE")) === sizeBefore);
         const events = await listener.take();
         listener.close();
         client.close();
@@ -399,7 +401,7 @@ async function eventsOf(server: TestServer, commands: readonly string[]): Promis
   const told: string[] = [];
   for (const line of commands) {
     const words = line.split(" ");
-    if (words[0] === "~") await Bun.sleep(Number(words[1]));
+    if (words[0] === "~") await elapse(Number(words[1]));
     else await client.call(...words);
     told.push(await listener.take());
   }

@@ -158,7 +158,6 @@ describeWithTools(["redis-server"], "random pipelines", () => {
               const said = await clients.get(name)?.sayAll([...lines, "PING the-end"], "the-end");
               told.push(`${name}: ${lines.join(" | ")}`, said ?? "");
             }
-            await Bun.sleep(20);
             for (const client of clients.values()) {
               told.push(client.take());
               client.close();
@@ -186,8 +185,6 @@ async function transcript(
   await clients.s.say(`HELLO ${protocol}`);
   for (const [who, line] of script) {
     const answer = await clients[who].say(line);
-    // The other client's messages arrive in the same turn.
-    if (who === "q") await Bun.sleep(5);
     told.push(`${who} ${line} => ${answer} ${who === "q" ? clients.s.take() : ""}`);
   }
   clients.s.close();

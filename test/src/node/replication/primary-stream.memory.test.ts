@@ -7,6 +7,7 @@ import {
 import { bareNode } from "../../../support/bare-node.ts";
 import { encode, startEngines } from "../../../support/engine/harness.ts";
 import { entry, loadBuilds } from "../../../support/engine/unit-module.ts";
+import { pace } from "../../../support/time.ts";
 
 const ignore = (): void => undefined;
 const socket: PrimarySocket = {
@@ -40,7 +41,7 @@ test("it ends as damaged, because a partial resync would bring the same command 
     for (let index = 0; events.length === 0; index++) {
       expect(index).toBeLessThan(60);
       stream.execute(encode(["SET", `k${index}`, value]), true);
-      while (events.length === 0 && stream.hasWaitingInput) await Bun.sleep(0);
+      while (events.length === 0 && stream.hasWaitingInput) await pace(0);
     }
     expect(events).toEqual(["broken"]);
   }

@@ -3,10 +3,11 @@
  * however the link ends.
  */
 import { afterEach, beforeEach, expect, test } from "bun:test";
+import { settle } from "../../../support/barriers.ts";
 import { FakePrimary } from "../../../support/replication/fake-primary.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
-import { expectShortTurns, stopMeter } from "../../../support/turns.ts";
+import { expectSlices } from "../../../support/turns.ts";
 
 const commandCount = 400_000;
 /** All commands have the same length, so the counter shows how much of the stream was applied. */
@@ -43,42 +44,29 @@ async function applied(): Promise<number> {
   return Number(await client.must("GET", "counter"));
 }
 
-/** Returns the longest turn until `condition` is true, in milliseconds of CPU time. */
-async function longestTurn(condition: () => Promise<boolean>): Promise<number> {
-  await until(condition, 20_000);
-  return (await stopMeter(client)).longest;
+function untilOffset(offset: number): Promise<void> {
+  return until(async () => Number(await field("slave_repl_offset")) === offset, 20_000);
 }
 
-test("small commands are executed in short turns", async () => {
-  let end = select.length;
-  const seen: number[] = [];
-  await expectShortTurns("small commands", async () => {
-    await client.must("DEBUG", "TURN-LENGTH", "START");
+test("small commands are executed in many turns", async () => {
+  const end = select.length + long.length;
+  await expectSlices(client, "incr", () => {
     primary.send(long);
-    end += long.length;
-    return longestTurn(async () => {
-      seen.push(await applied());
-      return Number(await field("slave_repl_offset")) === end;
-    });
+    return untilOffset(end);
   });
   expect((await applied()) * increment.length).toBe(end - select.length);
-  // Clients were served in between.
-  expect(new Set(seen).size).toBeGreaterThan(3);
   await until(() => primary.acknowledged === end, 3000);
 }, 30_000);
 
-test("expensive commands in one packet are executed in short turns", async () => {
+test("expensive commands in one packet are executed in many turns", async () => {
   const members = Array.from({ length: 5000 }, (_, at) => `$8\r\n${String(at).padStart(8)}\r\n`);
   const fill = `*5002\r\n$4\r\nSADD\r\n$3\r\nset\r\n${members.join("")}`;
   const copy = "*3\r\n$11\r\nSUNIONSTORE\r\n$3\r\nsum\r\n$3\r\nset\r\n";
   primary.send(fill);
   await until(async () => (await client.must("EXISTS", "set")) === 1, 5000);
-  let end = select.length + fill.length;
-  await expectShortTurns("long commands", async () => {
-    await client.must("DEBUG", "TURN-LENGTH", "START");
+  await expectSlices(client, "sunionstore", () => {
     primary.send(copy.repeat(500));
-    end += copy.length * 500;
-    return longestTurn(async () => Number(await field("slave_repl_offset")) === end);
+    return untilOffset(select.length + fill.length + copy.length * 500);
   });
   expect(await client.must("SCARD", "sum")).toBe(5000);
 }, 30_000);
@@ -113,7 +101,7 @@ test("a promotion drops input that was not executed, and the offset is correct",
   expect(count).toBeLessThan(commandCount);
   expect(offset).toBe(select.length + count * increment.length);
   expect(await field("role")).toBe("master");
-  await Bun.sleep(100);
+  await settle(client);
   expect(await applied()).toBe(count);
 }, 30_000);
 
@@ -131,18 +119,15 @@ test("after CLIENT KILL the stream continues at the right offset", async () => {
   await until(async () => (await applied()) === commandCount, 20_000);
 }, 30_000);
 
-test("the RDB file of a full synchronization is loaded in short turns", async () => {
+test("the RDB file of a full synchronization is loaded in many turns", async () => {
   const source = await startServer({ args: ["--enable-debug-command", "yes", "--save", ""] });
   const filler = await source.connect();
   try {
     await filler.must("CONFIG", "SET", "repl-diskless-sync-delay", 0);
     await filler.must("DEBUG", "POPULATE", 300_000);
-    await expectShortTurns("loading", async () => {
-      await client.must("REPLICAOF", "NO", "ONE");
-      await client.must("FLUSHALL");
-      await client.must("DEBUG", "TURN-LENGTH", "START");
+    await expectSlices(client, "loadChunk", async () => {
       await client.must("REPLICAOF", "127.0.0.1", source.port);
-      return longestTurn(async () => (await client.call("DBSIZE")) === 300_000);
+      await until(async () => (await client.call("DBSIZE")) === 300_000, 20_000);
     });
   } finally {
     filler.close();

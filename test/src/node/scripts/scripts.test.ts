@@ -11,6 +11,7 @@ import {
   type TestServer,
   until,
 } from "../../../support/server.ts";
+import { elapse } from "../../../support/time.ts";
 
 const running: TestServer[] = [];
 
@@ -302,7 +303,7 @@ test("redis.set_repl chooses between replicas and the file; both learn of expire
   await until(async () => String(await replica.must("INFO")).includes("master_link_status:up"));
   await client.must("DEBUG", "SET-ACTIVE-EXPIRE", 0);
   await client.must("SET", "old", "1", "PX", 1);
-  await Bun.sleep(3);
+  await elapse(3);
   const names = ["NONE", "ALL", "REPLICA", "AOF"];
   const script = `for _, name in ipairs(KEYS) do
     redis.set_repl(redis['REPL_' .. name]) redis.call('GET', 'old') redis.call('SET', name, 1)
