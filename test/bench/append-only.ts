@@ -2,6 +2,7 @@
 import { cpSync, mkdtempSync, readdirSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pace } from "../support/time.ts";
 import { fill, KEYSPACE, runLoad } from "./load.ts";
 import {
   alternate,
@@ -102,7 +103,7 @@ async function rewrite(server: BenchServer): Promise<void> {
   const client = await server.connect();
   await client.call("BGREWRITEAOF");
   while (!(await client.text("INFO", "persistence")).includes("aof_rewrite_in_progress:0")) {
-    await Bun.sleep(50);
+    await pace(50);
   }
   client.close();
 }
@@ -126,7 +127,7 @@ async function load(source: string, command: readonly string[]): Promise<number>
       const [, seconds] = /DB loaded from append only file: ([\d.]+) sec/.exec(server.log) ?? [];
       if (seconds !== undefined) return bytes / 2 ** 20 / Number(seconds);
       if (Date.now() > deadline) throw new Error(`${server.name} does not load:\n${server.log}`);
-      await Bun.sleep(50);
+      await pace(50);
     }
   } finally {
     await server.stop();

@@ -1,4 +1,6 @@
 /** Measures how long a full synchronization takes: from REPLICAOF until the replica has loaded all data. */
+
+import { pace } from "../support/time.ts";
 import { type BatchOf, fill, smallKeys } from "./load.ts";
 import { median, times, verdict } from "./report.ts";
 import type { BenchServer } from "./server.ts";
@@ -69,7 +71,7 @@ export async function syncOnce(primary: BenchServer, replica: BenchServer): Prom
     while (!(await client.text("INFO", "replication")).includes("master_link_status:up")) {
       const elapsedMs = performance.now() - startedAt;
       if (elapsedMs > SYNC_WITHIN_MS) throw new Error(`${replica.name}: no full synchronization`);
-      await Bun.sleep(5);
+      await pace(5);
     }
     return { elapsedMs: performance.now() - startedAt, cpuMs: cpuMs() - cpuBeforeMs };
   } finally {

@@ -6,10 +6,14 @@ import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { executablePath } from "../../build/executable.ts";
 import { requireTool } from "../support/oracle.ts";
+import { elapse } from "../support/time.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
 import { measureAppendOnly } from "./append-only.ts";
+import { measureFailover } from "./failover.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
 import { fill, KEYSPACE, runLoad } from "./load.ts";
+import { measureLongArguments } from "./long-arguments.ts";
+import { measureMigration } from "./migration.ts";
 import {
   alternate,
   type Programs,
@@ -35,9 +39,12 @@ import {
   times,
   verdict,
 } from "./report.ts";
+import { measureSaving } from "./saving.ts";
 import { BenchServer, type Mode } from "./server.ts";
+import { measureStops } from "./stops.ts";
 import { type BenchTest, TESTS } from "./tests.ts";
 import { measureTls } from "./tls.ts";
+import { measureTurns } from "./turns.ts";
 
 const HELP = `usage: npm run bench -- [options]
 
@@ -45,8 +52,10 @@ const HELP = `usage: npm run bench -- [options]
   --rounds N         rounds of each measurement, of which the median counts (default 5)
   --mode MODE        standalone, cluster or both (default both)
   --tests LIST       of memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
+                     and, only if named: turns, saving, arguments, failover, stops, migration
   --pipelines LIST   depths of the pipeline (default 1,16,100)
-  --keys N           keys for the memory test (default 5000000)
+  --keys N           keys for memory, saving and migration; members of the set for turns (default 5000000)
+  --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
 `;
 
 interface Plan {
@@ -61,10 +70,24 @@ interface Plan {
   readonly withAppendOnly: boolean;
   readonly withRdb: boolean;
   readonly withTls: boolean;
+  readonly named: readonly Benchmark[];
+  readonly nodeTimeoutsMs: readonly number[];
   readonly keys: number;
   /** Factor for the number of requests. */
   readonly scale: number;
 }
+
+type Benchmark = (plan: Plan, programs: Programs) => Promise<void>;
+
+/** These measure delays. They take long, so they run only if `--tests` names them. */
+const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
+  ["turns", measureTurns],
+  ["saving", measureSaving],
+  ["arguments", measureLongArguments],
+  ["failover", measureFailover],
+  ["stops", measureStops],
+  ["migration", measureMigration],
+]);
 
 const SLICE_REQUESTS = 12_000;
 const IDLE_SETTLE_MS = 1_500;
@@ -167,11 +190,11 @@ async function measureStart(mode: Mode, plan: Plan, programs: Programs): Promise
   for (let round = 0; round < plan.rounds; round += 1) {
     for (const side of SIDES) {
       const server = await BenchServer.start({ name: side, command: programs[side], mode });
-      await Bun.sleep(IDLE_SETTLE_MS);
+      await elapse(IDLE_SETTLE_MS);
       starts[side].push(server.startMs);
       idles[side].push(server.residentBytes);
       const cpuBefore = server.cpuMs;
-      await Bun.sleep(IDLE_MS);
+      await elapse(IDLE_MS);
       shares[side].push(((server.cpuMs - cpuBefore) / IDLE_MS) * 100);
       owns[side].push(server.ownBytes);
       await server.stop();
@@ -247,6 +270,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       tests: { type: "string" },
       pipelines: { type: "string", default: "1,16,100" },
       keys: { type: "string" },
+      "node-timeouts": { type: "string", default: "1000,5000" },
       help: { type: "boolean", short: "h" },
     },
   });
@@ -266,7 +290,9 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     "tls",
   ];
   const tests = values.tests?.toLowerCase().split(",") ?? all;
-  for (const test of tests) if (!all.includes(test)) throw new Error(`--tests knows no "${test}"`);
+  for (const test of tests) {
+    if (!all.includes(test) && !NAMED.has(test)) throw new Error(`--tests knows no "${test}"`);
+  }
   return {
     modes,
     tests: TESTS.filter(({ name }) => tests.includes(name.toLowerCase())),
@@ -279,6 +305,10 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     withAppendOnly: tests.includes("aof"),
     withRdb: tests.includes("rdb"),
     withTls: tests.includes("tls"),
+    named: tests.flatMap((name) => NAMED.get(name) ?? []),
+    nodeTimeoutsMs: values["node-timeouts"]
+      .split(",")
+      .map((text) => count("--node-timeouts", text)),
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
     scale: values.quick ? 0.3 : 1,
   };
@@ -312,6 +342,7 @@ async function main(argv: readonly string[]): Promise<number> {
     if (plan.withAppendOnly) await measureAppendOnly(plan, programs);
     if (plan.withRdb) await measureRdbFiles(plan, programs);
     if (plan.withTls) await measureTls(plan, programs);
+    for (const measure of plan.named) await measure(plan, programs);
     return 0;
   } catch (error) {
     progress("");

@@ -9,6 +9,12 @@ export interface Programs {
   readonly benchmark: string;
 }
 
+/** How much a benchmark measures. */
+export interface Size {
+  readonly rounds: number;
+  readonly keys: number;
+}
+
 export interface Pair {
   readonly redis: BenchServer;
   readonly atoll: BenchServer;

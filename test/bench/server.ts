@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { systemFunctions } from "../../src/io/system-library.ts";
 import { freePort } from "../support/ports.ts";
+import { pace, within } from "../support/time.ts";
 
 export type Mode = "standalone" | "cluster";
 
@@ -122,9 +123,8 @@ export class BenchServer {
 
   async stop(): Promise<void> {
     this.#child.kill("SIGTERM");
-    const late = setTimeout(() => this.#child.kill("SIGKILL"), 5_000);
+    await within(this.#child.exited, 5_000, "the end").catch(() => this.#child.kill("SIGKILL"));
     await this.#child.exited;
-    clearTimeout(late);
     rmSync(this.directory, { recursive: true, force: true });
   }
 
@@ -134,7 +134,7 @@ export class BenchServer {
     const deadline = Date.now() + CLUSTER_OK_WITHIN_MS;
     while (!(await client.text("CLUSTER", "INFO")).includes("cluster_state:ok")) {
       if (Date.now() > deadline) throw new Error(`${this.name}: the cluster does not become ok`);
-      await Bun.sleep(50);
+      await pace(50);
     }
     client.close();
   }
@@ -154,7 +154,7 @@ async function firstPong(
       client.close();
       return;
     } catch {
-      await Bun.sleep(1);
+      await pace(1);
     }
   }
   child.kill("SIGKILL");
