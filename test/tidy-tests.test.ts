@@ -1,0 +1,67 @@
+/** Checks two rules for tests: they wait for conditions and not for times, and they assert no times. */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+
+const SLEEP = /\bBun\.sleep(?:Sync)?\b|\bsetTimeout\b|\btimers\/promises\b|\bAtomics\.wait\b/g;
+const CLOCK = String.raw`(?:performance\.now|Date\.now|Bun\.nanoseconds|process\.(?:hrtime|cpuUsage)[.\w]*)\(\)`;
+/** A clock minus an earlier reading, or the reverse. A clock minus a number is a point in time. */
+const DURATION = new RegExp(String.raw`${CLOCK}(?: / \d+)? - [a-z]|[\w)] - ${CLOCK}`);
+const UPPER_BOUND = /\.(?:toBeLessThan|toBeLessThanOrEqual)\(/;
+
+/** The files that may sleep directly. */
+const SLEEPERS = [
+  "support/time.ts",
+  // Node.js runs it, and cannot import the helpers. It polls.
+  "servers/applications/applications.mjs",
+];
+
+interface Source {
+  readonly path: string;
+  /** The text without comments. */
+  readonly code: string;
+}
+
+/** All files of test/, except for those that only name what they forbid. */
+const sources: readonly Source[] = [...new Bun.Glob("**/*.{ts,mjs}").scanSync(import.meta.dir)]
+  .filter((path) => !path.startsWith("tidy"))
+  .map((path) => {
+    const text = readFileSync(join(import.meta.dir, path), "utf8");
+    return { path, code: text.replace(/^\s*(?:\/\/|\/?\*).*$/gm, "") };
+  });
+
+/** Returns the assertions on a duration: one that they compute, or one that a variable holds and they limit. */
+function timedAssertions(code: string): string[] {
+  const names = [...code.matchAll(/\b(?:const|let) (\w+) = ([^;{]*);/g)]
+    .filter(([, , value]) => DURATION.test(value as string))
+    .map(([, name]) => name as string);
+  return (code.match(/\bexpect\([^;]*;/g) ?? []).filter(
+    (assertion) =>
+      DURATION.test(assertion) ||
+      (UPPER_BOUND.test(assertion) && names.some((name) => assertion.startsWith(`expect(${name}`))),
+  );
+}
+
+test("tests sleep only through the helpers of support/time.ts", () => {
+  const found = sources
+    .filter(({ path }) => !SLEEPERS.includes(path))
+    .flatMap(({ path, code }) => (code.match(SLEEP) ?? []).map((call) => `${path}: ${call}`));
+  expect(found).toEqual([]);
+});
+
+test("no test asserts a duration", () => {
+  const found = sources.flatMap(({ path, code }) =>
+    timedAssertions(code).map((assertion) => `${path}: ${assertion}`),
+  );
+  expect(found).toEqual([]);
+});
+
+test.each([
+  ["expect(performance.now() - startedMs).toBeLessThan(300);", 1],
+  ["expect(Math.abs(seconds - Date.now() / 1000)).toBeLessThan(3);", 1],
+  ["const tookMs = Date.now() - startedMs;\nexpect(tookMs, note).toBeLessThanOrEqual(\n5,\n);", 1],
+  ["expect(load(file, Date.now() - 1000)).toBe(true);", 0],
+  ["expect(seconds).toBeWithin(before, Date.now() + 1);", 0],
+])("the check of durations, on %j", (code, count) => {
+  expect(timedAssertions(code)).toHaveLength(count);
+});
