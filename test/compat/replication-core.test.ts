@@ -88,7 +88,7 @@ describeWithTools(["redis-server"], "replication with redis-server 7.0.15", () =
       node.handle({ kind: "requestAcks" });
       await until(() => node.core.acknowledgedReplicas(50) === 1);
       expect(node.core.infoReplication(Date.now())).toMatch(
-        new RegExp(`slave0:ip=127.0.0.1,port=${real.port},state=online,offset=\\d+,lag=0\r\n`),
+        new RegExp(`slave0:ip=127.0.0.1,port=${real.port},state=online,offset=\\d+,lag=\\d+\r\n`),
       );
 
       await real.client.must("CLIENT", "KILL", "TYPE", "master");

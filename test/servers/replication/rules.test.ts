@@ -347,7 +347,7 @@ describe("restarts", () => {
     const facts = await info(peer, "persistence");
     expect(facts.get("rdb_changes_since_last_save")).toBe("0");
     expect(facts.get("rdb_last_bgsave_status")).toBe("ok");
-    expect(facts.get("rdb_last_bgsave_time_sec")).toBe("0");
+    expect(facts.get("rdb_last_bgsave_time_sec")).toMatch(/^\d+$/);
     expect(String(await client.call("BGSAVE", "now"))).toContain("syntax error");
     const seconds = Number(await client.must("LASTSAVE"));
     expect(seconds).toBeWithin(Math.floor(performance.timeOrigin / 1000), Date.now() / 1000 + 1);

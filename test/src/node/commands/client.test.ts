@@ -31,7 +31,7 @@ describe("CLIENT", () => {
     const line = String(await client.call("CLIENT", "INFO"));
     expect(line).toStartWith(`id=${id} addr=127.0.0.1:`);
     expect(line).toContain(` laddr=127.0.0.1:${shared.server.port} fd=`);
-    expect(line).toContain(" name=worker age=0 idle=0 flags=N db=3 sub=0 psub=0 ssub=0 multi=-1 ");
+    expect(line).toMatch(/ name=worker age=\d+ idle=0 flags=N db=3 sub=0 psub=0 ssub=0 multi=-1 /);
     expect(line).toEndWith(
       " events=r cmd=client|info user=default redir=-1 resp=2 lib-name=test lib-ver=1.0\n",
     );

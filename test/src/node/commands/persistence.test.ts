@@ -113,12 +113,13 @@ testWithRedis("BGREWRITEAOF in a transaction", async () => {
 testWithRedis("LASTSAVE and save points", async () => {
   await expectSame(async (client) => {
     const before = Number(await client.call("LASTSAVE"));
-    const now = Math.floor(Date.now() / 1000);
+    const isStart =
+      before >= Math.floor(performance.timeOrigin / 1000) && before <= Date.now() / 1000;
     await client.must("CONFIG", "SET", "save", "1 3");
     const few = await replies(client, "SET a 1", "SET a 2", "SET a 2");
     await untilField(client, "rdb_saves", "1");
     await untilField(client, "rdb_changes_since_last_save", "0");
     const after = Number(await client.call("LASTSAVE"));
-    return [Math.abs(now - before) <= 5, few, after > before, await saveFacts(client)];
+    return [isStart, few, after > before, await saveFacts(client)];
   });
 });

@@ -581,7 +581,9 @@ describeWithTools(
             return {
               slow: slow
                 .map(([, , , argv]) => argv.join(" ").replace(/UNBLOCK \d+/, "UNBLOCK"))
-                .filter((text) => !/^(?:PING|INFO|CLUSTER INFO|SLOWLOG|CONFIG|CLIENT ID)/.test(text)),
+                .filter(
+                  (text) => !/^(?:PING|INFO|CLUSTER INFO|SLOWLOG|CONFIG|CLIENT ID)/.test(text),
+                ),
               stats: [...stats.matchAll(/^(cmdstat_\w+.*?):(calls=\d+,).*?(rejected_.*)\r$/gm)]
                 .map(([, command, calls, failures]) => `${command} ${calls}${failures}`)
                 .filter((text) => !/ping|config|info|slowlog|client\|id/.test(text))
