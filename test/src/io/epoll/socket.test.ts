@@ -81,6 +81,12 @@ beforeAll(() => {
   );
   if (polled === undefined) throw new Error("the loop does not watch the listener");
   listener = polled;
+  // The test runner's own work has no event that would wake our loop, which would sleep for a second each time.
+  const wake = (): void => {
+    loop.yieldToRuntime();
+    loop.after(10, wake);
+  };
+  wake();
 });
 
 afterAll(() => {
