@@ -12,8 +12,9 @@ const itemBytesMax = 28;
 const shortNameMax = 64;
 
 /**
- * Encodes the reply to PUBSUB NUMSUB and SHARDNUMSUB directly from the arguments in the engine's memory. Monitoring
- * tools ask about hundreds of thousands of channels at once, and an object per argument would take most of the time.
+ * Encodes the reply to PUBSUB NUMSUB and SHARDNUMSUB directly from the arguments in the engine's memory. One call may
+ * name every channel of a server. Objects for each name would take several times the processor time, and leave garbage
+ * that a small machine has no memory for.
  */
 export function listenerCountsReply(engine: Engine, topics: Listeners): Uint8Array {
   const { argumentCount } = engine;

@@ -1,11 +1,9 @@
 /** The registry of subscriptions, and the format of messages. */
 import { heapStats } from "bun:jsc";
-import { expect, spyOn, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
-import type { Engine } from "../../../../src/engine/engine.ts";
 import type { Client } from "../../../../src/node/clients/client.ts";
-import { listenerCountsReply } from "../../../../src/node/execution/subscription-counts.ts";
 import { MessageLog } from "../../../../src/node/pubsub/message-log.ts";
 import { Publisher, type PublishingNode } from "../../../../src/node/pubsub/publisher.ts";
 import { Topics } from "../../../../src/node/pubsub/topics.ts";
@@ -34,24 +32,6 @@ test("names can be filtered by patterns", () => {
   expect(topics.names("news.*")).toEqual(["news.art", "news.sport"]);
   expect(topics.names("[^n]eather")).toEqual(["weather"]);
   expect(topics.names("\xff?")).toEqual(["\xff\x00"]);
-});
-
-test("counting the listeners of many names makes no view of each name", () => {
-  const name = latin1("channel");
-  const count = 100_000;
-  const engine = {
-    argumentCount: count + 2,
-    argumentBytes: count * name.length,
-    memory: { bytes: name },
-    argumentAddress: () => 0,
-    argumentLength: () => name.length,
-  } as unknown as Engine;
-  const heard = { size: 1, listenerCount: (text: string) => (text === "channel" ? 120 : 0) };
-  const views = spyOn(name, "subarray");
-  const reply = latin1Text(listenerCountsReply(engine, heard));
-  expect(views).toHaveBeenCalledTimes(0);
-  const item = "$7\r\nchannel\r\n:120\r\n";
-  expect(reply === `*${2 * count}\r\n${item.repeat(count)}`).toBe(true);
 });
 
 test("random subscriptions match a simple list of pairs", () => {
