@@ -23,7 +23,7 @@ export let journalTargets: u32 = JournalTarget.All;
 
 /**
  * Sets who receives the following commands. Each one that is not for all is preceded by a line `:<targets>`, which the
- * host removes: see `src/node/scripts/journal-targets.ts`.
+ * host removes: see `src/node/journal/targets.ts`.
  */
 export function setJournalTargets(targets: u32): void {
   journalTargets = targets;

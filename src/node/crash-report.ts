@@ -3,9 +3,9 @@ import { Client as Field, Frame, Logged } from "../../assembly/abi.ts";
 import { latin1Text } from "../base/bytes.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { quote } from "../config/quoting.ts";
+import { sections } from "./info/sections.ts";
 import type { Node } from "./node.ts";
 import { shorten } from "./stats/command-log.ts";
-import { sections } from "./stats/info/sections.ts";
 import { withoutSecrets } from "./stats/redact.ts";
 
 const clientsMax = 100;

@@ -6,10 +6,10 @@ import { LoadStatus } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { latin1Text, toByteText } from "../../base/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { loadFailure } from "../../engine/load-failure.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
-import { loadFailure } from "../../node/persistence/load-failure.ts";
 import { answerOptions, CheckedFile, printLine } from "./checked-file.ts";
 
 const about = `

@@ -8,12 +8,12 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Prng } from "../../base/prng.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
+import { loadFailure } from "../../engine/load-failure.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { systemErrorText } from "../../io/system-error.ts";
 import { engineModule } from "../../io/wasm/engine-module.ts";
 import { startEngine } from "../../io/wasm/start-engine.ts";
-import { loadFailure } from "../../node/persistence/load-failure.ts";
 import { CheckedFile } from "../check/checked-file.ts";
 
 /** The RDB file of one primary, and the slots whose keys it holds. */

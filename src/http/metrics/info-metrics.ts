@@ -1,5 +1,5 @@
 /** Metrics from the fields of INFO, so that both always show the same numbers. */
-import { sections } from "../../node/stats/info/sections.ts";
+import { sections } from "../../node/info/sections.ts";
 import type { HttpModules } from "../context.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf } from "./exposition.ts";

@@ -1,9 +1,9 @@
 /** The page `/metrics`: those of redis_exporter (`redis_...`), and our own (`atoll_...`). */
 import type { ReplyValue } from "../../base/reply.ts";
 import { atollVersion } from "../../base/version.ts";
+import { commandRows } from "../../node/info/commands.ts";
 import type { Node } from "../../node/node.ts";
 import { diskUses } from "../../node/stats/disk-writes.ts";
-import { commandRows } from "../../node/stats/info/commands.ts";
 import type { HttpModules } from "../context.ts";
 import { whyNotReady } from "../readiness.ts";
 import { Exposition, labelsOf } from "./exposition.ts";

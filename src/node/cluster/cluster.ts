@@ -18,16 +18,16 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import type { Client } from "../clients/client.ts";
 import type { ClusterHooks } from "../hooks.ts";
+import { callPeer, lacksSubcommand } from "../migration/peer.ts";
+import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import type { Connect } from "../migration/target.ts";
 import type { Node } from "../node.ts";
 import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";
-import { LayoutReplies } from "./layout-replies.ts";
 import { clusterDirectives, clusterOptions, stallMs } from "./options.ts";
 import { originOf } from "./origin.ts";
-import { callPeer, lacksSubcommand } from "./peer.ts";
 import type {
   BusEvents,
   ClusterBus,
@@ -35,7 +35,6 @@ import type {
   ClusterStore,
   LinkBuffers,
 } from "./ports.ts";
-import { SlotDeletions } from "./slot-deletions.ts";
 import { publishSlots, redirectBlocked } from "./slots.ts";
 import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
@@ -61,7 +60,6 @@ const catchUpPollMs = 2;
 /** The cluster side of one node: passes events to the core and performs its effects strictly in order. */
 export class ClusterRuntime implements ClusterHooks, BusEvents {
   readonly core: ClusterCore;
-  readonly layout: LayoutReplies;
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   private readonly queue: ClusterEvent[] = [];
@@ -106,7 +104,6 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       { directives, config, nowMs: clock.steadyMs() },
       { prng: new Prng(seed), makeNodeId: () => system.randomHex(40) },
     );
-    this.layout = new LayoutReplies(this.core);
   }
 
   /**

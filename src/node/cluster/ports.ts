@@ -4,8 +4,8 @@ import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { AdminReply, LinkId } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
+import type { SlotDeletions } from "../migration/slot-deletions.ts";
 import type { Node } from "../node.ts";
-import type { SlotDeletions } from "./slot-deletions.ts";
 
 /** Events of the cluster bus. */
 export interface BusEvents {

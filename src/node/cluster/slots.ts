@@ -5,8 +5,8 @@ import { Gate } from "../../../assembly/settings.ts";
 import { error } from "../../base/reply.ts";
 import type { SlotState, SlotStateRange } from "../../cluster/effects.ts";
 import type { Client } from "../clients/client.ts";
+import type { SlotDeletions } from "../migration/slot-deletions.ts";
 import type { Node } from "../node.ts";
-import type { SlotDeletions } from "./slot-deletions.ts";
 
 const ownerBits = SlotBit.Owned | SlotBit.OfPrimary | SlotBit.Unbound;
 

@@ -1,7 +1,7 @@
 import { stepDownAloneMsMax, stepDownMsMax, stepDownPollMs } from "../../base/limits.ts";
 import { isStatus } from "../../resp/reply.ts";
+import { callPeer } from "../migration/peer.ts";
 import type { Connect } from "../migration/target.ts";
-import { callPeer } from "./peer.ts";
 import type { SlotOwner } from "./ports.ts";
 
 /**

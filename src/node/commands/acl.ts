@@ -34,7 +34,7 @@ import {
   notAnInteger,
   outOfMemory,
   subcommandSyntaxError,
-} from "../host-call.ts";
+} from "./host-call.ts";
 
 export const aclHandler: Handler = container({
   setuser: setUser,

@@ -19,7 +19,7 @@ import {
   outOfMemory,
   type Subcommands,
   syntaxError,
-} from "../host-call.ts";
+} from "./host-call.ts";
 
 export const trackingSubcommands: Subcommands = {
   tracking,

@@ -10,6 +10,9 @@ import {
   verbatim,
 } from "../../base/reply.ts";
 import type { Client, ClientKind } from "../clients/client.ts";
+import { type HostReply, noReply } from "../host-command.ts";
+import { badClientName, isClientName } from "./client-name.ts";
+import { trackingSubcommands } from "./client-tracking.ts";
 import {
   container,
   type Handler,
@@ -18,10 +21,7 @@ import {
   parseNumber,
   subcommandSyntaxError,
   syntaxError,
-} from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
-import { badClientName, isClientName } from "./client-name.ts";
-import { trackingSubcommands } from "./client-tracking.ts";
+} from "./host-call.ts";
 
 export const clientHandler: Handler = container({
   id: (call) => integer(call.client.id),

@@ -25,34 +25,35 @@ import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
+import type { HostReply } from "../host-command.ts";
 import {
   container,
   type Handler,
   type HostCall,
-  help,
   notAnInteger,
   outOfMemory,
   subcommandSyntaxError,
   syntaxError,
-} from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
+} from "./host-call.ts";
+import { LayoutReplies } from "./layout-replies.ts";
 import { setSlot } from "./set-slot.ts";
 import { slotImportTasks } from "./slot-import-tasks.ts";
 import { slotMigrationHandlers } from "./slot-migrations.ts";
 import { slotStats } from "./slot-stats.ts";
 
 /** A subcommand of CLUSTER: converts the arguments, calls the core, and converts the result to a reply. */
-type ClusterHandler = (cluster: ClusterRuntime, call: HostCall) => HostReply;
+type ClusterHandler = (cluster: ClusterRuntime, call: HostCall, layout: LayoutReplies) => HostReply;
 
 /** Returns the handler of CLUSTER; `cluster` is undefined on a node without cluster mode. */
 export function clusterHandlers(
   cluster: ClusterRuntime | undefined,
 ): ReadonlyMap<Command, Handler> {
+  if (cluster === undefined) return new Map([[Command.Cluster, () => disabled]]);
+  const layout = new LayoutReplies(cluster.core);
   const subcommands: Record<string, Handler> = {};
   for (const [name, handler] of Object.entries(handlers)) {
-    subcommands[name] = (call) => (cluster === undefined ? disabled : handler(cluster, call));
+    subcommands[name] = (call) => handler(cluster, call, layout);
   }
-  subcommands["help"] = (call) => (cluster === undefined ? disabled : help(call));
   return new Map([[Command.Cluster, container(subcommands)]]);
 }
 
@@ -64,16 +65,16 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
   myid: (cluster) => bulk(cluster.core.queries.myId),
   myshardid: (cluster) => bulk(cluster.core.queries.shardId),
   "slot-stats": slotStats,
-  nodes: (cluster, call) =>
-    cluster.layout.get(call, (origin) =>
+  nodes: (cluster, call, layout) =>
+    layout.get(call, (origin) =>
       verbatim(cluster.core.queries.nodes(!call.client.link.usesTls, origin)),
     ),
-  slots: (cluster, call) =>
-    cluster.layout.get(call, (origin) =>
+  slots: (cluster, call, layout) =>
+    layout.get(call, (origin) =>
       array(cluster.core.queries.slots(!call.client.link.usesTls, origin).map(slotsRange)),
     ),
-  shards: (cluster, call) =>
-    cluster.layout.get(call, (origin) => array(cluster.core.queries.shards(origin).map(shard))),
+  shards: (cluster, call, layout) =>
+    layout.get(call, (origin) => array(cluster.core.queries.shards(origin).map(shard))),
   links: (cluster) => array(cluster.core.queries.links().map((link) => linkReply(cluster, link))),
   replicas,
   slaves: replicas,

@@ -9,7 +9,7 @@ import { setFailureText } from "../../config/errors.ts";
 import { rewriteConfiguration } from "../../config/rewrite.ts";
 import { dropIgnoredPassword, userLines } from "../access/stored-users.ts";
 import { isLocal } from "../clients/client.ts";
-import { container, type Handler, type HostCall } from "../host-call.ts";
+import { container, type Handler, type HostCall } from "./host-call.ts";
 
 export const configHandler: Handler = container({
   get,

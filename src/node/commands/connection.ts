@@ -12,10 +12,10 @@ import {
   simple,
 } from "../../base/reply.ts";
 import { redisVersion } from "../../base/version.ts";
-import { type Handler, type HostCall, parseNumber, syntaxError } from "../host-call.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
 import { badClientName, isClientName } from "./client-name.ts";
+import { type Handler, type HostCall, parseNumber, syntaxError } from "./host-call.ts";
 
 /** ACL AUTH HELLO QUIT RESET CLIENT. */
 export const connectionHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([

@@ -1,7 +1,7 @@
 /** The DEBUG subcommands that disturb the cluster bus. */
 import { error, ok, type ReplyValue } from "../../base/reply.ts";
 import type { LinkDescription } from "../../cluster/commands/queries.ts";
-import { type HostCall, notAnInteger } from "../host-call.ts";
+import { type HostCall, notAnInteger } from "./host-call.ts";
 
 /** DEBUG DROP-CLUSTER-PACKET-FILTER type: messages of this type are ignored; -1: none. */
 export function dropClusterMessages(call: HostCall): ReplyValue {

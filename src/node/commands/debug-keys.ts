@@ -1,7 +1,7 @@
 /** DEBUG OBJECT. This file has the DEBUG subcommands that describe single keys. */
 import { array, error, type ReplyValue, simple, verbatim } from "../../base/reply.ts";
 import type { ListFacts } from "../../engine/key-facts.ts";
-import type { HostCall } from "../host-call.ts";
+import type { HostCall } from "./host-call.ts";
 
 export function debugObject(call: HostCall): ReplyValue {
   const facts = call.node.engine.debug.inspect(2, { serialize: true });

@@ -1,8 +1,8 @@
 /** The DEBUG subcommands that end the process. */
 import { AssertionError } from "../../base/assert.ts";
 import { error, integer, type ReplyValue } from "../../base/reply.ts";
-import { type HostCall, notAnInteger } from "../host-call.ts";
 import { rewriteFile } from "./config.ts";
+import { type HostCall, notAnInteger } from "./host-call.ts";
 
 /** DEBUG SEGFAULT: makes the engine read beyond the end of its memory. */
 export function debugSegfault({ node }: HostCall): ReplyValue {

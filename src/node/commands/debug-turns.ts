@@ -1,9 +1,9 @@
 import { Client as Field } from "../../../assembly/abi.ts";
 import { array, bulk, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
-import { type HostCall, syntaxError } from "../host-call.ts";
 import type { Node } from "../node.ts";
 import type { TurnMeter, TurnReport } from "../stats/turns.ts";
+import { type HostCall, syntaxError } from "./host-call.ts";
 
 /** How many parts of the longest turn the reply names. */
 const partsMax = 6;

@@ -20,14 +20,7 @@ import {
 import { parseMemory } from "../../config/numbers.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { isLocal } from "../clients/client.ts";
-import {
-  type HostCall,
-  help,
-  notAnInteger,
-  outOfMemory,
-  subcommandSyntaxError,
-} from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
+import type { HostReply } from "../host-command.ts";
 import { rewriteFile } from "./config.ts";
 import { dropClusterMessages, killClusterLink } from "./debug-cluster.ts";
 import {
@@ -39,6 +32,13 @@ import {
 } from "./debug-keys.ts";
 import { debugPanic, debugRestart, debugSegfault } from "./debug-process.ts";
 import { debugTurnLength } from "./debug-turns.ts";
+import {
+  type HostCall,
+  help,
+  notAnInteger,
+  outOfMemory,
+  subcommandSyntaxError,
+} from "./host-call.ts";
 
 /**
  * The DEBUG command. As in Redis, its subcommands are not in the command table. So each one has its own limits for the

@@ -17,11 +17,11 @@ import {
   simple,
 } from "../../base/reply.ts";
 import { encodeCommand } from "../../resp/command.ts";
-import { container, type Handler, type HostCall, subcommandSyntaxError } from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
+import { type HostReply, noReply } from "../host-command.ts";
 import type { Library, LibraryFunction, RestorePolicy } from "../scripts/libraries.ts";
 import { scriptFlags } from "../scripts/script-flags.ts";
 import { busyError } from "../scripts/scripts.ts";
+import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";
 
 /** FCALL, FCALL_RO and FUNCTION. */
 export const functionHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([

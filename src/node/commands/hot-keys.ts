@@ -1,7 +1,7 @@
 /** HOTKEYS of Valkey 9.2. */
 import { latin1 } from "../../base/bytes.ts";
 import { array, bulk, bulkMap, integer, ok } from "../../base/reply.ts";
-import { container, type Handler } from "../host-call.ts";
+import { container, type Handler } from "./host-call.ts";
 
 export const hotKeysHandler: Handler = container({
   get: ({ node }) =>

@@ -1,7 +1,7 @@
 import { printable } from "../../base/printable.ts";
 import { type ReplyValue, verbatim } from "../../base/reply.ts";
-import type { HostCall } from "../host-call.ts";
-import { type Section, sections } from "../stats/info/sections.ts";
+import { type Section, sections } from "../info/sections.ts";
+import type { HostCall } from "./host-call.ts";
 
 /** INFO [section ...]. Unknown names are ignored, as in Redis. */
 export function info(call: HostCall): ReplyValue {

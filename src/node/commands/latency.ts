@@ -12,9 +12,9 @@ import {
   type ReplyValue,
   verbatim,
 } from "../../base/reply.ts";
-import { container, type HostCall } from "../host-call.ts";
-import { commandRows } from "../stats/info/commands.ts";
+import { commandRows } from "../info/commands.ts";
 import type { LatencySample, LatencySeries } from "../stats/latency-monitor.ts";
+import { container, type HostCall } from "./host-call.ts";
 import { latencyReport } from "./latency-report.ts";
 
 export const latencyHandler = container({

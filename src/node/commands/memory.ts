@@ -9,9 +9,9 @@ import {
   type ReplyValue,
   verbatim,
 } from "../../base/reply.ts";
-import { container, type Handler, type HostCall, notAnInteger, syntaxError } from "../host-call.ts";
-import { humanBytes } from "../stats/info/format.ts";
-import { type MemoryFacts, memoryFacts } from "../stats/info/memory.ts";
+import { type MemoryFacts, memoryFacts } from "../info/memory.ts";
+import { humanBytes } from "../stats/format.ts";
+import { container, type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
 
 /** The MEMORY command. */
 export const memoryHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([

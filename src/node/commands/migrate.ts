@@ -2,16 +2,16 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
+import type { HostReply } from "../host-command.ts";
+import { KeyMigration } from "../migration/key-migration.ts";
+import type { Targets } from "../migration/target.ts";
 import {
   type Handler,
   type HostCall,
   notAnInteger,
   outOfMemory,
   syntaxError,
-} from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
-import { KeyMigration } from "../migration/key-migration.ts";
-import type { Targets } from "../migration/target.ts";
+} from "./host-call.ts";
 
 export function migrateHandlers(targets: Targets): ReadonlyMap<Command, Handler> {
   return new Map<Command, Handler>([[Command.Migrate, (call) => migrate(call, targets)]]);

@@ -1,6 +1,6 @@
 /** MODULE. Modules are native libraries for Redis's own process, so none can be loaded. Clients still ask for the list. */
 import { emptyArray, error } from "../../base/reply.ts";
-import { container, type Handler } from "../host-call.ts";
+import { container, type Handler } from "./host-call.ts";
 
 const cannotLoad = error("ERR Error loading the extension. Atoll cannot load Redis modules.");
 

@@ -1,9 +1,9 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { error, ok, type ReplyValue, simple } from "../../base/reply.ts";
-import { type Handler, type HostCall, syntaxError } from "../host-call.ts";
 import type { RewriteStart } from "../persistence/aof-rewriter.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
 import type { Persistence } from "../persistence/persistence.ts";
+import { type Handler, type HostCall, syntaxError } from "./host-call.ts";
 
 /** SAVE, BGSAVE and BGREWRITEAOF. */
 export function persistenceHandlers(

@@ -2,9 +2,9 @@ import { Command } from "../../../assembly/command-ids.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
 import { encodeCommand } from "../../resp/command.ts";
-import { container, type Handler, type HostCall, subcommandSyntaxError } from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
+import { type HostReply, noReply } from "../host-command.ts";
 import type { TopicKind } from "../pubsub/topics.ts";
+import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";
 
 /** Pub/sub commands. Behaviour: Redis 7.0 pubsub.c. */
 export const pubSubHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([

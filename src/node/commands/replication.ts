@@ -3,9 +3,9 @@ import { latin1Text } from "../../base/bytes.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterHooks } from "../hooks.ts";
-import { type Handler, type HostCall, notAnInteger, syntaxError } from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
+import { type HostReply, noReply } from "../host-command.ts";
 import type { NodeReplication } from "../replication/replication.ts";
+import { type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
 
 /** REPLICAOF SLAVEOF FAILOVER REPLCONF PSYNC SYNC. The replication core writes their replies. */
 export function replicationHandlers(replication: NodeReplication): ReadonlyMap<Command, Handler> {

@@ -1,7 +1,7 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
-import { container, type Handler, type HostCall, notAnInteger } from "../host-call.ts";
+import { container, type Handler, type HostCall, notAnInteger } from "./host-call.ts";
 
 /** EVAL, EVALSHA, their forms for reading, and SCRIPT. */
 export const scriptingHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([

@@ -9,13 +9,13 @@ import {
   commandInfo,
   commandList,
 } from "../../commands/introspect.ts";
-import { container, type Handler, type HostCall, syntaxError } from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
+import { type HostReply, noReply } from "../host-command.ts";
 import { busyError } from "../scripts/scripts.ts";
 import type { ShutdownRequest } from "../shutdown.ts";
 import { commandLogHandler, slowlogHandler } from "./command-log.ts";
 import { configHandler } from "./config.ts";
 import { debug } from "./debug.ts";
+import { container, type Handler, type HostCall, syntaxError } from "./host-call.ts";
 import { hotKeysHandler } from "./hot-keys.ts";
 import { info } from "./info.ts";
 import { latencyHandler } from "./latency.ts";

@@ -3,8 +3,8 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { replicaViewPollMs } from "../../base/limits.ts";
 import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
-import type { HostCall } from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
+import type { HostReply } from "../host-command.ts";
+import type { HostCall } from "./host-call.ts";
 
 /**
  * CLUSTER SETSLOT slot action [node-id] [TIMEOUT milliseconds]. With TIMEOUT (Valkey 8.0), the reply waits until our

@@ -6,8 +6,7 @@
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { array, bulk, error, integer, map, type ReplyValue } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
-import type { HostCall } from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
+import type { HostReply } from "../host-command.ts";
 import {
   hasEnded,
   type JobState,
@@ -16,6 +15,7 @@ import {
   type SlotRange,
   slotsOf,
 } from "../migration/slot-job.ts";
+import type { HostCall } from "./host-call.ts";
 
 export function slotImportTasks(cluster: ClusterRuntime, call: HostCall): HostReply {
   const { migrations } = cluster;

@@ -5,11 +5,11 @@
 import { untilZero } from "../../base/bytes.ts";
 import { array, bulks, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
-import { type HostCall, syntaxError } from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
+import { type HostReply, noReply } from "../host-command.ts";
 import { keepsLibraries } from "../migration/libraries.ts";
 import { jobReply, parseRanges } from "../migration/slot-job.ts";
 import type { SlotMove } from "../migration/slot-migrations.ts";
+import { type HostCall, syntaxError } from "./host-call.ts";
 
 export const slotMigrationHandlers: Readonly<
   Record<string, (cluster: ClusterRuntime, call: HostCall) => HostReply>

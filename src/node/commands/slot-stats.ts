@@ -1,9 +1,9 @@
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { array, bulk, error, integer, map } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
-import { type HostCall, subcommandSyntaxError, syntaxError } from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
+import type { HostReply } from "../host-command.ts";
 import { type UsageMetric, usageMetrics } from "../stats/slot-usage.ts";
+import { type HostCall, subcommandSyntaxError, syntaxError } from "./host-call.ts";
 
 type Metric = "key-count" | UsageMetric;
 

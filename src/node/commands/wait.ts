@@ -2,8 +2,8 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { array, error, integer, type ReplyValue } from "../../base/reply.ts";
 import type { WaitProgress } from "../clients/waits.ts";
-import { type Handler, type HostCall, notAnInteger } from "../host-call.ts";
-import type { HostReply } from "../host-reply.ts";
+import type { HostReply } from "../host-command.ts";
+import { type Handler, type HostCall, notAnInteger } from "./host-call.ts";
 
 export const waitHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
   [Command.Wait, wait],

@@ -2,7 +2,7 @@ import { CommandStat, Client as Field, Yield } from "../../../assembly/abi.ts";
 import { nullArray, type ReplyValue } from "../../base/reply.ts";
 import type { BlockedClient } from "../clients/blocked.ts";
 import { type Client, ClientState } from "../clients/client.ts";
-import type { CurrentCall } from "./current-call.ts";
+import type { CurrentCall } from "../clients/current-call.ts";
 import type { ExecutionHost } from "./execution-host.ts";
 import type { Parking } from "./parking.ts";
 import type { Replies } from "./replies.ts";

@@ -12,7 +12,7 @@ import type { ClientRegistry } from "../clients/registry.ts";
 import type { Waits } from "../clients/waits.ts";
 import type { Clock } from "../clock.ts";
 import type { ClusterHooks, ReplicationHooks } from "../hooks.ts";
-import type { HostReply } from "../host-reply.ts";
+import type { HostReply } from "../host-command.ts";
 import type { FunctionRunner, ScriptRunner } from "../scripts/script-run.ts";
 import type { CommandLog } from "../stats/command-log.ts";
 import type { HostCommandStats } from "../stats/command-stats.ts";

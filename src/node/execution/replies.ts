@@ -5,12 +5,12 @@ import { encodeReply, type Protocol, type ReplyValue } from "../../base/reply.ts
 import type { CommandRow } from "../../commands/row.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { faultOf } from "../../engine/load-failure.ts";
 import type { Client } from "../clients/client.ts";
-import { faultOf } from "../persistence/load-failure.ts";
+import type { CurrentCall } from "../clients/current-call.ts";
 import { takeKeyEvents } from "../pubsub/key-events.ts";
 import { isAfterReply } from "../pubsub/notification-order.ts";
 import { errorCodeOf } from "../stats/stats.ts";
-import type { CurrentCall } from "./current-call.ts";
 import type { ExecutionHost } from "./execution-host.ts";
 
 /**

@@ -6,10 +6,10 @@ import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { BlockedClient } from "../clients/blocked.ts";
 import type { Client } from "../clients/client.ts";
+import type { CurrentCall } from "../clients/current-call.ts";
 import { encodedBytes } from "../clients/registry.ts";
 import { commandsIn } from "../stats/commands-in.ts";
 import { redactedArguments } from "../stats/redact.ts";
-import type { CurrentCall } from "./current-call.ts";
 import type { ExecutionHost, HostCommand } from "./execution-host.ts";
 
 /**

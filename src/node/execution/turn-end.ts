@@ -1,4 +1,4 @@
-import type { CurrentCall } from "./current-call.ts";
+import type { CurrentCall } from "../clients/current-call.ts";
 
 /** Actions that wait until there is no current client, in order (processUnblockedClients in Redis). */
 export class TurnEnd {

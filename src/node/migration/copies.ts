@@ -11,8 +11,8 @@ import { copiesRepeatMs, copiesValidMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import { slotRanges, slotSet } from "../../cluster/slots/slot-bitmap.ts";
-import { callPeer } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
+import { callPeer } from "./peer.ts";
 import { busySlots, type SlotJob, type SlotRange, slotsOf } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 

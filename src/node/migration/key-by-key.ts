@@ -7,10 +7,10 @@ import {
 } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { LocalPeer } from "../cluster/local-peer.ts";
-import { type Peer, peerCredentials, RemotePeer } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import { copyLibraries, warnOfLibrary } from "./libraries.ts";
+import { LocalPeer } from "./local-peer.ts";
+import { type Peer, peerCredentials, RemotePeer } from "./peer.ts";
 import { hasEnded, type JobState, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 

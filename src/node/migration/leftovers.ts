@@ -11,9 +11,9 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slots/slot-bitmap.ts";
-import { callPeer, lacksSubcommand } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { Copies } from "./copies.ts";
+import { callPeer, lacksSubcommand } from "./peer.ts";
 import { busySlots, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { Connect } from "./target.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { Logger } from "../../base/log.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { Peer } from "../cluster/peer.ts";
+import type { Peer } from "./peer.ts";
 import type { SlotJob } from "./slot-job.ts";
 
 /** In the reply to CLUSTER SYNCSLOTS CAPABILITIES. A source without it replaces the target's libraries. */

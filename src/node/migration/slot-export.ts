@@ -13,10 +13,10 @@ import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { Link } from "../../resp/link.ts";
 import { isStatus, type Reply } from "../../resp/reply.ts";
-import { lacksSubcommand, peerCredentials } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
+import { lacksSubcommand, peerCredentials } from "./peer.ts";
 import {
   hasEnded,
   isSourceOwner,

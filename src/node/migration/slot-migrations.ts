@@ -5,12 +5,12 @@ import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import { isStatus } from "../../resp/reply.ts";
 import type { Client } from "../clients/client.ts";
-import { callPeer, lacksSubcommand } from "../cluster/peer.ts";
 import type { SlotOwner } from "../cluster/ports.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { Copies } from "./copies.ts";
 import { KeyByKeyMigration } from "./key-by-key.ts";
 import { Leftovers } from "./leftovers.ts";
+import { callPeer, lacksSubcommand } from "./peer.ts";
 import { SlotExport } from "./slot-export.ts";
 import { SlotImport } from "./slot-import.ts";
 import {

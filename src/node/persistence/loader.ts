@@ -3,13 +3,13 @@ import { latin1Text } from "../../base/bytes.ts";
 import { loadChunkBytes, loadSliceMs, loadStepBytes } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { type LoadFailure, loadFailure } from "../../engine/load-failure.ts";
 import type { RdbReadOptions } from "../../engine/rdb-file-reader.ts";
 import { OFFSET_START_MAX } from "../../replication/limits.ts";
 import type { Clock } from "../clock.ts";
 import type { SnapshotSource } from "./files.ts";
 import { forLog } from "./hidden-keys.ts";
 import { leftOutNotices, leftOutWarnings } from "./left-out.ts";
-import { type LoadFailure, loadFailure } from "./load-failure.ts";
 import type { Pace } from "./pace.ts";
 
 export type LoadOutcome =

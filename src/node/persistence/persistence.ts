@@ -6,13 +6,13 @@ import {
   saveRetryDelayMs,
   startLoadSliceMs,
 } from "../../base/limits.ts";
+import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { PersistenceFacts, PersistenceHooks, ReloadRefusal, ReloadRequest } from "../hooks.ts";
 import type { Node } from "../node.ts";
 import type { ShutdownRequest } from "../shutdown.ts";
 import type { DataFiles } from "./data-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import { type SavedHistory, snapshotHeader } from "./header.ts";
-import type { LoadFailure } from "./load-failure.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "./loader.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 

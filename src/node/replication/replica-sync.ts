@@ -1,10 +1,10 @@
 import { Gate } from "../../../assembly/settings.ts";
+import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { Node } from "../node.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
-import type { LoadFailure } from "../persistence/load-failure.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "../persistence/loader.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
-import { humanBytes } from "../stats/info/format.ts";
+import { humanBytes } from "../stats/format.ts";
 import { bytesAtMost, copyOldData, isMuchMore } from "./old-data.ts";
 
 type Loaded = Extract<LoadOutcome, { ok: true }>;

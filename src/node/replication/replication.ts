@@ -13,9 +13,9 @@ import type {
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import { leftOutText } from "../../replication/shortfall.ts";
 import type { Client } from "../clients/client.ts";
+import type { HostCall } from "../commands/host-call.ts";
 import type { ReplicationCounters, ReplicationHooks, SnapshotPurpose } from "../hooks.ts";
-import type { HostCall } from "../host-call.ts";
-import { type HostReply, noReply } from "../host-reply.ts";
+import { type HostReply, noReply } from "../host-command.ts";
 import type { Node } from "../node.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
 import { rdbWithoutData, type SavedHistory, snapshotHeader } from "../persistence/header.ts";

@@ -4,7 +4,7 @@ import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Engine } from "../../engine/engine.ts";
-import { humanBytes } from "./info/format.ts";
+import { humanBytes } from "./format.ts";
 
 /**
  * A warning is logged when the used share of the ceiling exceeds the first value. It is logged again only after the share

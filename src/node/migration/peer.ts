@@ -3,8 +3,8 @@ import type { Text } from "../../base/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
-import type { Connect } from "../migration/target.ts";
 import type { Node } from "../node.ts";
+import type { Connect } from "./target.ts";
 
 /** Returns the AUTH command for other nodes, or undefined if they need none. */
 export function peerCredentials(configuration: Configuration): readonly string[] | undefined {

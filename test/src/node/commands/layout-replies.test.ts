@@ -2,8 +2,8 @@
 
 import { expect, test } from "bun:test";
 import { encodeReply, simple } from "../../../../src/base/reply.ts";
-import { LayoutReplies } from "../../../../src/node/cluster/layout-replies.ts";
-import type { HostCall } from "../../../../src/node/host-call.ts";
+import type { HostCall } from "../../../../src/node/commands/host-call.ts";
+import { LayoutReplies } from "../../../../src/node/commands/layout-replies.ts";
 import { newConfiguration } from "../../config/fake-environment.ts";
 
 test("a reply is made once per kind of client, until the next event of the cluster", () => {

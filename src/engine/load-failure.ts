@@ -1,7 +1,7 @@
-import { LoadStatus } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
-import { quote } from "../../config/quoting.ts";
-import type { RdbFault } from "../../engine/rdb-file-reader.ts";
+import { LoadStatus } from "../../assembly/abi.ts";
+import { latin1Text } from "../base/bytes.ts";
+import { quote } from "../config/quoting.ts";
+import type { RdbFault } from "./rdb-file-reader.ts";
 
 export interface LoadFailure {
   readonly ok: false;

@@ -1,7 +1,7 @@
 import { encodeReply, type ReplyValue } from "../../base/reply.ts";
 import type { Origin } from "../../cluster/commands/queries.ts";
-import type { HostCall } from "../host-call.ts";
-import { originOf } from "./origin.ts";
+import { originOf } from "../cluster/origin.ts";
+import type { HostCall } from "./host-call.ts";
 
 /**
  * Keeps the replies that describe the cluster's layout until something changes. After a failover all clients request

@@ -1,11 +1,11 @@
 /** INFO commandstats, errorstats and latencystats. */
-import { CommandStat } from "../../../../assembly/abi.ts";
-import type { Histogram } from "../../../base/histogram.ts";
-import { doubleText } from "../../../base/reply.ts";
-import type { CommandRow } from "../../../commands/row.ts";
-import { statIndex } from "../../../commands/table.ts";
-import type { Node } from "../../node.ts";
-import { safeName } from "./format.ts";
+import { CommandStat } from "../../../assembly/abi.ts";
+import type { Histogram } from "../../base/histogram.ts";
+import { doubleText } from "../../base/reply.ts";
+import type { CommandRow } from "../../commands/row.ts";
+import { statIndex } from "../../commands/table.ts";
+import type { Node } from "../node.ts";
+import { safeName } from "../stats/format.ts";
 
 interface Row {
   readonly name: string;

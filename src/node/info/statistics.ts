@@ -1,6 +1,6 @@
 /** INFO stats. */
-import { Stat } from "../../../../assembly/abi.ts";
-import type { Node } from "../../node.ts";
+import { Stat } from "../../../assembly/abi.ts";
+import type { Node } from "../node.ts";
 
 export function statistics(node: Node): string[] {
   const { stats, engine } = node;

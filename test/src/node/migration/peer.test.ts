@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { latin1 } from "../../../../src/base/bytes.ts";
-import { Peer } from "../../../../src/node/cluster/peer.ts";
+import { Peer } from "../../../../src/node/migration/peer.ts";
 import type { SocketEvents } from "../../../../src/resp/link.ts";
 
 /** Returns a peer with two open calls, of which the first has got its reply. */

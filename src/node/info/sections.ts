@@ -1,11 +1,11 @@
 /** The sections of INFO. Titles, names and order of the fields are those of redis-server 7.0.15. */
-import { Stat } from "../../../../assembly/abi.ts";
-import { Gate } from "../../../../assembly/settings.ts";
-import { atollVersion, gitDirty, gitSha, redisVersion } from "../../../base/version.ts";
-import type { AppendOnlyFacts } from "../../hooks.ts";
-import type { Node } from "../../node.ts";
-import type { LoadProgress } from "../../persistence/loader.ts";
-import { diskUses } from "../disk-writes.ts";
+import { Stat } from "../../../assembly/abi.ts";
+import { Gate } from "../../../assembly/settings.ts";
+import { atollVersion, gitDirty, gitSha, redisVersion } from "../../base/version.ts";
+import type { AppendOnlyFacts } from "../hooks.ts";
+import type { Node } from "../node.ts";
+import type { LoadProgress } from "../persistence/loader.ts";
+import { diskUses } from "../stats/disk-writes.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
 import { memory } from "./memory.ts";
 import { statistics } from "./statistics.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import type { Client } from "../../../src/node/clients/client.ts";
-import { ReplyBarrier } from "../../../src/node/reply-barrier.ts";
+import type { Client } from "../../../../src/node/clients/client.ts";
+import { ReplyBarrier } from "../../../../src/node/journal/reply-barrier.ts";
 
 /** A barrier over a log whose disk may be full. Returns what happened, in order. */
 function setUp() {

@@ -1,16 +1,16 @@
 /** What handlers of host commands use: the call with its arguments, common errors, and the registration of handlers. */
 
-import { ClientFlag, Client as Field } from "../../assembly/abi.ts";
-import type { Command } from "../../assembly/command-ids.ts";
-import { latin1, latin1Text, untilZero } from "../base/bytes.ts";
-import { parseInteger } from "../base/integer.ts";
-import { error, type Protocol, type ReplyValue } from "../base/reply.ts";
-import { helpReply } from "../commands/introspect.ts";
-import type { CommandRow } from "../commands/row.ts";
-import type { Client } from "./clients/client.ts";
-import type { HostCommand } from "./execution/execution-host.ts";
-import type { HostReply } from "./host-reply.ts";
-import type { Node } from "./node.ts";
+import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
+import type { Command } from "../../../assembly/command-ids.ts";
+import { latin1, latin1Text, untilZero } from "../../base/bytes.ts";
+import { parseInteger } from "../../base/integer.ts";
+import { error, type Protocol, type ReplyValue } from "../../base/reply.ts";
+import { helpReply } from "../../commands/introspect.ts";
+import type { CommandRow } from "../../commands/row.ts";
+import type { Client } from "../clients/client.ts";
+import type { HostCommand } from "../execution/execution-host.ts";
+import type { HostReply } from "../host-command.ts";
+import type { Node } from "../node.ts";
 
 /** One call of a host command: the client and its arguments. */
 export class HostCall implements HostCommand {

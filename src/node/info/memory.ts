@@ -1,6 +1,6 @@
-import { Stat } from "../../../../assembly/abi.ts";
-import type { Node } from "../../node.ts";
-import { humanBytes, percent, ratio } from "./format.ts";
+import { Stat } from "../../../assembly/abi.ts";
+import type { Node } from "../node.ts";
+import { humanBytes, percent, ratio } from "../stats/format.ts";
 
 /** Numbers for INFO memory and MEMORY STATS, in bytes. */
 export interface MemoryFacts {

@@ -1,4 +1,4 @@
-import type { Client } from "./clients/client.ts";
+import type { Client } from "../clients/client.ts";
 
 /** A sync waits for the clients of the last one only if they were at least this many, and at most this long. */
 const groupSizeMin = 4;

@@ -1,7 +1,7 @@
 import type { Engine } from "../../engine/engine.ts";
-import type { Client } from "../clients/client.ts";
 import type { Clock } from "../clock.ts";
-import type { ExecutionHost } from "./execution-host.ts";
+import type { ExecutionHost } from "../execution/execution-host.ts";
+import type { Client } from "./client.ts";
 
 /** The state of the current call: the engine works for one client at a time, on one chunk of its input. */
 export class CurrentCall {
