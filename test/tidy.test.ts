@@ -18,6 +18,33 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["main"],
 ];
 
+/** The same for the folders and files of src/node. */
+const NODE_ORDER: readonly (readonly string[])[] = [
+  ["clock", "turn-meter", "observers", "gates", "unsupported-settings"],
+  ["system"],
+  ["modules"],
+  ["stats", "lazy-free"],
+  ["clients"],
+  ["journal", "host-command"],
+  ["commons"],
+  ["pubsub"],
+  ["access"],
+  ["scripts"],
+  ["tracking"],
+  ["execution"],
+  ["cron"],
+  ["bare-node"],
+  ["settings", "persistence"],
+  ["replication"],
+  ["data-node"],
+  ["migration"],
+  ["cluster"],
+  ["shutdown"],
+  ["node"],
+  ["info"],
+  ["commands", "crash-report"],
+];
+
 const ENGINE_ORDER: readonly (readonly string[])[] = [
   ["abi", "command-ids", "config", "lua-abi", "settings"],
   ["base"],
@@ -130,7 +157,12 @@ function orderViolations(top: string, order: readonly (readonly string[])[]): st
       const targetArea = areaOf(target, top);
       const targetRank = rankOf(targetArea, order);
       if (targetRank > rank) violations.push(`${path}: imports rightwards, ${target}`);
-      if (targetArea !== area && CORES.includes(area) && CORES.includes(targetArea)) {
+      if (
+        top === "src" &&
+        targetArea !== area &&
+        CORES.includes(area) &&
+        CORES.includes(targetArea)
+      ) {
         violations.push(`${path}: a core imports another core, ${target}`);
       }
     }
@@ -173,6 +205,7 @@ function wayBack(path: string, graph: ReadonlyMap<string, readonly string[]>): s
  * from outside.
  */
 function mayLeave(top: string, target: string): boolean {
+  if (top === "src/node") return true; // The order of src/ covers these imports.
   if (top !== "src") return false;
   return (
     /^assembly\/(?:abi|command-ids|lua-abi|settings)(\.ts)?$/.test(target) ||
@@ -189,6 +222,7 @@ const everyFile = ["src", "assembly", "test", "build"].flatMap((top) =>
 
 describe("folders import only from lower layers", () => {
   test("in src/", () => expect(orderViolations("src", HOST_ORDER)).toEqual([]));
+  test("in src/node/", () => expect(orderViolations("src/node", NODE_ORDER)).toEqual([]));
   test("in assembly/", () => expect(orderViolations("assembly", ENGINE_ORDER)).toEqual([]));
 });
 

@@ -97,6 +97,20 @@ export class CommandTable {
   /** By the name that clients send, as Latin-1 text: `rename-command` allows any bytes. */
   private readonly byName = new Map(rowsByName);
 
+  /** By `statIndex`. */
+  private readonly byIndex: (CommandRow | undefined)[] = [];
+
+  constructor() {
+    for (const row of this.byName.values()) {
+      for (const each of [row, ...row.subcommands]) this.byIndex[statIndex(each)] = each;
+    }
+  }
+
+  /** Returns the row of a command by its id, or of a subcommand by its `statIndex`. */
+  rowOf(index: number): CommandRow | undefined {
+    return this.byIndex[index];
+  }
+
   /** Top-level rows, in the order of the table. */
   get rows(): readonly CommandRow[] {
     return [...this.byName.values()];

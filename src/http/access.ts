@@ -5,11 +5,11 @@ import type { Denied } from "../acl/log.ts";
 import { acceptsPassword, isOpen } from "../acl/user.ts";
 import { latin1 } from "../base/bytes.ts";
 import { isLoopback } from "../base/ip.ts";
-import type { Node } from "../node/node.ts";
+import type { BareNode } from "../node/bare-node.ts";
 import type { HttpEnv } from "./context.ts";
 
 /** Admits requests that have the token or, if none is set, those of an ACL user who may run the command. */
-export function requireCommand(node: Node, command: string): MiddlewareHandler<HttpEnv> {
+export function requireCommand(node: BareNode, command: string): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
     const token = node.configuration.get("http-token");
     if (token !== "") return tokenRefusal(context, token) ?? next();
@@ -27,7 +27,11 @@ function tokenRefusal(context: Context<HttpEnv>, token: string): Response | unde
 }
 
 /** Applies the rules of the client port: without credentials, a request is that of the user `default`. */
-function userRefusal(context: Context<HttpEnv>, node: Node, command: string): Response | undefined {
+function userRefusal(
+  context: Context<HttpEnv>,
+  node: BareNode,
+  command: string,
+): Response | undefined {
   const { access, configuration } = node;
   const { remoteIp } = context.env;
   const needsNoLogin = isOpen(access.defaultUser);
@@ -57,7 +61,7 @@ function userRefusal(context: Context<HttpEnv>, node: Node, command: string): Re
     if (encoded !== undefined) log({ reason: "auth", object: "AUTH" });
     return challenge(context, "Basic", "Send the name and password of an ACL user.");
   }
-  const row = node.modules.commands.lookup(command);
+  const row = node.commands.lookup(command);
   if (row === undefined) {
     return context.text(`'${command}' is renamed or disabled. Use http-token.\n`, 403);
   }

@@ -1,11 +1,8 @@
 /** What the routes of the HTTP port work with. */
-import type { ClusterQueries } from "../cluster/commands/queries.ts";
 import type { Node } from "../node/node.ts";
 
 export interface HttpModules {
   readonly node: Node;
-  /** Undefined without `cluster-enabled`. */
-  readonly cluster: ClusterQueries | undefined;
   /** The end of each TLS certificate in milliseconds since 1970, by its use. */
   readonly certificateExpiryMs: ReadonlyMap<string, number>;
 }

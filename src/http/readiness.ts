@@ -2,13 +2,14 @@ import { Gate } from "../../assembly/settings.ts";
 import type { HttpModules } from "./context.ts";
 
 /** Returns why clients should not be sent to this node; undefined if it is ready. */
-export function whyNotReady({ node, cluster }: HttpModules): string | undefined {
-  if (node.hasGate(Gate.Loading)) return "loading the data set";
-  if (node.shutdown?.isWaiting) return "shutting down";
+export function whyNotReady({ node }: HttpModules): string | undefined {
+  if (node.gates.has(Gate.Loading)) return "loading the data set";
+  if (node.shutdown.isWaiting) return "shutting down";
   const { shortfall } = node.replication;
   // Everybody may ask, so the name of a key is left to INFO and the log.
   if (shortfall !== undefined) return `lacks data: ${shortfall.replace(/key ".*", /, "")}`;
-  if (cluster !== undefined && cluster.state !== "ok") return "the cluster is down";
+  if (node.cluster !== undefined && node.cluster.core.queries.state !== "ok")
+    return "the cluster is down";
   const isLinkDown = node.replication.infoLines().includes("master_link_status:down");
   return isLinkDown ? "not in sync with the primary" : undefined;
 }

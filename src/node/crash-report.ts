@@ -34,7 +34,7 @@ export function* crashReport(node: Node, reason: unknown): Generator<string> {
   for (const [title, lines] of wanted) {
     yield `------ ${title} ------`;
     try {
-      yield* lines(node, node.modules.clock.nowMs());
+      yield* lines(node, node.clock.nowMs());
     } catch (failure) {
       yield `This part has failed: ${failure}`;
     }
@@ -43,15 +43,15 @@ export function* crashReport(node: Node, reason: unknown): Generator<string> {
 }
 
 function* currentCommand(node: Node): Generator<string> {
-  const { engine, execution, clients, modules } = node;
+  const { engine, clients, commands } = node;
   engine.publishFrame();
-  if (execution.current === undefined) {
+  if (clients.call.client === undefined) {
     yield "No client was being served.";
     return;
   }
-  yield clients.describeForLog(execution.current);
+  yield clients.describeForLog(clients.call.client);
   const argv = engine.arguments(Logged.Arguments);
-  const row = modules.commands.lookupLine(argv);
+  const row = commands.lookupLine(argv);
   // Which arguments of an unknown command are secret is not known.
   if (row === undefined) return;
   const shown = shorten({ argv: withoutSecrets(row, argv), count: engine.argumentCount });
@@ -62,7 +62,8 @@ function* currentCommand(node: Node): Generator<string> {
 }
 
 /** WebAssembly does not show the processor's registers. The words of the current call and client take their place. */
-function* registers({ engine, execution: { current } }: Node): Generator<string> {
+function* registers({ engine, clients }: Node): Generator<string> {
+  const current = clients.call.client;
   yield `call: ${namedWords(Frame, (index) => engine.frameWord(index))}`;
   if (current === undefined) return;
   yield `client: ${namedWords(Field, (index) => engine.clientWord(current.handle, index))}`;

@@ -5,58 +5,20 @@ import {
   cronSlackMs,
   expireSliceKeys,
   expireSliceMs,
-  lazyFreeSliceKeys,
   metricPeriodMs,
   moveSliceBuckets,
   purgePeriodMs,
   purgeSliceMs,
 } from "../base/limits.ts";
-import type { Logger } from "../base/log.ts";
-import type { Configuration } from "../config/configuration.ts";
-import type { Engine } from "../engine/engine.ts";
 import { type Client, ClientState } from "./clients/client.ts";
-import type { PauseControl } from "./clients/pause.ts";
-import type { ClientRegistry } from "./clients/registry.ts";
-import type { Waits } from "./clients/waits.ts";
-import type { Clock } from "./clock.ts";
-import type { AppendOnlyHooks, ClusterHooks, PersistenceHooks, ReplicationHooks } from "./hooks.ts";
-import type { Shutdown } from "./shutdown.ts";
-import type { LatencyMonitor } from "./stats/latency-monitor.ts";
-import type { MemoryWatch } from "./stats/memory-limit.ts";
-import type { ServerStats } from "./stats/stats.ts";
+import type { Commons } from "./commons.ts";
+import type { Execution } from "./execution/execution.ts";
 
-/** The parts of the node that the cron uses. */
-export interface CronNode {
-  readonly engine: Engine;
-  readonly configuration: Configuration;
-  readonly log: Logger;
-  readonly modules: { readonly clock: Clock; readonly system: CronSystem };
-  readonly clients: ClientRegistry;
-  readonly stats: ServerStats;
-  readonly latencyMonitor: LatencyMonitor;
-  readonly pauses: PauseControl;
-  readonly waits: Waits;
-  readonly memoryWatch: MemoryWatch;
-  readonly replication: ReplicationHooks;
-  readonly persistence: PersistenceHooks;
-  readonly appendOnly: AppendOnlyHooks;
-  readonly cluster: ClusterHooks | undefined;
-  readonly shutdown: Shutdown | undefined;
-  applyPauses(): void;
-  hasGate(gate: Gate): boolean;
-  takeJournal(): void;
-  takeEvents(): void;
-  checkOutputLimit(client: Client): void;
-  drop(client: Client): void;
-}
-
-export interface CronSystem {
-  soon(action: () => void): void;
-  after(milliseconds: number, action: () => void): void;
-  /** Returns pages of the engine's memory to the operating system; undefined where that is not supported. */
-  readonly releaseMemory?:
-    | ((memory: Uint8Array, address: number, length: number) => boolean)
-    | undefined;
+/** Periodic work of a part above the cron. */
+interface CronTask {
+  cron(steadyMs: number): void;
+  /** How many milliseconds later than usual the next call may come. */
+  readonly slackMs?: number;
 }
 
 /**
@@ -71,14 +33,24 @@ export class Cron {
   paused = false;
   /** Set by DEBUG SET-ACTIVE-EXPIRE. */
   activeExpire = true;
+  private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
   private lastMetricMs = 0;
   private lastPurgeMs = 0;
   private sliceScheduled = false;
+  private evictionScheduled = false;
   /** True while large hash tables are being resized. */
   private isResizingTables = false;
 
-  constructor(private readonly node: CronNode) {}
+  constructor(
+    private readonly node: Commons,
+    private readonly execution: Execution,
+  ) {}
+
+  /** Tasks run in the order in which they were added. */
+  add(task: CronTask): void {
+    this.tasks.push(task);
+  }
 
   /** Milliseconds between two calls, from `hz`. With dynamic-hz, more clients mean more calls. */
   get intervalMs(): number {
@@ -94,18 +66,20 @@ export class Cron {
    * How many milliseconds later than usual the next call may come; 0 while there is work that only the cron continues.
    */
   get slackMs(): number {
-    const { pauses, waits, clients, cluster, appendOnly } = this.node;
+    const { pauses, clients, lazyFree } = this.node;
     const isWorking =
       this.isResizingTables ||
       this.sliceScheduled ||
       this.evictionScheduled ||
-      this.lazyFreeScheduled ||
+      lazyFree.isScheduled ||
       pauses.nextEndMs !== undefined ||
-      waits.size > 0 ||
-      appendOnly.isDirty ||
+      clients.waits.size > 0 ||
       clients.size > clientsCronMin ||
       this.hasExpiring;
-    return isWorking ? 0 : Math.min(cronSlackMs, cluster?.slackMs ?? cronSlackMs);
+    if (isWorking) return 0;
+    let slackMs = cronSlackMs;
+    for (const task of this.tasks) slackMs = Math.min(slackMs, task.slackMs ?? slackMs);
+    return slackMs;
   }
 
   private get hasExpiring(): boolean {
@@ -118,25 +92,20 @@ export class Cron {
 
   tick(): void {
     const { node } = this;
-    const { clock } = node.modules;
+    const { clock } = node;
     clock.resync();
     if (this.paused) return;
     const nowMs = clock.steadyMs();
     if (nowMs - this.lastMetricMs >= metricPeriodMs) this.sampleMetrics(nowMs);
     const pauseEndMs = node.pauses.nextEndMs;
-    if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.applyPauses();
+    if (pauseEndMs !== undefined && pauseEndMs <= nowMs) node.pauses.apply();
     this.checkClients(nowMs);
-    node.replication.cron(nowMs);
-    node.persistence.cron(nowMs);
-    node.appendOnly.cron(nowMs);
-    node.cluster?.cron(nowMs);
-    node.waits.check(nowMs);
-    node.shutdown?.tick(nowMs);
+    for (const task of this.tasks) task.cron(nowMs);
     this.beginExpiry();
-    this.beginLazyFree();
+    node.lazyFree.begin();
     this.beginEviction();
     this.resizeTables();
-    node.takeEvents();
+    this.execution.afterChanges();
     if (nowMs - this.lastPurgeMs >= purgePeriodMs) this.purge(nowMs);
   }
 
@@ -145,22 +114,23 @@ export class Cron {
    * none is left, then again after `purgePeriodMs`.
    */
   private purge(nowMs: number): void {
-    const { modules, engine } = this.node;
-    const { releaseMemory } = modules.system;
-    const started = modules.clock.monotonicMs();
+    const { clock, system, engine } = this.node;
+    const { releaseMemory } = system;
+    const started = clock.monotonicMs();
     while (releaseMemory !== undefined && engine.purge(1, releaseMemory) > 0) {
-      if (modules.clock.monotonicMs() - started > purgeSliceMs) return;
+      if (clock.monotonicMs() - started > purgeSliceMs) return;
     }
     this.lastPurgeMs = nowMs;
   }
 
   private sampleMetrics(nowMs: number): void {
-    const { stats, engine } = this.node;
+    const { engine } = this.node;
+    const { stats } = this.node.diagnostics;
     this.lastMetricMs = nowMs;
     stats.operations.sample(engine.counters.stat(Stat.Commands), nowMs);
     stats.input.sample(stats.netInputBytes, nowMs);
     stats.output.sample(stats.netOutputBytes, nowMs);
-    this.node.memoryWatch.check();
+    this.node.diagnostics.memoryWatch.check(this.node.journal.stream.isReplica);
   }
 
   /** Checks enough clients to see each one once a second (clientsCron). */
@@ -174,22 +144,23 @@ export class Cron {
       const client = this.clientQueue.pop();
       if (client === undefined) return;
       if (client.closed) continue;
-      const { engine, stats } = this.node;
+      const { engine } = this.node;
+      const { stats } = this.node.diagnostics;
       stats.inputPeak.note(engine.clientWord(client.handle, Field.QueryCapacity), nowMs);
       stats.outputPeak.note(client.link.pendingBytes, nowMs);
-      if (client.link.pendingBytes > 0) this.node.checkOutputLimit(client);
+      if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
       if (timeoutMs > 0) this.closeIdle(client, timeoutMs);
     }
   }
 
   private closeIdle(client: Client, timeoutMs: number): void {
-    const idleMs = this.node.modules.clock.monotonicMs() - client.lastActiveMs;
+    const idleMs = this.node.clock.monotonicMs() - client.lastActiveMs;
     const waits = client.state === ClientState.Blocked || client.state === ClientState.Paused;
     const exempt = client.kind !== "normal" || client.isMonitor || waits;
     // Redis counts in whole seconds and closes a client once its idle time exceeds the timeout.
     if (exempt || client.closed || idleMs <= timeoutMs) return;
     this.node.log.verbose("Closing idle client");
-    this.node.drop(client);
+    this.node.clients.drop(client);
   }
 
   // Expiry: a time budget per call, spent in slices.
@@ -198,7 +169,7 @@ export class Cron {
     const { node } = this;
     if (!this.activeExpire || this.sliceScheduled) return;
     // During a pause the data set must not change.
-    if (node.pauses.isPaused) return;
+    if (node.pauses.isInForce) return;
     const effort = node.configuration.get("active-expire-effort") - 1;
     const share = (cpuShareBase + 2 * effort) / 100;
     const acceptable = (acceptableStaleBase - effort) / 100;
@@ -208,8 +179,8 @@ export class Cron {
   private expireSlice(budgetMs: number, acceptable: number): void {
     const { node } = this;
     // A later command of the append-only file may extend the life of a key whose time seems to be over.
-    if (node.hasGate(Gate.Loading)) return;
-    const { clock } = node.modules;
+    if (node.gates.has(Gate.Loading)) return;
+    const { clock } = node;
     const started = clock.monotonicMs();
     const nowMs = clock.nowMs();
     let isStale = false;
@@ -219,24 +190,22 @@ export class Cron {
       isStale = expired > node.engine.expireCycleExamined * acceptable;
       elapsed = clock.monotonicMs() - started;
     } while (isStale && elapsed < Math.min(expireSliceMs, budgetMs));
-    node.stats.expireCycleMs += elapsed;
-    node.latencyMonitor.add("expire-cycle", elapsed);
-    node.takeJournal();
-    node.takeEvents();
+    node.diagnostics.stats.expireCycleMs += elapsed;
+    node.diagnostics.latencyMonitor.add("expire-cycle", elapsed);
+    node.journal.take();
+    this.execution.afterChanges();
     const leftMs = budgetMs - elapsed;
     if (!isStale) return;
     if (leftMs <= 0) {
-      node.stats.expireTimeCapReached++;
+      node.diagnostics.stats.expireTimeCapReached++;
       return;
     }
     this.sliceScheduled = true;
-    node.modules.system.after(0, () => {
+    node.system.after(0, () => {
       this.sliceScheduled = false;
       this.expireSlice(leftMs, acceptable);
     });
   }
-
-  private evictionScheduled = false;
 
   /** Continues eviction between turns: each command evicts only a few keys. */
   private beginEviction(): void {
@@ -244,15 +213,15 @@ export class Cron {
     const isLimited =
       node.configuration.get("maxmemory") > 0 || node.engine.counters.stat(Stat.NearlyFull) === 1;
     if (this.evictionScheduled || !isLimited) return;
-    const { clock } = node.modules;
+    const { clock } = node;
     const started = clock.monotonicMs();
     const isUnfinished = node.engine.evictMore(clock.nowMs());
-    node.latencyMonitor.add("eviction-cycle", clock.monotonicMs() - started);
-    node.takeJournal();
-    node.takeEvents();
+    node.diagnostics.latencyMonitor.add("eviction-cycle", clock.monotonicMs() - started);
+    node.journal.take();
+    this.execution.afterChanges();
     if (!isUnfinished) return;
     this.evictionScheduled = true;
-    node.modules.system.after(0, () => {
+    node.system.after(0, () => {
       this.evictionScheduled = false;
       this.beginEviction();
     });
@@ -260,46 +229,12 @@ export class Cron {
 
   /** Resizes large hash tables for about a millisecond (databasesCron). Most of the work is done by writes to them. */
   private resizeTables(): void {
-    const { engine, modules, configuration } = this.node;
+    const { engine, clock, configuration } = this.node;
     if (!configuration.get("activerehashing")) return;
-    const { clock } = modules;
     const started = clock.monotonicMs();
     do {
       this.isResizingTables = engine.resizeTables(moveSliceBuckets);
     } while (this.isResizingTables && clock.monotonicMs() - started < expireSliceMs);
-  }
-
-  private lazyFreeScheduled = false;
-
-  /** Value of `Stat.Commands` at the end of the last slice. */
-  private lazyFreedAt = 0;
-
-  /**
-   * Frees deleted values in slices, starting after the current turn. While no client sends commands, each slice follows
-   * the previous one directly. Otherwise a timer separates them, which leaves clients two thirds of the time.
-   */
-  beginLazyFree(): void {
-    const { engine, modules } = this.node;
-    if (this.lazyFreeScheduled || engine.counters.stat(Stat.LazyfreePending) === 0) return;
-    this.lazyFreeScheduled = true;
-    const run = (): void => {
-      this.lazyFreeScheduled = false;
-      this.lazyFreeSlice();
-    };
-    if (engine.counters.stat(Stat.Commands) === this.lazyFreedAt) modules.system.soon(run);
-    else modules.system.after(0, run);
-  }
-
-  private lazyFreeSlice(): void {
-    const { engine, modules } = this.node;
-    const started = modules.clock.monotonicMs();
-    let left = 0;
-    do {
-      left = engine.lazyFree(lazyFreeSliceKeys);
-    } while (left > 0 && modules.clock.monotonicMs() - started < expireSliceMs);
-    if (left === 0) return;
-    this.beginLazyFree();
-    this.lazyFreedAt = engine.counters.stat(Stat.Commands);
   }
 }
 

@@ -1,4 +1,10 @@
+/** Commands that the engine leaves to the host: a call, its reply, and the table of the functions that run them. */
+
+import type { Command } from "../../assembly/command-ids.ts";
+import { assert } from "../base/assert.ts";
 import type { ReplyValue } from "../base/reply.ts";
+import type { CommandRow } from "../commands/row.ts";
+import type { Client } from "./clients/client.ts";
 
 /** The reply comes later: the client is parked, and `begin` receives the function that sends the reply. */
 export interface DelayedReply {
@@ -15,3 +21,35 @@ export interface NoReply {
 export const noReply: NoReply = { kind: "silent" };
 
 export type HostReply = ReplyValue | DelayedReply | NoReply;
+
+/** A host command, as the engine has parsed it. */
+export interface HostCommand {
+  readonly client: Client;
+  /** Id of the top-level command. */
+  readonly id: Command;
+  /** Row of the subcommand if the command has subcommands, otherwise of the command. */
+  readonly row: CommandRow;
+  /** Starts with the command's own name. */
+  readonly argv: readonly Uint8Array[];
+  /** True inside a transaction: the reply must come at once. */
+  readonly insideExec: boolean;
+  /** Wall clock time of the call, in milliseconds. */
+  readonly nowMs: number;
+}
+
+type Runner = (command: HostCommand) => HostReply;
+
+/** The function of each host command. `src/server/commands.ts` sets them. */
+export class HostHandlers {
+  private readonly runners: (Runner | undefined)[] = [];
+
+  set(id: Command, run: Runner): void {
+    this.runners[id] = run;
+  }
+
+  run(command: HostCommand): HostReply {
+    const run = this.runners[command.id];
+    assert(run !== undefined, `no function for "${command.row.fullName}"`);
+    return run(command);
+  }
+}

@@ -2,7 +2,7 @@
 import { Notify } from "../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import type { DirectiveName, ReadOf } from "../config/directives.ts";
-import type { Node } from "./node.ts";
+import type { BareNode } from "./bare-node.ts";
 import { refuseUnsafeSettings } from "./unsupported-settings.ts";
 
 /** Engine settings that have the value of a directive; yes and no become 1 and 0. */
@@ -75,19 +75,19 @@ const notifyLetters: Readonly<Record<string, Notify>> = {
   n: Notify.New,
 };
 
-function applyHotKeys({ configuration, engine, hotKeys }: Node): void {
+function applyHotKeys({ configuration, engine, diagnostics }: BareNode): void {
   const keysMax = configuration.get("hotkeys-top-k");
   const sampledPercent = configuration.get("hotkeys-sampling-percentage");
   const windowMs = configuration.get("hotkeys-window-seconds") * 1000;
-  hotKeys.configure({ keysMax, sampledPercent, windowMs });
+  diagnostics.hotKeys.configure({ keysMax, sampledPercent, windowMs });
   engine.setSetting(Setting.SampledPercent, keysMax === 0 ? 0 : sampledPercent);
 }
 
 /**
- * Applies the configuration to the engine and to `node.tuning`, now and after each CONFIG SET. Directives of the log, sockets,
+ * Applies the configuration to the engine and to the node's parts, now and after each CONFIG SET. Directives of the log, sockets,
  * replication and the cluster are applied in the files of those.
  */
-export function applySettings(node: Node): void {
+export function applySettings(node: BareNode): void {
   const { configuration, engine } = node;
   const listen = (names: readonly DirectiveName[], apply: () => void): void => {
     apply();
@@ -102,8 +102,8 @@ export function applySettings(node: Node): void {
     listen([name], () => engine.setSetting(setting, Number(configuration.get(name))));
   }
   listen(["maxmemory"], () => {
-    node.setGate(Gate.MaxMemory, configuration.get("maxmemory") > 0);
-    node.memoryWatch.checkConfigured();
+    node.gates.set(Gate.MaxMemory, configuration.get("maxmemory") > 0);
+    node.diagnostics.memoryWatch.checkConfigured();
   });
   listen(["maxmemory-policy"], () => {
     engine.setSetting(Setting.MaxMemoryPolicy, policies[configuration.get("maxmemory-policy")]);
@@ -115,18 +115,18 @@ export function applySettings(node: Node): void {
   });
 
   listen(["latency-monitor-threshold"], () => {
-    node.latencyMonitor.thresholdMs = configuration.get("latency-monitor-threshold");
+    node.diagnostics.latencyMonitor.thresholdMs = configuration.get("latency-monitor-threshold");
   });
   listen(["latency-tracking"], () => {
-    node.tuning.trackLatency = configuration.get("latency-tracking");
+    node.diagnostics.tracksLatency = configuration.get("latency-tracking");
   });
   for (const [log, threshold, length] of commandLogs) {
     listen([threshold, length], () => {
-      node[log].configure(configuration.get(threshold), configuration.get(length));
+      node.diagnostics[log].configure(configuration.get(threshold), configuration.get(length));
     });
   }
   listen(["slowlog-entry-max-argc", "slowlog-entry-max-string-len"], () => {
-    node.slowlog.limits = {
+    node.diagnostics.slowlog.limits = {
       argumentsMax: configuration.get("slowlog-entry-max-argc"),
       argumentBytesMax: configuration.get("slowlog-entry-max-string-len"),
     };
@@ -138,7 +138,7 @@ export function applySettings(node: Node): void {
     const isOn =
       configuration.get("cluster-enabled") &&
       configuration.get("cluster-slot-stats-enabled").some((measure) => measure !== "mem");
-    node.slotUsage.setEnabled(isOn);
+    node.diagnostics.slotUsage.setEnabled(isOn);
     engine.setSetting(Setting.SlotStats, isOn ? 1 : 0);
   });
   listen(["tracking-table-max-keys"], () => {
@@ -147,14 +147,14 @@ export function applySettings(node: Node): void {
   listen(["maxmemory-clients", "maxmemory"], () => {
     const limit = configuration.get("maxmemory-clients");
     const onePercent = configuration.get("maxmemory") / 100;
-    node.clientEviction.setLimit("bytes" in limit ? limit.bytes : limit.percent * onePercent);
+    node.limits.setMemoryLimit("bytes" in limit ? limit.bytes : limit.percent * onePercent);
   });
   listen(["client-output-buffer-limit"], () => {
     const { hardBytes } = configuration.get("client-output-buffer-limit").normal;
-    node.tuning.replyBytesMax = hardBytes === 0 ? Number.POSITIVE_INFINITY : hardBytes;
+    node.limits.replyBytesMax = hardBytes === 0 ? Number.POSITIVE_INFINITY : hardBytes;
   });
   listen(["client-query-buffer-limit"], () => {
-    node.tuning.queryBytesMax = configuration.get("client-query-buffer-limit");
+    node.limits.queryBytesMax = configuration.get("client-query-buffer-limit");
   });
   listen(["notify-keyspace-events"], () => {
     let wanted = 0;
@@ -163,7 +163,7 @@ export function applySettings(node: Node): void {
     }
     // Without K or E there is no channel to publish to, so the engine need not record events.
     if ((wanted & (Notify.Keyspace | Notify.Keyevent)) === 0) wanted = 0;
-    node.tuning.notifyEvents = wanted;
+    node.publisher.notifyEvents = wanted;
     engine.setSetting(Setting.NotifyEvents, wanted);
   });
   listen(["requirepass"], () => node.access.setDefaultPassword(configuration.get("requirepass")));

@@ -1,13 +1,12 @@
 /** The orderly end of the process, started by SHUTDOWN or by a signal. */
-import type { Logger } from "../base/log.ts";
-import type { Configuration } from "../config/configuration.ts";
-import type { PauseControl } from "./clients/pause.ts";
-import type { Clock } from "./clock.ts";
-import type { ClusterHooks, ReplicationHooks } from "./hooks.ts";
+
+import type { ClusterRuntime } from "./cluster/cluster.ts";
+import type { DataNode } from "./data-node.ts";
+import type { FinalSave } from "./persistence/persistence.ts";
 
 /** The options of SHUTDOWN, or of the signal that ends the process. */
 export interface ShutdownRequest {
-  readonly save: "default" | "save" | "nosave";
+  readonly save: FinalSave;
   /** Does not wait for lagging replicas. */
   readonly now: boolean;
   /** Ends the process even if saving fails. */
@@ -18,18 +17,6 @@ export interface ShutdownRequest {
   readonly failover: boolean;
   /** Called just before the process would end. */
   readonly restart?: () => void;
-}
-
-/** The parts of the node that a shutdown uses. */
-export interface ShutdownNode {
-  readonly log: Logger;
-  readonly configuration: Configuration;
-  readonly modules: { readonly clock: Clock };
-  readonly pauses: PauseControl;
-  readonly replication: ReplicationHooks;
-  readonly cluster: ClusterHooks | undefined;
-  readonly cron: { readonly paused: boolean };
-  applyPauses(): void;
 }
 
 /** The parts of the process that a shutdown ends; `src/server/server.ts` provides them. */
@@ -60,11 +47,10 @@ export class Shutdown {
   private signalled: ShutdownRequest | undefined;
   /** Called when the shutdown does not take place: clients in SHUTDOWN get an error. */
   private readonly abortListeners: (() => void)[] = [];
-  /** Saves the data set as the request asks. Returns the reason if that fails. Set once persistence exists. */
-  save: ((request: ShutdownRequest) => string | undefined) | undefined;
 
   constructor(
-    private readonly node: ShutdownNode,
+    private readonly node: DataNode,
+    private readonly cluster: ClusterRuntime | undefined,
     private readonly system: ShutdownSystem,
   ) {}
 
@@ -86,7 +72,7 @@ export class Shutdown {
   /** Handles a signal. As in Redis, SHUTDOWN ABORT can still stop it while DEBUG PAUSE-CRON is on. */
   onSignal(request: ShutdownRequest): void {
     this.signalled = request;
-    if (!this.node.cron.paused) this.tick(this.node.modules.clock.steadyMs());
+    if (!this.node.cron.paused) this.cron(this.node.clock.steadyMs());
   }
 
   begin(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
@@ -97,7 +83,7 @@ export class Shutdown {
       return { kind: "waiting" };
     }
     node.log.warning("User requested shutdown...");
-    if (request.failover && node.cluster?.stepDown(() => this.onSteppedDown(request)) === true) {
+    if (request.failover && this.cluster?.stepDown(() => this.onSteppedDown(request)) === true) {
       this.afterStepDown = request;
       if (onAborted !== undefined) this.abortListeners.push(onAborted);
       return { kind: "waiting" };
@@ -113,7 +99,7 @@ export class Shutdown {
 
   private stop(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {
     const { node } = this;
-    if (request.safe === true && node.cluster?.hasSlots === true) {
+    if (request.safe === true && this.cluster?.hasSlots === true) {
       const verdict = request.force ? "Exit anyway" : "Unsafe shutdown, can't exit";
       node.log.warning(
         `${verdict}: this primary has slots, so the cluster may go down without it.`,
@@ -130,11 +116,10 @@ export class Shutdown {
     // Asked for now, because a pause holds back requests for acknowledgements.
     node.replication.requestAcknowledgements();
     node.replication.flushReplicas();
-    const nowMs = node.modules.clock.steadyMs();
+    const nowMs = node.clock.steadyMs();
     this.waiting = { request, offset, untilMs: nowMs + timeoutMs };
     if (onAborted !== undefined) this.abortListeners.push(onAborted);
     node.pauses.begin("shutdown", "write", Number.MAX_SAFE_INTEGER);
-    node.applyPauses();
     node.log.notice("Waiting for replicas before shutting down.");
     return { kind: "waiting" };
   }
@@ -143,7 +128,7 @@ export class Shutdown {
    * Called by the cron and when a replica has acknowledged an offset: ends the wait when all replicas have everything,
    * or after the timeout.
    */
-  tick(nowMs: number): void {
+  cron(nowMs: number): void {
     const { waiting, signalled } = this;
     if (waiting === undefined) {
       if (signalled !== undefined && this.begin(signalled).kind === "failed") this.release();
@@ -167,7 +152,6 @@ export class Shutdown {
     this.signalled = undefined;
     this.afterStepDown = undefined;
     this.node.pauses.end("shutdown");
-    this.node.applyPauses();
     for (const listener of this.abortListeners.splice(0)) listener();
   }
 
@@ -179,7 +163,9 @@ export class Shutdown {
   private finish(request: ShutdownRequest, offset: number): boolean {
     const { node } = this;
     this.logReplicas(offset);
-    const failure = this.save?.(request);
+    const failure =
+      node.appendOnly.syncAtShutdown(request.force) ??
+      node.persistence.saveAtShutdown(request.save);
     if (failure !== undefined) {
       if (request.force) node.log.warning(`Error trying to save the DB. Exit anyway: ${failure}`);
       else {
@@ -191,7 +177,7 @@ export class Shutdown {
       }
     }
     node.replication.flushReplicas();
-    node.cluster?.onShutdown();
+    this.cluster?.onShutdown();
     this.system.closeEverything();
     node.log.warning("Redis is now ready to exit, bye bye...");
     request.restart?.();

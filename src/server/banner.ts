@@ -1,7 +1,44 @@
-import { atollCommit, atollVersion, redisVersion } from "../base/version.ts";
+import type { Logger } from "../base/log.ts";
+import { atollCommit, atollVersion, gitDirty, gitSha, redisVersion } from "../base/version.ts";
+import type { NodeModules } from "../node/modules.ts";
+import { missingFeatureWarnings } from "../node/unsupported-settings.ts";
+import type { StartConfiguration } from "./start-configuration.ts";
+
+/** Logs the first lines. `name` is that of the program. */
+export function logStart(
+  log: Logger,
+  { given, configuration }: StartConfiguration,
+  name: string,
+): void {
+  log.warning("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo");
+  log.warning(
+    `Redis version=${redisVersion}, bits=64, commit=${gitSha}, modified=${gitDirty}, pid=${process.pid}, ` +
+      "just started",
+  );
+  if (given) log.warning("Configuration loaded");
+  else {
+    log.warning(
+      "Warning: no config file specified, using the default config. In order to specify a config " +
+        `file use ${name} /path/to/redis.conf`,
+    );
+  }
+  for (const warning of configuration.loadWarnings) log.warning(warning);
+  for (const warning of missingFeatureWarnings(configuration)) log.warning(warning);
+}
+
+export function logBanner({ configuration, log }: NodeModules, printsToTerminal: boolean): void {
+  const mode = configuration.get("cluster-enabled") ? "cluster" : "standalone";
+  const port = configuration.clientPort;
+  const terminal = configuration.get("logfile") === "" && printsToTerminal;
+  if (terminal || configuration.get("always-show-logo")) {
+    log.raw(banner({ mode, port, pid: process.pid }));
+  } else {
+    log.notice(`Running mode=${mode}, port=${port}.`);
+  }
+}
 
 /** Returns the picture for the log at the start. Tools search it for `Port: N` and ` PID: N`. */
-export function banner(facts: {
+function banner(facts: {
   readonly mode: string;
   readonly port: number;
   readonly pid: number;

@@ -21,6 +21,6 @@ export function logCrashes(node: Node): void {
   process.prependListener("unhandledRejection", report);
   process.on("SIGABRT", () => {
     report("Received SIGABRT");
-    node.modules.system.abort();
+    node.system.abort();
   });
 }

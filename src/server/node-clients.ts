@@ -1,31 +1,34 @@
 /** Connects the sockets of clients to a node. */
 import { Region } from "../../assembly/abi.ts";
 import type { ClientHost } from "../io/net/client-host.ts";
+import type { BareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
-import type { Node } from "../node/node.ts";
 import { certificateNames } from "../tls/peer-names.ts";
 
-export function nodeClients(node: Node): ClientHost<Client> {
+export function nodeClients(
+  node: BareNode,
+  busLinkCount: () => number | undefined = () => undefined,
+): ClientHost<Client> {
   const { clients, log } = node;
   return {
-    open: (link) => node.openClient(link),
+    open: (link) => node.sessions.open(link),
     input: node.execution,
     onClosed: (client, byPeer) => {
       if (byPeer && !client.closed && log.shows("verbose"))
         log.verbose(`Client closed connection ${clients.describeForLog(client)}`);
-      node.removeClient(client);
+      node.sessions.close(client);
     },
     clientCount: () => clients.size,
-    busLinkCount: () => node.cluster?.linkCount,
+    busLinkCount,
     isOpenToAll: () => node.access.defaultUser.passwords === "nopass",
-    stats: node.stats,
+    stats: node.diagnostics.stats,
     onSecured: (client, certificate) => logInByCertificate(node, client, certificate),
-    onDrained: (client) => node.onDrained(client),
-    onPeerDone: (client) => node.onPeerDone(client),
-    replyBarrier: node.replyBarrier,
+    onDrained: (client) => node.sessions.onDrained(client),
+    onPeerDone: (client) => node.sessions.onPeerDone(client),
+    replyBarrier: node.journal.barrier,
     pendingMemory: {
       counts: (client) => client.kind !== "replica",
-      add: (bytes) => node.clientMemory.add(bytes),
+      add: (bytes) => node.clients.memory.add(bytes),
     },
   };
 }
@@ -35,7 +38,7 @@ export function nodeClients(node: Node): ClientHost<Client> {
  * name, the client stays as it is.
  */
 function logInByCertificate(
-  { configuration, access, clients }: Node,
+  { configuration, access, clients }: BareNode,
   client: Client,
   certificate: () => Uint8Array | undefined,
 ): void {

@@ -4,7 +4,7 @@
  */
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
-import type { Node } from "../../src/node/node.ts";
+import type { BareNode } from "../../src/node/bare-node.ts";
 import { AppendOnly, type AppendOnlyModules } from "../../src/node/persistence/append-only.ts";
 import type { SnapshotFile } from "../../src/node/persistence/files.ts";
 import type { SnapshotSink } from "../../src/node/persistence/snapshots.ts";
@@ -88,37 +88,38 @@ export class AppendLog {
   }
 
   /** Returns the parts of a node that `AppendOnly` uses. */
-  private node(core: ReplicationCore): Node {
+  private node(core: ReplicationCore): BareNode {
     const { nowMs, note } = this.owner;
     return {
       configuration: { get: settings.get.bind(settings), onChange: ignore },
       log: { notice: ignore, warning: note },
-      modules: { clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs }, system: { pid: 0 } },
+      clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
+      system: { pid: 0 },
       engine: { usedMemory: 1, journalLength: 0, journalForgetDatabase: ignore },
-      replication: {
-        get isReplica() {
-          return core.isReplica;
+      journal: {
+        stream: {
+          get isReplica() {
+            return core.isReplica;
+          },
+          get replicationId() {
+            return core.replid;
+          },
+          get writtenOffset() {
+            return core.offset;
+          },
+          get streamOffset() {
+            return core.offset;
+          },
         },
-        get replicationId() {
-          return core.replid;
-        },
-        get writtenOffset() {
-          return core.offset;
-        },
-        get streamOffset() {
-          return core.offset;
-        },
-        onFsynced: ignore,
+        barrier: { pass: ignore },
+        take: ignore,
+        setFile: ignore,
       },
       libraries: { codes: [] },
-      replyBarrier: { pass: ignore },
-      execution: {},
-      diskWrites: { add: ignore },
-      latencyMonitor: { add: ignore },
-      takeJournal: ignore,
-      setGate: ignore,
-      setJournalReader: ignore,
-    } as unknown as Node;
+      clients: { call: {} },
+      diagnostics: { diskWrites: { add: ignore }, latencyMonitor: { add: ignore } },
+      gates: { set: ignore },
+    } as unknown as BareNode;
   }
 
   private modules(): AppendOnlyModules {
@@ -141,6 +142,7 @@ export class AppendLog {
       snapshots: snapshots as unknown as AppendOnlyModules["snapshots"],
       loader: { loading: false } as AppendOnlyModules["loader"],
       blockSnapshots: ignore,
+      onFsynced: ignore,
       openReplay: (source, start, { done }) => ({
         run: () => {
           const scanner = new AofScanner(start);

@@ -3,17 +3,19 @@ import { CommandTable } from "../../src/commands/table.ts";
 import { Configuration } from "../../src/config/configuration.ts";
 import type { Engine } from "../../src/engine/engine.ts";
 import { SystemClock } from "../../src/io/clock.ts";
+import type { EventLoop } from "../../src/io/event-loop.ts";
 import { runtimeLoop } from "../../src/io/event-loop.ts";
 import { configEnvironment } from "../../src/io/files/disk.ts";
 import { loadLogSystem } from "../../src/io/process/log-system.ts";
 import { nodeSystem } from "../../src/io/process/process.ts";
-import { Node } from "../../src/node/node.ts";
+import type { BareNode } from "../../src/node/bare-node.ts";
+import { createBareNode } from "../../src/node/bare-node.ts";
 
 /** Returns a node without ports, files and replication, whose log goes nowhere. */
-export function bareNode(engine: Engine): Node {
+export function bareNode(engine: Engine, loop: EventLoop = runtimeLoop): BareNode {
   const environment = configEnvironment(() => true);
   const { localTime } = loadLogSystem();
-  return new Node({
+  return createBareNode({
     engine,
     configuration: new Configuration({ directory: process.cwd() }, { environment }),
     commands: new CommandTable(),
@@ -23,7 +25,7 @@ export function bareNode(engine: Engine): Node {
       executable: process.execPath,
       configFile: "",
       startDirectory: ".",
-      loop: runtimeLoop,
+      loop,
       supervisor: "no",
       expectLoad: () => undefined,
     }),

@@ -21,12 +21,15 @@ const instanceLabels = [
 ];
 const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 
-export function addInfoMetrics(output: Exposition, { node, cluster }: HttpModules): void {
-  const nowMs = node.modules.clock.nowMs();
+export function addInfoMetrics(output: Exposition, { node }: HttpModules): void {
+  const nowMs = node.clock.nowMs();
   const lines = sections.flatMap(({ name, lines }) =>
     tableSections.includes(name) ? [] : lines(node, nowMs),
   );
-  const fields = parsePairs([...lines, ...(cluster?.info().split("\r\n") ?? [])], ":");
+  const fields = parsePairs(
+    [...lines, ...(node.cluster?.core.queries.info().split("\r\n") ?? [])],
+    ":",
+  );
   for (const [field, text] of fields) {
     const counter = counterNames[field];
     const name =

@@ -3,6 +3,7 @@ import type { ReplyValue } from "../../base/reply.ts";
 import { atollVersion } from "../../base/version.ts";
 import { commandRows } from "../../node/info/commands.ts";
 import type { Node } from "../../node/node.ts";
+import type { Diagnostics } from "../../node/stats/diagnostics.ts";
 import { diskUses } from "../../node/stats/disk-writes.ts";
 import type { HttpModules } from "../context.ts";
 import { whyNotReady } from "../readiness.ts";
@@ -19,7 +20,7 @@ export function metricsText(modules: HttpModules): string {
   output.gauge(
     "redis_start_time_seconds",
     "When the server started.",
-  )(Math.floor(node.startedMs / 1000));
+  )(Math.floor(node.diagnostics.startedMs / 1000));
   for (const name of ["maxclients", "maxmemory"] as const) {
     output.gauge(
       `redis_config_${name}`,
@@ -30,7 +31,7 @@ export function metricsText(modules: HttpModules): string {
   addInfoMetrics(output, modules);
   addDatabases(output, node);
   addCommands(output, node);
-  addDelays(output, node);
+  addDelays(output, node.diagnostics);
   addOwn(output, modules);
   return output.text();
 }
@@ -75,10 +76,11 @@ function addCommands(output: Exposition, node: Node): void {
     latency(row.calls, labels, "_count");
   }
   const errors = output.counter("redis_errors_total", "Error replies, by their first word.");
-  for (const [code, count] of node.errorCounts()) errors(count, labelsOf({ err: code }));
+  for (const [code, count] of node.diagnostics.errorCounts())
+    errors(count, labelsOf({ err: code }));
 }
 
-function addDelays(output: Exposition, { slowlog, latencyMonitor }: Node): void {
+function addDelays(output: Exposition, { slowlog, latencyMonitor }: Diagnostics): void {
   const itemsOf = (reply: ReplyValue | undefined) => (reply?.kind === "array" ? reply.items : []);
   const [newest] = itemsOf(slowlog.reply(1));
   const [id = 0, , microseconds = 0] = itemsOf(newest).map((item) =>
@@ -108,7 +110,8 @@ function addOwn(output: Exposition, modules: HttpModules): void {
     "atoll_disk_written_bytes_total",
     "Bytes written to each kind of file.",
   );
-  for (const file of diskUses) written(modules.node.diskWrites.total(file), labelsOf({ file }));
+  for (const file of diskUses)
+    written(modules.node.diagnostics.diskWrites.total(file), labelsOf({ file }));
   const expiry = output.gauge(
     "atoll_tls_certificate_expiry_timestamp_seconds",
     "When a loaded certificate expires.",

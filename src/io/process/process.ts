@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync, writeSync } from "node:fs";
 import { arch, release, totalmem, type } from "node:os";
 import { latin1 } from "../../base/bytes.ts";
 import { processTitleBytesMax } from "../../base/limits.ts";
-import type { NodeSystem, ProcessUsage } from "../../node/node.ts";
+import type { NodeSystem, ProcessUsage } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import { failureOf, replaceFile } from "../files/disk.ts";
 import { withFile } from "../files/disk-steps.ts";

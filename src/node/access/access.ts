@@ -7,25 +7,10 @@ import { allowsEverything } from "../../acl/selector.ts";
 import { acceptsPassword, defaultUser, isOpen, mayListen, type User } from "../../acl/user.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
-import type { Configuration } from "../../config/configuration.ts";
-import type { Engine } from "../../engine/engine.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";
 import type { Client } from "../clients/client.ts";
-import type { ClientRegistry } from "../clients/registry.ts";
-import type { Clock } from "../clock.ts";
+import type { Commons } from "../commons.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
-
-/** The parts of the node that access control uses. */
-export interface AccessHost {
-  readonly engine: Engine;
-  readonly configuration: Configuration;
-  readonly clients: ClientRegistry;
-  readonly publisher: Publisher;
-  readonly modules: { readonly clock: Clock };
-  readonly execution: { readonly current: Client | undefined };
-  rowOf(stat: number): CommandRow | undefined;
-  drop(client: Client): void;
-}
 
 interface Account {
   /** Packed until it is needed by name, as for a login. */
@@ -52,7 +37,10 @@ export class AccessControl {
   ]);
   private hasKeyPermits = false;
 
-  constructor(private readonly node: AccessHost) {}
+  constructor(
+    private readonly node: Commons,
+    private readonly publisher: Publisher,
+  ) {}
 
   // Users.
 
@@ -199,7 +187,7 @@ export class AccessControl {
   }
 
   private mayKeepSubscriptions(client: Client, user: User): boolean {
-    const { channels, shardChannels, patterns } = this.node.publisher;
+    const { channels, shardChannels, patterns } = this.publisher;
     return [channels, shardChannels, patterns].every((topics) =>
       topics.listOf(client).every((name) => mayListen(user, name, topics === patterns)),
     );
@@ -207,9 +195,9 @@ export class AccessControl {
 
   private disconnect(client: Client): void {
     this.assign(client, "default", false);
-    this.node.publisher.forget(client);
-    if (client === this.node.execution.current) client.closeAfterReply = true;
-    else this.node.drop(client);
+    this.publisher.forget(client);
+    if (client === this.node.clients.call.client) client.closeAfterReply = true;
+    else this.node.clients.drop(client);
   }
 
   // Denials.
@@ -232,7 +220,7 @@ export class AccessControl {
 
   /** Logs a command that the engine has refused. `KeyEvent.Denied` describes the arguments. */
   onDenied(client: Client, details: number, argument: Uint8Array): void {
-    const row = this.node.rowOf(details >>> 16) as CommandRow;
+    const row = this.node.commands.rowOf(details >>> 16) as CommandRow;
     const context: DenialContext = (details >>> 8) & 0xff;
     // The client may have sent more commands since.
     let command = context === DenialContext.Exec ? "exec" : row.fullName;
@@ -259,8 +247,8 @@ export class AccessControl {
   }
 
   addToLog(denied: Denied): void {
-    const { modules, configuration } = this.node;
-    this.log.add(denied, modules.clock.nowMs(), configuration.get("acllog-max-len"));
+    const { clock, configuration } = this.node;
+    this.log.add(denied, clock.nowMs(), configuration.get("acllog-max-len"));
   }
 }
 

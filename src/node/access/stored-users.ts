@@ -7,10 +7,13 @@ import {
   userLine,
 } from "../../acl/files.ts";
 import { acceptsPassword, defaultUser, describeUser, isOpen, newUser } from "../../acl/user.ts";
-import type { Node } from "../node.ts";
+import type { NodeModules } from "../modules.ts";
+import type { AccessControl } from "./access.ts";
+
+type UsersParts = NodeModules & { readonly access: AccessControl };
 
 /** Loads the users at the start. Returns the line for the log if the server must not start. */
-export function loadUsersAtStart(node: Node): string | undefined {
+export function loadUsersAtStart(node: UsersParts): string | undefined {
   const { configuration, access, log } = node;
   const hasFile = configuration.get("aclfile") !== "";
   const hasLines =
@@ -35,11 +38,11 @@ const passwordIgnored =
   "'requirepass' is set, but the user 'default' has 'nopass', so clients need no password. " +
   "Remove 'requirepass', or give that user a password.";
 
-function ignoresPassword({ configuration, access }: Node): boolean {
+function ignoresPassword({ configuration, access }: UsersParts): boolean {
   return configuration.get("requirepass") !== "" && isOpen(access.defaultUser);
 }
 
-function loadUserLines(node: Node): string | undefined {
+function loadUserLines(node: UsersParts): string | undefined {
   const { configuration, log } = node;
   const users: Users = new Map();
   for (const words of [...configuration.fileOnly.includedUsers, ...configuration.fileOnly.users]) {
@@ -61,7 +64,7 @@ function loadUserLines(node: Node): string | undefined {
 }
 
 /** Replaces all users by those of the ACL file. If that fails, returns why, and nothing has changed. */
-export function loadAclFile(node: Node): string | undefined {
+export function loadAclFile(node: UsersParts): string | undefined {
   const { configuration } = node;
   const path = configuration.get("aclfile");
   const file = configuration.environment.readFile(path);
@@ -72,23 +75,23 @@ export function loadAclFile(node: Node): string | undefined {
   return users.ok ? install(node, users.value) : users.error;
 }
 
-function install({ access, configuration }: Node, users: Users): string | undefined {
+function install({ access, configuration }: UsersParts, users: Users): string | undefined {
   if (!users.has("default")) users.set("default", defaultUser(configuration.get("requirepass")));
   return access.replaceUsers(users) ? undefined : "Not enough memory for the users";
 }
 
 /** Returns false if the file cannot be written; the reason is in the log. */
-export function saveAclFile(node: Node): boolean {
+export function saveAclFile(node: UsersParts): boolean {
   const { configuration, access, log } = node;
   const text = `${aclFileLines(access.users()).join("\n")}\n`;
-  const failure = node.modules.system.replaceFile(configuration.get("aclfile"), text);
+  const failure = node.system.replaceFile(configuration.get("aclfile"), text);
   if (failure !== undefined) log.warning(`Writing ACL file for ACL SAVE: ${failure}`);
   else if (ignoresPassword(node)) log.warning(`The next start will fail: ${passwordIgnored}`);
   return failure === undefined;
 }
 
 /** Removes a `requirepass` that ACL SETUSER has switched off. A file with both would stop the next start. */
-export function dropIgnoredPassword(node: Node): void {
+export function dropIgnoredPassword(node: UsersParts): void {
   if (ignoresPassword(node)) node.configuration.set(["requirepass", ""]);
 }
 
@@ -96,7 +99,7 @@ export function dropIgnoredPassword(node: Node): void {
  * Returns the `user` lines for CONFIG REWRITE. Users who are as `requirepass` or an included file define them get none,
  * because the line would override later edits there.
  */
-export function userLines({ access, configuration }: Node): string[] {
+export function userLines({ access, configuration }: UsersParts): string[] {
   const channelDefault = configuration.get("acl-pubsub-default");
   const given: Users = new Map([["default", defaultUser(configuration.get("requirepass"))]]);
   for (const words of configuration.fileOnly.includedUsers) {

@@ -81,7 +81,7 @@ export class Client {
   tracking: TrackingState | undefined;
   /** The tracking table may contain its ID, also after CLIENT TRACKING OFF. */
   hasTracked = false;
-  /** Its share of the total that `ClientEviction` keeps, in bytes. */
+  /** Its share of the total that `ClientLimits` keeps, in bytes. */
   countedBytes = 0;
   name = "";
   /** Its ACL user; undefined for clients of the server itself, to which no rules apply. */

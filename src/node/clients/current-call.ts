@@ -1,6 +1,6 @@
 import type { Engine } from "../../engine/engine.ts";
 import type { Clock } from "../clock.ts";
-import type { ExecutionHost } from "../execution/execution-host.ts";
+import type { NodeModules } from "../modules.ts";
 import type { Client } from "./client.ts";
 
 /** The state of the current call: the engine works for one client at a time, on one chunk of its input. */
@@ -24,10 +24,10 @@ export class CurrentCall {
   /** Records of clients that are gone; the engine may still use one of them. */
   private readonly closedHandles: number[] = [];
 
-  constructor(node: ExecutionHost) {
-    this.engine = node.engine;
-    this.clock = node.modules.clock;
-    this.nowMs = node.startedMs;
+  constructor({ engine, clock }: NodeModules) {
+    this.engine = engine;
+    this.clock = clock;
+    this.nowMs = clock.nowMs();
   }
 
   /** Reads the clock for the engine's next run. */

@@ -2,25 +2,13 @@
 import { ClientFlag, Client as Field, KeyEvent } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import type { CommandRow } from "../../commands/row.ts";
-import type { CommandTable } from "../../commands/table.ts";
-import type { Configuration } from "../../config/configuration.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { Clock } from "../clock.ts";
+import type { Gates } from "../gates.ts";
+import type { NodeModules } from "../modules.ts";
 import { withoutSecrets } from "../stats/redact.ts";
 import type { ServerStats } from "../stats/stats.ts";
 import type { Client } from "./client.ts";
+import type { ClientLimits } from "./limits.ts";
 import { MonitorLine } from "./monitor-line.ts";
-
-/** The part of `Node` that this class uses. */
-interface MonitoredNode {
-  readonly engine: Engine;
-  readonly configuration: Configuration;
-  readonly modules: { readonly clock: Clock; readonly commands: CommandTable };
-  readonly stats: ServerStats;
-  setGate(gate: Gate, on: boolean): void;
-  hasGate(gate: Gate): boolean;
-  checkOutputLimit(client: Client): void;
-}
 
 export class Monitors {
   private readonly clients = new Set<Client>();
@@ -28,7 +16,12 @@ export class Monitors {
   private exec: readonly Uint8Array[] | undefined;
   private line: MonitorLine | undefined;
 
-  constructor(private readonly node: MonitoredNode) {}
+  constructor(
+    private readonly node: NodeModules,
+    private readonly gates: Gates,
+    private readonly limits: ClientLimits,
+    private readonly stats: ServerStats,
+  ) {}
 
   get isActive(): boolean {
     return this.clients.size > 0;
@@ -42,14 +35,14 @@ export class Monitors {
     // It may not use keys, and a pause does not hold it, as with replicas.
     engine.setClientFlag(client.handle, ClientFlag.Replica, true);
     this.clients.add(client);
-    this.node.setGate(Gate.Monitored, true);
+    this.gates.set(Gate.Monitored, true);
     return true;
   }
 
   remove(client: Client): void {
     if (!this.clients.delete(client)) return;
     client.isMonitor = false;
-    this.node.setGate(Gate.Monitored, this.isActive);
+    this.gates.set(Gate.Monitored, this.isActive);
   }
 
   /** Handles a command that the engine has recorded for its current client. */
@@ -60,7 +53,7 @@ export class Monitors {
       this.exec = undefined;
     } else {
       const isScript = kind === KeyEvent.ScriptCommand;
-      const resolved = isScript ? this.node.modules.commands.resolve(argv) : undefined;
+      const resolved = isScript ? this.node.commands.resolve(argv) : undefined;
       const shown =
         resolved !== undefined && "row" in resolved ? withoutSecrets(resolved.row, argv) : argv;
       this.send(isScript ? "lua" : this.sourceOf(client), database, shown);
@@ -83,8 +76,8 @@ export class Monitors {
 
   private send(source: string, database: number, argv: readonly Uint8Array[]): void {
     const { node } = this;
-    if (!this.isActive || node.hasGate(Gate.Loading)) return;
-    const time = String(node.modules.clock.nowMicroseconds());
+    if (!this.isActive || this.gates.has(Gate.Loading)) return;
+    const time = String(node.clock.nowMicroseconds());
     const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
     const receivers = [...this.clients].filter(
       (client) =>
@@ -94,10 +87,10 @@ export class Monitors {
     this.line ??= new MonitorLine();
     this.line.write(head, argv, (bytes, length) => {
       for (const { link } of receivers) link.send(bytes, 0, length);
-      node.stats.netOutputBytes += length * receivers.length;
+      this.stats.netOutputBytes += length * receivers.length;
     });
     for (const client of receivers) {
-      if (!client.closed && client.link.pendingBytes > 0) node.checkOutputLimit(client);
+      if (!client.closed && client.link.pendingBytes > 0) this.limits.checkOutput(client);
     }
   }
 }

@@ -1,29 +1,40 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
-import { unauthenticatedOutputBytesMax } from "../../base/limits.ts";
+import { Setting } from "../../../assembly/settings.ts";
 import { redacted } from "../../base/log.ts";
-import type { CommandRow } from "../../commands/row.ts";
-import type { Configuration } from "../../config/configuration.ts";
-import type { BufferClass } from "../../config/special.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { Clock } from "../clock.ts";
+import type { NodeModules } from "../modules.ts";
+import { BlockedClients } from "./blocked.ts";
 import { type Client, type ClientKind, ClientState } from "./client.ts";
+import { CurrentCall } from "./current-call.ts";
+import { ClientMemory } from "./memory.ts";
+import { Waits } from "./waits.ts";
 
-/** All clients by id, in the order in which they connected. */
+/** What the registry needs from the parts above it. */
+interface RegistryCallbacks {
+  /** Returns how many channels, patterns and shard channels a client is subscribed to. */
+  readonly subscriptionsOf: (client: Client) => readonly [number, number, number];
+  /** Makes all parts forget a client that was dropped. */
+  readonly onDropped: (client: Client) => void;
+}
+
+/** All clients by id, in the order in which they connected; which one is served, and which ones wait. */
 export class ClientRegistry {
+  readonly call: CurrentCall;
+  readonly blocked: BlockedClients;
+  readonly waits = new Waits();
+  readonly memory: ClientMemory;
   private readonly byId = new Map<number, Client>();
   private lastId = 0;
 
   constructor(
-    private readonly modules: {
-      readonly clock: Clock;
-      readonly engine: Engine;
-      readonly configuration: Configuration;
-      readonly rowOf: (id: Command) => CommandRow | undefined;
-      /** Returns how many channels, patterns and shard channels a client is subscribed to. */
-      readonly subscriptionsOf: (client: Client) => readonly [number, number, number];
-    },
-  ) {}
+    private readonly modules: NodeModules,
+    private readonly callbacks: RegistryCallbacks,
+  ) {
+    const { engine } = modules;
+    this.call = new CurrentCall(modules);
+    this.blocked = new BlockedClients(engine);
+    this.memory = new ClientMemory((bytes) => engine.setSetting(Setting.HostMemory, bytes));
+  }
 
   /** Returns the next id. Ids grow by one and are never reused. */
   nextId(): number {
@@ -36,6 +47,12 @@ export class ClientRegistry {
 
   remove(client: Client): void {
     this.byId.delete(client.id);
+  }
+
+  /** Closes a connection without sending pending replies. */
+  drop(client: Client): void {
+    client.link.destroy();
+    this.callbacks.onDropped(client);
   }
 
   get(id: number): Client | undefined {
@@ -62,43 +79,18 @@ export class ClientRegistry {
     return count;
   }
 
-  /** Returns the output limit for a kind of client. The link to the primary counts as normal (getClientTypeByName). */
-  outputLimit(kind: ClientKind): { hardBytes: number; softBytes: number; softSeconds: number } {
-    const limits = this.modules.configuration.get("client-output-buffer-limit");
-    const name: BufferClass =
-      kind === "replica" ? "slave" : kind === "pubsub" ? "pubsub" : "normal";
-    return limits[name];
-  }
-
-  /** Returns true when the client's unsent output exceeds its limit (checkClientOutputBufferLimits). */
-  overOutputLimit(client: Client): boolean {
-    const used = client.link.pendingBytes + client.streamBytes;
-    const { hardBytes, softBytes, softSeconds } = this.outputLimit(client.kind);
-    const needsAuth = (this.modules.engine.clientFlags(client.handle) & ClientFlag.NeedsAuth) !== 0;
-    if (needsAuth && used > unauthenticatedOutputBytesMax) return true;
-    if (hardBytes > 0 && used >= hardBytes) return true;
-    if (softBytes === 0 || used < softBytes) {
-      client.overSoftLimitSinceMs = 0;
-      return false;
-    }
-    const nowMs = this.modules.clock.steadyMs();
-    if (client.overSoftLimitSinceMs === 0) {
-      client.overSoftLimitSinceMs = nowMs;
-      return false;
-    }
-    return nowMs - client.overSoftLimitSinceMs > softSeconds * 1000;
-  }
-
   /**
    * Returns the bytes that the server holds for a client: record, input, queued commands, unsent output, and an estimate
    * for what it watches, subscribes to and tracks. A large argument counts in full once its length is known.
    */
   memoryBytes(client: Client): number {
-    const { engine, subscriptionsOf } = this.modules;
+    const { engine } = this.modules;
     const { handle, tracking } = client;
     const announced = engine.clientWord(handle, Field.PendingBulkLength);
     let names = engine.clientWord(handle, Field.WatchCount) + (tracking?.prefixes.length ?? 0);
-    if (client.kind === "pubsub") for (const count of subscriptionsOf(client)) names += count;
+    if (client.kind === "pubsub") {
+      for (const count of this.callbacks.subscriptionsOf(client)) names += count;
+    }
     return (
       clientRecordBytes +
       names * nameRecordBytes +
@@ -122,7 +114,7 @@ export class ClientRegistry {
     const waiting = engine.arrivedBytes(client.handle) || word(Field.QueryLength);
     const queryLength = waiting + client.held.bytes + encodedBytes(command);
     const multi = (flags & ClientFlag.Multi) === 0 ? -1 : word(Field.QueuedCount);
-    const [channels, patterns, shardChannels] = this.modules.subscriptionsOf(client);
+    const [channels, patterns, shardChannels] = this.callbacks.subscriptionsOf(client);
     const fields = [
       `id=${client.id}`,
       `addr=${client.link.remoteAddress}`,
@@ -169,7 +161,7 @@ export class ClientRegistry {
     if (client.hostCommand !== "") return client.hostCommand;
     const id = this.modules.engine.clientWord(client.handle, Field.LastCommandId);
     if (id === Command.None) return "NULL";
-    return this.modules.rowOf(id)?.fullName ?? "NULL";
+    return this.modules.commands.rowOf(id)?.fullName ?? "NULL";
   }
 }
 

@@ -17,24 +17,18 @@ import {
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import type { Client } from "../clients/client.ts";
-import type { ClusterHooks } from "../hooks.ts";
+import type { DataNode } from "../data-node.ts";
+import type { Router } from "../execution/parts.ts";
 import { callPeer, lacksSubcommand } from "../migration/peer.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import type { Connect } from "../migration/target.ts";
-import type { Node } from "../node.ts";
 import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";
 import { clusterDirectives, clusterOptions, stallMs } from "./options.ts";
 import { originOf } from "./origin.ts";
-import type {
-  BusEvents,
-  ClusterBus,
-  ClusterReplication,
-  ClusterStore,
-  LinkBuffers,
-} from "./ports.ts";
+import type { BusEvents, ClusterBus, ClusterStore, LinkBuffers } from "./ports.ts";
 import { publishSlots, redirectBlocked } from "./slots.ts";
 import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
@@ -42,7 +36,6 @@ import { stepDown } from "./step-down.ts";
 export interface ClusterModules {
   readonly bus: ClusterBus;
   readonly store: ClusterStore;
-  readonly replication: ClusterReplication;
   readonly snapshots: Snapshots;
   readonly dataFiles: DataFiles;
   readonly connect: Connect;
@@ -58,7 +51,7 @@ const shardIdRetryMs = 5000;
 const catchUpPollMs = 2;
 
 /** The cluster side of one node: passes events to the core and performs its effects strictly in order. */
-export class ClusterRuntime implements ClusterHooks, BusEvents {
+export class ClusterRuntime implements Router, BusEvents {
   readonly core: ClusterCore;
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
@@ -83,14 +76,16 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   private copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
   private readonly busPort: number;
   private readonly startFiles: StartFiles;
+  /** The replication ID that our replicas were told last, before this process started; "": none. */
   historyBeforeStart: string;
+  stallDeadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(
-    readonly node: Node,
+    readonly node: DataNode,
     config: ClusterConfig | null,
     private readonly modules: ClusterModules,
   ) {
-    const { system, clock } = node.modules;
+    const { system, clock } = node;
     this.duringScript = new DuringScript(node, () => this.dispatch({ kind: "tick" }));
     this.slotDeletions = new SlotDeletions(node);
     this.migrations = new SlotMigrations(this, modules);
@@ -124,6 +119,8 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       });
       return undefined;
     });
+    node.execution.routeWith(this);
+    node.replication.synchronized.add(() => this.onReplicationChanged());
     this.dispatch({ kind: "start" });
   }
 
@@ -189,7 +186,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   }
 
   private handle(event: ClusterEvent): void {
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     const nowMs = clock.steadyMs();
     this.core.wallOffsetMs = clock.wallOffsetMs;
     this.handledKind = event.kind;
@@ -205,21 +202,21 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   private reportSoon(): void {
     if (this.reportsSoon) return;
     this.reportsSoon = true;
-    this.node.modules.system.after(catchUpPollMs, () => {
+    this.node.system.after(catchUpPollMs, () => {
       this.reportsSoon = false;
       this.onReplicationChanged();
     });
   }
 
-  onReplicationChanged(): void {
+  private onReplicationChanged(): void {
     this.dispatch({ kind: "replication", facts: this.readFacts() });
   }
 
   private readFacts(): ReplicationFacts {
-    const { replication } = this.modules;
+    const { replication, persistence } = this.node;
     const offset = replication.updateOffset();
-    const { lastContactMs, linkUp, loading, shortfall } = replication;
-    return { offset, lastContactMs, linkUp, loading, shortfall };
+    const { lastContactMs, linkUp, shortfall } = replication;
+    return { offset, lastContactMs, linkUp, loading: persistence.isLoading, shortfall };
   }
 
   private reportReplication(nowMs: number): void {
@@ -243,7 +240,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
       if (isNodeId(text)) this.dispatch({ kind: "shardId", shardId: text });
       else if (lacksSubcommand(reply)) {
         this.dispatch({ kind: "shardId", shardId: primaryId });
-      } else this.node.modules.system.after(shardIdRetryMs, () => this.learnShardId());
+      } else this.node.system.after(shardIdRetryMs, () => this.learnShardId());
     });
   }
 
@@ -267,11 +264,16 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
 
   onLinkClosed(linkId: LinkId, reason: string): void {
     // The next tick connects again. Until then a peer that has failed is not suspected.
-    this.node.modules.system.cancelSlack();
+    this.node.system.cancelSlack();
     this.dispatch({ kind: "linkClosed", linkId, reason });
   }
 
   onMessages(linkId: LinkId, messages: readonly BusMessage[]): void {
+    if (this.duringScript.isActive) {
+      // No ticks come, but a node that receives messages would learn that it was replaced.
+      const nowMs = this.node.clock.monotonicMs();
+      if (nowMs <= this.stallDeadlineMs) this.stallDeadlineMs = nowMs + stallMs(this.node);
+    }
     const admitted = this.migrations.admit(this.duringScript.admit(messages));
     this.dispatch({ kind: "messages", linkId, messages: admitted });
   }
@@ -292,7 +294,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
 
   private perform(effects: readonly ClusterEffect[]): void {
     for (const effect of effects) {
-      if (effect.kind !== "send") this.node.modules.system.cancelSlack();
+      if (effect.kind !== "send") this.node.system.cancelSlack();
       if (!this.duringScript.holds(effect)) this.performOne(effect);
     }
   }
@@ -321,7 +323,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
         this.migrations.onSlotsChanged(effect.ranges);
         return;
       case "stateChanged":
-        node.setGate(Gate.ClusterDown, effect.state === "fail");
+        node.gates.set(Gate.ClusterDown, effect.state === "fail");
         return;
       case "replicate":
         if (this.core.queries.isReturning) this.startFiles.onReplaced();
@@ -331,25 +333,23 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
         this.migrations.copies.clear();
         // The remaining deletions belong to the replication history that ends here.
         this.slotDeletions.finishAll();
-        modules.replication.startReplicating({
+        node.replication.startReplicating({
           host: effect.ip,
           port: effect.port,
           nodeId: effect.primaryId,
         });
         return;
       case "becomePrimary":
-        modules.replication.becomePrimary();
+        node.replication.becomePrimary();
         this.migrations.leftovers.deleteSoon();
         return;
       case "pauseWrites":
-        modules.replication.pausePings(true);
+        node.replication.pausePings(true);
         node.pauses.begin("failover", "write", effect.untilMs);
-        node.applyPauses();
         return;
       case "resumeWrites":
-        modules.replication.pausePings(false);
+        node.replication.pausePings(false);
         node.pauses.end("failover");
-        node.applyPauses();
         return;
       case "deleteSlotKeys":
         // Blocked readers of a stream must learn that it has moved, not that it was deleted.
@@ -437,10 +437,12 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     return this.core.queries.hadOldFile;
   }
 
+  /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string): void {
     this.dispatch({ kind: "historyShared", replid });
   }
 
+  /** Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over instead. */
   onReplicaAhead(): boolean {
     this.dispatch({ kind: "replicaAhead" });
     if (this.isHandingOver) this.startFiles.onHandOver();
@@ -449,10 +451,6 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
 
   get isHandingOver(): boolean {
     return this.core.queries.isHandingOver;
-  }
-
-  onFlushed(): void {
-    this.migrations.failAll("A database was flushed");
   }
 
   receiveLibrary(client: Client, code: Uint8Array): "added" | "kept" | undefined {
@@ -494,9 +492,9 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     if (nowMs - this.lastTickMs < tickMs - tickToleranceMs) return;
     this.lastTickMs = nowMs;
     const { node } = this;
-    const monotonicMs = node.modules.clock.monotonicMs();
-    if (monotonicMs > node.stallDeadlineMs) this.onStalled();
-    node.stallDeadlineMs = monotonicMs + stallMs(node);
+    const monotonicMs = node.clock.monotonicMs();
+    if (monotonicMs > this.stallDeadlineMs) this.onStalled();
+    this.stallDeadlineMs = monotonicMs + stallMs(node);
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.lastFacts);
     if (this.unsavedConfig !== undefined) this.save(this.unsavedConfig);
@@ -520,7 +518,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
   onStalled(): void {
     const { node } = this;
     // The next tick sets a new deadline.
-    node.stallDeadlineMs = Number.POSITIVE_INFINITY;
+    this.stallDeadlineMs = Number.POSITIVE_INFINITY;
     if (!node.cron.paused) this.dispatch({ kind: "stalled" });
   }
 
@@ -528,6 +526,7 @@ export class ClusterRuntime implements ClusterHooks, BusEvents {
     return stepDown(this, this.modules.connect, done);
   }
 
+  /** True if this node is a primary with slots. */
   get hasSlots(): boolean {
     return this.core.queries.claim?.slots.some((bits) => bits !== 0) === true;
   }

@@ -1,7 +1,6 @@
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { ClusterEffect } from "../../cluster/effects.ts";
-import type { Node } from "../node.ts";
-import { stallMs } from "./options.ts";
+import type { BareNode } from "../bare-node.ts";
 
 /** Effects that do not concern the data, nor who may change it. */
 const harmless: ReadonlySet<ClusterEffect["kind"]> = new Set([
@@ -21,21 +20,17 @@ export class DuringScript {
 
   /** `onEnded` is called after a script during which effects were held. */
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly onEnded: () => void,
   ) {}
 
-  private get isActive(): boolean {
+  get isActive(): boolean {
     return this.node.scripts.current?.isBusy === true;
   }
 
   /** Returns the messages that the core may handle now. */
   admit(messages: readonly BusMessage[]): readonly BusMessage[] {
     if (!this.isActive) return messages;
-    const { node } = this;
-    // No ticks come, but a node that receives messages would learn that it was replaced.
-    const nowMs = node.modules.clock.monotonicMs();
-    if (nowMs <= node.stallDeadlineMs) node.stallDeadlineMs = nowMs + stallMs(node);
     // A manual failover needs the final offset, which the script's writes will change. It times out instead.
     return messages.filter(({ body }) => body.type !== "mfStart");
   }

@@ -1,11 +1,7 @@
-/** Interfaces that the cluster uses: sockets, its file, replication. */
+/** Interfaces that the cluster uses: its sockets and its file. */
 import type { BusMessage } from "../../cluster/bus/message.ts";
-import type { ClusterQueries } from "../../cluster/commands/queries.ts";
-import type { AdminReply, LinkId } from "../../cluster/effects.ts";
-import type { AdminCommand } from "../../cluster/events.ts";
+import type { LinkId } from "../../cluster/effects.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
-import type { SlotDeletions } from "../migration/slot-deletions.ts";
-import type { Node } from "../node.ts";
 
 /** Events of the cluster bus. */
 export interface BusEvents {
@@ -48,46 +44,4 @@ export interface ClusterStore {
   /** Completes pending writes to disk in the background. */
   syncLater(): void;
   close(): void;
-}
-
-/** The part of replication that the cluster uses. */
-export interface ClusterReplication {
-  /** Adds everything written so far to the replication stream, and returns the offset after it. */
-  updateOffset(): number;
-  /**
-   * `Clock.steadyMs` of the last data from the primary, or of the moment when its link closed; 0 if
-   * there was none.
-   */
-  readonly lastContactMs: number;
-  /** True if the data is the primary's and its stream is being followed; false on a primary. */
-  readonly linkUp: boolean;
-  readonly loading: boolean;
-  /** Why this replica knows that it lacks data of its primary. */
-  readonly shortfall: string | undefined;
-  /**
-   * Starts to follow a primary. The node at the address must have this ID: an empty node that has replaced it does not
-   * have its data.
-   */
-  startReplicating(primary: {
-    readonly host: string;
-    readonly port: number;
-    readonly nodeId: string;
-  }): void;
-  becomePrimary(): void;
-  /**
-   * Stops (`paused`) or restarts the primary's PINGs to its replicas. During a manual failover writes are paused, and
-   * the offset that the replica must reach must not change.
-   */
-  pausePings(paused: boolean): void;
-}
-
-/** The cluster side of this node, as migrations of slots use it; `ClusterRuntime` implements it. */
-export interface SlotOwner {
-  readonly node: Node;
-  readonly core: { readonly queries: ClusterQueries };
-  readonly slotDeletions: SlotDeletions;
-  /** Runs a CLUSTER subcommand that changes state. */
-  admin(command: AdminCommand): AdminReply;
-  /** Writes these ranges to nodes.conf, if they have changed (`copies.ts`). */
-  saveCopiedSlots(ranges: readonly (readonly [number, number])[]): void;
 }

@@ -4,9 +4,9 @@ import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { error } from "../../base/reply.ts";
 import type { SlotState, SlotStateRange } from "../../cluster/effects.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import type { SlotDeletions } from "../migration/slot-deletions.ts";
-import type { Node } from "../node.ts";
 
 const ownerBits = SlotBit.Owned | SlotBit.OfPrimary | SlotBit.Unbound;
 
@@ -27,7 +27,7 @@ function slotBits(state: SlotState): number {
 
 /** Writes the new slot states to the engine and removes subscribers of shard channels whose slots have left. */
 export function publishSlots(
-  node: Node,
+  node: BareNode,
   ranges: readonly SlotStateRange[],
   deletions: SlotDeletions,
 ): void {
@@ -39,7 +39,7 @@ export function publishSlots(
     if ((bits & (SlotBit.Owned | SlotBit.Importing)) !== 0) deletions.finishRange(first, last);
     else if ((bits & SlotBit.OfPrimary) === 0) {
       node.tracking.onSlotsLeft();
-      node.slotUsage.reset(first, last);
+      node.diagnostics.slotUsage.reset(first, last);
     }
     if (publisher.hasShardChannels) {
       for (let slot = first; slot <= last; slot++) {
@@ -60,19 +60,19 @@ export function publishSlots(
  * the engine does not know yet.
  */
 export function redirectBlocked(
-  node: Node,
+  node: BareNode,
   moved: (slot: number, client: Client) => string,
   lost?: ReadonlySet<number>,
 ): void {
-  for (const { client, argv, firstKey, command } of [...node.blocked]) {
-    if (node.hasGate(Gate.ClusterDown)) {
+  for (const { client, argv, firstKey, command } of [...node.clients.blocked]) {
+    if (node.gates.has(Gate.ClusterDown)) {
       node.execution.unblock(client, error("CLUSTERDOWN The cluster is down"));
       continue;
     }
     const slot = node.engine.slotOfKey(argv[firstKey] as Uint8Array);
     const state = lost?.has(slot) ? 0 : (node.engine.slotStatesView()[slot] as number);
     if ((state & (SlotBit.Owned | SlotBit.Importing)) !== 0) continue;
-    const writes = ((node.rowOf(command)?.flags ?? 0) & CommandFlag.Write) !== 0;
+    const writes = ((node.commands.rowOf(command)?.flags ?? 0) & CommandFlag.Write) !== 0;
     const readsReplica = (node.engine.clientFlags(client.handle) & ClientFlag.ReadOnly) !== 0;
     if (readsReplica && !writes && (state & SlotBit.OfPrimary) !== 0) continue;
     node.execution.unblock(client, error(moved(slot, client)));

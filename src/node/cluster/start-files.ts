@@ -11,7 +11,7 @@
 
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
-import type { Node } from "../node.ts";
+import type { NodeModules } from "../modules.ts";
 import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 
 type FileRecords = Pick<ClusterConfig, "stoppedWith" | "restoredFrom">;
@@ -27,7 +27,7 @@ export class StartFiles {
   private isLoaded = false;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: NodeModules,
     private readonly files: DataFiles,
     config: ClusterConfig | null,
   ) {
@@ -114,7 +114,7 @@ export class StartFiles {
     if (!this.isLoaded) return;
     const [rdb, aof] = [this.files.describe("rdb"), this.files.describe("aof")];
     // The clock of a file server may be ahead of ours.
-    const nowMs = Math.floor(this.node.modules.clock.nowMs());
+    const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
     const stoppedWith = { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs };
     this.records = { ...this.records, stoppedWith };

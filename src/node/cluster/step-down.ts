@@ -1,8 +1,8 @@
 import { stepDownAloneMsMax, stepDownMsMax, stepDownPollMs } from "../../base/limits.ts";
 import { isStatus } from "../../resp/reply.ts";
 import { callPeer } from "../migration/peer.ts";
+import type { SlotOwner } from "../migration/slot-owner.ts";
 import type { Connect } from "../migration/target.ts";
-import type { SlotOwner } from "./ports.ts";
 
 /**
  * Lets a replica take over before this primary stops. The primary sends CLUSTER FAILOVER to the replica with the most
@@ -13,7 +13,7 @@ import type { SlotOwner } from "./ports.ts";
 export function stepDown(cluster: SlotOwner, connect: Connect, done: () => void): boolean {
   const { node } = cluster;
   const { queries } = cluster.core;
-  const { clock, system } = node.modules;
+  const { clock, system } = node;
   const successors = queries.successors();
   if (successors.length === 0) return false;
   let untilMs = clock.monotonicMs() + stepDownMsMax;

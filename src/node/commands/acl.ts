@@ -105,8 +105,7 @@ function generatePassword(call: HostCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   const bits = call.count === 3 ? call.integer(2) : 256;
   if (bits === undefined) return notAnInteger;
-  if (bits > 0 && bits <= 4096)
-    return bulk(call.node.modules.system.randomHex(Math.ceil(bits / 4)));
+  if (bits > 0 && bits <= 4096) return bulk(call.node.system.randomHex(Math.ceil(bits / 4)));
   return failure(
     "ACL GENPASS argument must be the number of bits for the output password, a positive number up to 4096",
   );
@@ -114,7 +113,7 @@ function generatePassword(call: HostCall): ReplyValue {
 
 function log(call: HostCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
-  const { access, modules } = call.node;
+  const { access, clock } = call.node;
   if (call.word(2) === "reset") {
     access.log.clear();
     return ok;
@@ -122,7 +121,7 @@ function log(call: HostCall): ReplyValue {
   const count = call.count === 3 ? call.integer(2) : 10;
   if (count === undefined) return notAnInteger;
   const entries = access.log.entries.slice(0, Math.max(0, count));
-  return array(entries.map((entry) => entryReply(entry, modules.clock.nowMs())));
+  return array(entries.map((entry) => entryReply(entry, clock.nowMs())));
 }
 
 /** The last three fields are those of Redis 7.2. */
@@ -142,11 +141,11 @@ function entryReply(entry: AclLogEntry, nowMs: number): ReplyValue {
 }
 
 function dryRun(call: HostCall): ReplyValue {
-  const { access, modules } = call.node;
+  const { access, commands } = call.node;
   const name = call.text(2);
   if (access.user(name) === undefined) return failure(`User '${untilZero(name)}' not found`);
   const argv = call.argv.slice(3);
-  const row = modules.commands.lookupLine(argv);
+  const row = commands.lookupLine(argv);
   if (row === undefined) return failure(`Command '${untilZero(call.text(3))}' not found`);
   if (!arityFits(row, argv.length)) {
     return failure(`wrong number of arguments for '${row.fullName}' command`);

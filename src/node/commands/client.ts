@@ -156,7 +156,7 @@ function killMatching(call: HostCall, filter: KillFilter): number {
     if (client === call.client && filter.skipMe) continue;
     // The caller's own reply must still be sent.
     if (client === call.client) client.closeAfterReply = true;
-    else call.node.drop(client);
+    else call.node.clients.drop(client);
     killed++;
   }
   return killed;
@@ -222,18 +222,14 @@ function pause(call: HostCall): ReplyValue {
   if (timeoutMs === undefined) return error("ERR timeout is not an integer or out of range");
   if (timeoutMs < 0) return error("ERR timeout is negative");
   const { node } = call;
-  const nowMs = node.modules.clock.steadyMs();
+  const nowMs = node.clock.steadyMs();
   node.pauses.begin("client", word === "write" ? "write" : "all", nowMs + timeoutMs);
-  node.applyPauses();
-  node.modules.system.after(Math.min(timeoutMs + 1, 0x7fffffff), () => {
-    node.applyPauses();
-  });
+  node.system.after(Math.min(timeoutMs + 1, 0x7fffffff), () => {});
   return ok;
 }
 
 function unpause(call: HostCall): ReplyValue {
   call.node.pauses.end("client");
-  call.node.applyPauses();
   return ok;
 }
 

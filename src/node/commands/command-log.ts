@@ -7,10 +7,10 @@ export const slowlogHandler: Handler = container({
   get: (call) => {
     if (call.count > 3) return subcommandSyntaxError(call);
     const count = call.count === 2 ? 10 : call.integer(2);
-    return isCount(count) ? call.node.slowlog.reply(count) : badCount;
+    return isCount(count) ? call.node.diagnostics.slowlog.reply(count) : badCount;
   },
-  len: (call) => integer(call.node.slowlog.length),
-  reset: (call) => reset(call.node.slowlog),
+  len: (call) => integer(call.node.diagnostics.slowlog.length),
+  reset: (call) => reset(call.node.diagnostics.slowlog),
 });
 
 export const commandLogHandler: Handler = container({
@@ -37,11 +37,11 @@ function reset(log: CommandLog): ReplyValue {
 function withLog(call: HostCall, action: (log: CommandLog) => ReplyValue): ReplyValue {
   switch (call.word(call.count - 1)) {
     case "slow":
-      return action(call.node.slowlog);
+      return action(call.node.diagnostics.slowlog);
     case "large-request":
-      return action(call.node.largeRequests);
+      return action(call.node.diagnostics.largeRequests);
     case "large-reply":
-      return action(call.node.largeReplies);
+      return action(call.node.diagnostics.largeReplies);
     default:
       return error("ERR type should be one of the following: slow, large-request, large-reply");
   }

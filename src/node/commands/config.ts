@@ -26,7 +26,7 @@ function get(call: HostCall): ReplyValue {
 function set(call: HostCall): ReplyValue {
   const { configuration, engine, log } = call.node;
   const outcome = configuration.set(call.argv.slice(2).map(latin1Text), {
-    loading: call.node.hasGate(Gate.Loading | Gate.AsyncLoading),
+    loading: call.node.gates.has(Gate.Loading | Gate.AsyncLoading),
     local: isLocal(call.client),
   });
   if (!outcome.ok) return error(latin1(setFailureText(outcome.error)));
@@ -44,7 +44,7 @@ function set(call: HostCall): ReplyValue {
 /** CONFIG REWRITE. `withDefaults` also writes the directives that have their default values. */
 export function rewriteFile(call: HostCall, withDefaults = false): ReplyValue {
   const { configuration, log } = call.node;
-  const { configFile, replaceFile } = call.node.modules.system;
+  const { configFile, replaceFile } = call.node.system;
   if (configFile === "") return error("ERR The server is running without a config file");
   const old = configuration.environment.readFile(configFile);
   // A missing file is created. A file that exists but cannot be read must not be replaced, because its comments
@@ -68,12 +68,13 @@ export function rewriteFile(call: HostCall, withDefaults = false): ReplyValue {
 }
 
 function resetStatistics(call: HostCall): ReplyValue {
-  const { engine, stats, latencies, commandStats } = call.node;
+  const { engine } = call.node;
+  const { stats, latencies, commandStats } = call.node.diagnostics;
   stats.reset();
   call.node.access.log.counts.clear();
   latencies.reset();
   commandStats.reset();
-  call.node.slotUsage.reset();
+  call.node.diagnostics.slotUsage.reset();
   call.node.replication.resetCounters();
   engine.counters.resetCommandStats(statCount);
   engine.counters.resetErrorCounts();

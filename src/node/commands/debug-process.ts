@@ -19,16 +19,16 @@ export function debugPanic(call: HostCall): never {
  * configuration and data first.
  */
 export function debugRestart(call: HostCall): ReplyValue {
-  const { shutdown, modules } = call.node;
+  const { shutdown, system } = call.node;
   const delayMs = call.count > 2 ? call.integer(2) : 0;
   if (delayMs === undefined) return notAnInteger;
   const restart = (): void => {
-    modules.system.sleepSync(Math.max(0, delayMs));
-    modules.system.restart();
+    system.sleepSync(Math.max(0, delayMs));
+    system.restart();
   };
   if (call.word(1) !== "restart") restart();
-  else if (modules.system.configFile === "" || rewriteFile(call).kind !== "error") {
-    shutdown?.begin({ save: "default", now: true, force: false, failover: false, restart });
+  else if (system.configFile === "" || rewriteFile(call).kind !== "error") {
+    shutdown.begin({ save: "default", now: true, force: false, failover: false, restart });
   }
   return error("ERR failed to restart the server. Check server logs.");
 }

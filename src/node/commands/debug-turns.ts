@@ -1,8 +1,8 @@
 import { Client as Field } from "../../../assembly/abi.ts";
 import { array, bulk, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
-import type { Node } from "../node.ts";
-import type { TurnMeter, TurnReport } from "../stats/turns.ts";
+import type { Commons } from "../commons.ts";
+import type { TurnMeter, TurnReport } from "../turn-meter.ts";
 import { type HostCall, syntaxError } from "./host-call.ts";
 
 /** How many parts of the longest turn the reply names. */
@@ -16,7 +16,7 @@ const partsMax = 6;
  */
 export function debugTurnLength(call: HostCall): ReplyValue {
   const { node } = call;
-  const { turnMeter } = node.modules.system;
+  const { turnMeter } = node.system;
   if (turnMeter === undefined) return syntaxError;
   if (call.word(2) === "start") {
     turnMeter.start();
@@ -41,7 +41,7 @@ export function debugTurnLength(call: HostCall): ReplyValue {
   ]);
 }
 
-function observeEngine(node: Node, meter: TurnMeter): void {
+function observeEngine(node: Commons, meter: TurnMeter): void {
   const runs = new Set(["execute", "resume", "serveBlocked", "skipBlocked"]);
   node.engine.observe({
     clockMs: () => meter.cpuMs(),
@@ -51,8 +51,8 @@ function observeEngine(node: Node, meter: TurnMeter): void {
   });
 }
 
-function lastCommand(node: Node, client: ClientHandle): string {
-  return node.rowOf(node.engine.clientWord(client, Field.LastCommandId))?.fullName ?? "?";
+function lastCommand(node: Commons, client: ClientHandle): string {
+  return node.commands.rowOf(node.engine.clientWord(client, Field.LastCommandId))?.fullName ?? "?";
 }
 
 /** Formats the list of work: `sadd x7 5120 us, ..., host 700 us, 12 page faults`. */

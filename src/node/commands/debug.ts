@@ -118,14 +118,14 @@ function sleep(call: HostCall): ReplyValue {
   if (!(seconds > 0)) return ok;
   // Writes that clients already have replies for must reach the replicas before the process sleeps.
   call.node.replication.flushReplicas();
-  call.node.modules.system.sleepSync(seconds * 1000);
+  call.node.system.sleepSync(seconds * 1000);
   return ok;
 }
 
 /** Lists the clients that `maxmemory-clients` would close, in that order. */
 function evictionOrder({ node }: HostCall): ReplyValue {
-  if (node.clientEviction.limitBytes === 0) return error("ERR maxmemory-clients is disabled.");
-  const clients = node.clientEviction.candidates();
+  if (node.limits.limitBytes === 0) return error("ERR maxmemory-clients is disabled.");
+  const clients = node.limits.candidates();
   return verbatim(clients.map((it) => `id=${it.id} tot-mem=${it.countedBytes}\n`).join(""));
 }
 
@@ -226,7 +226,7 @@ function changeReplicationId(call: HostCall): ReplyValue {
 
 /** Sends a command to the replicas that this server does not execute. */
 function replicate({ node, argv }: HostCall): ReplyValue {
-  if (node.feedsReplicas) node.sendToReplicas(-1, encodeCommand(argv.slice(2)));
+  if (node.journal.feedsReplicas) node.journal.sendToReplicas(-1, encodeCommand(argv.slice(2)));
   return ok;
 }
 

@@ -43,7 +43,7 @@ export const functionHandlers: ReadonlyMap<Command, Handler> = new Map<Command, 
 ]);
 
 function run(call: HostCall, readsOnly: boolean): ReplyValue {
-  const { libraries, scripts, modules } = call.node;
+  const { libraries, scripts, clock } = call.node;
   const called = libraries.find(call.text(1));
   if (called === undefined) return error("ERR Function not found");
   const keyCount = call.integer(2);
@@ -53,11 +53,8 @@ function run(call: HostCall, readsOnly: boolean): ReplyValue {
   }
   if (keyCount < 0) return error("ERR Number of keys can't be negative");
   const { client, nowMs } = call;
-  const startedMs = modules.clock.monotonicMs();
-  return libraries.run(
-    called,
-    scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs }),
-  );
+  const startedMs = clock.monotonicMs();
+  return libraries.run(called, scripts.begin({ client, keyCount, readsOnly, nowMs, startedMs }));
 }
 
 /** Adds the command to the replication stream and the append-only file: the libraries are part of the data. */
@@ -65,7 +62,7 @@ function replicate(call: HostCall): void {
   const { node } = call;
   node.engine.journalAppend(-1, encodeCommand(call.argv));
   node.engine.counters.countChange();
-  node.scheduleJournal(call.client);
+  node.journal.schedule(call.client);
 }
 
 /** A library that a primary or a file has must be loaded, however long that takes here and now. */
@@ -146,7 +143,7 @@ function functionReply({ name, description, flags }: LibraryFunction): ReplyValu
 }
 
 function stats(call: HostCall): ReplyValue {
-  const { libraries, scripts, modules } = call.node;
+  const { libraries, scripts, clock } = call.node;
   const { current } = scripts;
   if (current !== undefined && !current.isFunction) return busyError(false);
   const running =
@@ -155,7 +152,7 @@ function stats(call: HostCall): ReplyValue {
       : bulkMap([
           ["name", bulk(current.name)],
           ["command", bulks(current.argv ?? [])],
-          ["duration_ms", integer(Math.floor(modules.clock.monotonicMs() - current.startedMs))],
+          ["duration_ms", integer(Math.floor(clock.monotonicMs() - current.startedMs))],
         ]);
   const counts = bulkMap([
     ["libraries_count", integer(libraries.libraries.size)],
@@ -195,7 +192,7 @@ function restore(call: HostCall): ReplyValue {
     );
   }
   // On a writable replica, the reader may be busy with the data of the primary.
-  if (call.node.hasGate(Gate.AsyncLoading)) {
+  if (call.node.gates.has(Gate.AsyncLoading)) {
     return error("LOADING Redis is loading the dataset in memory");
   }
   const { engine, libraries } = call.node;

@@ -1,4 +1,4 @@
-/** What handlers of host commands use: the call with its arguments, common errors, and the registration of handlers. */
+/** What handlers of host commands use: the call with its arguments, and common errors. */
 
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
@@ -8,8 +8,7 @@ import { error, type Protocol, type ReplyValue } from "../../base/reply.ts";
 import { helpReply } from "../../commands/introspect.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Client } from "../clients/client.ts";
-import type { HostCommand } from "../execution/execution-host.ts";
-import type { HostReply } from "../host-command.ts";
+import type { HostCommand, HostReply } from "../host-command.ts";
 import type { Node } from "../node.ts";
 
 /** One call of a host command: the client and its arguments. */
@@ -72,7 +71,7 @@ export class HostCall implements HostCommand {
    * Counts a failure of this command in INFO commandstats although its own reply is no error: another client gets one.
    */
   countFailure(): void {
-    this.node.commandStats.of(this.row.fullName).failed++;
+    this.node.diagnostics.commandStats.of(this.row.fullName).failed++;
   }
 
   hasFlag(flag: ClientFlag): boolean {
@@ -87,18 +86,11 @@ export class HostCall implements HostCommand {
 
 export type Handler = (call: HostCall) => HostReply;
 
-/** Registers the handlers of these commands with the node. */
-export function addHandlers(node: Node, handlers: ReadonlyMap<Command, Handler>): void {
-  for (const [id, handler] of handlers) {
-    node.setHostCommand(id, (command) => handler(new HostCall(node, command)));
-  }
-}
-
 /** Handlers of a container command, by subcommand name. */
 export type Subcommands = Readonly<Record<string, Handler>>;
 
 /**
- * Returns a handler that calls the subcommand's handler. `Node` has found the subcommand's row and checked its arity.
+ * Returns a handler that calls the subcommand's handler. The caller has found the subcommand's row and checked its arity.
  */
 export function container(subcommands: Subcommands): Handler {
   return (call) => {
@@ -109,7 +101,7 @@ export function container(subcommands: Subcommands): Handler {
 
 /** The subcommand HELP of any command. */
 export function help(call: HostCall): ReplyValue {
-  const row = call.node.rowOf(call.id);
+  const row = call.node.commands.rowOf(call.id);
   return (row && helpReply(row)) ?? syntaxError;
 }
 

@@ -6,7 +6,7 @@ import { container, type Handler } from "./host-call.ts";
 export const hotKeysHandler: Handler = container({
   get: ({ node }) =>
     array(
-      node.hotKeys.hottest().map(({ key, database, perSecond }) =>
+      node.diagnostics.hotKeys.hottest().map(({ key, database, perSecond }) =>
         bulkMap([
           ["key", bulk(latin1(key))],
           ["db", integer(database)],
@@ -15,7 +15,7 @@ export const hotKeysHandler: Handler = container({
       ),
     ),
   reset: ({ node }) => {
-    node.hotKeys.reset();
+    node.diagnostics.hotKeys.reset();
     return ok;
   },
 });

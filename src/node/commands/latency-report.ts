@@ -1,5 +1,6 @@
 /** The report of LATENCY DOCTOR: the recorded events, what they mean, and what helps. */
-import type { Node } from "../node.ts";
+
+import type { Commons } from "../commons.ts";
 import type { LatencySeries } from "../stats/latency-monitor.ts";
 
 /** Explains each event that `LatencyMonitor.add` is called with. */
@@ -22,18 +23,18 @@ const advice: Readonly<Record<string, string>> = {
     "Each reply waits for the disk. 'appendfsync everysec' is faster, but may lose a second of writes.",
 };
 
-export function latencyReport(node: Node): string {
-  const { events, thresholdMs } = node.latencyMonitor;
+export function latencyReport(node: Commons): string {
+  const { events, thresholdMs } = node.diagnostics.latencyMonitor;
   if (events.size === 0) {
     return thresholdMs === 0
       ? "Latency monitoring is off. CONFIG SET latency-monitor-threshold <milliseconds> starts it.\n"
       : `No event has taken ${thresholdMs} ms or more.\n`;
   }
-  const nowSeconds = node.modules.clock.nowMs() / 1000;
+  const nowSeconds = node.clock.nowMs() / 1000;
   const lines = [...events].map(([event, series], index) => {
     return `${index + 1}. ${event}: ${figures(series, nowSeconds)}\n   ${advice[event]}\n`;
   });
-  if (events.has("command") && node.slowlog.threshold > thresholdMs * 1000) {
+  if (events.has("command") && node.diagnostics.slowlog.threshold > thresholdMs * 1000) {
     lines.push(
       `SLOWLOG does not have all of these commands. CONFIG SET slowlog-log-slower-than ${thresholdMs * 1000} changes that.\n`,
     );

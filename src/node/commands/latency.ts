@@ -20,13 +20,13 @@ import { latencyReport } from "./latency-report.ts";
 export const latencyHandler = container({
   latest: ({ node }) =>
     array(
-      [...node.latencyMonitor.events].map(([event, { samples, worst }]) => {
+      [...node.diagnostics.latencyMonitor.events].map(([event, { samples, worst }]) => {
         const { seconds, milliseconds } = samples.at(-1) as LatencySample;
         return array([bulk(event), integer(seconds), integer(milliseconds), integer(worst)]);
       }),
     ),
   history: (call) => {
-    const series = call.node.latencyMonitor.events.get(call.text(2));
+    const series = call.node.diagnostics.latencyMonitor.events.get(call.text(2));
     if (series === undefined) return emptyArray;
     return array(
       series.samples.map((sample) =>
@@ -35,7 +35,7 @@ export const latencyHandler = container({
     );
   },
   reset: (call) => {
-    const { latencyMonitor } = call.node;
+    const { latencyMonitor } = call.node.diagnostics;
     if (call.count === 2) return integer(latencyMonitor.reset());
     let count = 0;
     for (let at = 2; at < call.count; at++) count += latencyMonitor.reset(call.text(at));
@@ -43,7 +43,7 @@ export const latencyHandler = container({
   },
   graph: (call) => {
     const event = call.text(2);
-    const series = call.node.latencyMonitor.events.get(event);
+    const series = call.node.diagnostics.latencyMonitor.events.get(event);
     if (series === undefined) {
       return error(latin1(`ERR No samples available for event '${event}'`));
     }
@@ -65,7 +65,7 @@ function histogram(call: HostCall): ReplyValue {
   };
   if (count === 2) for (const { name } of rows) add(name);
   for (let at = 2; at < count; at++) {
-    const row = node.modules.commands.lookup(call.text(at));
+    const row = node.commands.lookup(call.text(at));
     if (row === undefined) continue;
     add(row.fullName);
     for (const child of row.subcommands) add(child.fullName);

@@ -14,7 +14,7 @@ export function lolwut(call: HostCall): ReplyValue {
   if (call.count >= 3 && call.word(1) === "version" && call.integer(2) === undefined) {
     return notAnInteger;
   }
-  const seed = Number.parseInt(call.node.modules.system.randomHex(8), 16);
+  const seed = Number.parseInt(call.node.system.randomHex(8), 16);
   return verbatim(`${drawAtoll(seed)}\nRedis ver. ${redisVersion} (Atoll ${atollVersion})\n`);
 }
 

@@ -145,8 +145,8 @@ function allocatorText(facts: MemoryFacts): string {
 }
 
 function purge(call: HostCall): ReplyValue {
-  const { engine, modules } = call.node;
-  const { releaseMemory } = modules.system;
+  const { engine, system } = call.node;
+  const { releaseMemory } = system;
   if (releaseMemory !== undefined) engine.purge(Number.POSITIVE_INFINITY, releaseMemory);
   return ok;
 }

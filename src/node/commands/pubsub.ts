@@ -58,8 +58,8 @@ function publish(call: HostCall, sharded: boolean): ReplyValue {
     ? node.publisher.publishToShard(channel, message)
     : node.publisher.publish(channel, message);
   if (node.cluster !== undefined) node.cluster.publish(channel, message, sharded);
-  else if (node.feedsReplicas) {
-    node.sendToReplicas(call.database, encodeCommand(call.argv));
+  else if (node.journal.feedsReplicas) {
+    node.journal.sendToReplicas(call.database, encodeCommand(call.argv));
   }
   return integer(receivers);
 }

@@ -2,7 +2,7 @@ import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
-import type { ClusterHooks } from "../hooks.ts";
+import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { NodeReplication } from "../replication/replication.ts";
 import { type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
@@ -21,7 +21,7 @@ export function replicationHandlers(replication: NodeReplication): ReadonlyMap<C
 
 function replicaof(replication: NodeReplication, call: HostCall): HostReply {
   const { node } = call;
-  const waiting = node.blocked.size + node.waits.size;
+  const waiting = node.clients.blocked.size + node.clients.waits.size;
   const reply = replication.onCall(call, {
     kind: "replicaof",
     clientId: call.client.id,
@@ -30,7 +30,7 @@ function replicaof(replication: NodeReplication, call: HostCall): HostReply {
     clientInfo: node.clients.describeForLog(call.client),
   });
   // Clients that were blocked have received an error.
-  if (node.blocked.size + node.waits.size < waiting) call.countFailure();
+  if (node.clients.blocked.size + node.clients.waits.size < waiting) call.countFailure();
   return reply;
 }
 
@@ -78,7 +78,7 @@ function sync(
 
 /** Returns true if the replica has writes that this node has lost by a restart. */
 function mayBeAhead(
-  cluster: ClusterHooks,
+  cluster: ClusterRuntime,
   replication: NodeReplication,
   request: SyncRequest,
 ): boolean {

@@ -23,7 +23,7 @@ export function keyCountOf(call: HostCall): number | ReplyValue {
 }
 
 function run(call: HostCall, readsOnly: boolean): ReplyValue {
-  const { scripts, modules } = call.node;
+  const { scripts, clock } = call.node;
   const keyCount = keyCountOf(call);
   if (typeof keyCount !== "number") return keyCount;
   const isText = call.id === Command.Eval || call.id === Command.Eval_Ro;
@@ -31,8 +31,8 @@ function run(call: HostCall, readsOnly: boolean): ReplyValue {
   if (script === undefined) return error("NOSCRIPT No matching script. Please use EVAL.");
   if (!("name" in script)) return script;
   const { client, nowMs } = call;
-  const startedMs = modules.clock.monotonicMs();
-  return scripts.run(script, scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs }));
+  const startedMs = clock.monotonicMs();
+  return scripts.run(script, scripts.begin({ client, keyCount, readsOnly, nowMs, startedMs }));
 }
 
 function scriptHandler(): Handler {

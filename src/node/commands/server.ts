@@ -31,7 +31,7 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.Time, time],
   [Command.Monitor, monitor],
   [Command.Role, (call) => call.node.replication.role()],
-  [Command.LastSave, (call) => integer(Math.floor(call.node.lastSaveMs / 1000))],
+  [Command.LastSave, (call) => integer(Math.floor(call.node.persistence.lastSaveMs / 1000))],
   [Command.Latency, latencyHandler],
   [Command.Lolwut, lolwut],
   [Command.Shutdown, shutdown],
@@ -43,16 +43,14 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
 
 function commandHandler(): Handler {
   const subcommands = container({
-    count: (call) => commandCount(call.node.modules.commands),
-    docs: (call) => commandDocs(call.node.modules.commands, texts(call, 2)),
-    getkeys: (call) => commandGetKeys(call.node.modules.commands, call.argv.slice(2)),
-    getkeysandflags: (call) =>
-      commandGetKeysAndFlags(call.node.modules.commands, call.argv.slice(2)),
-    info: (call) => commandInfo(call.node.modules.commands, texts(call, 2)),
-    list: (call) => commandList(call.node.modules.commands, texts(call, 2)),
+    count: (call) => commandCount(call.node.commands),
+    docs: (call) => commandDocs(call.node.commands, texts(call, 2)),
+    getkeys: (call) => commandGetKeys(call.node.commands, call.argv.slice(2)),
+    getkeysandflags: (call) => commandGetKeysAndFlags(call.node.commands, call.argv.slice(2)),
+    info: (call) => commandInfo(call.node.commands, texts(call, 2)),
+    list: (call) => commandList(call.node.commands, texts(call, 2)),
   });
-  return (call) =>
-    call.count === 1 ? commandInfo(call.node.modules.commands, []) : subcommands(call);
+  return (call) => (call.count === 1 ? commandInfo(call.node.commands, []) : subcommands(call));
 }
 
 function texts(call: HostCall, from: number): string[] {
@@ -60,7 +58,7 @@ function texts(call: HostCall, from: number): string[] {
 }
 
 function time(call: HostCall): ReplyValue {
-  const microseconds = call.node.modules.clock.nowMicroseconds();
+  const microseconds = call.node.clock.nowMicroseconds();
   const seconds = Math.floor(microseconds / 1e6);
   return bulks([String(seconds), String(microseconds - seconds * 1e6)]);
 }
@@ -74,7 +72,6 @@ function shutdown(call: HostCall): HostReply {
   const request = parseShutdown(call);
   if (request === undefined) return syntaxError;
   const { shutdown: control } = call.node;
-  if (control === undefined) return shutdownFailed;
   if (request === "abort") {
     return control.abort() ? ok : error("ERR No shutdown in progress.");
   }

@@ -50,7 +50,7 @@ function awaitReplicas(
   timeoutMs: number,
   answer: (reply: ReplyValue) => void,
 ): void {
-  const { clock, system } = node.modules;
+  const { clock, system } = node;
   const limitMs = timeoutMs || 2 * node.configuration.get("cluster-node-timeout");
   const untilMs = clock.monotonicMs() + limitMs;
   const check = (): void => {

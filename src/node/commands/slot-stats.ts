@@ -62,7 +62,7 @@ const badLimit = error("ERR Limit has to lie in between 1 and 16384 (maximum num
 const repeated = error("ERR Multiple filters of the same type are disallowed.");
 
 function metricsOf({ node }: HostCall): readonly Metric[] {
-  return node.slotUsage.isEnabled ? ["key-count", ...usageMetrics] : ["key-count"];
+  return node.diagnostics.slotUsage.isEnabled ? ["key-count", ...usageMetrics] : ["key-count"];
 }
 
 function measure(
@@ -72,7 +72,7 @@ function measure(
   metric: Metric,
 ): number {
   if (metric === "key-count") return cluster.slotDeletions.countKeys(slot);
-  return node.slotUsage.of(slot, metric);
+  return node.diagnostics.slotUsage.of(slot, metric);
 }
 
 /** Returns the slots of this shard between these two. */

@@ -81,7 +81,7 @@ function timeoutOf(call: HostCall, index: number): number | ReplyValue {
  */
 function ownOffset(call: HostCall): number {
   const { node } = call;
-  if (!node.execution.isFirstCommand) node.takeJournal();
+  if (node.clients.call.chunkCommands > 0) node.journal.take();
   return call.client.writeOffset;
 }
 
@@ -89,15 +89,15 @@ function waitUntil(call: HostCall, timeoutMs: number, progress: () => WaitProgre
   const { node, client } = call;
   const { reached, reply } = progress();
   if (reached || call.insideExec) return reply;
-  const untilMs = timeoutMs === 0 ? Infinity : node.modules.clock.steadyMs() + timeoutMs;
+  const untilMs = timeoutMs === 0 ? Infinity : node.clock.steadyMs() + timeoutMs;
   return {
     kind: "later",
     begin: (answer) => {
-      node.waits.add({ client, untilMs, progress, answer });
+      node.clients.waits.add({ client, untilMs, progress, answer });
       node.replication.requestAcknowledgements();
       if (untilMs < Infinity) {
-        const check = () => node.waits.check(node.modules.clock.steadyMs());
-        node.modules.system.after(Math.min(timeoutMs + 1, 0x7fffffff), check);
+        const check = () => node.clients.waits.check(node.clock.steadyMs());
+        node.system.after(Math.min(timeoutMs + 1, 0x7fffffff), check);
       }
     },
   };

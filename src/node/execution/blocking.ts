@@ -3,7 +3,7 @@ import { nullArray, type ReplyValue } from "../../base/reply.ts";
 import type { BlockedClient } from "../clients/blocked.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
-import type { ExecutionHost } from "./execution-host.ts";
+import type { Commons } from "../commons.ts";
 import type { Parking } from "./parking.ts";
 import type { Replies } from "./replies.ts";
 import type { Timing } from "./timing.ts";
@@ -18,7 +18,7 @@ export class Blocking {
   private deadlineTimerMs = Number.POSITIVE_INFINITY;
 
   constructor(
-    private readonly node: ExecutionHost,
+    private readonly node: Commons,
     private readonly parts: {
       readonly call: CurrentCall;
       readonly timing: Timing;
@@ -30,11 +30,12 @@ export class Blocking {
 
   /** Parks a client whose command found no data, until one of its keys is ready. */
   block(client: Client): void {
-    const { engine, blocked } = this.node;
+    const { engine } = this.node;
+    const { blocked } = this.node.clients;
     const { timing, parking } = this.parts;
     const database = engine.clientWord(client.handle, Field.Database);
     timing.measureBlocking(client);
-    blocked.add(client, database, this.node.modules.clock.steadyMs());
+    blocked.add(client, database, this.node.clock.steadyMs());
     parking.parkAs(client, ClientState.Blocked);
     if (client.closed) return;
     client.hostCommand = "";
@@ -45,7 +46,7 @@ export class Blocking {
    * Runs the commands of clients whose keys are ready. The current client's replies must have been taken out before.
    */
   serveReady(): void {
-    const { blocked } = this.node;
+    const { blocked } = this.node.clients;
     const { call } = this.parts;
     if (!blocked.hasReady || call.outer !== undefined) return;
     // The running script, which has made the keys ready, may change them again.
@@ -60,20 +61,20 @@ export class Blocking {
 
   /** Returns true when the client has its reply. Its input after that command is executed at the end of the turn. */
   private serveOne(blocked: BlockedClient, argument: number): boolean {
-    const { engine, modules } = this.node;
+    const { engine, clock } = this.node;
     const { call, timing, replies, parking } = this.parts;
     const { client } = blocked;
     call.client = client;
-    const startedMs = modules.clock.monotonicMs();
+    const startedMs = clock.monotonicMs();
     // A key that expired during the transaction that wrote it must not serve a client.
-    call.nowMs = modules.clock.wallMs(startedMs);
+    call.nowMs = clock.wallMs(startedMs);
     const yielded = engine.serveBlocked(client.handle, call.nowMs, argument);
     if (yielded === Yield.Blocked) {
       replies.flushOutput(client);
       return false;
     }
-    this.node.blocked.remove(client);
-    const elapsed = (modules.clock.monotonicMs() - startedMs) * 1000;
+    this.node.clients.blocked.remove(client);
+    const elapsed = (clock.monotonicMs() - startedMs) * 1000;
     timing.measureUnblocked(blocked, elapsed, blocked.argv);
     replies.flushOutput(client);
     if (yielded === Yield.Close) parking.closeForEngine(client);
@@ -88,20 +89,20 @@ export class Blocking {
   unblockByCommand(client: Client, reply: ReplyValue | undefined): boolean {
     const { node } = this;
     const { timing } = this.parts;
-    const blocked = node.blocked.get(client);
+    const blocked = node.clients.blocked.get(client);
     if (blocked !== undefined) {
       node.engine.counters.addCommandStat(blocked.command, CommandStat.Failed, 1);
       timing.measureUnblocked(blocked, 0, []);
       return this.unblock(client, reply ?? nullArray);
     }
-    if (!node.waits.end(client, reply)) return false;
+    if (!node.clients.waits.end(client, reply)) return false;
     timing.measureHostUnblocked(client);
     return true;
   }
 
   /** Ends a client's wait for a key with this reply. Returns false if it was not waiting for one. */
   unblock(client: Client, reply: ReplyValue): boolean {
-    if (!this.node.blocked.remove(client)) return false;
+    if (!this.node.clients.blocked.remove(client)) return false;
     this.replyLater(client, reply);
     return true;
   }
@@ -117,14 +118,14 @@ export class Blocking {
   /** Sets a timer for the next deadline, which replies to clients whose timeout has passed. */
   private scheduleDeadline(): void {
     const { node } = this;
-    const { clock, system } = node.modules;
-    const deadlineMs = node.blocked.findNextDeadlineMs();
+    const { clock, system } = node;
+    const deadlineMs = node.clients.blocked.findNextDeadlineMs();
     if (deadlineMs >= this.deadlineTimerMs) return;
     this.deadlineTimerMs = deadlineMs;
     const delayMs = Math.max(0, deadlineMs - clock.steadyMs());
     system.after(Math.min(delayMs, timerMsMax), () => {
       if (this.deadlineTimerMs === deadlineMs) this.deadlineTimerMs = Number.POSITIVE_INFINITY;
-      for (const client of node.blocked.takeOverdue(clock.steadyMs())) {
+      for (const client of node.clients.blocked.takeOverdue(clock.steadyMs())) {
         this.replyLater(client, nullArray);
       }
       this.scheduleDeadline();

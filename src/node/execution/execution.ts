@@ -4,12 +4,13 @@ import type { ReplyValue } from "../../base/reply.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { InputRegion } from "../../engine/memory.ts";
 import { type Client, ClientState } from "../clients/client.ts";
-import { CurrentCall } from "../clients/current-call.ts";
+import type { CurrentCall } from "../clients/current-call.ts";
 import type { TurnShare } from "../clients/turn-share.ts";
+import { Observers } from "../observers.ts";
 import { Blocking } from "./blocking.ts";
-import type { ExecutionHost } from "./execution-host.ts";
 import { HostCommands } from "./host-commands.ts";
 import { Parking } from "./parking.ts";
+import type { ExecutionParts, Router } from "./parts.ts";
 import { QuickCalls } from "./quick-calls.ts";
 import { Replies } from "./replies.ts";
 import { Timing } from "./timing.ts";
@@ -22,6 +23,12 @@ import { TurnEnd } from "./turn-end.ts";
  * Commands that the engine runs alone allocate nothing in the host.
  */
 export class Execution {
+  /** See `Replies.flushed`. */
+  readonly flushed: Observers<boolean>;
+  /** A replica has sent an empty line: it is alive, and loading. */
+  readonly replicaNewline = new Observers<Client>();
+  /** Undefined without cluster mode. */
+  private router: Router | undefined;
   private readonly engine: Engine;
   private readonly call: CurrentCall;
   private readonly timing: Timing;
@@ -33,14 +40,15 @@ export class Execution {
   private readonly hostCommands: HostCommands;
   private readonly quick: QuickCalls;
 
-  constructor(private readonly node: ExecutionHost) {
+  constructor(private readonly node: ExecutionParts) {
     this.engine = node.engine;
-    const call = new CurrentCall(node);
+    const { call } = node.clients;
     const timing = new Timing(node, call);
     const replies = new Replies(node, call);
     const turnEnd = new TurnEnd(call, () => this.endTurn());
     const parking = new Parking(node, { call, replies, turnEnd, running: this });
     const parts = { call, timing, replies, turnEnd, parking };
+    this.flushed = replies.flushed;
     this.call = call;
     this.timing = timing;
     this.replies = replies;
@@ -52,26 +60,9 @@ export class Execution {
     this.quick = new QuickCalls(node, call, timing, replies);
   }
 
-  get current(): Client | undefined {
-    return this.call.client;
-  }
-
-  get isFirstCommand(): boolean {
-    return this.call.chunkCommands === 0;
-  }
-
-  get outer(): Client | undefined {
-    return this.call.outer;
-  }
-
-  /** Returns true while the engine works for this client. */
-  isCurrent(client: Client): boolean {
-    return this.call.isCurrent(client);
-  }
-
-  /** Frees the engine's record of a client that is gone. */
-  freeClient(client: Client): void {
-    this.call.freeClient(client);
+  /** Called once, by the cluster. */
+  routeWith(router: Router): void {
+    this.router = router;
   }
 
   // Input.
@@ -109,20 +100,20 @@ export class Execution {
   }
 
   private beginRead(client: Client, length: number): void {
-    const { node, call } = this;
+    const { node, call, router } = this;
     call.beginSegment();
     const started = call.segmentStartMs;
-    if (started > node.stallDeadlineMs) node.cluster?.onStalled();
+    if (router !== undefined && started > router.stallDeadlineMs) router.onStalled();
     this.turnShare.begin(started);
     client.lastActiveMs = started;
     client.inputBytes += length;
-    node.stats.reads++;
-    node.stats.netInputBytes += length;
+    node.diagnostics.stats.reads++;
+    node.diagnostics.stats.netInputBytes += length;
     call.inputLength = length;
     call.chunkCommands = 0;
     call.client = client;
     if (client.kind === "replica" && call.input()[0] === newline) {
-      node.replication.onReplicaNewline(client);
+      this.replicaNewline.notify(client);
     }
   }
 
@@ -157,14 +148,14 @@ export class Execution {
           return;
         case Yield.Flush:
           this.replies.flushOutput(client);
-          if (this.node.blocked.hasReady) {
+          if (this.node.clients.blocked.hasReady) {
             this.engine.park(client.handle);
             this.blocking.serveReady();
           }
           if (parking.parkIfCongested(client)) return;
           break;
         case Yield.Host:
-          if (!this.quick.run(client)) {
+          if (!this.quick.run(client, this.router)) {
             if (!this.hostCommands.run(client)) return;
           } else if (client.closed) {
             this.replies.flushOutput(client);
@@ -174,10 +165,10 @@ export class Execution {
           break;
         case Yield.Slice:
           // The time that was just measured belongs to the slots that the engine has reported.
-          if (this.node.slotUsage.isEnabled) this.replies.takeEvents();
+          if (this.node.diagnostics.slotUsage.isEnabled) this.replies.takeEvents();
           break;
         case Yield.Redirect:
-          this.hostCommands.redirect(client);
+          this.hostCommands.redirect(client, this.router);
           measuredCommands = 1;
           break;
         case Yield.Close:
@@ -191,7 +182,7 @@ export class Execution {
             client,
             this.isPaused(client) ? ClientState.Paused : ClientState.Congested,
           );
-          if (!client.closed) this.node.notePaused(client);
+          if (!client.closed) this.node.pauses.hold(client);
           return;
         case Yield.Blocked:
           this.blocking.block(client);
@@ -204,7 +195,7 @@ export class Execution {
       }
       const { endedMs } = this.quick;
       const hasTime = yielded === Yield.Host && endedMs > call.segmentStartMs;
-      call.segmentStartMs = hasTime ? endedMs : this.node.modules.clock.monotonicMs();
+      call.segmentStartMs = hasTime ? endedMs : this.node.clock.monotonicMs();
       const isOver =
         yielded === Yield.Host
           ? this.turnShare.isOverForHostCommands(call.segmentStartMs, startedMs)
@@ -214,7 +205,7 @@ export class Execution {
         return;
       // A transaction has one time from beginning to end: no key expires in the middle of it.
       if (this.engine.frameWord(Frame.InsideExec) === 0) {
-        call.nowMs = this.node.modules.clock.wallMs(call.segmentStartMs);
+        call.nowMs = this.node.clock.wallMs(call.segmentStartMs);
       }
       yielded = this.engine.resume(client.handle, call.nowMs);
     }
@@ -222,7 +213,7 @@ export class Execution {
 
   /** Returns true if a pause holds the client, and not a snapshot. The link to the primary waits alike for both. */
   private isPaused(client: Client): boolean {
-    return this.node.isPausing && client.kind !== "master";
+    return this.node.pauses.isInForce && client.kind !== "master";
   }
 
   // Turns.
@@ -234,9 +225,9 @@ export class Execution {
     this.call.clear();
     // What follows may change data, and a script is in the middle of its work.
     if (this.call.suspended !== undefined) return;
-    if (client !== undefined) this.node.clientEviction.check(client);
+    if (client !== undefined) this.node.limits.checkMemory(client);
     if (!turnEnd.performing) this.blocking.serveReady();
-    this.node.cron.beginLazyFree();
+    this.node.lazyFree.begin();
     if (turnEnd.isDue) turnEnd.run();
   }
 
@@ -267,8 +258,8 @@ export class Execution {
     const { nowMs } = call;
     this.replies.flushOutput(client);
     call.client = undefined;
-    this.node.modules.system.serveClients();
-    this.node.cluster?.serveDuringScript();
+    this.node.system.serveClients();
+    this.router?.serveDuringScript();
     call.client = client;
     call.nowMs = nowMs;
     this.engine.scripts.continue();
@@ -281,7 +272,7 @@ export class Execution {
     this.parking.unparkLater(client);
   }
 
-  // For the node.
+  // For other parts.
 
   /** Sends the client's replies. The journal goes to the replicas at the end of the turn. */
   flushOutput(client: Client): void {
@@ -291,6 +282,12 @@ export class Execution {
   /** Handles the key events since the last call. */
   takeEvents(): void {
     this.replies.takeEvents();
+  }
+
+  /** Called when data has changed without a client's command: handles the key events, and serves clients whose keys are ready. */
+  afterChanges(): void {
+    if (this.engine.eventsLength > 0) this.replies.takeEvents();
+    if (this.node.clients.blocked.hasReady) this.turnEnd.add(() => undefined);
   }
 
   /** Continues a client that had to wait, as soon as there is no current client. */

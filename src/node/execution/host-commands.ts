@@ -6,9 +6,10 @@ import type { CommandTable } from "../../commands/table.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
-import type { DelayedReply } from "../host-command.ts";
-import type { ExecutionHost, HostCommand } from "./execution-host.ts";
+import type { Commons } from "../commons.ts";
+import type { DelayedReply, HostCommand } from "../host-command.ts";
 import type { Parking } from "./parking.ts";
+import type { Router } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
@@ -18,7 +19,7 @@ export class HostCommands {
   private readonly engine: Engine;
 
   constructor(
-    private readonly node: ExecutionHost,
+    private readonly node: Commons,
     private readonly parts: {
       readonly call: CurrentCall;
       readonly timing: Timing;
@@ -37,10 +38,10 @@ export class HostCommands {
     const id = engine.frameWord(Frame.CommandId) as Command;
     const insideExec = engine.frameWord(Frame.InsideExec) === 1;
     const argv = engine.arguments();
-    const started = node.modules.clock.monotonicMs();
+    const started = node.clock.monotonicMs();
     const resolved = this.resolve(id, argv);
     if ("error" in resolved) {
-      node.commandStats.of(node.rowOf(id)?.fullName ?? "").rejected++;
+      node.diagnostics.commandStats.of(node.commands.rowOf(id)?.fullName ?? "").rejected++;
       replies.addReply(client, { kind: "error", text: resolved.error });
       return true;
     }
@@ -55,7 +56,7 @@ export class HostCommands {
       node.monitors.show(client, row, argv);
     }
     const repliedBefore = replies.totalBytes(client);
-    const reply = node.runHostCommand(command);
+    const reply = node.handlers.run(command);
     const microseconds = timing.measureHost(command, started, reply.kind === "later");
     if (reply.kind === "later") {
       timing.measureSizes(command, microseconds, 0);
@@ -77,9 +78,9 @@ export class HostCommands {
   }
 
   private resolve(id: Command, argv: readonly Uint8Array[]): ReturnType<CommandTable["resolve"]> {
-    const row = this.node.rowOf(id);
+    const row = this.node.commands.rowOf(id);
     if (row !== undefined && row.subcommands.length === 0) return { row };
-    return this.node.modules.commands.resolve(argv);
+    return this.node.commands.resolve(argv);
   }
 
   /** Returns true when the command was the client's last one. */
@@ -107,13 +108,12 @@ export class HostCommands {
     });
   }
 
-  redirect(client: Client): void {
+  redirect(client: Client, router: Router | undefined): void {
     const { engine } = this;
-    const { cluster } = this.node;
-    assert(cluster !== undefined, "a redirect without a cluster");
+    assert(router !== undefined, "a redirect without a cluster");
     const slot = engine.frameWord(Frame.RedirectSlot);
-    const text = cluster.redirect(slot, engine.frameWord(Frame.RedirectKind), client);
-    this.node.stats.countError(text.slice(0, text.indexOf(" ")));
+    const text = router.redirect(slot, engine.frameWord(Frame.RedirectKind), client);
+    this.node.diagnostics.stats.countError(text.slice(0, text.indexOf(" ")));
     engine.reply(latin1(`-${text}\r\n`));
   }
 }

@@ -12,7 +12,7 @@ import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
 import { TurnShare } from "../clients/turn-share.ts";
-import type { ExecutionHost } from "./execution-host.ts";
+import type { Commons } from "../commons.ts";
 import type { Replies } from "./replies.ts";
 import type { TurnEnd } from "./turn-end.ts";
 
@@ -32,7 +32,7 @@ export class Parking {
   readonly turnShare: TurnShare<Client>;
 
   constructor(
-    private readonly node: ExecutionHost,
+    private readonly node: Commons,
     private readonly parts: {
       readonly call: CurrentCall;
       readonly replies: Replies;
@@ -41,7 +41,7 @@ export class Parking {
     },
   ) {
     this.engine = node.engine;
-    const { clock, system } = node.modules;
+    const { clock, system } = node;
     this.turnShare = new TurnShare({ clock, soon: system.soon }, (client) => {
       // A client with pending replies continues when they are sent.
       if (client.state === ClientState.Congested && !isCongested(client)) this.unparkLater(client);
@@ -101,14 +101,14 @@ export class Parking {
     }
     const { held } = client;
     held.push(chunk);
-    this.node.clientMemory.add(chunk.length);
+    this.node.clients.memory.add(chunk.length);
     if (client.state === ClientState.Congested) {
-      if (held.bytes > this.node.tuning.queryBytesMax) this.dropForInput(client);
-    } else if (held.bytes > heldInputBytesMax) this.node.drop(client);
+      if (held.bytes > this.node.limits.queryBytesMax) this.dropForInput(client);
+    } else if (held.bytes > heldInputBytesMax) this.node.clients.drop(client);
     // The client is ready, but another one is the current client.
     else if (client.state === ClientState.Ready) this.unparkLater(client);
     else if (held.bytes > readAheadBytesMax) client.link.pauseReading();
-    this.node.clientEviction.check(client);
+    this.node.limits.checkMemory(client);
   }
 
   // Continuing.
@@ -146,7 +146,7 @@ export class Parking {
     while (client.state === ClientState.Ready) {
       const chunk = client.held.shift();
       if (chunk === undefined) break;
-      this.node.clientMemory.add(-chunk.length);
+      this.node.clients.memory.add(-chunk.length);
       running.receive(client, chunk);
     }
     if (client.state === ClientState.Ready) client.link.resumeReading();
@@ -223,7 +223,7 @@ export class Parking {
   /** Most clients read only when they have sent the whole command. Closing earlier would show them only a reset. */
   private closeWhenQuiet(client: Client, checksLeft: number): void {
     const bytesBefore = client.inputBytes;
-    this.node.modules.system.after(lingerCheckMs, () => {
+    this.node.system.after(lingerCheckMs, () => {
       const isSending = !client.closed && client.inputBytes > bytesBefore;
       if (isSending && checksLeft > 0) this.closeWhenQuiet(client, checksLeft - 1);
       else this.closeAfterReplies(client);
@@ -233,7 +233,7 @@ export class Parking {
   private dropForInput(client: Client): void {
     const description = this.node.clients.describeForLog(client);
     this.node.log.warning(`Closing client that reached max query buffer length: ${description}`);
-    this.node.drop(client);
+    this.node.clients.drop(client);
   }
 }
 

@@ -11,7 +11,7 @@ import { commandBytes } from "../clients/registry.ts";
 import { type ScriptRun, writtenReply } from "../scripts/script-run.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 import type { HostCommandStat } from "../stats/command-stats.ts";
-import type { ExecutionHost } from "./execution-host.ts";
+import type { ExecutionParts, Router } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import { listenerCountsReply } from "./subscription-counts.ts";
 import { sampleEvery, type Timing, timedCallsMin } from "./timing.ts";
@@ -25,62 +25,69 @@ export class QuickCalls {
   endedMs = 0;
 
   constructor(
-    private readonly node: ExecutionHost,
+    private readonly node: ExecutionParts,
     private readonly call: CurrentCall,
     private readonly timing: Timing,
     private readonly replies: Replies,
   ) {}
 
   /** Returns false when the current command is none of these, or needs the general path. */
-  run(client: Client): boolean {
+  run(client: Client, router: Router | undefined): boolean {
     const { engine } = this.node;
     const id = engine.frameWord(Frame.CommandId);
-    if (engine.argumentCount > manyArguments) this.node.modules.system.expectLoad?.();
-    if (this.node.monitors.isActive || this.node.slotUsage.isEnabled) return false;
+    if (engine.argumentCount > manyArguments) this.node.system.expectLoad?.();
+    if (this.node.monitors.isActive || this.node.diagnostics.slotUsage.isEnabled) return false;
     if (id !== Command.PubSub && this.mayBeLarge()) return false;
     const repliedBefore = this.replies.totalBytes(client);
-    if (!this.runById(client, id)) return false;
+    if (!this.runById(client, id, router)) return false;
     const replyBytes = this.replies.totalBytes(client) - repliedBefore;
-    if (replyBytes >= this.node.largeReplies.threshold) this.logLargeReply(client, id, replyBytes);
+    if (replyBytes >= this.node.diagnostics.largeReplies.threshold)
+      this.logLargeReply(client, id, replyBytes);
     return true;
   }
 
   /** Returns true if the request may belong in COMMANDLOG. The general path measures it exactly. */
   private mayBeLarge(): boolean {
-    const { engine, largeRequests } = this.node;
+    const { engine } = this.node;
+    const { largeRequests } = this.node.diagnostics;
     const framingBytes = (engine.argumentCount + 1) * framingBytesMax;
     return framingBytes + engine.argumentBytes >= largeRequests.threshold;
   }
 
   private logIfLarge(client: Client): void {
-    const { engine, largeRequests, modules } = this.node;
+    const { engine, clock } = this.node;
+    const { largeRequests } = this.node.diagnostics;
     const bytes = commandBytes(engine.argumentCount, (index) => engine.argumentLength(index));
     if (bytes < largeRequests.threshold) return;
-    largeRequests.add(client, modules.clock.nowMs(), bytes, this.loggedCommand(false));
+    largeRequests.add(client, clock.nowMs(), bytes, this.loggedCommand(false));
   }
 
   private logLargeReply(client: Client, id: Command, bytes: number): void {
-    const { largeReplies, modules } = this.node;
+    const { clock } = this.node;
+    const { largeReplies } = this.node.diagnostics;
     const isScript = id !== Command.PubSub && id !== Command.Publish && id !== Command.SPublish;
-    largeReplies.add(client, modules.clock.nowMs(), bytes, this.loggedCommand(isScript));
+    largeReplies.add(client, clock.nowMs(), bytes, this.loggedCommand(isScript));
   }
 
   private loggedCommand(isScript: boolean): LoggedCommand {
     const { engine, scripts } = this.node;
     const script = isScript ? scripts.last : undefined;
     if (script?.argv !== undefined) return { argv: script.argv, count: script.argumentCount };
-    const countMax = Math.max(slowlogArgumentsMax, this.node.slowlog.limits.argumentsMax);
+    const countMax = Math.max(
+      slowlogArgumentsMax,
+      this.node.diagnostics.slowlog.limits.argumentsMax,
+    );
     return { argv: engine.arguments(countMax), count: engine.argumentCount };
   }
 
-  private runById(client: Client, id: Command): boolean {
+  private runById(client: Client, id: Command, router: Router | undefined): boolean {
     const { engine } = this.node;
     if (id === Command.PubSub) return this.countListeners(client);
     if (id >= Command.Eval && id <= Command.FCall_Ro) return this.runScript(client, id);
     const publishes = id === Command.Publish || id === Command.SPublish;
     // With replicas PUBLISH must be replicated, which the general path does.
-    if (!publishes || engine.argumentCount !== 3 || this.node.feedsReplicas) return false;
-    return this.publish(client, id === Command.SPublish);
+    if (!publishes || engine.argumentCount !== 3 || this.node.journal.feedsReplicas) return false;
+    return this.publish(client, id === Command.SPublish, router);
   }
 
   private isPlain(client: Client, special: ClientFlag): boolean {
@@ -94,34 +101,34 @@ export class QuickCalls {
     if (engine.argumentCount < 2 || !this.isPlain(client, ClientFlag.Executing)) return false;
     const word = engine.argumentLength(1) > 11 ? "" : engine.argumentText(1).toLowerCase();
     if (word !== "numsub" && word !== "shardnumsub") return false;
-    const startedMs = this.node.modules.clock.monotonicMs();
+    const startedMs = this.node.clock.monotonicMs();
     const topics = word === "numsub" ? publisher.channels : publisher.shardChannels;
     if (engine.eventsLength > 0) this.replies.takeEvents();
     client.hostCommand = `pubsub|${word}`;
-    if (!engine.reply(listenerCountsReply(engine, topics))) this.node.drop(client);
-    this.measure(client, this.node.commandStats.of(client.hostCommand), 1, startedMs);
+    if (!engine.reply(listenerCountsReply(engine, topics))) this.node.clients.drop(client);
+    this.measure(client, this.node.diagnostics.commandStats.of(client.hostCommand), 1, startedMs);
     if (this.mayBeLarge()) this.logIfLarge(client);
     return true;
   }
 
-  private publish(client: Client, sharded: boolean): boolean {
+  private publish(client: Client, sharded: boolean, router: Router | undefined): boolean {
     if (!this.isPlain(client, ClientFlag.Executing)) return false;
     const { node } = this;
     const { engine } = node;
     const name = sharded ? "spublish" : "publish";
-    const stat = node.commandStats.of(name);
+    const stat = node.diagnostics.commandStats.of(name);
     const weight = this.weightOf(stat.calls);
-    const startedMs = weight === 0 ? 0 : node.modules.clock.monotonicMs();
+    const startedMs = weight === 0 ? 0 : node.clock.monotonicMs();
     if (engine.eventsLength > 0) this.replies.takeEvents();
     client.hostCommand = name;
-    const receivers = sharded ? this.publishToShard() : this.publishToAll();
-    if (!client.closed && !engine.reply(integerReply(receivers))) node.drop(client);
+    const receivers = sharded ? this.publishToShard(router) : this.publishToAll(router);
+    if (!client.closed && !engine.reply(integerReply(receivers))) node.clients.drop(client);
     this.measure(client, stat, weight, startedMs);
     return true;
   }
 
-  private publishToAll(): number {
-    const { engine, publisher, cluster } = this.node;
+  private publishToAll(router: Router | undefined): number {
+    const { engine, publisher } = this.node;
     const { bytes } = engine.memory;
     const receivers = publisher.publishBytes(
       bytes,
@@ -131,17 +138,17 @@ export class QuickCalls {
       engine.argumentAddress(2),
       engine.argumentLength(2),
     );
-    if (cluster !== undefined && cluster.linkCount > 0) {
-      cluster.publish(engine.argument(1), engine.argument(2), false);
+    if (router !== undefined && router.linkCount > 0) {
+      router.publish(engine.argument(1), engine.argument(2), false);
     }
     return receivers;
   }
 
-  private publishToShard(): number {
-    const { engine, publisher, cluster } = this.node;
+  private publishToShard(router: Router | undefined): number {
+    const { engine, publisher } = this.node;
     const [channel, message] = [engine.argument(1), engine.argument(2)];
     const receivers = publisher.publishToShard(channel, message);
-    if (cluster !== undefined && cluster.linkCount > 0) cluster.publish(channel, message, true);
+    if (router !== undefined && router.linkCount > 0) router.publish(channel, message, true);
     return receivers;
   }
 
@@ -153,17 +160,17 @@ export class QuickCalls {
     if (keyCount === undefined || !this.isPlain(client, ClientFlag.Executing)) return false;
     // Reading the clock takes a thirtieth of a short script. After another host command the last reading is still good.
     const startedMs =
-      client.hostCommand === "" ? node.modules.clock.monotonicMs() : this.call.segmentStartMs;
+      client.hostCommand === "" ? node.clock.monotonicMs() : this.call.segmentStartMs;
     if (engine.eventsLength > 0) this.replies.takeEvents();
-    const row = node.rowOf(id) as CommandRow;
+    const row = node.commands.rowOf(id) as CommandRow;
     client.hostCommand = row.fullName;
-    const nowMs = node.modules.clock.wallMs(startedMs);
+    const nowMs = node.clock.wallMs(startedMs);
     const readsOnly = (row.flags & CommandFlag.ReadOnly) !== 0;
-    const run = node.scripts.last.reset({ client, keyCount, readsOnly, nowMs, startedMs });
+    const run = node.scripts.begin({ client, keyCount, readsOnly, nowMs, startedMs });
     const reply = this.runKnown(id, run);
     if (reply === undefined) return false;
     if (reply !== writtenReply) this.replies.addReply(client, reply, row);
-    this.measure(client, node.commandStats.of(row.fullName), 1, startedMs, true);
+    this.measure(client, node.diagnostics.commandStats.of(row.fullName), 1, startedMs, true);
     return true;
   }
 
@@ -212,11 +219,11 @@ export class QuickCalls {
     if (weight === 0) return;
     const { node, timing } = this;
     const { engine } = node;
-    this.endedMs = node.modules.clock.monotonicMs();
+    this.endedMs = node.clock.monotonicMs();
     const elapsed = (this.endedMs - startedMs) * 1000;
     stat.microseconds += elapsed * weight;
-    if (node.tuning.trackLatency) stat.latency.add(elapsed, weight);
-    timing.noteLatency(node.rowOf(engine.frameWord(Frame.CommandId)), elapsed);
+    if (node.diagnostics.tracksLatency) stat.latency.add(elapsed, weight);
+    timing.noteLatency(node.commands.rowOf(engine.frameWord(Frame.CommandId)), elapsed);
     if (!timing.isSlow(elapsed)) return;
     const { argv, count } = this.loggedCommand(isScript);
     timing.logSlow(client, elapsed, argv, count);

@@ -8,10 +8,11 @@ import type { Engine } from "../../engine/engine.ts";
 import { faultOf } from "../../engine/load-failure.ts";
 import type { Client } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
+import { Observers } from "../observers.ts";
 import { takeKeyEvents } from "../pubsub/key-events.ts";
 import { isAfterReply } from "../pubsub/notification-order.ts";
 import { errorCodeOf } from "../stats/stats.ts";
-import type { ExecutionHost } from "./execution-host.ts";
+import type { ExecutionParts } from "./parts.ts";
 
 /**
  * Takes the engine's output out of its memory: replies for the current client, the journal for replicas, key events for
@@ -19,10 +20,12 @@ import type { ExecutionHost } from "./execution-host.ts";
  * runs.
  */
 export class Replies {
+  /** FLUSHALL has deleted all data, and has not been answered yet. The value is true inside EXEC. */
+  readonly flushed = new Observers<boolean>();
   private readonly engine: Engine;
 
   constructor(
-    private readonly node: ExecutionHost,
+    private readonly node: ExecutionParts,
     private readonly call: CurrentCall,
   ) {
     this.engine = node.engine;
@@ -31,7 +34,7 @@ export class Replies {
   /** Sends the client's replies. The journal goes to the replicas at the end of the turn. */
   flushOutput(client: Client): void {
     const { engine } = this;
-    if (engine.journalLength > 0) this.node.scheduleJournal(client);
+    if (engine.journalLength > 0) this.node.journal.schedule(client);
     if (engine.eventsLength > 0) this.takeEvents(client);
     if (engine.replyLength > 0) this.sendReplies(client);
     if (this.node.tracking.isFlushDue) this.node.tracking.afterReplies(client);
@@ -48,15 +51,15 @@ export class Replies {
     client.replyBytes += length;
     if (this.node.publisher.hasWaiting) this.node.publisher.flushTo(client);
     if (client.kind === "replica") this.disconnectReplica(client);
-    else if (length >= this.node.tuning.replyBytesMax && client.kind === "normal") {
+    else if (length >= this.node.limits.replyBytesMax && client.kind === "normal") {
       // Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at
       // once.
-      this.node.closeForOutputLimit(client);
+      this.node.limits.closeForOutput(client);
     } else if (!client.closed) {
       client.link.send(engine.memory.bytes, engine.replyAddress, length);
-      this.node.stats.netOutputBytes += length;
-      this.node.stats.writes++;
-      if (client.link.pendingBytes > 0) this.node.checkOutputLimit(client);
+      this.node.diagnostics.stats.netOutputBytes += length;
+      this.node.diagnostics.stats.writes++;
+      if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
     }
     engine.clearReplies();
   }
@@ -77,7 +80,7 @@ export class Replies {
       `Replica generated a reply to command '${clients.lastCommand(client)}', disconnecting it: ` +
         clients.describeForLog(client),
     );
-    this.node.drop(client);
+    this.node.clients.drop(client);
   }
 
   /**
@@ -86,7 +89,8 @@ export class Replies {
    */
   takeEvents(client?: Client): void {
     const { engine, node } = this;
-    const { blocked, publisher } = node;
+    const { publisher } = node;
+    const { blocked } = node.clients;
     const isSubscriber = client?.kind === "pubsub" && engine.frameWord(Frame.InsideExec) === 0;
     // Such a client's events are taken after each of its commands.
     const id = isSubscriber ? engine.frameWord(Frame.CommandId) : Command.None;
@@ -101,15 +105,23 @@ export class Replies {
       onChanged: (key, writer) => node.tracking.onChanged(key, writer),
       onReplaced: (database) => {
         node.tracking.invalidateAll();
-        node.hotKeys.forget((it) => database < 0 || it.database === database);
+        node.diagnostics.hotKeys.forget((it) => database < 0 || it.database === database);
       },
-      onSampled: (database, key) => node.hotKeys.add(database, latin1Text(key)),
+      onSampled: (database, key) => node.diagnostics.hotKeys.add(database, latin1Text(key)),
       onSlotUsed: (slot, bytesIn, bytesOut) => {
-        node.slotUsage.add(slot, node.slotUsage.engineMicroseconds, bytesIn, bytesOut);
+        node.diagnostics.slotUsage.add(
+          slot,
+          node.diagnostics.slotUsage.engineMicroseconds,
+          bytesIn,
+          bytesOut,
+        );
       },
       onLarge: (kind, bytes, command) => {
         const { client: runner, nowMs } = this.call;
-        const log = kind === KeyEvent.LargeRequest ? node.largeRequests : node.largeReplies;
+        const log =
+          kind === KeyEvent.LargeRequest
+            ? node.diagnostics.largeRequests
+            : node.diagnostics.largeReplies;
         if (runner !== undefined) log.add(runner, nowMs, bytes, command);
       },
       onDenied: (details, name) => {
@@ -139,7 +151,7 @@ export class Replies {
       },
     });
     node.tracking.afterEvents();
-    if (isFlushed) node.onFlushed(isInsideExec);
+    if (isFlushed) this.flushed.notify(isInsideExec);
   }
 
   /** Appends a host reply to those of the engine, unless the client has turned replies off. */
@@ -148,11 +160,12 @@ export class Replies {
     const flags = engine.clientFlags(client.handle);
     if (reply.kind === "error") {
       const { text, isCounted } = reply;
-      if (isCounted !== true) this.node.stats.countError(errorCodeOf(text), isCounted === false);
-      if (row !== undefined) this.node.commandStats.of(row.fullName).failed++;
+      if (isCounted !== true)
+        this.node.diagnostics.stats.countError(errorCodeOf(text), isCounted === false);
+      if (row !== undefined) this.node.diagnostics.commandStats.of(row.fullName).failed++;
     }
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) return;
     const protocol: Protocol = engine.clientWord(client.handle, Field.Protocol) === 3 ? 3 : 2;
-    if (!engine.reply(encodeReply(reply, protocol))) this.node.drop(client);
+    if (!engine.reply(encodeReply(reply, protocol))) this.node.clients.drop(client);
   }
 }

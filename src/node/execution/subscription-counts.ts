@@ -1,11 +1,6 @@
 import { latin1Part } from "../../base/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
-
-/** Channels with the number of subscribers of each. */
-export interface Listeners {
-  readonly size: number;
-  listenerCount(name: string): number;
-}
+import type { Topics } from "../pubsub/topics.ts";
 
 /** Beside the name, an item has two type bytes, two numbers of at most ten digits, and three line ends. */
 const itemBytesMax = 28;
@@ -16,7 +11,10 @@ const shortNameMax = 64;
  * name every channel of a server. Objects for each name would take several times the processor time, and leave garbage
  * that a small machine has no memory for.
  */
-export function listenerCountsReply(engine: Engine, topics: Listeners): Uint8Array {
+export function listenerCountsReply(
+  engine: Engine,
+  topics: Pick<Topics<object>, "size" | "listenerCount">,
+): Uint8Array {
   const { argumentCount } = engine;
   const memory = engine.memory.bytes;
   const reply = new Uint8Array(argumentCount * itemBytesMax + engine.argumentBytes);

@@ -8,9 +8,10 @@ import type { BlockedClient } from "../clients/blocked.ts";
 import type { Client } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
 import { encodedBytes } from "../clients/registry.ts";
+import type { Commons } from "../commons.ts";
+import type { HostCommand } from "../host-command.ts";
 import { commandsIn } from "../stats/commands-in.ts";
 import { redactedArguments } from "../stats/redact.ts";
-import type { ExecutionHost, HostCommand } from "./execution-host.ts";
 
 /**
  * Once a quick command has run `timedCallsMin` times, one call in `sampleEvery` is measured and counts for all of them.
@@ -40,7 +41,7 @@ export class Timing {
   private readonly engine: Engine;
 
   constructor(
-    private readonly node: ExecutionHost,
+    private readonly node: Commons,
     private readonly call: CurrentCall,
   ) {
     this.engine = node.engine;
@@ -58,11 +59,13 @@ export class Timing {
     client.hostCommand = "";
     const weight = count === 1 ? this.sampleWeight(id) : 1;
     if (weight === 0) return;
-    const elapsed = (this.node.modules.clock.monotonicMs() - call.segmentStartMs) * 1000;
+    const elapsed = (this.node.clock.monotonicMs() - call.segmentStartMs) * 1000;
     engine.counters.addCommandStat(id, CommandStat.Microseconds, elapsed * weight);
-    this.node.slotUsage.engineMicroseconds = elapsed / count;
-    if (this.node.tuning.trackLatency) this.node.latencies.add(id, elapsed / count, count * weight);
-    if (this.node.latencyMonitor.thresholdMs > 0) this.noteLatency(this.node.rowOf(id), elapsed);
+    this.node.diagnostics.slotUsage.engineMicroseconds = elapsed / count;
+    if (this.node.diagnostics.tracksLatency)
+      this.node.diagnostics.latencies.add(id, elapsed / count, count * weight);
+    if (this.node.diagnostics.latencyMonitor.thresholdMs > 0)
+      this.noteLatency(this.node.commands.rowOf(id), elapsed);
     if (this.isSlow(elapsed)) {
       this.logSlowBatch(client, { elapsed, count, before: before + measuredCommands, id });
     }
@@ -87,13 +90,17 @@ export class Timing {
 
   /** True while the slow log, LATENCY or CLUSTER SLOT-STATS must not miss a call. */
   get measuresAll(): boolean {
-    const isLow = this.node.slowlog.threshold < quickMicroseconds;
-    return isLow || this.node.latencyMonitor.thresholdMs > 0 || this.node.slotUsage.isEnabled;
+    const isLow = this.node.diagnostics.slowlog.threshold < quickMicroseconds;
+    return (
+      isLow ||
+      this.node.diagnostics.latencyMonitor.thresholdMs > 0 ||
+      this.node.diagnostics.slotUsage.isEnabled
+    );
   }
 
   /** Records the command for LATENCY if it took long. */
   noteLatency(row: CommandRow | undefined, microseconds: number): void {
-    const { latencyMonitor } = this.node;
+    const { latencyMonitor } = this.node.diagnostics;
     if (latencyMonitor.thresholdMs === 0 || row === undefined) return;
     const isFast = (row.flags & CommandFlag.Fast) !== 0;
     latencyMonitor.add(isFast ? "fast-command" : "command", microseconds / 1000);
@@ -104,12 +111,12 @@ export class Timing {
    */
   measureBlocking(client: Client): void {
     const { engine } = this;
-    const elapsed = (this.node.modules.clock.monotonicMs() - this.call.segmentStartMs) * 1000;
+    const elapsed = (this.node.clock.monotonicMs() - this.call.segmentStartMs) * 1000;
     // The time is shared equally with the commands that ran before it in the same call.
     client.blockedMicroseconds = elapsed / (engine.frameWord(Frame.CommandCount) + 1);
     const id = engine.frameWord(Frame.CommandId);
     engine.counters.addCommandStat(id, CommandStat.Microseconds, client.blockedMicroseconds);
-    this.noteLatency(this.node.rowOf(id), elapsed);
+    this.noteLatency(this.node.commands.rowOf(id), elapsed);
   }
 
   /** Counts a blocked command that has ended, with its time before and after the wait (updateStatsOnUnblock). */
@@ -120,9 +127,9 @@ export class Timing {
   ): void {
     const total = client.blockedMicroseconds + elapsed;
     this.engine.counters.addCommandStat(command, CommandStat.Microseconds, total);
-    if (this.node.tuning.trackLatency) this.node.latencies.add(command, total, 1);
-    this.node.slotUsage.engineMicroseconds = total;
-    this.node.latencyMonitor.add("command-unblocking", elapsed / 1000);
+    if (this.node.diagnostics.tracksLatency) this.node.diagnostics.latencies.add(command, total, 1);
+    this.node.diagnostics.slotUsage.engineMicroseconds = total;
+    this.node.diagnostics.latencyMonitor.add("command-unblocking", elapsed / 1000);
     if (this.isSlow(total)) this.logSlow(client, total, argv);
   }
 
@@ -131,15 +138,15 @@ export class Timing {
    * as in Redis. Returns its time in microseconds.
    */
   measureHost(command: HostCommand, startedMs: number, blocks: boolean): number {
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     const { client, row } = command;
     const elapsed = (clock.monotonicMs() - startedMs) * 1000;
-    const stat = this.node.commandStats.of(row.fullName);
+    const stat = this.node.diagnostics.commandStats.of(row.fullName);
     stat.calls++;
     stat.microseconds += elapsed;
     this.noteLatency(row, elapsed);
     if (blocks) client.blockedMicroseconds = elapsed;
-    else if (this.node.tuning.trackLatency) stat.latency.add(elapsed, 1);
+    else if (this.node.diagnostics.tracksLatency) stat.latency.add(elapsed, 1);
     if (!blocks && this.isSlow(elapsed)) {
       const shown = redactedArguments(row, command.argv);
       if (shown !== undefined) this.logSlow(client, elapsed, shown);
@@ -150,10 +157,10 @@ export class Timing {
   /** Counts a host command that CLIENT UNBLOCK has ended. That is a failure, as for the engine's commands. */
   measureHostUnblocked(client: Client): void {
     const total = client.blockedMicroseconds;
-    const stat = this.node.commandStats.of(client.hostCommand);
+    const stat = this.node.diagnostics.commandStats.of(client.hostCommand);
     stat.failed++;
     stat.microseconds += total;
-    if (this.node.tuning.trackLatency) stat.latency.add(total, 1);
+    if (this.node.diagnostics.tracksLatency) stat.latency.add(total, 1);
     if (this.isSlow(total)) this.logSlow(client, total, []);
   }
 
@@ -162,7 +169,7 @@ export class Timing {
    * commands.
    */
   measureSizes({ client, row, argv }: HostCommand, microseconds: number, replyBytes: number): void {
-    const { largeRequests, largeReplies, slotUsage } = this.node;
+    const { largeRequests, largeReplies, slotUsage } = this.node.diagnostics;
     const requestBytes = encodedBytes(argv);
     const key = slotUsage.isEnabled ? findKeys(row.keys, argv)?.[0] : undefined;
     if (key !== undefined) {
@@ -183,7 +190,7 @@ export class Timing {
   // The slow log.
 
   isSlow(microseconds: number): boolean {
-    return microseconds >= this.node.slowlog.threshold;
+    return microseconds >= this.node.diagnostics.slowlog.threshold;
   }
 
   /**
@@ -196,7 +203,10 @@ export class Timing {
     argv: readonly Uint8Array[],
     argumentCount = argv.length,
   ): void {
-    this.node.slowlog.add(client, this.call.nowMs, microseconds, { argv, count: argumentCount });
+    this.node.diagnostics.slowlog.add(client, this.call.nowMs, microseconds, {
+      argv,
+      count: argumentCount,
+    });
   }
 
   /**
@@ -213,12 +223,12 @@ export class Timing {
     },
   ): void {
     const { elapsed, count, before, id } = batch;
-    const row = this.node.rowOf(id);
+    const row = this.node.commands.rowOf(id);
     if (row === undefined) return;
     const { call } = this;
     const parsed = call.inputLength === 0 ? [] : commandsIn(call.input(), count, before);
     const shown = parsed.flatMap((argv) => {
-      const resolved = this.node.modules.commands.resolve(argv);
+      const resolved = this.node.commands.resolve(argv);
       const safe = "row" in resolved ? redactedArguments(resolved.row, argv) : undefined;
       return safe === undefined ? [] : [safe];
     });

@@ -35,13 +35,13 @@ export function memoryFacts(node: Node): MemoryFacts {
   // (object.c).
   const stream = node.replication.bufferBytes;
   const backlog = Math.min(stream, backlogMax);
-  const used = engine.counters.stat(Stat.UsedMemory) + node.clientMemory.bytes + stream;
+  const used = engine.counters.stat(Stat.UsedMemory) + node.clients.memory.bytes + stream;
   const startup = engine.counters.stat(Stat.StartupMemory);
   const overhead =
     startup +
-    Math.max(0, engine.counters.stat(Stat.TableMemory) - node.startupTableBytes) +
+    Math.max(0, engine.counters.stat(Stat.TableMemory) - node.diagnostics.startupTableBytes) +
     engine.counters.stat(Stat.ClientMemory) +
-    node.clientMemory.bytes +
+    node.clients.memory.bytes +
     stream;
   return {
     used,
@@ -49,7 +49,7 @@ export function memoryFacts(node: Node): MemoryFacts {
     startup,
     overhead,
     dataset: Math.max(0, used - overhead),
-    resident: node.modules.system.usage().residentBytes,
+    resident: node.system.usage().residentBytes,
     active: engine.counters.stat(Stat.MemoryPages) * 65536,
     clients,
     replicas: replicas + stream - backlog,
@@ -61,8 +61,8 @@ export function memoryFacts(node: Node): MemoryFacts {
 export function memory(node: Node): string[] {
   const facts = memoryFacts(node);
   const { used, peak, overhead, startup, dataset, resident, active, stream } = facts;
-  const total = node.modules.system.usage().totalMemoryBytes;
-  const maximum = node.memoryWatch.limitBytes;
+  const total = node.system.usage().totalMemoryBytes;
+  const maximum = node.diagnostics.memoryWatch.limitBytes;
   return [
     `used_memory:${used}`,
     `used_memory_human:${humanBytes(used)}`,
@@ -84,7 +84,7 @@ export function memory(node: Node): string[] {
     `maxmemory:${maximum}`,
     `maxmemory_human:${humanBytes(maximum)}`,
     `maxmemory_policy:${node.configuration.get("maxmemory-policy")}`,
-    `maxmemory_source:${node.memoryWatch.limitSource}`,
+    `maxmemory_source:${node.diagnostics.memoryWatch.limitSource}`,
     `allocator_frag_ratio:${ratio(active, used)}`,
     `allocator_frag_bytes:${active - used}`,
     "allocator_rss_ratio:1.00",

@@ -2,8 +2,8 @@
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { atollVersion, gitDirty, gitSha, redisVersion } from "../../base/version.ts";
-import type { AppendOnlyFacts } from "../hooks.ts";
 import type { Node } from "../node.ts";
+import type { AppendOnlyFacts } from "../persistence/append-only.ts";
 import type { LoadProgress } from "../persistence/loader.ts";
 import { diskUses } from "../stats/disk-writes.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
@@ -54,17 +54,16 @@ export const sections: readonly Section[] = [
     title: "Hotkeys",
     byDefault: false,
     byNameOnly: true,
-    lines: (node) => node.hotKeys.info(),
+    lines: (node) => node.diagnostics.hotKeys.info(),
   },
 ];
 
 function server(node: Node, nowMs: number): string[] {
-  const { configuration, modules } = node;
-  const { system, clock } = modules;
-  const uptimeSeconds = Math.max(0, Math.floor((nowMs - node.startedMs) / 1000));
+  const { configuration, clock, system } = node;
+  const uptimeSeconds = Math.max(0, Math.floor((nowMs - node.diagnostics.startedMs) / 1000));
   const hz = configuration.get("hz");
   const zone = configuration.get("availability-zone");
-  const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
+  const shutdownMs = node.shutdown.leftMs(clock.steadyMs());
   return [
     `redis_version:${redisVersion}`,
     `redis_git_sha1:${gitSha}`,
@@ -79,7 +78,7 @@ function server(node: Node, nowMs: number): string[] {
     "gcc_version:0.0.0",
     `process_id:${system.pid}`,
     `process_supervised:${system.supervisor}`,
-    `run_id:${node.runId}`,
+    `run_id:${node.diagnostics.runId}`,
     `tcp_port:${configuration.clientPort}`,
     `server_time_usec:${Math.floor(clock.nowMs() * 1000)}`,
     `uptime_in_seconds:${uptimeSeconds}`,
@@ -98,8 +97,8 @@ function server(node: Node, nowMs: number): string[] {
 }
 
 function clients(node: Node): string[] {
-  const nowMs = node.modules.clock.steadyMs();
-  const { stats } = node;
+  const nowMs = node.clock.steadyMs();
+  const { stats } = node.diagnostics;
   return [
     `connected_clients:${node.clients.size - node.clients.count("replica")}`,
     `cluster_connections:${node.cluster?.linkCount ?? 0}`,
@@ -108,7 +107,7 @@ function clients(node: Node): string[] {
     `client_recent_max_output_buffer:${stats.outputPeak.at(nowMs)}`,
     `blocked_clients:${node.clients.blockedCount}`,
     `tracking_clients:${node.tracking.clientCount}`,
-    `clients_in_timeout_table:${node.waits.size + node.blocked.timedCount}`,
+    `clients_in_timeout_table:${node.clients.waits.size + node.clients.blocked.timedCount}`,
   ];
 }
 
@@ -142,7 +141,7 @@ function persistence(node: Node, nowMs: number): string[] {
   const file = node.appendOnly.facts;
   const load = file.load ?? facts.load;
   const { savedKeys, totalKeys } = node.engine.snapshot;
-  const isAsync = node.hasGate(Gate.AsyncLoading);
+  const isAsync = node.gates.has(Gate.AsyncLoading);
   return [
     `loading:${load === undefined || isAsync ? 0 : 1}`,
     `async_loading:${isAsync ? 1 : 0}`,
@@ -154,7 +153,7 @@ function persistence(node: Node, nowMs: number): string[] {
     `current_save_keys_total:${totalKeys}`,
     `rdb_changes_since_last_save:${node.engine.counters.stat(Stat.Dirty) - facts.dirtyAtSave}`,
     `rdb_bgsave_in_progress:${facts.saving ? 1 : 0}`,
-    `rdb_last_save_time:${Math.floor(node.lastSaveMs / 1000)}`,
+    `rdb_last_save_time:${Math.floor(node.persistence.lastSaveMs / 1000)}`,
     `rdb_last_bgsave_status:${facts.lastSaveOk ? "ok" : "err"}`,
     `rdb_last_bgsave_time_sec:${facts.lastSaveSeconds}`,
     `rdb_current_bgsave_time_sec:${facts.currentSaveSeconds}`,
@@ -174,15 +173,17 @@ function persistence(node: Node, nowMs: number): string[] {
     "aof_last_cow_size:0",
     "module_fork_in_progress:0",
     "module_fork_last_cow_size:0",
-    ...diskUses.map((use) => `disk_written_${use}:${node.diskWrites.total(use)}`),
-    ...diskUses.map((use) => `disk_written_${use}_last_day:${node.diskWrites.lastDay(use)}`),
+    ...diskUses.map((use) => `disk_written_${use}:${node.diagnostics.diskWrites.total(use)}`),
+    ...diskUses.map(
+      (use) => `disk_written_${use}_last_day:${node.diagnostics.diskWrites.lastDay(use)}`,
+    ),
     ...(file.enabled ? appendOnlyLines(file) : []),
     ...(load === undefined ? [] : loadLines(load, nowMs)),
   ];
 }
 
 function cpu(node: Node): string[] {
-  const usage = node.modules.system.usage();
+  const usage = node.system.usage();
   const seconds = (value: number): string => value.toFixed(6);
   return [
     `used_cpu_sys:${seconds(usage.systemSeconds)}`,

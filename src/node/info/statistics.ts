@@ -3,7 +3,8 @@ import { Stat } from "../../../assembly/abi.ts";
 import type { Node } from "../node.ts";
 
 export function statistics(node: Node): string[] {
-  const { stats, engine } = node;
+  const { engine } = node;
+  const { stats } = node.diagnostics;
   const { counters } = node.replication;
   const kilobytes = (perSecond: number): string => (perSecond / 1024).toFixed(2);
   return [
@@ -38,7 +39,7 @@ export function statistics(node: Node): string[] {
     // Snapshots need no fork.
     "latest_fork_usec:0",
     "total_forks:0",
-    `migrate_cached_sockets:${node.stats.migrationConnections}`,
+    `migrate_cached_sockets:${node.diagnostics.stats.migrationConnections}`,
     `slave_expires_tracked_keys:${engine.counters.stat(Stat.ReplicaKeys)}`,
     "active_defrag_hits:0",
     "active_defrag_misses:0",
@@ -50,7 +51,7 @@ export function statistics(node: Node): string[] {
     `tracking_total_items:${engine.counters.stat(Stat.TrackedItems)}`,
     `tracking_total_prefixes:${node.tracking.prefixCount}`,
     `unexpected_error_replies:${stats.unexpectedErrors}`,
-    `total_error_replies:${node.errorReplies}`,
+    `total_error_replies:${node.diagnostics.errorReplies}`,
     "dump_payload_sanitizations:0",
     `total_reads_processed:${stats.reads}`,
     `total_writes_processed:${stats.writes}`,

@@ -1,4 +1,6 @@
 import type { Client } from "../clients/client.ts";
+import type { ClientRegistry } from "../clients/registry.ts";
+import type { Clock } from "../clock.ts";
 
 /** A sync waits for the clients of the last one only if they were at least this many, and at most this long. */
 const groupSizeMin = 4;
@@ -12,13 +14,6 @@ interface Log {
   readonly hasFailed: boolean;
   /** Returns false if the disk does not accept what was written. */
   syncNow(): boolean;
-}
-
-interface BarrierNode {
-  readonly engine: { readonly journalLength: number };
-  readonly modules: { readonly clock: { monotonicMs(): number } };
-  takeJournal(): void;
-  drop(client: Client): void;
 }
 
 /**
@@ -36,7 +31,11 @@ export class ReplyBarrier {
   private expected = new Set<Client>();
   private expectedUntilMs = 0;
 
-  constructor(private readonly node: BarrierNode) {}
+  constructor(
+    private readonly clock: Pick<Clock, "monotonicMs">,
+    private readonly clients: Pick<ClientRegistry, "drop">,
+    private readonly takeJournal: () => void,
+  ) {}
 
   noteWriter(client: Client): void {
     if (this.log === undefined) return;
@@ -50,7 +49,7 @@ export class ReplyBarrier {
    */
   get expectsWriters(): boolean {
     if (this.writers.size === 0 || this.expected.size === 0) return false;
-    return this.node.modules.clock.monotonicMs() < this.expectedUntilMs;
+    return this.clock.monotonicMs() < this.expectedUntilMs;
   }
 
   /**
@@ -58,17 +57,17 @@ export class ReplyBarrier {
    * disconnected without a reply, because it would promise what a crash may undo.
    */
   pass(): void {
-    const { node, writers, log } = this;
+    const { clock, writers, log } = this;
     if (!this.isActive) return;
-    if (node.engine.journalLength > 0) node.takeJournal();
+    this.takeJournal();
     if (log?.isDirty !== true) {
       if (writers.size > 0) writers.clear();
       return;
     }
-    const startedMs = node.modules.clock.monotonicMs();
+    const startedMs = clock.monotonicMs();
     // After an error only the cron tries again, so that clients that read need not wait for a full disk.
     const isSafe = !log.hasFailed && log.syncNow();
-    const endedMs = node.modules.clock.monotonicMs();
+    const endedMs = clock.monotonicMs();
     const delayMs = Math.min(endedMs - startedMs, groupDelayMsMax);
     this.expectedUntilMs = writers.size < groupSizeMin ? 0 : endedMs + delayMs;
     this.expected = writers;
@@ -76,7 +75,7 @@ export class ReplyBarrier {
     if (isSafe) return;
     for (const client of [...writers]) {
       client.link.discardReplies?.();
-      node.drop(client);
+      this.clients.drop(client);
     }
   }
 }

@@ -11,9 +11,9 @@ import { copiesRepeatMs, copiesValidMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import { slotRanges, slotSet } from "../../cluster/slots/slot-bitmap.ts";
-import type { SlotOwner } from "../cluster/ports.ts";
 import { callPeer } from "./peer.ts";
 import { busySlots, type SlotJob, type SlotRange, slotsOf } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
 import type { Connect } from "./target.ts";
 
 export class Copies {
@@ -43,7 +43,7 @@ export class Copies {
   onTold(primaryId: string, ranges: readonly SlotRange[]): void {
     const { core, node } = this.cluster;
     if (core.queries.primaryId !== primaryId) return;
-    this.told = { primaryId, atMs: node.modules.clock.steadyMs() };
+    this.told = { primaryId, atMs: node.clock.steadyMs() };
     this.set(this.foreignSlots(ranges));
   }
 
@@ -79,7 +79,7 @@ export class Copies {
     const left = [...this.slots].filter(
       (slot) => this.has(slot) && (busy.has(slot) || node.engine.countKeysInSlot(slot) > 0),
     );
-    const isDue = node.modules.clock.steadyMs() - this.announcedMs >= copiesRepeatMs;
+    const isDue = node.clock.steadyMs() - this.announcedMs >= copiesRepeatMs;
     if (isDue || left.length < this.slots.size) this.set(left);
   }
 
@@ -98,7 +98,7 @@ export class Copies {
     node.engine.hideSlots(slotSet(this.slots), false);
     this.slots = new Set(slots);
     node.engine.hideSlots(slotSet(slots), true);
-    this.announcedMs = node.modules.clock.steadyMs();
+    this.announcedMs = node.clock.steadyMs();
     const words = [
       "CLUSTER",
       "SYNCSLOTS",

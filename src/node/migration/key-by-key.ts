@@ -7,11 +7,11 @@ import {
 } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { SlotOwner } from "../cluster/ports.ts";
 import { copyLibraries, warnOfLibrary } from "./libraries.ts";
 import { LocalPeer } from "./local-peer.ts";
 import { type Peer, peerCredentials, RemotePeer } from "./peer.ts";
 import { hasEnded, type JobState, type SlotJob, slotsOf } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
 import type { Connect } from "./target.ts";
 
 /**
@@ -86,11 +86,11 @@ export class KeyByKeyMigration {
 
   private setState(state: JobState): void {
     this.job.state = state;
-    this.job.updatedMs = this.node.modules.clock.nowMs();
+    this.job.updatedMs = this.node.clock.nowMs();
   }
 
   private noteProgress(): void {
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     this.progressMs = clock.monotonicMs();
     this.job.updatedMs = clock.nowMs();
   }
@@ -183,7 +183,7 @@ export class KeyByKeyMigration {
 
   /** A slot whose keys are on both nodes costs clients more than a late end, so errors are given some time to pass. */
   private retry(reason: string): void {
-    const { clock, system } = this.node.modules;
+    const { clock, system } = this.node;
     this.disconnect();
     const idleMs = clock.monotonicMs() - this.progressMs;
     if (this.progressMs === 0 || idleMs > keyByKeyPatienceMs) {

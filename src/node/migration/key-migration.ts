@@ -4,8 +4,8 @@ import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { MovingKey } from "../../engine/key-transfer.ts";
 import { encodeAround, encodeCommand } from "../../resp/command.ts";
 import type { Reply } from "../../resp/reply.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
-import type { Node } from "../node.ts";
 import type { LossReason, Target, Targets } from "./target.ts";
 
 export interface MigrateOptions {
@@ -52,7 +52,7 @@ export class KeyMigration {
   private readonly misread = new Set<Uint8Array>();
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly command: {
       readonly client: Client;
       readonly options: MigrateOptions;
@@ -97,7 +97,7 @@ export class KeyMigration {
   private schedule(): void {
     if (this.scheduled || this.ended) return;
     this.scheduled = true;
-    this.node.modules.system.soon(() => {
+    this.node.system.soon(() => {
       this.scheduled = false;
       if (!this.ended) this.sendSome();
     });
@@ -105,7 +105,7 @@ export class KeyMigration {
 
   /** Writes payloads for about a millisecond, while the target is not too far behind. */
   private sendSome(): void {
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     const endMs = clock.monotonicMs() + migrationSliceMs;
     while (this.aheadBytes < migrationAheadBytes && clock.monotonicMs() < endMs) {
       const next = this.waiting[0];
@@ -118,9 +118,9 @@ export class KeyMigration {
 
   /** Writes the payload of the next key, or a part of it. Returns false if the command has ended. */
   private writeSome(key: Uint8Array, moving: MovingKey): boolean {
-    const { engine, modules } = this.node;
+    const { engine, clock } = this.node;
     const { transfer } = engine;
-    const nowMs = modules.clock.nowMs();
+    const nowMs = clock.nowMs();
     switch (transfer.next(moving, migrationStepBytes, nowMs, this.misread.has(key))) {
       case MoveStatus.More:
         this.parts.push(transfer.view().slice());
@@ -149,7 +149,7 @@ export class KeyMigration {
     const expiry = node.engine.transfer.expiry(moving);
     const ttl = expiry < 0 ? 0 : Math.max(1, expiry - nowMs);
     const replaces = this.command.options.replace || this.replaced.has(key);
-    const name = node.cluster === undefined ? "RESTORE" : "RESTORE-ASKING";
+    const name = node.configuration.get("cluster-enabled") ? "RESTORE-ASKING" : "RESTORE";
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     const pieces = encodeAround([name, key, String(ttl)], parts, replaces ? ["REPLACE"] : []);
     for (const piece of pieces) this.target.send(piece);
@@ -193,7 +193,7 @@ export class KeyMigration {
       return;
     }
     if (refusal !== undefined) this.fail(isSecond ? badFormat : refusal);
-    transfer.end(moving, false, this.node.modules.clock.nowMs());
+    transfer.end(moving, false, this.node.clock.nowMs());
   }
 
   /** Records the first error of the target, which is the reply of the command. */
@@ -205,13 +205,13 @@ export class KeyMigration {
   /** The target has the key: deletes it here, or sends it again if it has changed in the meantime. */
   private confirm({ key, moving }: Sent): void {
     const { node, command } = this;
-    if (node.replication.isReplica) {
+    if (node.journal.stream.isReplica) {
       this.fault ??= becameReplica;
-      node.engine.transfer.end(moving, false, node.modules.clock.nowMs());
+      node.engine.transfer.end(moving, false, node.clock.nowMs());
       return;
     }
-    if (node.engine.transfer.end(moving, !command.options.copy, node.modules.clock.nowMs())) {
-      node.scheduleJournal(command.client.closed ? undefined : command.client);
+    if (node.engine.transfer.end(moving, !command.options.copy, node.clock.nowMs())) {
+      node.journal.schedule(command.client.closed ? undefined : command.client);
       return;
     }
     this.replaced.add(key);
@@ -245,14 +245,14 @@ export class KeyMigration {
     if (this.ended) return;
     this.ended = true;
     const { node, command } = this;
-    const nowMs = node.modules.clock.nowMs();
+    const nowMs = node.clock.nowMs();
     const left = [...this.sent, ...this.waiting];
     for (const { moving } of left) node.engine.transfer.end(moving, false, nowMs);
     // Replies to these keys may still come.
     if (left.length > 0) this.target.close();
-    node.takeEvents();
+    node.execution.afterChanges();
     command.answer(reply);
-    node.resumePaused();
+    node.pauses.release();
   }
 }
 

@@ -11,10 +11,10 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slots/slot-bitmap.ts";
-import type { SlotOwner } from "../cluster/ports.ts";
 import type { Copies } from "./copies.ts";
 import { callPeer, lacksSubcommand } from "./peer.ts";
 import { busySlots, type SlotJob, slotsOf } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
 import type { Connect } from "./target.ts";
 
 export class Leftovers {
@@ -68,7 +68,7 @@ export class Leftovers {
   deleteSoon(delayMs = exportRetryMs): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    this.cluster.node.modules.system.after(delayMs, () => {
+    this.cluster.node.system.after(delayMs, () => {
       this.isScheduled = false;
       this.askOwners("SERVED");
       this.askOwners("SETTLED");

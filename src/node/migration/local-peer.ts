@@ -1,21 +1,21 @@
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { ClientLink } from "../clients/client.ts";
-import type { Node } from "../node.ts";
 import { Peer } from "./peer.ts";
 
 /** This node itself: its commands run as those of a client without a connection. */
 export class LocalPeer extends Peer {
-  constructor(node: Node) {
-    super(node.modules, (events) => connectLocally(node, events));
+  constructor(node: BareNode) {
+    super(node, (events) => connectLocally(node, events));
   }
 }
 
 /** Everything happens in a later turn, because another command may be running now. */
-function connectLocally(node: Node, events: SocketEvents): LinkSocket {
-  const { system } = node.modules;
+function connectLocally(node: BareNode, events: SocketEvents): LinkSocket {
+  const { system } = node;
   const deliver = (bytes: Uint8Array): void => system.soon(() => events.onData(bytes));
   const lose = (): void => system.soon(() => events.onClose("out of memory, or killed"));
-  const client = node.openClient(new LocalLink(deliver, lose));
+  const client = node.sessions.open(new LocalLink(deliver, lose));
   if (client !== undefined) node.access.trust(client);
   return {
     unsentBytes: 0,
@@ -25,7 +25,7 @@ function connectLocally(node: Node, events: SocketEvents): LinkSocket {
         else node.execution.receive(client, bytes);
       }),
     close: () => {
-      if (client !== undefined) node.removeClient(client);
+      if (client !== undefined) node.sessions.close(client);
     },
   };
 }

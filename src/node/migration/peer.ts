@@ -3,7 +3,7 @@ import type { Text } from "../../base/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
-import type { Node } from "../node.ts";
+import type { NodeModules } from "../modules.ts";
 import type { Connect } from "./target.ts";
 
 /** Returns the AUTH command for other nodes, or undefined if they need none. */
@@ -47,12 +47,12 @@ export class Peer {
 /** Another node, over a connection of its own. */
 export class RemotePeer extends Peer {
   constructor(
-    node: Node,
+    node: NodeModules,
     connect: Connect,
     { host, port }: { readonly host: string; readonly port: number },
     replyMsMax: number,
   ) {
-    super(node.modules, (events) => connect(host, port, events), replyMsMax);
+    super(node, (events) => connect(host, port, events), replyMsMax);
     const credentials = peerCredentials(node.configuration);
     if (credentials === undefined) return;
     this.link.request(credentials, (reply) => {
@@ -63,7 +63,7 @@ export class RemotePeer extends Peer {
 
 /** Sends one command to another node. */
 export function callPeer(
-  node: Node,
+  node: NodeModules,
   connect: Connect,
   address: { readonly host: string; readonly port: number },
   words: readonly Text[],

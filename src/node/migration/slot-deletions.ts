@@ -1,7 +1,7 @@
 import { latin1 } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { slotDeletionMs } from "../../base/limits.ts";
-import type { Node } from "../node.ts";
+import type { BareNode } from "../bare-node.ts";
 
 /**
  * Deletes the keys of slots that have moved to other nodes, with a DEL for each key in the journal (delKeysInSlot).
@@ -13,12 +13,13 @@ export class SlotDeletions {
   private readonly slots = new Set<number>();
   private scheduled = false;
 
-  constructor(private readonly node: Node) {}
+  constructor(private readonly node: BareNode) {}
 
   /** Starts to delete the keys of these slots. */
   add(slots: readonly number[]): void {
     for (const slot of slots) this.slots.add(slot);
-    const { hotKeys, engine } = this.node;
+    const { engine } = this.node;
+    const { hotKeys } = this.node.diagnostics;
     hotKeys.forget(({ key }) => this.slots.has(engine.slotOfKey(latin1(key))));
     this.slice();
   }
@@ -45,7 +46,7 @@ export class SlotDeletions {
   }
 
   private slice(): void {
-    const { clock, system } = this.node.modules;
+    const { clock, system } = this.node;
     const endMs = clock.monotonicMs() + slotDeletionMs;
     for (const slot of this.slots) {
       while (this.deleteSome(slot)) {
@@ -53,7 +54,7 @@ export class SlotDeletions {
       }
       if (clock.monotonicMs() >= endMs) break;
     }
-    this.node.takeEvents();
+    this.node.execution.afterChanges();
     if (this.slots.size === 0 || this.scheduled) return;
     this.scheduled = true;
     system.soon(() => {
@@ -64,10 +65,10 @@ export class SlotDeletions {
 
   /** Returns false when the slot is empty, or nothing could be deleted. */
   private deleteSome(slot: number): boolean {
-    const { engine, modules } = this.node;
-    const deleted = engine.deleteKeysInSlot(slot, modules.clock.nowMs());
+    const { engine, clock } = this.node;
+    const deleted = engine.deleteKeysInSlot(slot, clock.nowMs());
     // This frees space in the journal.
-    this.node.takeJournal();
+    this.node.journal.take();
     if (deleted > 0 && engine.countKeysInSlot(slot) > 0) return true;
     this.slots.delete(slot);
     return false;

@@ -13,7 +13,6 @@ import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { Link } from "../../resp/link.ts";
 import { isStatus, type Reply } from "../../resp/reply.ts";
-import type { SlotOwner } from "../cluster/ports.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import { lacksSubcommand, peerCredentials } from "./peer.ts";
@@ -25,6 +24,7 @@ import {
   type SlotJob,
   slotsOf,
 } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
 import { type Connect, migrationLimits } from "./target.ts";
 
 const notInTime = "The target has not taken over the slots in time";
@@ -85,7 +85,7 @@ export class SlotExport {
         onDrained: () => this.modules.snapshots.resume(),
         onLoss: ({ text }) => this.fail(`The connection to the target is lost: ${text}`),
       },
-      this.node.modules,
+      this.node,
       (events) => modules.connect(host, port, events),
     );
   }
@@ -101,7 +101,7 @@ export class SlotExport {
 
   private setState(state: JobState): void {
     this.job.state = state;
-    this.job.updatedMs = this.node.modules.clock.nowMs();
+    this.job.updatedMs = this.node.clock.nowMs();
   }
 
   private send(...words: readonly Text[]): void {
@@ -151,7 +151,7 @@ export class SlotExport {
     if (hasEnded(this.job)) return;
     this.setState("waiting");
     // Earlier writes are in the snapshot.
-    node.takeJournal();
+    node.journal.take();
     const { link } = this;
     const sink: SnapshotSink = {
       get ready() {
@@ -168,14 +168,14 @@ export class SlotExport {
     // A rewrite saves its manifest before it takes its snapshot.
     const isReserved = node.appendOnly.facts.rewriting;
     if (isReserved || !this.modules.snapshots.start(new Uint8Array(0), sink, content)) {
-      node.modules.system.after(exportRetryMs, () => this.beginSnapshot());
+      node.system.after(exportRetryMs, () => this.beginSnapshot());
       return;
     }
     this.setState("snapshotting");
     node.replication.blockSnapshots("migration", true);
     // The target must know the database of the first write.
     node.engine.journalForgetDatabase();
-    node.setSlotStream((bytes) => this.onWrites(bytes), this.slots);
+    node.journal.setSlotReader({ slots: this.slots, onWrites: (bytes) => this.onWrites(bytes) });
   }
 
   /** Called with the writes to the slots, or with the reason why they are not known. */
@@ -221,11 +221,11 @@ export class SlotExport {
   private sendLastWrites(): void {
     const { node } = this;
     this.setState("pausing");
-    this.pausedSinceMs = node.modules.clock.steadyMs();
+    this.pausedSinceMs = node.clock.steadyMs();
     this.pauseWrites();
     // These are the last writes. What follows in the journal are the deletions of the keys when the target has them.
-    node.takeJournal();
-    node.setSlotStream(undefined);
+    node.journal.take();
+    node.journal.setSlotReader(undefined);
     if (hasEnded(this.job)) return;
     if (this.sinceMark > 0) this.mark();
     else this.offer();
@@ -245,7 +245,7 @@ export class SlotExport {
     this.isOffered = true;
     this.send("CLUSTER", "SYNCSLOTS", "PAUSED");
     this.awaitOwner();
-    const { clock, system } = this.node.modules;
+    const { clock, system } = this.node;
     const offeredMs = clock.steadyMs();
     system.after(exportPauseMsMax, () => this.giveUpOffer(offeredMs));
   }
@@ -254,8 +254,7 @@ export class SlotExport {
   private pauseWrites(): void {
     const { node } = this;
     node.pauses.begin("migration", "write", Number.MAX_SAFE_INTEGER);
-    node.applyPauses();
-    node.modules.system.after(exportPauseMsMax, () => this.fail(notInTime));
+    node.system.after(exportPauseMsMax, () => this.fail(notInTime));
   }
 
   /**
@@ -264,18 +263,18 @@ export class SlotExport {
    */
   private giveUpOffer(offeredMs: number): void {
     const { cluster } = this.modules;
-    const { configuration, modules } = this.node;
+    const { configuration, clock, system } = this.node;
     const { queries } = cluster.core;
     if (this.endIfMoved()) return;
     const target = queries.node(this.job.targetId);
     const isSilent = target !== null && target.dataReceivedMs < offeredMs + importTakeOverMsMax;
-    const waitedMs = modules.clock.steadyMs() - offeredMs;
+    const waitedMs = clock.steadyMs() - offeredMs;
     if (isSilent && target.isFailed) cluster.admin({ kind: "keepSlots" });
     else if (
       isSilent &&
       waitedMs < configuration.get("cluster-node-timeout") * exportSilenceNodeTimeouts
     ) {
-      modules.system.after(exportRetryMs, () => this.giveUpOffer(offeredMs));
+      system.after(exportRetryMs, () => this.giveUpOffer(offeredMs));
       return;
     }
     this.end("failed", notInTime);
@@ -283,7 +282,7 @@ export class SlotExport {
 
   /** Writes continue when this node knows the new owner of the slots, and redirects them. */
   private awaitOwner(): void {
-    if (!this.endIfMoved()) this.node.modules.system.after(1, () => this.awaitOwner());
+    if (!this.endIfMoved()) this.node.system.after(1, () => this.awaitOwner());
   }
 
   /** Returns true if the job has ended, now or before. */
@@ -314,19 +313,18 @@ export class SlotExport {
     const { job, node, modules } = this;
     if (hasEnded(job)) return;
     const wasSnapshotting = job.state === "snapshotting";
-    const nowMs = node.modules.clock.steadyMs();
+    const nowMs = node.clock.steadyMs();
     if (this.pausedSinceMs > 0) job.pausedMs = nowMs - this.pausedSinceMs;
     this.setState(state);
     job.message = message;
     this.link.close();
-    node.setSlotStream(undefined);
+    node.journal.setSlotReader(undefined);
     if (wasSnapshotting) {
       modules.snapshots.abort();
       node.replication.blockSnapshots("migration", false);
     }
     if (this.pausedSinceMs > 0) {
       node.pauses.end("migration");
-      node.applyPauses();
     }
     const what = `Slot migration ${job.name} to ${job.targetId}`;
     if (state === "success") {

@@ -2,9 +2,9 @@ import { ClientFlag } from "../../../assembly/abi.ts";
 import { equal, latin1 } from "../../base/bytes.ts";
 import { importTakeOverMsMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
-import type { SlotOwner } from "../cluster/ports.ts";
 import { isNameTaken, warnOfLibrary } from "./libraries.ts";
 import { hasEnded, isSourceOwner, ownerHasChanged, type SlotJob, slotsOf } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
 
 /** How often the disk and the replicas are asked whether they have the data. */
 const checkPeriodMs = 10;
@@ -44,7 +44,7 @@ export class SlotImport {
     const { node, core } = this.cluster;
     if (hasEnded(this.job)) return;
     if (core.queries.state === "ok") this.reply("+OK");
-    else node.modules.system.after(checkPeriodMs, () => this.requestData());
+    else node.system.after(checkPeriodMs, () => this.requestData());
   }
 
   private reply(text: string): void {
@@ -70,9 +70,9 @@ export class SlotImport {
   /** The source's commands are never refused, and their keys are not evicted. So the job must end when memory is full. */
   checkMemory(): void {
     const { node } = this.cluster;
-    const isFull = node.engine.evictsInVain(node.modules.clock.nowMs());
-    node.takeJournal();
-    node.takeEvents();
+    const isFull = node.engine.evictsInVain(node.clock.nowMs());
+    node.journal.take();
+    node.execution.afterChanges();
     if (isFull) this.fail(tooLarge);
   }
 
@@ -104,7 +104,7 @@ export class SlotImport {
    * must cost only the last writes.
    */
   private awaitDisk(offset: number): void {
-    const { appendOnly, configuration, modules } = this.cluster.node;
+    const { appendOnly, configuration, system } = this.cluster.node;
     if (hasEnded(this.job)) return;
     const syncedOffset = appendOnly.fsyncedOffset();
     const isSynced = (syncedOffset ?? offset) >= offset;
@@ -112,7 +112,7 @@ export class SlotImport {
     else if (isSynced || configuration.get("appendfsync") === "no") {
       if (isSynced && syncedOffset !== undefined) this.reply("+SAVED");
       this.awaitReplicas(offset);
-    } else modules.system.after(checkPeriodMs, () => this.awaitDisk(offset));
+    } else system.after(checkPeriodMs, () => this.awaitDisk(offset));
   }
 
   /**
@@ -124,19 +124,19 @@ export class SlotImport {
     if (hasEnded(this.job)) return;
     const { state, workingReplicaCount } = core.queries;
     if (state === "ok" && node.replication.countAcknowledged(offset) >= workingReplicaCount) {
-      this.acknowledgedMs = node.modules.clock.monotonicMs();
+      this.acknowledgedMs = node.clock.monotonicMs();
       this.reply("+ACK");
       return;
     }
     node.replication.requestAcknowledgements();
-    node.modules.system.after(checkPeriodMs, () => this.awaitReplicas(offset));
+    node.system.after(checkPeriodMs, () => this.awaitReplicas(offset));
   }
 
   /** PAUSED: there will be no more writes. */
   takeOver(): void {
     const { job, cluster } = this;
     if (hasEnded(job)) return;
-    if (cluster.node.modules.clock.monotonicMs() - this.acknowledgedMs > importTakeOverMsMax) {
+    if (cluster.node.clock.monotonicMs() - this.acknowledgedMs > importTakeOverMsMax) {
       this.refuse("It is too late to take over: the source may accept writes again");
       return;
     }
@@ -160,7 +160,7 @@ export class SlotImport {
 
   fail(message: string, state: "failed" | "cancelled" = "failed"): void {
     this.refuse(message, state);
-    if (!this.client.closed) this.cluster.node.drop(this.client);
+    if (!this.client.closed) this.cluster.node.clients.drop(this.client);
   }
 
   private end(state: "success" | "failed" | "cancelled", message: string): void {
@@ -168,7 +168,7 @@ export class SlotImport {
     if (hasEnded(job)) return;
     job.state = state;
     job.message = message;
-    job.updatedMs = cluster.node.modules.clock.nowMs();
+    job.updatedMs = cluster.node.clock.nowMs();
     if (state === "success") cluster.node.log.notice(`Slot migration ${job.name} succeeded`);
     else {
       cluster.node.log.warning(`Slot migration ${job.name} failed: ${message}`);

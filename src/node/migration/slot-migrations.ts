@@ -5,7 +5,6 @@ import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import { isStatus } from "../../resp/reply.ts";
 import type { Client } from "../clients/client.ts";
-import type { SlotOwner } from "../cluster/ports.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { Copies } from "./copies.ts";
 import { KeyByKeyMigration } from "./key-by-key.ts";
@@ -23,6 +22,7 @@ import {
   type SlotRange,
   slotsOf,
 } from "./slot-job.ts";
+import type { SlotOwner } from "./slot-owner.ts";
 import type { Connect } from "./target.ts";
 
 /** How many jobs CLUSTER GETSLOTMIGRATIONS remembers, besides older ones that have not ended. */
@@ -104,7 +104,7 @@ export class SlotMigrations {
         seen.add(slot);
       }
     }
-    for (const { ranges, targetId, name = node.modules.system.randomHex(40) } of moves) {
+    for (const { ranges, targetId, name = node.system.randomHex(40) } of moves) {
       this.queue.push(
         this.addJob({ name, operation: "EXPORT", ranges, sourceId: queries.myId, targetId }),
       );
@@ -134,7 +134,7 @@ export class SlotMigrations {
   request(ranges: readonly SlotRange[], sourceId: string): SlotJob {
     const { node, core } = this.cluster;
     const job = this.addJob({
-      name: node.modules.system.randomHex(40),
+      name: node.system.randomHex(40),
       operation: "IMPORT",
       ranges,
       sourceId,
@@ -161,7 +161,7 @@ export class SlotMigrations {
       if (job.state === "connecting" && lacksSubcommand(reply)) this.importKeys(job);
       else if (!isStatus(reply, "OK")) end(`The source replied: ${reply.text}`);
       else if (job.state === "connecting") {
-        node.modules.system.after(requestRepeatMs, () => {
+        node.system.after(requestRepeatMs, () => {
           if (job.state === "connecting") this.askSource(job);
         });
       }
@@ -180,7 +180,7 @@ export class SlotMigrations {
   private note(job: SlotJob, state: JobState, message: string): void {
     job.state = state;
     job.message = message;
-    job.updatedMs = this.cluster.node.modules.clock.nowMs();
+    job.updatedMs = this.cluster.node.clock.nowMs();
   }
 
   /** Cancels the migration with this name, in either direction, or all. Returns how many. */
@@ -201,7 +201,7 @@ export class SlotMigrations {
   private addJob(
     facts: Pick<SlotJob, "name" | "operation" | "ranges" | "sourceId" | "targetId">,
   ): SlotJob {
-    const nowMs = this.cluster.node.modules.clock.nowMs();
+    const nowMs = this.cluster.node.clock.nowMs();
     const times = { createdMs: nowMs, updatedMs: nowMs, pausedMs: 0 };
     const job: SlotJob = { ...facts, ...times, state: "connecting", message: "" };
     this.jobs.unshift(job);
@@ -220,7 +220,7 @@ export class SlotMigrations {
     if (this.current !== undefined || this.queue.length === 0 || this.waits) return;
     if (core.queries.state !== "ok") {
       this.waits = true;
-      node.modules.system.after(exportRetryMs, () => {
+      node.system.after(exportRetryMs, () => {
         this.waits = false;
         this.next();
       });

@@ -1,13 +1,13 @@
 import { SnapshotForm } from "../../../assembly/abi.ts";
 import { concat, latin1 } from "../../base/bytes.ts";
 import { encodeCommand } from "../../resp/command.ts";
-import type { Node } from "../node.ts";
+import type { BareNode } from "../bare-node.ts";
 import { snapshotHeader } from "./header.ts";
 
 /** The end of a base file's name. */
 export type BaseFormat = "rdb" | "aof";
 
-export function baseFormat({ configuration }: Node): BaseFormat {
+export function baseFormat({ configuration }: BareNode): BaseFormat {
   return configuration.get("aof-use-rdb-preamble") ? "rdb" : "aof";
 }
 
@@ -18,9 +18,9 @@ interface BaseStart {
 }
 
 /** Returns how a base file begins. This includes the function libraries, so the snapshot must begin at the same time. */
-export function baseStart(node: Node, format: BaseFormat): BaseStart {
-  const { configuration, engine, modules, libraries } = node;
-  const nowMs = modules.clock.nowMs();
+export function baseStart(node: BareNode, format: BaseFormat): BaseStart {
+  const { configuration, engine, clock, libraries } = node;
+  const nowMs = clock.nowMs();
   if (format === "rdb") {
     const functions = libraries.records;
     const facts = { nowMs, usedMemory: engine.usedMemory, history: null, functions };

@@ -2,7 +2,7 @@ import { startLoadSliceMs } from "../../base/limits.ts";
 import { beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { isTorn } from "../../persistence/aof-tail.ts";
 import type { AofFileEntry, AofManifest } from "../../persistence/manifest.ts";
-import type { Node } from "../node.ts";
+import type { NodeModules } from "../modules.ts";
 import type { OpenReplay, ReplayOutcome } from "./aof-replay.ts";
 import type { AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles, SnapshotSource } from "./files.ts";
@@ -36,7 +36,7 @@ export class AofLoader {
   private nextIsDue = false;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: NodeModules,
     private readonly modules: {
       readonly appendFiles: AppendFiles;
       readonly files: SnapshotFiles;
@@ -57,7 +57,7 @@ export class AofLoader {
 
   /** `directory` is the path of the manifest's files. */
   load(manifest: AofManifest, directory: string): void {
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     this.startedMs = clock.nowMs();
     this.active = true;
     const base = manifest.base === undefined ? [] : [manifest.base];
@@ -108,7 +108,7 @@ export class AofLoader {
       this.onLoaded({ ok: true, baseBytes: this.baseBytes, totalBytes: this.totalBytes });
       return;
     }
-    const file = { ...next, startedMs: this.node.modules.clock.monotonicMs() };
+    const file = { ...next, startedMs: this.node.clock.monotonicMs() };
     if (file.bytes === 0) {
       this.loadNext();
       return;
@@ -243,7 +243,7 @@ export class AofLoader {
   }
 
   private logLoaded(file: LoadedFile): void {
-    const seconds = (this.node.modules.clock.monotonicMs() - file.startedMs) / 1000;
+    const seconds = (this.node.clock.monotonicMs() - file.startedMs) / 1000;
     const kind = file.isBase ? "base" : "incr";
     this.node.log.notice(`DB loaded from ${kind} file ${file.name}: ${seconds.toFixed(3)} seconds`);
   }

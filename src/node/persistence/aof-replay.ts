@@ -1,8 +1,8 @@
 import { ClientFlag, Client as Field, Stat } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { aofPieceBytes, loadChunkBytes, startLoadSliceMs } from "../../base/limits.ts";
+import type { BareNode } from "../bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
-import type { Node } from "../node.ts";
 import type { SnapshotSource } from "./files.ts";
 import { Pace } from "./pace.ts";
 
@@ -57,20 +57,20 @@ export class AofReplay {
 
   /** Returns undefined if there is no memory for a client. */
   static open(
-    node: Node,
+    node: BareNode,
     source: SnapshotSource,
     start: number,
     events: ReplayEvents,
   ): AofReplay | undefined {
     let replay: AofReplay | undefined;
-    const client = node.openClient(new ReplayLink((text) => replay?.onReply(text)));
+    const client = node.sessions.open(new ReplayLink((text) => replay?.onReply(text)));
     if (client === undefined) return undefined;
     replay = new AofReplay(node, client, { source, start, events });
     return replay;
   }
 
   private constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     client: Client,
     private readonly file: {
       readonly source: SnapshotSource;
@@ -79,7 +79,7 @@ export class AofReplay {
     },
   ) {
     this.client = client;
-    this.pace = new Pace(node.configuration, node.modules.system);
+    this.pace = new Pace(node.configuration, node.system);
     this.position = file.start;
     // As in Redis it is not listed, so that CLIENT KILL cannot end the load.
     node.clients.remove(client);
@@ -104,7 +104,7 @@ export class AofReplay {
   /** Executes commands for one slice, and the rest in later turns. */
   run(): void {
     const { client, chunk, file } = this;
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     const { counters } = this.node.engine;
     const pieceBytes = this.pace.loadBytes(aofPieceBytes);
     const endMs = clock.monotonicMs() + startLoadSliceMs;
@@ -131,7 +131,7 @@ export class AofReplay {
   }
 
   private continueLater(): void {
-    if (this.client.state === ClientState.Ready) this.node.modules.system.soon(() => this.run());
+    if (this.client.state === ClientState.Ready) this.node.system.soon(() => this.run());
     else if (this.broken) this.finish();
   }
 
@@ -152,7 +152,7 @@ export class AofReplay {
     const { node, client, file, error, failures } = this;
     const offset = file.start + node.engine.consumed(client.handle) - this.consumedAtStart;
     const lastCommand = node.clients.lastCommand(client);
-    if (!client.closed) node.removeClient(client);
+    if (!client.closed) node.sessions.close(client);
     file.source.close();
     file.events.done({
       end: this.isRefused

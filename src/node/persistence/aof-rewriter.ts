@@ -10,7 +10,7 @@ import {
   withBase,
   withIncrement,
 } from "../../persistence/manifest.ts";
-import type { Node } from "../node.ts";
+import type { BareNode } from "../bare-node.ts";
 import { type BaseFormat, baseFormat, baseStart } from "./aof-base.ts";
 import type { AofDirectory } from "./aof-directory.ts";
 import type { AppendFile } from "./append-files.ts";
@@ -76,7 +76,7 @@ export class AofRewriter {
   private current: Rewrite | undefined;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly modules: {
       readonly directory: AofDirectory;
       readonly files: SnapshotFiles;
@@ -96,7 +96,7 @@ export class AofRewriter {
   get currentSeconds(): number {
     const { current, node } = this;
     if (current === undefined) return -1;
-    return Math.floor((node.modules.clock.steadyMs() - current.startedMs) / 1000);
+    return Math.floor((node.clock.steadyMs() - current.startedMs) / 1000);
   }
 
   /** Records the size of an append-only file that was loaded or created. */
@@ -149,7 +149,7 @@ export class AofRewriter {
     const { directory, blockSnapshots } = this.modules;
     this.scheduled = false;
     this.count++;
-    if (log.isLost) this.renewAtMs = node.modules.clock.steadyMs() + saveRetryDelayMs;
+    if (log.isLost) this.renewAtMs = node.clock.steadyMs() + saveRetryDelayMs;
     const fault = directory.read();
     const next = fault?.join("; ") ?? (log.isOn ? directory.createIncrement() : directory.make());
     if (typeof next === "string") {
@@ -161,15 +161,13 @@ export class AofRewriter {
       base: nextBase(directory.manifest, directory.fileName, format),
       format,
       firstKept: next?.entry,
-      startedMs: node.modules.clock.steadyMs(),
+      startedMs: node.clock.steadyMs(),
       file: undefined,
       isUnlisted: log.isOutdated,
     };
     this.current = rewrite;
     blockSnapshots(true);
-    node.log.notice(
-      `Background append only file rewriting started by pid ${node.modules.system.pid}`,
-    );
+    node.log.notice(`Background append only file rewriting started by pid ${node.system.pid}`);
     if (next === undefined || log.isOutdated) {
       this.beginSnapshot(rewrite, next?.file);
       return true;
@@ -304,12 +302,12 @@ export class AofRewriter {
   private noteFailure(reason: string): void {
     this.lastFailure = reason;
     this.failures++;
-    const { log, modules } = this.node;
+    const { log, clock } = this.node;
     log.warning(`Background AOF rewrite failed: ${reason}`);
     const excess = this.failures - aofRewriteFailuresMax;
     if (excess < 0 || this.log.isLost) return;
     const delayMs = Math.min(aofRewriteRetryMs * 2 ** excess, aofRewriteRetryMsMax);
-    this.retryAtMs = modules.clock.steadyMs() + delayMs;
+    this.retryAtMs = clock.steadyMs() + delayMs;
     log.warning(
       `Background AOF rewrite has repeatedly failed and triggered the limit, will retry in ${delayMs / 60_000} minutes`,
     );
@@ -321,7 +319,7 @@ export class AofRewriter {
     this.scheduled = false;
     if (current === undefined) return;
     this.forget();
-    node.log.notice(`Killing running AOF rewrite child: ${node.modules.system.pid}`);
+    node.log.notice(`Killing running AOF rewrite child: ${node.system.pid}`);
     if (current.file !== undefined) {
       modules.snapshots.abort();
       current.file.discard();

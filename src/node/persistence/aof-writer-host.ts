@@ -1,4 +1,4 @@
-import type { Node } from "../node.ts";
+import type { Commons } from "../commons.ts";
 import type { AofWriterHost } from "./aof-writer.ts";
 import type { Snapshots } from "./snapshots.ts";
 
@@ -13,11 +13,11 @@ export interface AofWriterEvents {
 
 /** Connects an `AofWriter` with the node's configuration, log and statistics. */
 export function writerHost(
-  node: Node,
+  node: Commons,
   snapshots: Snapshots,
   events: AofWriterEvents,
 ): AofWriterHost {
-  const { configuration, log, modules } = node;
+  const { configuration, log, clock } = node;
   return {
     get policy() {
       return configuration.get("appendfsync");
@@ -25,20 +25,20 @@ export function writerHost(
     get maySync() {
       return !(snapshots.running && configuration.get("no-appendfsync-on-rewrite"));
     },
-    monotonicMs: () => modules.clock.monotonicMs(),
+    monotonicMs: () => clock.monotonicMs(),
     takeOffset: () => {
-      node.takeJournal();
-      return node.replication.writtenOffset;
+      node.journal.take();
+      return node.journal.stream.writtenOffset;
     },
     onWritten: (bytes, tookMs, isSyncing) => {
-      node.diskWrites.add("aof", bytes);
+      node.diagnostics.diskWrites.add("aof", bytes);
       const alone = snapshots.running ? "aof-write-active-child" : "aof-write-alone";
-      node.latencyMonitor.add(isSyncing ? "aof-write-pending-fsync" : alone, tookMs);
-      node.latencyMonitor.add("aof-write", tookMs);
+      node.diagnostics.latencyMonitor.add(isSyncing ? "aof-write-pending-fsync" : alone, tookMs);
+      node.diagnostics.latencyMonitor.add("aof-write", tookMs);
     },
     onSynced: (offset, waitedMs) => {
       const isAlways = configuration.get("appendfsync") === "always";
-      if (isAlways) node.latencyMonitor.add("aof-fsync-always", waitedMs);
+      if (isAlways) node.diagnostics.latencyMonitor.add("aof-fsync-always", waitedMs);
       events.onSynced(offset);
     },
     onFailure: (reason) => {

@@ -1,9 +1,9 @@
 import { Frame } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
+import { cronSlackMs } from "../../base/limits.ts";
 import { AofMarks, type StreamPoint } from "../../persistence/aof-marks.ts";
 import { emptyManifest, nextBase, withIncrement } from "../../persistence/manifest.ts";
-import type { AppendOnlyFacts, AppendOnlyHooks } from "../hooks.ts";
-import type { Node } from "../node.ts";
+import type { BareNode } from "../bare-node.ts";
 import { baseFormat, timestampLine } from "./aof-base.ts";
 import { AofDirectory, type Fault } from "./aof-directory.ts";
 import { AofLoader, type AofLoadOutcome } from "./aof-loader.ts";
@@ -13,8 +13,31 @@ import { AofWriter } from "./aof-writer.ts";
 import { writerHost } from "./aof-writer-host.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
 import type { SnapshotFiles } from "./files.ts";
-import type { DatasetLoader } from "./loader.ts";
+import type { DatasetLoader, LoadProgress } from "./loader.ts";
 import type { Snapshots } from "./snapshots.ts";
+
+/** Facts about the append-only file for INFO persistence. */
+export interface AppendOnlyFacts {
+  readonly enabled: boolean;
+  readonly rewriting: boolean;
+  readonly scheduled: boolean;
+  /** Duration of the last and of the running rewrite; -1 if there is none. */
+  readonly lastRewriteSeconds: number;
+  readonly currentRewriteSeconds: number;
+  readonly lastRewriteOk: boolean;
+  readonly rewrites: number;
+  /** Rewrites that have failed since the last successful one. */
+  readonly failures: number;
+  readonly lastWriteOk: boolean;
+  readonly currentBytes: number;
+  /** Bytes at the end of the last rewrite. */
+  readonly baseBytes: number;
+  readonly bufferBytes: number;
+  readonly pendingSyncs: number;
+  readonly delayedSyncs: number;
+  /** Progress of the load at the start. */
+  readonly load: LoadProgress | undefined;
+}
 
 export interface AppendOnlyModules {
   readonly appendFiles: AppendFiles;
@@ -24,6 +47,8 @@ export interface AppendOnlyModules {
   readonly openReplay: OpenReplay;
   /** Tells replication whether snapshots for replicas are blocked now. */
   readonly blockSnapshots: (blocked: boolean) => void;
+  /** Called when `fsyncedOffset` has changed: clients in WAITAOF may wait for it, here or on the primary. */
+  readonly onFsynced: () => void;
 }
 
 /**
@@ -31,7 +56,7 @@ export interface AppendOnlyModules {
  * writes the commands, `aof-rewriter.ts` replaces them by a snapshot from time to time, and `aof-directory.ts` knows the
  * files.
  */
-export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
+export class AppendOnly implements RewrittenLog {
   readonly rewriter: AofRewriter;
   private readonly directory: AofDirectory;
   /** Undefined while nothing is written: the append-only file is off, or must first be rewritten. */
@@ -46,6 +71,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
    * nothing could be loaded. Writes are refused meanwhile.
    */
   isLost = false;
+  /** DEBUG AOF-FLUSH-SLEEP: the process sleeps this long before each write. */
   writeDelayMs = 0;
   private loading: AofLoader | undefined;
   private delayedSyncs = 0;
@@ -60,7 +86,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   loadedPoint: StreamPoint | undefined;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly modules: AppendOnlyModules,
   ) {
     const { configuration, log } = node;
@@ -119,14 +145,14 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   onJournal(bytes: Uint8Array): void {
     const { writer, node } = this;
     if (node.configuration.get("aof-timestamp-enabled")) {
-      const seconds = Math.floor(node.modules.clock.nowMs() / 1000);
+      const seconds = Math.floor(node.clock.nowMs() / 1000);
       if (seconds !== this.lastTimestamp) writer?.append(timestampLine(seconds * 1000));
       this.lastTimestamp = seconds;
     }
-    if (this.writeDelayMs > 0) node.modules.system.sleepSync(this.writeDelayMs);
+    if (this.writeDelayMs > 0) node.system.sleepSync(this.writeDelayMs);
     // A command such as WAIT takes the journal before the replies to the client's earlier writes are sent.
-    const { current } = node.execution;
-    if (current !== undefined) node.replyBarrier.noteWriter(current);
+    const current = node.clients.call.client;
+    if (current !== undefined) node.journal.barrier.noteWriter(current);
     this.mark(bytes.length);
     this.writer?.append(bytes);
   }
@@ -135,7 +161,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   private mark(nextBytes = 0): void {
     const { writer, marks } = this;
     if (writer === undefined || marks === undefined) return;
-    const { replicationId, streamOffset, isReplica } = this.node.replication;
+    const { replicationId, streamOffset, isReplica } = this.node.journal.stream;
     const position = writer.fileBytes + writer.bufferBytes;
     const offset = Math.max(0, streamOffset - nextBytes);
     const mark = marks.at(position, replicationId, offset, !isReplica);
@@ -146,9 +172,9 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     if (this.node.configuration.get("cluster-enabled")) this.marks = new AofMarks();
   }
 
-  /** True while the cron must come on time, because something is not durable yet. */
-  get isDirty(): boolean {
-    return this.writer?.isDirty === true || this.rewriter.scheduled;
+  /** The cron must come on time while something is not durable yet. */
+  get slackMs(): number {
+    return this.writer?.isDirty === true || this.rewriter.scheduled ? 0 : cronSlackMs;
   }
 
   cron(nowMs: number): void {
@@ -163,34 +189,39 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   private followOffset(): void {
     const { writer, node } = this;
     if (writer?.isDirty !== false || this.isOutdated || node.engine.journalLength > 0) return;
-    const offset = node.replication.writtenOffset;
+    const offset = node.journal.stream.writtenOffset;
     if (offset !== this.syncedOffset) this.noteSynced(offset);
   }
 
+  /**
+   * Returns the replication offset up to which the file is on disk: `ReplicationStream.writtenOffset` at the time of the
+   * last write that was synced; 0 while the first file is being written. Undefined: append-only files are disabled.
+   */
   fsyncedOffset(): number | undefined {
     return this.isOn ? this.syncedOffset : undefined;
   }
 
+  /** With `appendfsync everysec`, the next cron syncs the file, however recent the last sync is. */
   requestSync(): void {
     this.writer?.requestSync();
   }
 
   private noteSynced(offset: number): void {
     this.syncedOffset = offset;
-    this.node.replication.onFsynced();
+    this.modules.onFsynced();
   }
 
   private applyPolicy(): void {
     const { writer, node } = this;
-    node.replyBarrier.isActive = writer !== undefined;
+    node.journal.barrier.isActive = writer !== undefined;
     const waits = writer !== undefined && node.configuration.get("appendfsync") === "always";
-    node.replyBarrier.log = waits ? writer : undefined;
+    node.journal.barrier.log = waits ? writer : undefined;
   }
 
   /** Refuses writes while the file fails. `reason` is that of a new failure. */
   private applyGate(reason?: string): void {
     const { node } = this;
-    node.setGate(Gate.AofError, this.hasFailed);
+    node.gates.set(Gate.AofError, this.hasFailed);
     if (reason === undefined) return;
     // The engine has two error texts: for a full disk, and for anything else.
     node.engine.setSetting(Setting.AofIoError, /space|quota|large/.test(reason) ? 0 : 1);
@@ -211,7 +242,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       onDelayed: () => this.delayedSyncs++,
     });
     this.writer = new AofWriter(file, host);
-    node.setJournalReader("file", true);
+    node.journal.setFile(this);
     this.applyGate();
     this.applyPolicy();
   }
@@ -220,12 +251,12 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   private closeWriter(): void {
     const { writer, node } = this;
     if (writer === undefined) return;
-    node.takeJournal();
+    node.journal.take();
     writer.close();
     // Replies may be waiting for this writer.
-    node.replyBarrier.pass();
+    node.journal.barrier.pass();
     this.writer = undefined;
-    node.setJournalReader("file", false);
+    node.journal.setFile(undefined);
     this.applyGate();
     this.applyPolicy();
   }
@@ -249,7 +280,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
 
   continueIn(file: AppendFile): void {
     const { node, writer } = this;
-    node.takeJournal();
+    node.journal.take();
     // Each file begins with a SELECT.
     node.engine.journalForgetDatabase();
     if (writer === undefined) {
@@ -315,7 +346,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
   syncAtShutdown(force: boolean): string | undefined {
     const { node } = this;
     // A replica may wait a long time for its data, and gets it again after the next start.
-    const isAwaited = this.rewriter.scheduled && !node.replication.isReplica;
+    const isAwaited = this.rewriter.scheduled && !node.journal.stream.isReplica;
     if (this.isOutdated && !this.isLost && (this.rewriter.isRunning || isAwaited) && !force) {
       return "Writing initial AOF, can't exit";
     }
@@ -323,7 +354,7 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     if (this.writer !== undefined) node.log.notice("Calling fsync() on the AOF file.");
     const isSynced = this.writer?.syncNow() !== false;
     // Data that is being loaded is not complete.
-    const mustRenew = this.isLost && !node.hasGate(Gate.Loading);
+    const mustRenew = this.isLost && !node.gates.has(Gate.Loading);
     if (mustRenew ? !this.renewNow() : !isSynced) return "Error writing the AOF file, can't exit";
     // Without this, the pings since the last write would look like lost writes. That is no reason not to exit.
     this.mark();
@@ -358,9 +389,9 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
     }
     this.closeWriter();
     node.engine.flush(-1, false);
-    node.setGate(Gate.Loading, true);
+    node.gates.set(Gate.Loading, true);
     // The engine executes one command at a time, and DEBUG is still running.
-    node.modules.system.soon(() => this.load(done));
+    node.system.soon(() => this.load(done));
   }
 
   /**
@@ -375,16 +406,16 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
       return true;
     }
     if (directory.isEmpty) return false;
-    node.setGate(Gate.Loading, true);
-    const startedMs = node.modules.clock.monotonicMs();
+    node.gates.set(Gate.Loading, true);
+    const startedMs = node.clock.monotonicMs();
     const finish = (outcome: AofLoadOutcome): void => {
       this.loading = undefined;
       if (!outcome.ok) {
         done(outcome.lines);
         return;
       }
-      node.setGate(Gate.Loading, false);
-      const seconds = (node.modules.clock.monotonicMs() - startedMs) / 1000;
+      node.gates.set(Gate.Loading, false);
+      const seconds = (node.clock.monotonicMs() - startedMs) / 1000;
       node.log.notice(`DB loaded from append only file: ${seconds.toFixed(3)} seconds`);
       this.olderBytes = outcome.totalBytes;
       rewriter.noteSize(outcome.baseBytes);
@@ -464,11 +495,11 @@ export class AppendOnly implements AppendOnlyHooks, RewrittenLog {
 
   private beginLog(file: AppendFile): void {
     const { node } = this;
-    node.takeJournal();
+    node.journal.take();
     node.engine.journalForgetDatabase();
     this.openWriter(file);
     this.resetMarks();
-    this.noteSynced(node.replication.writtenOffset);
+    this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();
   }
 }

@@ -7,21 +7,47 @@ import {
   startLoadSliceMs,
 } from "../../base/limits.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
-import type { PersistenceFacts, PersistenceHooks, ReloadRefusal, ReloadRequest } from "../hooks.ts";
-import type { Node } from "../node.ts";
-import type { ShutdownRequest } from "../shutdown.ts";
+import type { Commons } from "../commons.ts";
+import type { AppendOnly } from "./append-only.ts";
 import type { DataFiles } from "./data-files.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import { type SavedHistory, snapshotHeader } from "./header.ts";
+import type { LoadProgress } from "./loader.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "./loader.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 
-/** The part of replication that persistence uses. */
-export interface SavedReplication {
-  historyToSave(): SavedHistory | null;
-  /** Tells replication whether snapshots for replicas are blocked now. */
-  blockSnapshots(purpose: "save", blocked: boolean): void;
+/** Facts for INFO persistence. */
+export interface PersistenceFacts {
+  readonly loading: boolean;
+  readonly saving: boolean;
+  /** Value of `Stat.Dirty` when the last snapshot was taken. */
+  readonly dirtyAtSave: number;
+  readonly lastSaveOk: boolean;
+  /** Duration of the last snapshot; -1 if there was none. */
+  readonly lastSaveSeconds: number;
+  /** Duration of the running snapshot so far; -1 if there is none. */
+  readonly currentSaveSeconds: number;
+  readonly saves: number;
+  readonly loadedKeys: number;
+  readonly loadedExpired: number;
+  /** Progress of the current load. */
+  readonly load?: LoadProgress | undefined;
 }
+
+/** The options of DEBUG RELOAD. */
+export interface ReloadRequest {
+  /** Writes the file first. */
+  readonly save: boolean;
+  /** Deletes all data before the file is read. */
+  readonly flush: boolean;
+  /** Keys in the file replace existing ones; otherwise an existing key is an error. */
+  readonly merge: boolean;
+}
+
+export type ReloadRefusal = "save" | "load";
+
+/** Whether a shutdown saves the data; by default it does if there are save points. */
+export type FinalSave = "default" | "save" | "nosave";
 
 /** Why BGSAVE or SAVE failed or cannot start. */
 export type SaveRefusal = "busy" | "failed";
@@ -35,7 +61,7 @@ export interface LoadFault {
  * The RDB file: SAVE, BGSAVE, save points, the last save at shutdown, and loading at the start. A file is written under
  * a temporary name, synced and then renamed, so after a crash there is either the old file or the new one.
  */
-export class Persistence implements PersistenceHooks {
+export class Persistence {
   private dirtyAtSave: number;
   /** Value of `Stat.Dirty` when the running snapshot began. */
   private dirtyAtStart = 0;
@@ -61,18 +87,24 @@ export class Persistence implements PersistenceHooks {
   private progressLoggedMs = 0;
   /** `Clock.steadyMs` of the last successful save, or of the start. */
   private savedMs: number;
+  /** The same in wall clock time. */
+  lastSaveMs: number;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: Commons,
     private readonly modules: {
       readonly files: SnapshotFiles;
       readonly dataFiles: DataFiles;
       readonly snapshots: Snapshots;
       readonly loader: DatasetLoader;
-      readonly replication: SavedReplication;
+      readonly appendOnly: AppendOnly;
+      readonly historyToSave: () => SavedHistory | null;
+      /** Tells replication whether snapshots for replicas are blocked now. */
+      readonly blockSnapshots: (blocked: boolean) => void;
     },
   ) {
-    this.savedMs = node.modules.clock.steadyMs();
+    this.savedMs = node.clock.steadyMs();
+    this.lastSaveMs = node.diagnostics.startedMs;
     this.dirtyAtSave = this.dirty;
     node.configuration.onChange(["save", "stop-writes-on-bgsave-error"], () => {
       this.applyGate();
@@ -82,9 +114,9 @@ export class Persistence implements PersistenceHooks {
 
   get facts(): PersistenceFacts {
     const { loader, snapshots } = this.modules;
-    const nowMs = this.node.modules.clock.nowMs();
+    const nowMs = this.node.clock.nowMs();
     // A full synchronization of replicas counts, as in Redis.
-    const saving = this.saving || (snapshots.running && !this.node.appendOnly.facts.rewriting);
+    const saving = this.saving || (snapshots.running && !this.modules.appendOnly.facts.rewriting);
     return {
       loading: this.isLoading,
       load: loader.loading ? loader.progress : undefined,
@@ -99,8 +131,9 @@ export class Persistence implements PersistenceHooks {
     };
   }
 
+  /** True while an RDB file or the append-only file is being loaded. */
   get isLoading(): boolean {
-    return this.modules.loader.loading || this.node.hasGate(Gate.Loading);
+    return this.modules.loader.loading || this.node.gates.has(Gate.Loading);
   }
 
   private get dirty(): number {
@@ -115,7 +148,7 @@ export class Persistence implements PersistenceHooks {
 
   /** Why no background save can start now: another one, a rewrite of the append-only file, or nothing. */
   get obstacle(): "save" | "rewrite" | undefined {
-    if (!this.saving && this.node.appendOnly.facts.rewriting) return "rewrite";
+    if (!this.saving && this.modules.appendOnly.facts.rewriting) return "rewrite";
     return this.isBusy ? "save" : undefined;
   }
 
@@ -147,7 +180,7 @@ export class Persistence implements PersistenceHooks {
     if (this.obstacle !== undefined) return "busy";
     if (this.keepsOldFile()) return "failed";
     this.saves++;
-    this.lastAttemptMs = node.modules.clock.steadyMs();
+    this.lastAttemptMs = node.clock.steadyMs();
     const file = modules.files.create("bgsave", this.path);
     if (typeof file === "string") {
       this.onSaveFailed(this.openFailure(file));
@@ -162,15 +195,15 @@ export class Persistence implements PersistenceHooks {
     }
     this.saving = true;
     this.file = file;
-    modules.replication.blockSnapshots("save", true);
-    node.log.notice(`Background saving started by pid ${node.modules.system.pid}`);
+    modules.blockSnapshots(true);
+    node.log.notice(`Background saving started by pid ${node.system.pid}`);
     return undefined;
   }
 
   /** Starts a background save when nothing else uses the engine's snapshot, and no transaction runs. */
   scheduleSave(): void {
     this.scheduled = true;
-    this.node.modules.system.cancelSlack();
+    this.node.system.cancelSlack();
   }
 
   /** BGSAVE CANCEL. Returns which save was cancelled, if any. */
@@ -185,26 +218,22 @@ export class Persistence implements PersistenceHooks {
   /**
    * Saves at shutdown, if SHUTDOWN or a signal asks for it or there are save points. Returns the reason if that fails.
    */
-  saveAtShutdown(request: ShutdownRequest): string | undefined {
+  saveAtShutdown(wish: FinalSave): string | undefined {
     const { node, modules } = this;
     modules.snapshots.fail("the server is shutting down");
     const { configuration } = node;
     const hasSavePoints = configuration.get("save").length > 0;
-    const wanted = request.save === "save" || (request.save === "default" && hasSavePoints);
+    const wanted = wish === "save" || (wish === "default" && hasSavePoints);
     // A partially loaded data set must never replace the complete one in the file.
-    const isPartial = node.hasGate(Gate.Loading) && !modules.loader.leavesData;
+    const isPartial = node.gates.has(Gate.Loading) && !modules.loader.leavesData;
     if (!wanted || isPartial || this.keepsOldFile()) return undefined;
     node.log.notice("Saving the final RDB snapshot before exiting.");
     return this.writeNow();
   }
 
-  prioritizeSnapshot(): void {
-    this.modules.snapshots.prioritize();
-  }
-
   /** Save points (serverCron): saves after enough changes and enough time, but not soon after a failure. */
   cron(nowMs: number): void {
-    if (this.isLoading) this.logProgress(this.node.modules.clock.nowMs());
+    if (this.isLoading) this.logProgress(this.node.clock.nowMs());
     if (this.saving || this.replacingFile || this.isLoading) return;
     if (this.modules.loader.hasLostData) return;
     if (this.emptySaveDue) this.saveEmptyData();
@@ -227,9 +256,9 @@ export class Persistence implements PersistenceHooks {
 
   private header(): Uint8Array {
     return snapshotHeader({
-      nowMs: this.node.modules.clock.nowMs(),
+      nowMs: this.node.clock.nowMs(),
       usedMemory: this.node.engine.usedMemory,
-      history: this.modules.replication.historyToSave(),
+      history: this.modules.historyToSave(),
       functions: this.modules.loader.functions,
     });
   }
@@ -271,7 +300,7 @@ export class Persistence implements PersistenceHooks {
     this.saving = false;
     this.stopReason = undefined;
     this.file = undefined;
-    const takenMs = node.modules.clock.nowMs() - modules.snapshots.startedMs;
+    const takenMs = node.clock.nowMs() - modules.snapshots.startedMs;
     this.lastSaveSeconds = Math.floor(takenMs / 1000);
     if (failure === undefined) {
       this.onSaved();
@@ -282,7 +311,7 @@ export class Persistence implements PersistenceHooks {
       this.onSaveFailed(`Write error saving DB on disk: ${failure}`);
       node.log.warning("Background saving error");
     }
-    modules.replication.blockSnapshots("save", false);
+    modules.blockSnapshots(false);
   }
 
   /**
@@ -296,6 +325,7 @@ export class Persistence implements PersistenceHooks {
     if (this.node.configuration.get("save").length > 0) this.saveEmptyData();
   }
 
+  /** Stops the running snapshot because the data set was replaced: its RDB file would bring the old one back. */
   abortSave(): void {
     this.stopSave("its data was deleted");
   }
@@ -307,10 +337,12 @@ export class Persistence implements PersistenceHooks {
     this.file?.discard();
   }
 
+  /** Keeps a copy of the data files, which are about to be replaced. `why` is a sentence for the log. */
   keepFiles(why: string): void {
     this.modules.dataFiles.keep(why);
   }
 
+  /** Replaces the RDB file with the one received from the primary. `done` receives the reason if that fails. */
   replaceFile(file: SnapshotFile, done: (failure: string | undefined) => void): void {
     // Clients get -LOADING errors until `done`. For a small file they should get none.
     if (file.length <= loadChunkBytes) {
@@ -340,8 +372,8 @@ export class Persistence implements PersistenceHooks {
   private onSaved(): void {
     this.node.log.notice("DB saved on disk");
     this.dirtyAtSave = this.dirtyAtStart;
-    this.savedMs = this.node.modules.clock.steadyMs();
-    this.node.lastSaveMs = this.node.modules.clock.nowMs();
+    this.savedMs = this.node.clock.steadyMs();
+    this.lastSaveMs = this.node.clock.nowMs();
     this.lastSaveOk = true;
     this.applyGate();
   }
@@ -364,7 +396,7 @@ export class Persistence implements PersistenceHooks {
       !this.lastSaveOk &&
       configuration.get("stop-writes-on-bgsave-error") &&
       configuration.get("save").length > 0;
-    this.node.setGate(Gate.DiskError, refuse);
+    this.node.gates.set(Gate.DiskError, refuse);
   }
 
   // Loading.
@@ -386,17 +418,17 @@ export class Persistence implements PersistenceHooks {
       done({ lines }, null);
       return;
     }
-    const startedMs = node.modules.clock.monotonicMs();
-    node.setGate(Gate.Loading, true);
+    const startedMs = node.clock.monotonicMs();
+    node.gates.set(Gate.Loading, true);
     const prepare = (): void => {};
     const finish = (outcome: LoadOutcome): void => {
       if (!outcome.ok) {
         done({ lines: [...faultLines(outcome), ...endingLines(outcome)] }, null);
         return;
       }
-      const seconds = (node.modules.clock.monotonicMs() - startedMs) / 1000;
+      const seconds = (node.clock.monotonicMs() - startedMs) / 1000;
       node.log.notice(`DB loaded from disk: ${seconds.toFixed(3)} seconds`);
-      node.setGate(Gate.Loading, false);
+      node.gates.set(Gate.Loading, false);
       this.noteLoaded(outcome);
       done(undefined, historyOf(outcome.aux, node.engine.databaseCount));
     };
@@ -404,7 +436,7 @@ export class Persistence implements PersistenceHooks {
   }
 
   private logProgress(nowMs: number): void {
-    const load = this.node.appendOnly.facts.load ?? this.facts.load;
+    const load = this.modules.appendOnly.facts.load ?? this.facts.load;
     if (load === undefined) return;
     const { startedMs, loadedBytes, totalBytes } = load;
     if (nowMs - Math.max(startedMs, this.progressLoggedMs) < loadLogPeriodMs) return;
@@ -420,6 +452,7 @@ export class Persistence implements PersistenceHooks {
     this.dirtyAtSave = this.dirty;
   }
 
+  /** DEBUG RELOAD: writes the RDB file and reads it back before it returns. */
   reload({ save, flush, merge }: ReloadRequest): ReloadRefusal | undefined {
     const { node, modules } = this;
     if (save && this.saveNow() !== undefined) return "save";

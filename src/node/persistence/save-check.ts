@@ -1,5 +1,5 @@
 import { saveCheckPeriodMs } from "../../base/limits.ts";
-import type { Node } from "../node.ts";
+import type { Commons } from "../commons.ts";
 import type { Persistence } from "./persistence.ts";
 
 /**
@@ -12,7 +12,7 @@ export class SaveCheck {
   private isScheduled = false;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: Commons,
     private readonly modules: {
       readonly persistence: Pick<Persistence, "path" | "noteSavable">;
       /** Returns why no file can be saved under this path. */
@@ -29,13 +29,13 @@ export class SaveCheck {
   }
 
   private check(): void {
-    const { configuration, log, replication } = this.node;
+    const { configuration, log, journal } = this.node;
     const { persistence, obstacle } = this.modules;
     const reason = configuration.get("save").length > 0 ? obstacle(persistence.path) : undefined;
     if ((reason !== undefined) === this.isFailing) return;
     this.isFailing = reason !== undefined;
     // A replica cannot refuse writes: it would end.
-    const refuses = this.isFailing && !replication.isReplica;
+    const refuses = this.isFailing && !journal.stream.isReplica;
     persistence.noteSavable(!refuses);
     if (reason === undefined) {
       log.notice("The RDB file can be saved again, or is not needed.");
@@ -55,7 +55,7 @@ export class SaveCheck {
   private repeat(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    this.node.modules.system.after(saveCheckPeriodMs, () => {
+    this.node.system.after(saveCheckPeriodMs, () => {
       this.isScheduled = false;
       if (this.isFailing) this.check();
       if (this.isFailing) this.repeat();

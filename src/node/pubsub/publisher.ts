@@ -8,31 +8,10 @@ import {
   routesMax,
 } from "../../base/limits.ts";
 import { bulk, encodeReply, integer, nullValue, type Protocol, push } from "../../base/reply.ts";
-import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
-import type { ServerStats } from "../stats/stats.ts";
+import type { Commons } from "../commons.ts";
 import { MessageLog } from "./message-log.ts";
 import { pushWords, type Topic, type TopicKind, Topics } from "./topics.ts";
-
-/** The parts of the node that pub/sub uses. */
-export interface PublishingNode {
-  readonly engine: Engine;
-  readonly modules: { readonly system: { soon(action: () => void): void } };
-  readonly tuning: { readonly notifyEvents: number };
-  readonly stats: ServerStats;
-  readonly execution: {
-    /**
-     * The current client. While clients that waited for keys are served, `outer` is the client whose command made the
-     * keys ready.
-     */
-    readonly current: Client | undefined;
-    readonly outer: Client | undefined;
-    isCurrent(client: Client): boolean;
-    flushOutput(client: Client): void;
-  };
-  checkOutputLimit(client: Client): void;
-  drop(client: Client): void;
-}
 
 /**
  * The receivers of messages in a channel: its own listeners first, then those of patterns, in the order of the
@@ -50,6 +29,8 @@ interface Route {
  * reply.
  */
 export class Publisher {
+  /** `notify-keyspace-events`, as a sum of `Notify` bits. */
+  notifyEvents = 0;
   readonly channels = new Topics<Client>("channel");
   readonly patterns = new Topics<Client>("pattern");
   readonly shardChannels = new Topics<Client>("shardChannel");
@@ -71,7 +52,11 @@ export class Publisher {
     this.flush();
   };
 
-  constructor(private readonly node: PublishingNode) {}
+  constructor(
+    private readonly node: Commons,
+    /** Sends the replies that the engine has for the current client. */
+    private readonly flushReplies: (client: Client) => void,
+  ) {}
 
   topics(kind: TopicKind): Topics<Client> {
     if (kind === "channel") return this.channels;
@@ -152,7 +137,7 @@ export class Publisher {
   /** Publishes a key event (notify.c). It is sent before the reply to the command that caused it. */
   notify(database: number, key: Uint8Array, event: string): void {
     if (this.channels.size + this.patterns.size === 0) return;
-    const { notifyEvents } = this.node.tuning;
+    const { notifyEvents } = this;
     if ((notifyEvents & Notify.Keyspace) !== 0) {
       const name = latin1(`__keyspace@${database}__:${latin1Text(key)}`);
       const route = this.routeOf(name, 0, name.length);
@@ -175,9 +160,9 @@ export class Publisher {
   ): void {
     const { log, node } = this;
     const { head, listeners } = topic;
-    const own = ifListening(node.execution.current, listeners);
-    const outer = ifListening(node.execution.outer, listeners);
-    if (own !== undefined && afterReplies) node.execution.flushOutput(own);
+    const own = ifListening(node.clients.call.client, listeners);
+    const outer = ifListening(node.clients.call.outer, listeners);
+    if (own !== undefined && afterReplies) this.flushReplies(own);
     const size = head.length + (channel === undefined ? 0 : channel.length + 32) + length + 32;
     const copied = listeners.size * size;
     if (this.copiedBytes + copied > outboxCopiedBytesMax || log.length + size > outboxBytesMax) {
@@ -196,7 +181,7 @@ export class Publisher {
   private schedule(): void {
     if (this.flushDue) return;
     this.flushDue = true;
-    this.node.modules.system.soon(this.flushNow);
+    this.node.system.soon(this.flushNow);
   }
 
   /** True while messages wait to be sent. */
@@ -314,12 +299,12 @@ export class Publisher {
 
   private write(client: Client, bytes: Uint8Array, offset: number, length: number): void {
     if (length === 0 || client.closed) return;
-    const { stats } = this.node;
+    const { stats } = this.node.diagnostics;
     client.link.send(bytes, offset, length);
     stats.netOutputBytes += length;
     stats.writes++;
     // Closes a subscriber that does not read, once too much output waits: client-output-buffer-limit pubsub.
-    if (client.link.pendingBytes > 0) this.node.checkOutputLimit(client);
+    if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
   }
 
   private protocolOf(client: Client): Protocol {
@@ -402,11 +387,11 @@ export class Publisher {
     const bytes = encodeReply(push(items), this.protocolOf(client));
     const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
     const muted = (node.engine.clientFlags(client.handle) & silent) !== 0;
-    if (node.execution.isCurrent(client) && !muted) {
-      if (!node.engine.reply(bytes)) node.drop(client);
+    if (node.clients.call.isCurrent(client) && !muted) {
+      if (!node.engine.reply(bytes)) node.clients.drop(client);
       return;
     }
-    if (node.execution.isCurrent(client)) node.execution.flushOutput(client);
+    if (node.clients.call.isCurrent(client)) this.flushReplies(client);
     this.flushTo(client);
     this.write(client, bytes, 0, bytes.length);
   }

@@ -1,5 +1,6 @@
 /** What a replica does to keep its data while it is not certain that the data of its primary fits into memory. */
-import type { Node } from "../node.ts";
+
+import type { BareNode } from "../bare-node.ts";
 import type { SnapshotFile, SnapshotFiles } from "../persistence/files.ts";
 import { snapshotHeader } from "../persistence/header.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
@@ -14,7 +15,7 @@ export function bytesAtMost(valueBytes: number, keys: number): number {
 }
 
 /** Only memory that the old data has is certain to be there: the system may refuse more, whatever its limits say. */
-export function isMuchMore({ engine }: Node, valueBytes: number): boolean {
+export function isMuchMore({ engine }: BareNode, valueBytes: number): boolean {
   return valueBytes > engine.usedMemory * (1 + overheadShare);
 }
 
@@ -23,18 +24,18 @@ export function isMuchMore({ engine }: Node, valueBytes: number): boolean {
  * the work; the caller then discards the file that is returned.
  */
 export function copyOldData(
-  node: Node,
+  node: BareNode,
   { files, snapshots }: { readonly files: SnapshotFiles; readonly snapshots: Snapshots },
   done: (failure: string | undefined) => void,
 ): SnapshotFile | undefined {
   const file = files.createUnnamed("sync");
   const header = snapshotHeader({
-    nowMs: node.modules.clock.nowMs(),
+    nowMs: node.clock.nowMs(),
     usedMemory: node.engine.usedMemory,
     history: null,
     functions: node.libraries.records,
   });
-  const failLater = (reason: string): void => node.modules.system.soon(() => done(reason));
+  const failLater = (reason: string): void => node.system.soon(() => done(reason));
   if (typeof file === "string") {
     failLater(file);
     return undefined;

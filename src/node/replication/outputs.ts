@@ -6,8 +6,8 @@ import {
 } from "../../base/limits.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEvent } from "../../replication/events.ts";
+import type { BareNode } from "../bare-node.ts";
 import { type Client, ClientState } from "../clients/client.ts";
-import type { Node } from "../node.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
 import type { SnapshotSink } from "../persistence/snapshots.ts";
 
@@ -38,7 +38,7 @@ export class ReplicaOutputs {
   private readonly unsent = new Map<number, number>();
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly modules: {
       readonly core: () => ReplicationCore;
       readonly files: SnapshotFiles;
@@ -115,7 +115,7 @@ export class ReplicaOutputs {
     const core = this.modules.core();
     for (const client of [...this.attached.values()]) {
       client.streamBytes = core.pendingBytes(client.id);
-      this.node.checkOutputLimit(client);
+      this.node.limits.checkOutput(client);
     }
     for (const [id, before] of this.unsent) {
       const now = this.attached.get(id)?.link.pendingBytes ?? 0;

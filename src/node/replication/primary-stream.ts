@@ -2,8 +2,8 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/limits.ts";
+import type { BareNode } from "../bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
-import type { Node } from "../node.ts";
 
 /** A connection to our primary; `src/io/net/primary-link.ts` implements it. */
 export interface PrimarySocket {
@@ -83,7 +83,7 @@ export class PrimaryStream {
   private reportedBytes = 0;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly events: PrimaryStreamEvents,
   ) {}
 
@@ -109,7 +109,7 @@ export class PrimaryStream {
   begin(socket: PrimarySocket): boolean {
     const { node } = this;
     this.end();
-    const client = node.openClient(new StreamLink(socket, this.events));
+    const client = node.sessions.open(new StreamLink(socket, this.events));
     if (client === undefined) return false;
     client.kind = "master";
     node.access.trust(client);
@@ -128,7 +128,7 @@ export class PrimaryStream {
     const { client } = this;
     if (client === undefined) return;
     this.forget();
-    this.node.removeClient(client);
+    this.node.sessions.close(client);
   }
 
   private forget(): void {
@@ -165,7 +165,7 @@ export class PrimaryStream {
    */
   private hasTimeLeft(): boolean {
     if (this.scheduled || this.hasWaitingInput) return false;
-    const nowMs = this.node.modules.clock.monotonicMs();
+    const nowMs = this.node.clock.monotonicMs();
     if (nowMs >= this.endMs + inputSliceMs) this.endMs = nowMs + inputSliceMs;
     return nowMs < this.endMs;
   }
@@ -173,7 +173,7 @@ export class PrimaryStream {
   /** Passes pieces of `bytes` to the engine while there is time. Returns the number of bytes passed. */
   private executeSlice(bytes: Uint8Array): number {
     const { client } = this;
-    const { clock } = this.node.modules;
+    const { clock } = this.node;
     let at = 0;
     while (at < bytes.length && this.client === client && client?.state === ClientState.Ready) {
       const piece = bytes.subarray(at, at + streamPieceBytes);
@@ -209,7 +209,7 @@ export class PrimaryStream {
   private continueLater(): void {
     if (this.scheduled) return;
     this.scheduled = true;
-    this.node.modules.system.soon(() => {
+    this.node.system.soon(() => {
       this.scheduled = false;
       this.executeWaiting();
     });
@@ -219,7 +219,7 @@ export class PrimaryStream {
     const { client } = this;
     const oldest = this.waiting[0];
     // If the engine stopped in the middle of a piece, `onPieceCompleted` is called first.
-    this.endMs = this.node.modules.clock.monotonicMs() + inputSliceMs;
+    this.endMs = this.node.clock.monotonicMs() + inputSliceMs;
     if (oldest === undefined || client?.state !== ClientState.Ready) return;
     const taken = this.executeSlice(oldest);
     if (this.client !== client) return;

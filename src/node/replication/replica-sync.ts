@@ -1,8 +1,10 @@
 import { Gate } from "../../../assembly/settings.ts";
 import type { LoadFailure } from "../../engine/load-failure.ts";
-import type { Node } from "../node.ts";
+import type { BareNode } from "../bare-node.ts";
+import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFile, SnapshotFiles, SnapshotSource } from "../persistence/files.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "../persistence/loader.ts";
+import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { humanBytes } from "../stats/format.ts";
 import { bytesAtMost, copyOldData, isMuchMore } from "./old-data.ts";
@@ -46,11 +48,13 @@ export class ReplicaSync {
   private isCopying = false;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly modules: {
       readonly files: SnapshotFiles;
       readonly loader: DatasetLoader;
       readonly snapshots: Snapshots;
+      readonly persistence: Persistence;
+      readonly appendOnly: AppendOnly;
       readonly events: ReplicaSyncEvents;
       /** Returns true if the data that arrives is a later state of the data that we have. */
       readonly isSameHistory: () => boolean;
@@ -79,7 +83,7 @@ export class ReplicaSync {
     this.keepsFile = false;
     this.directly = "aside";
     const isReadable = this.modules.isSameHistory();
-    this.node.setGate(isReadable ? Gate.AsyncLoading : Gate.Loading, true);
+    this.node.gates.set(isReadable ? Gate.AsyncLoading : Gate.Loading, true);
     this.modules.loader.begin(length ?? 0, { aside: true });
   }
 
@@ -89,7 +93,7 @@ export class ReplicaSync {
     this.stopSaving();
     this.directly = "into the databases";
     this.flushed = "nothing";
-    this.node.setGate(Gate.Loading, true);
+    this.node.gates.set(Gate.Loading, true);
     this.modules.loader.begin(length ?? 0);
   }
 
@@ -131,15 +135,15 @@ export class ReplicaSync {
       return;
     }
     this.logStep("Checking the new data before the old data is deleted");
-    const prepare = (): void => node.setGate(Gate.AsyncLoading, true);
+    const prepare = (): void => node.gates.set(Gate.AsyncLoading, true);
     const done = (outcome: LoadOutcome): void => this.onChecked(file, outcome);
     modules.loader.load(sourceOf(file), prepare, done, { check: true });
   }
 
   private onChecked(file: SnapshotFile, outcome: LoadOutcome): void {
     const { node } = this;
-    const capacity = node.memoryWatch.capacityBytes;
-    node.setGate(Gate.AsyncLoading, false);
+    const capacity = node.diagnostics.memoryWatch.capacityBytes;
+    node.gates.set(Gate.AsyncLoading, false);
     if (!outcome.ok) {
       // A large value may fit when the old data is gone.
       if (outcome.reason === "memory") this.copyAndLoad(file);
@@ -174,8 +178,8 @@ export class ReplicaSync {
   }
 
   private stopSaving(): void {
-    this.node.persistence.abortSave();
-    this.node.appendOnly.restart();
+    this.modules.persistence.abortSave();
+    this.modules.appendOnly.restart();
   }
 
   /** `fitsBeside`: there is memory for both data sets, so the old one may be freed lazily. */
@@ -186,7 +190,7 @@ export class ReplicaSync {
       this.flushed = node.engine.isEmpty ? "nothing" : "data";
       this.stopSaving();
       node.engine.flush(-1, fitsBeside && node.configuration.get("replica-lazy-flush"));
-      node.setGate(Gate.Loading, true);
+      node.gates.set(Gate.Loading, true);
       this.logStep("Loading DB in memory");
     };
     modules.loader.load(sourceOf(file), prepare, (outcome) => {
@@ -205,7 +209,7 @@ export class ReplicaSync {
       return;
     }
     this.beforeReplacing(this.flushed === "data", outcome.keys);
-    node.persistence.replaceFile(file, (failure) => {
+    modules.persistence.replaceFile(file, (failure) => {
       if (this.file !== file) return;
       this.file = undefined;
       if (failure !== undefined) node.log.warning(`Cannot replace ${path}: ${failure}`);
@@ -242,8 +246,8 @@ export class ReplicaSync {
       node.log.warning("Internal error in RDB reading -> the file ended too early");
     }
     if (directly === "aside") this.dropAside();
-    node.setGate(Gate.AsyncLoading, false);
-    node.setGate(Gate.Loading, false);
+    node.gates.set(Gate.AsyncLoading, false);
+    node.gates.set(Gate.Loading, false);
     if (flushed === undefined) return;
     node.engine.flush(-1, false);
     modules.loader.hasLostData ||= flushed === "data";
@@ -268,7 +272,7 @@ export class ReplicaSync {
 
   private dropAside(): void {
     this.node.engine.rdbReader.drop();
-    this.node.cron.beginLazyFree();
+    this.node.lazyFree.begin();
   }
 
   private finishAside(outcome: LoadOutcome): void {
@@ -279,7 +283,7 @@ export class ReplicaSync {
       this.stopSaving();
       this.beforeReplacing(!node.engine.isEmpty, outcome.keys);
       node.engine.rdbReader.adopt(true);
-      node.cron.beginLazyFree();
+      node.lazyFree.begin();
     } else this.dropAside();
     if (this.lacksMemory) {
       node.log.warning(

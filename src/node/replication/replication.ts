@@ -12,14 +12,17 @@ import type {
 } from "../../replication/events.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import { leftOutText } from "../../replication/shortfall.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
-import type { HostCall } from "../commands/host-call.ts";
-import type { ReplicationCounters, ReplicationHooks, SnapshotPurpose } from "../hooks.ts";
+import type { HostCommand } from "../host-command.ts";
 import { type HostReply, noReply } from "../host-command.ts";
-import type { Node } from "../node.ts";
+import type { ReplicationStream } from "../journal/journal.ts";
+import { Observers } from "../observers.ts";
+import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
 import { rdbWithoutData, type SavedHistory, snapshotHeader } from "../persistence/header.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
+import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { InstantMetric } from "../stats/stats.ts";
 import { replicaGateDirectives, replicationDirectives, replicationOptions } from "./options.ts";
@@ -28,15 +31,23 @@ import { applyGates, applyRole, roleReply } from "./role.ts";
 import { StreamFiles } from "./stream-files.ts";
 import { type Connect, Upstream } from "./upstream.ts";
 
-/** Connections and the event loop; `src/io` provides them. */
-export interface ReplicationIo {
-  readonly connect: Connect;
-  /** Runs `action` when this turn's input has been handled. */
-  soon(action: () => void): void;
+/** What a snapshot that is not for replicas is taken for. */
+type SnapshotPurpose = "save" | "rewrite" | "migration";
+
+export interface ReplicationCounters {
+  readonly fullSyncs: number;
+  readonly partialSyncs: number;
+  readonly partialSyncErrors: number;
+  readonly inputBytes: number;
+  readonly outputBytes: number;
+  readonly inputPerSecond: number;
+  readonly outputPerSecond: number;
 }
 
 export interface ReplicationModules {
-  readonly io: ReplicationIo;
+  readonly connect: Connect;
+  readonly persistence: Persistence;
+  readonly appendOnly: AppendOnly;
   readonly files: SnapshotFiles;
   readonly snapshots: Snapshots;
   readonly loader: DatasetLoader;
@@ -52,7 +63,11 @@ type EffectOf<Kind extends ReplicationEffect["kind"]> = Extract<ReplicationEffec
  * turn, and from there to the replicas' sockets. On a replica, the engine executes the primary's bytes, which then go to
  * the backlog.
  */
-export class NodeReplication implements ReplicationHooks {
+export class NodeReplication implements ReplicationStream {
+  /** A synchronization is complete or has failed. At the next tick the link may be down again, as if there had been none. */
+  readonly synchronized = new Observers();
+  /** A replica has acknowledged an offset. */
+  readonly acknowledged = new Observers();
   core: ReplicationCore;
   private readonly outputs: ReplicaOutputs;
   private readonly upstream: Upstream;
@@ -70,28 +85,27 @@ export class NodeReplication implements ReplicationHooks {
   /** Ids of the clients that the core knows. */
   private readonly knownClientIds = new Set<number>();
   /** The command that is running: what the core sends to its client is appended to the other replies. */
-  private call: HostCall | undefined;
+  private call: HostCommand | undefined;
   /** Id of the running snapshot for replicas; 0 if there is none. */
   private snapshotId = 0;
   /** There may be two: one can begin while the file of the last one is still being synced. */
   private readonly otherSnapshots = new Set<SnapshotPurpose>();
   private flushPending = false;
   private ackRequestDue = false;
-  private journalEnabled = false;
   private goodReplicas = 0;
   private readonly input = new InstantMetric();
   private readonly output = new InstantMetric();
   private readonly flushNow = (): void => this.flush();
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly modules: ReplicationModules,
   ) {
     this.primaryAtStart = node.configuration.get("replicaof") ?? null;
     this.core = this.newCore();
     const dispatch = (event: ReplicationEvent): void => this.handle(event);
     const core = (): ReplicationCore => this.core;
-    const { files, loader, io } = modules;
+    const { files } = modules;
     this.outputs = new ReplicaOutputs(node, {
       core,
       files,
@@ -99,14 +113,20 @@ export class NodeReplication implements ReplicationHooks {
       onWritable: () => modules.snapshots.resume(),
     });
     this.upstream = new Upstream(node, {
-      connect: io.connect,
+      ...modules,
       core,
       dispatch,
       onExecuted: () => this.flushSoon(),
-      files,
-      loader,
-      snapshots: modules.snapshots,
     });
+    node.journal.streamTo(this);
+    node.sessions.closed.add((client) => this.onClientClosed(client));
+    node.sessions.replicaDrained.add((client) => {
+      this.outputs.onDrained(client);
+      this.flushSoon();
+    });
+    node.execution.replicaNewline.add(({ id }) =>
+      dispatch({ kind: "replicaNewline", clientId: id }),
+    );
     this.watchConfiguration();
     applyRole(this.node, this.core);
     this.applyState();
@@ -115,12 +135,18 @@ export class NodeReplication implements ReplicationHooks {
   /**
    * Called when the data set has been loaded at the start. `restored` is the replication history from the RDB file;
    * `hasFile` is false if there was neither that file nor an append-only file; `reached` is how far the latter goes.
+   * `beginsHistory` is true if the files were restored: no replica is ahead of them, and none continues from them.
    */
-  begin(restored: SavedHistory | null, hasFile = true, reached?: StreamPoint): void {
+  begin(
+    restored: SavedHistory | null,
+    hasFile = true,
+    reached?: StreamPoint,
+    beginsHistory = false,
+  ): void {
     this.dataLoaded = true;
     this.startedEmpty = !hasFile;
-    this.node.takeJournal();
-    if (this.node.cluster?.beginsHistory && !this.isReplica) {
+    this.node.journal.take();
+    if (beginsHistory && !this.isReplica) {
       this.core.endLoading(null, { replid: "", offset: 0 });
     } else this.core.endLoading(this.dataMatchesHistory ? restored : null, reached);
     this.upstream.database = restored?.database ?? 0;
@@ -139,7 +165,7 @@ export class NodeReplication implements ReplicationHooks {
     const core = new ReplicationCore({
       options: replicationOptions(node.configuration),
       random: this.modules.random,
-      nowMs: node.modules.clock.steadyMs(),
+      nowMs: node.clock.steadyMs(),
       primary: this.primaryAtStart,
       restored: null,
       spill: new StreamFiles(this.modules.files, node.log),
@@ -150,7 +176,7 @@ export class NodeReplication implements ReplicationHooks {
 
   // For the cluster and for persistence.
 
-  /** Starts to follow this primary. Does nothing if the node already does. */
+  /** Starts to follow this primary. Does nothing if the node already does. With a node ID, the node at the address must have it. */
   startReplicating(primary: PrimaryChoice): void {
     if (this.dataLoaded) this.handle({ kind: "setPrimary", ...primary });
     else this.setPrimaryAtStart(primary);
@@ -161,6 +187,7 @@ export class NodeReplication implements ReplicationHooks {
     else this.setPrimaryAtStart(null);
   }
 
+  /** During a manual failover writes are paused, and the offset that the replica must reach must not change. */
   pausePings(paused: boolean): void {
     this.handle({ kind: "pingsPaused", paused });
   }
@@ -171,12 +198,8 @@ export class NodeReplication implements ReplicationHooks {
    */
   get lastContactMs(): number {
     if (!this.core.isReplica) return 0;
-    const nowMs = this.node.modules.clock.steadyMs();
+    const nowMs = this.node.clock.steadyMs();
     return Math.max(0, nowMs - this.core.dataAgeMs(nowMs));
-  }
-
-  get loading(): boolean {
-    return this.node.persistence.isLoading;
   }
 
   /** Tells the core whether the engine is busy with a snapshot for another purpose. */
@@ -191,7 +214,7 @@ export class NodeReplication implements ReplicationHooks {
    * continue from it.
    */
   historyToSave(): SavedHistory | null {
-    this.node.takeJournal();
+    this.node.journal.take();
     const history = this.core.historyToSave();
     return history === null ? null : { ...history, database: this.streamDatabase };
   }
@@ -205,7 +228,7 @@ export class NodeReplication implements ReplicationHooks {
 
   /** Changes the role while the data set is still being loaded. */
   private setPrimaryAtStart(primary: PrimaryChoice | null): void {
-    this.node.takeJournal();
+    this.node.journal.take();
     if (this.core.offset > 0) this.dataMatchesHistory = false;
     this.primaryAtStart = primary;
     this.core = this.newCore();
@@ -213,16 +236,18 @@ export class NodeReplication implements ReplicationHooks {
     this.applyState();
   }
 
-  // Hooks.
+  // State.
 
   get isReplica(): boolean {
     return this.core.isReplica;
   }
 
+  /** True while this replica's link to its primary is up; false on a primary. */
   get linkUp(): boolean {
     return this.core.linkUp;
   }
 
+  /** Why this replica knows that it lacks data of its primary. */
   get shortfall(): string | undefined {
     return this.core.shortfall;
   }
@@ -233,7 +258,7 @@ export class NodeReplication implements ReplicationHooks {
 
   /** Adds everything written so far to the replication stream, and returns the offset after it. */
   updateOffset(): number {
-    this.node.takeJournal();
+    this.node.journal.take();
     return this.core.offset;
   }
 
@@ -247,10 +272,12 @@ export class NodeReplication implements ReplicationHooks {
     return this.core.offset + waiting;
   }
 
+  /** Returns how far each replica is behind `offset`. */
   replicaLags(offset: number): readonly ReplicaLag[] {
-    return this.core.replicaLags(offset, this.node.modules.clock.steadyMs());
+    return this.core.replicaLags(offset, this.node.clock.steadyMs());
   }
 
+  /** Bytes held by the backlog and by replicas' output. */
   get bufferBytes(): number {
     return this.core.streamMemoryBytes + this.outputs.heldBytes;
   }
@@ -279,22 +306,23 @@ export class NodeReplication implements ReplicationHooks {
   onJournalWaiting(): void {
     if (this.flushPending) return;
     this.flushPending = true;
-    this.modules.io.soon(this.flushNow);
+    this.node.system.soon(this.flushNow);
   }
 
   onJournal(bytes: Uint8Array): void {
     this.core.feed(bytes);
-    if (this.journalEnabled) this.flushSoon();
+    if (this.node.journal.feedsReplicas) this.flushSoon();
   }
 
+  /** Returns the lines of INFO replication after the title. */
   infoLines(): readonly string[] {
-    this.node.takeJournal();
-    const nowMs = this.node.modules.clock.steadyMs();
+    this.node.journal.take();
+    const nowMs = this.node.clock.steadyMs();
     return this.core.infoReplication(nowMs).trimEnd().split("\r\n").slice(1);
   }
 
   role(): ReplyValue {
-    this.node.takeJournal();
+    this.node.journal.take();
     return roleReply(this.core.role());
   }
 
@@ -302,15 +330,16 @@ export class NodeReplication implements ReplicationHooks {
     return this.core.acknowledgedReplicas(offset);
   }
 
+  /** Returns the number of replicas whose append-only files have everything up to `offset` on disk. */
   countFsynced(offset: number): number {
     return this.core.fsyncedReplicas(offset);
   }
 
   onFsynced(): void {
     const { node } = this;
-    node.waits.check(node.modules.clock.steadyMs());
+    node.clients.waits.check(node.clock.steadyMs());
     if (this.isReplica) {
-      this.handle({ kind: "fsynced", offset: node.appendOnly.fsyncedOffset() ?? null });
+      this.handle({ kind: "fsynced", offset: this.modules.appendOnly.fsyncedOffset() ?? null });
     }
   }
 
@@ -333,20 +362,11 @@ export class NodeReplication implements ReplicationHooks {
     if (this.ackRequestDue) this.flushSoon();
   }
 
-  onClientClosed(client: Client): void {
+  private onClientClosed(client: Client): void {
     if (!this.knownClientIds.delete(client.id)) return;
     this.outputs.forget(client);
     this.handle({ kind: "clientClosed", clientId: client.id });
     this.modules.snapshots.resume();
-  }
-
-  onReplicaDrained(client: Client): void {
-    this.outputs.onDrained(client);
-    this.flushSoon();
-  }
-
-  onReplicaNewline(client: Client): void {
-    this.handle({ kind: "replicaNewline", clientId: client.id });
   }
 
   flushReplicas(): void {
@@ -376,7 +396,7 @@ export class NodeReplication implements ReplicationHooks {
   }
 
   /** Passes a client's command to the core, which sends the reply. */
-  onCall(call: HostCall, event: ReplicationEvent): HostReply {
+  onCall(call: HostCommand, event: ReplicationEvent): HostReply {
     this.knownClientIds.add(call.client.id);
     this.call = call;
     this.handle(event);
@@ -387,14 +407,14 @@ export class NodeReplication implements ReplicationHooks {
   // The core.
 
   private handle(event: ReplicationEvent): void {
-    this.node.takeJournal();
+    this.node.journal.take();
     const { linkUp, shortfall } = this.core;
-    const effects = this.core.handle(event, this.node.modules.clock.steadyMs());
+    const effects = this.core.handle(event, this.node.clock.steadyMs());
     this.node.execution.asTurn(() => {
       for (const effect of effects) this.perform(effect);
       this.applyState();
       const isChanged = (!linkUp && this.core.linkUp) || shortfall !== this.core.shortfall;
-      if (isChanged) this.node.cluster?.onReplicationChanged();
+      if (isChanged) this.synchronized.notify();
     });
     if (this.outputs.hasStreaming) this.flushSoon();
   }
@@ -418,7 +438,8 @@ export class NodeReplication implements ReplicationHooks {
         outputs.beginStream(effect.clientId);
         return;
       case "acknowledged":
-        this.onAcknowledged();
+        node.clients.waits.check(node.clock.steadyMs());
+        this.acknowledged.notify();
         return;
       case "goodReplicas":
         this.goodReplicas = effect.count;
@@ -426,7 +447,6 @@ export class NodeReplication implements ReplicationHooks {
       case "failoverPause":
         if (effect.on) node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
         else node.pauses.end("failover");
-        node.applyPauses();
         return;
       case "startSnapshot":
         this.startSnapshot(effect);
@@ -466,21 +486,9 @@ export class NodeReplication implements ReplicationHooks {
     }
   }
 
-  private onAcknowledged(): void {
-    const { node } = this;
-    const { clock, system } = node.modules;
-    node.waits.check(clock.steadyMs());
-    // In a later turn, because it may end the process.
-    if (node.shutdown?.isWaiting) system.soon(() => node.shutdown?.tick(clock.steadyMs()));
-  }
-
   /** Sets the journal and the gates as the core's state requires. */
   private applyState(): void {
-    const journal = !this.core.isReplica && this.core.hasBacklog;
-    if (journal !== this.journalEnabled) {
-      this.journalEnabled = journal;
-      this.node.setJournalReader("replicas", journal);
-    }
+    this.node.journal.setFeedsReplicas(!this.core.isReplica && this.core.hasBacklog);
     applyGates(this.node, this.core, this.goodReplicas);
   }
 
@@ -505,8 +513,8 @@ export class NodeReplication implements ReplicationHooks {
       this.outputs.send(client, bytes);
     } else if (client === this.call?.client) {
       if (bytes[0] === 0x2d) {
-        this.node.stats.countError(errorCode(bytes));
-        this.call.countFailure();
+        this.node.diagnostics.stats.countError(errorCode(bytes));
+        this.node.diagnostics.commandStats.of(this.call.row.fullName).failed++;
       }
       this.node.engine.reply(bytes);
     } else {
@@ -524,7 +532,7 @@ export class NodeReplication implements ReplicationHooks {
     if (client === undefined) return;
     this.outputs.forget(client);
     if (afterOutput) client.link.closeAfterSending();
-    else this.node.drop(client);
+    else this.node.clients.drop(client);
   }
 
   private startSnapshot(effect: EffectOf<"startSnapshot">): void {
@@ -535,7 +543,7 @@ export class NodeReplication implements ReplicationHooks {
         ? outputs.streamSink(snapshotId, effect.clientIds)
         : outputs.spoolSink(snapshotId);
     const header = snapshotHeader({
-      nowMs: node.modules.clock.nowMs(),
+      nowMs: node.clock.nowMs(),
       usedMemory: node.engine.usedMemory,
       history: { ...history, database: this.streamDatabase },
       functions: effect.filter.withFunctions ? this.modules.loader.functions : new Uint8Array(),
@@ -543,7 +551,7 @@ export class NodeReplication implements ReplicationHooks {
     let reason = "a snapshot is being taken already";
     if (typeof sink === "string") reason = sink;
     else if (!effect.filter.withData) {
-      node.modules.system.soon(() => {
+      node.system.soon(() => {
         const fault = sink.write(rdbWithoutData(header));
         if (fault === undefined) sink.end();
         else sink.failed(fault);
@@ -562,12 +570,12 @@ export class NodeReplication implements ReplicationHooks {
 
   /** Runs at the end of a turn: the journal goes to the backlog, and from there to the replicas. */
   private flush(): void {
-    this.node.takeJournal();
+    this.node.journal.take();
     this.flushPending = false;
     // REPLCONF GETACK is part of the stream, which must not grow while writes are paused.
-    if (this.ackRequestDue && !this.node.isPausing) {
+    if (this.ackRequestDue && !this.node.pauses.isInForce) {
       this.ackRequestDue = false;
-      this.core.handle({ kind: "requestAcks" }, this.node.modules.clock.steadyMs());
+      this.core.handle({ kind: "requestAcks" }, this.node.clock.steadyMs());
     }
     this.outputs.flush();
   }

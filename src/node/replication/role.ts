@@ -3,7 +3,7 @@ import { Gate, Setting } from "../../../assembly/settings.ts";
 import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { RoleReply } from "../../replication/info.ts";
-import type { Node } from "../node.ts";
+import type { BareNode } from "../bare-node.ts";
 
 /** Redis sends this to blocked clients when their server becomes a replica (disconnectAllBlockedClients). */
 const unblocked = error(
@@ -11,13 +11,13 @@ const unblocked = error(
 );
 
 /** Applies a role that may have changed to the node. */
-export function applyRole(node: Node, core: ReplicationCore): void {
+export function applyRole(node: BareNode, core: ReplicationCore): void {
   const replica = core.isReplica;
   node.log.role = replica ? "S" : "M";
   node.engine.setSetting(Setting.Replica, replica ? 1 : 0);
   if (replica) {
-    node.waits.endAll(unblocked);
-    for (const { client } of [...node.blocked]) {
+    node.clients.waits.endAll(unblocked);
+    for (const { client } of [...node.clients.blocked]) {
       client.closeAfterReply = true;
       node.execution.unblock(client, unblocked);
     }
@@ -29,14 +29,14 @@ export function applyRole(node: Node, core: ReplicationCore): void {
 }
 
 /** Opens and closes the gates that depend on replicas and on the link to the primary. */
-export function applyGates(node: Node, core: ReplicationCore, goodReplicas: number): void {
+export function applyGates(node: BareNode, core: ReplicationCore, goodReplicas: number): void {
   const { configuration } = node;
   const least = configuration.get("min-replicas-to-write");
   const guarded = !core.isReplica && least > 0 && configuration.get("min-replicas-max-lag") > 0;
-  node.setGate(Gate.NoReplicas, guarded && goodReplicas < least);
+  node.gates.set(Gate.NoReplicas, guarded && goodReplicas < least);
   const down = core.isReplica && !core.linkUp;
-  node.setGate(Gate.MasterDown, down && !configuration.get("replica-serve-stale-data"));
-  node.setGate(Gate.ReadOnlyReplica, core.isReplica && configuration.get("replica-read-only"));
+  node.gates.set(Gate.MasterDown, down && !configuration.get("replica-serve-stale-data"));
+  node.gates.set(Gate.ReadOnlyReplica, core.isReplica && configuration.get("replica-read-only"));
 }
 
 /** Returns the reply to ROLE. */

@@ -1,6 +1,6 @@
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import type { Node } from "../node.ts";
+import type { Commons } from "../commons.ts";
 
 const warningPeriodMs = 10_000;
 
@@ -12,21 +12,21 @@ export class UnsavedWrites {
   private writes = 0;
   private nextWarningMs = 0;
 
-  constructor(private readonly node: Node) {}
+  constructor(private readonly node: Commons) {}
 
   /** Called when a part of the primary's stream was executed. */
   check(): void {
-    const { engine, modules, log, configuration } = this.node;
+    const { engine, clock, system, log, configuration } = this.node;
     const writes = engine.counters.stat(Stat.Dirty);
     const hasWritten = writes !== this.writes;
     this.writes = writes;
-    if (!hasWritten || !this.node.hasGate(Gate.DiskError | Gate.AofError)) return;
+    if (!hasWritten || !this.node.gates.has(Gate.DiskError | Gate.AofError)) return;
     if (!configuration.get("replica-ignore-disk-write-errors")) {
       log.warning("Guru Meditation: Replica was unable to write command to disk.");
-      modules.system.abort();
+      system.abort();
       return;
     }
-    const nowMs = modules.clock.monotonicMs();
+    const nowMs = clock.monotonicMs();
     if (nowMs < this.nextWarningMs) return;
     this.nextWarningMs = nowMs + warningPeriodMs;
     log.warning("Replica is applying a command even though it is unable to write to disk.");

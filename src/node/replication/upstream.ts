@@ -1,10 +1,12 @@
 import { unreachable } from "../../base/assert.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
-import type { Node } from "../node.ts";
+import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
+import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { type PrimarySocket, type PrimarySocketEvents, PrimaryStream } from "./primary-stream.ts";
 import { ReplicaSync } from "./replica-sync.ts";
@@ -57,7 +59,7 @@ export class Upstream {
   private link: Link | undefined;
 
   constructor(
-    private readonly node: Node,
+    private readonly node: BareNode,
     private readonly modules: {
       readonly connect: Connect;
       readonly core: () => ReplicationCore;
@@ -67,9 +69,11 @@ export class Upstream {
       readonly files: SnapshotFiles;
       readonly loader: DatasetLoader;
       readonly snapshots: Snapshots;
+      readonly persistence: Persistence;
+      readonly appendOnly: AppendOnly;
     },
   ) {
-    const { dispatch, files, loader, snapshots } = modules;
+    const { dispatch } = modules;
     this.unsaved = new UnsavedWrites(node);
     this.stream = new PrimaryStream(node, {
       onApplied: (bytes) => {
@@ -86,10 +90,8 @@ export class Upstream {
       onIdle: () => this.endLinkIfClosed(),
     });
     this.sync = new ReplicaSync(node, {
+      ...modules,
       isSameHistory: () => modules.core().syncsSameHistory,
-      files,
-      loader,
-      snapshots,
       events: {
         onLoaded: (linkId, database, leftOutKeys) => {
           this.stream.database = database;
@@ -223,7 +225,8 @@ export class Upstream {
    * is needed.
    */
   private onError(text: string): void {
-    const { log, stats, configuration } = this.node;
+    const { log, configuration } = this.node;
+    const { stats } = this.node.diagnostics;
     stats.unexpectedErrors++;
     log.warning(
       `== CRITICAL == This replica is sending an error to its master: '${log.userData(text)}' ` +
@@ -239,8 +242,9 @@ export class Upstream {
 
   /** A writable replica may differ on purpose, because of its clients' writes. In a cluster they are redirected. */
   private mayBeMeant(errorText: string): boolean {
-    const { configuration, cluster } = this.node;
-    const hasOwnWrites = !configuration.get("replica-read-only") && cluster === undefined;
+    const { configuration } = this.node;
+    const hasOwnWrites =
+      !configuration.get("replica-read-only") && !configuration.get("cluster-enabled");
     return hasOwnWrites && isDataError(errorText);
   }
 
@@ -255,7 +259,9 @@ export class Upstream {
     const goesBack = isOther && incoming.offset < Math.max(core.offset, this.offsetAtStart);
     this.offsetAtStart = 0;
     if (!hadKeys || (!goesBack && keys > 0)) return;
-    this.node.persistence.keepFiles("The new data may be older than that of this node, or empty");
+    this.modules.persistence.keepFiles(
+      "The new data may be older than that of this node, or empty",
+    );
   }
 
   /** Ends the stream, which cannot continue. `resumable` means that everything received so far was applied. */
@@ -276,7 +282,7 @@ export class Upstream {
       this.modules.dispatch({ kind: "primaryData", linkId, bytes });
       return;
     }
-    this.modules.core().streamReceived(bytes.length, this.node.modules.clock.steadyMs());
+    this.modules.core().streamReceived(bytes.length, this.node.clock.steadyMs());
     this.stream.execute(bytes);
   }
 }

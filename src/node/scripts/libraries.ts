@@ -7,7 +7,6 @@ import { splitArguments } from "../../config/quoting.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
 import type { Clock } from "../clock.ts";
-import type { LibraryStore } from "../persistence/loader.ts";
 import { commonConstants, logFunction } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
 import { scriptFlagNamed } from "./script-flags.ts";
@@ -35,7 +34,7 @@ const functionOpcode = 0xf5;
 /** What `FUNCTION RESTORE` does with libraries that exist. */
 export type RestorePolicy = "append" | "replace" | "flush";
 
-export class FunctionLibraries implements LibraryStore {
+export class FunctionLibraries {
   private runtimeNow: ScriptRuntime | undefined;
   /** The global variables while a library is loaded. */
   private loadingGlobals = 0;

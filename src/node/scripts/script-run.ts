@@ -22,7 +22,7 @@ export interface Script {
 }
 
 /** What a call of a script needs besides the script. */
-interface ScriptCall {
+export interface ScriptCall {
   readonly client: Client;
   /** How many arguments of the current command are keys, from argument 3 on. */
   readonly keyCount: number;
@@ -49,10 +49,14 @@ export class ScriptRun {
   argv: readonly Uint8Array[] | undefined;
   argumentCount = 0;
   // From `ScriptCall`.
-  client!: Client;
+  client: Client;
   keyCount = 0;
   nowMs = 0;
   startedMs = 0;
+
+  constructor(client: Client) {
+    this.client = client;
+  }
 
   /** Forgets the last call. */
   reset(call: ScriptCall): this {
@@ -99,16 +103,6 @@ export interface ScriptHost {
   interrupt(run: ScriptRun): string | undefined;
 }
 
-/** Finds scripts and runs them. */
-export interface ScriptRunner {
-  readonly last: ScriptRun;
-  /** Finds a script by its SHA-1, in upper or lower case. */
-  find(name: string): Script | undefined;
-  findText(text: string): Script | undefined;
-  /** Runs a script with the arguments of the current host command. */
-  run(script: Script, run: ScriptRun): ReplyValue;
-}
-
 /** A function of a library, as far as its callers know it. */
 export interface ScriptFunction {
   readonly name: string;
@@ -116,11 +110,4 @@ export interface ScriptFunction {
   readonly flags: number;
   /** The function in Lua. */
   readonly reference: number;
-}
-
-/** Finds functions and runs them. */
-export interface FunctionRunner {
-  find(name: string): ScriptFunction | undefined;
-  /** Runs a function with the arguments of the current host command. */
-  run(called: ScriptFunction, run: ScriptRun): ReplyValue;
 }

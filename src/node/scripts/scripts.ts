@@ -5,61 +5,29 @@ import { Gate } from "../../../assembly/settings.ts";
 import { unlessRefused } from "../../base/allocation.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
-import type { Logger } from "../../base/log.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
-import type { CommandTable } from "../../commands/table.ts";
-import type { Configuration } from "../../config/configuration.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { AccessControl } from "../access/access.ts";
 import type { Client } from "../clients/client.ts";
-import type { Clock } from "../clock.ts";
-import type { HostCommandRunner } from "../execution/execution-host.ts";
-import type { ReplicationHooks } from "../hooks.ts";
-import type { HostCommandStats } from "../stats/command-stats.ts";
-import { errorCodeOf, type ServerStats } from "../stats/stats.ts";
+import type { Commons } from "../commons.ts";
+import type { Publisher } from "../pubsub/publisher.ts";
+import { errorCodeOf } from "../stats/stats.ts";
 import { sha1 } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
 import { ScriptCache } from "./script-cache.ts";
 import { readShebang } from "./script-flags.ts";
+import type { ScriptCall } from "./script-run.ts";
 import { type Script, type ScriptHost, ScriptRun } from "./script-run.ts";
 
 /** How often others are served during a script that runs long. */
 const servePeriodMs = 1;
 
-/** The part of `Node` that scripts use. */
-interface ScriptNode {
-  readonly engine: Engine;
-  readonly configuration: Configuration;
-  readonly log: Logger;
-  readonly modules: {
-    readonly clock: Clock;
-    readonly commands: CommandTable;
-    readonly system: {
-      luaModule(): WebAssembly.Module;
-      usage(): { readonly userSeconds: number; readonly systemSeconds: number };
-      readonly releaseMemory?:
-        | ((memory: Uint8Array, address: number, length: number) => boolean)
-        | undefined;
-    };
-  };
-  readonly execution: {
-    suspend(client: Client): void;
-    serveOthers(client: Client): void;
-    endSuspension(client: Client): void;
-    takeEvents(): void;
-  };
-  readonly monitors: { readonly isActive: boolean };
-  readonly publisher: { flush(): void };
-  readonly access: AccessControl;
-  readonly stats: ServerStats;
-  readonly commandStats: HostCommandStats;
-  readonly runHostCommand: HostCommandRunner;
-  readonly replication: ReplicationHooks;
-  readonly clientMemory: { add(bytes: number): void };
-  resumePaused(): void;
-  takeJournal(): void;
-  scheduleJournal(client: Client): void;
-  setGate(gate: Gate, on: boolean): void;
+/** What a script needs from the execution of commands, which has started it. */
+interface ScriptCallbacks {
+  readonly takeEvents: () => void;
+  /** Called before the first `serveOthers` of a script, and with false after the script. */
+  readonly setSuspended: (client: Client, isSuspended: boolean) => void;
+  readonly serveOthers: (client: Client) => void;
 }
 
 export class Scripts implements ScriptHost {
@@ -69,9 +37,14 @@ export class Scripts implements ScriptHost {
   private module: WebAssembly.Module | undefined;
   current: ScriptRun | undefined;
   /** The last call. It has its own copy of the arguments if other clients were served meanwhile. */
-  readonly last = new ScriptRun();
+  last: ScriptRun | undefined;
 
-  constructor(private readonly node: ScriptNode) {}
+  constructor(
+    private readonly node: Commons,
+    private readonly publisher: Publisher,
+    private readonly access: AccessControl,
+    private readonly callbacks: ScriptCallbacks,
+  ) {}
 
   get engine(): Engine {
     return this.node.engine;
@@ -82,16 +55,16 @@ export class Scripts implements ScriptHost {
   }
 
   luaModule(): WebAssembly.Module {
-    this.module ??= this.node.modules.system.luaModule();
+    this.module ??= this.node.system.luaModule();
     return this.module;
   }
 
   releaseMemory(memory: Uint8Array): void {
-    this.node.modules.system.releaseMemory?.(memory, 0, memory.length);
+    this.node.system.releaseMemory?.(memory, 0, memory.length);
   }
 
   processorSeconds(): number {
-    const { userSeconds, systemSeconds } = this.node.modules.system.usage();
+    const { userSeconds, systemSeconds } = this.node.system.usage();
     return userSeconds + systemSeconds;
   }
 
@@ -108,7 +81,7 @@ export class Scripts implements ScriptHost {
 
   /** The texts of scripts and libraries count for `maxmemory`. Lua's memory does not, as in Redis. */
   countText(bytes: number): void {
-    this.node.clientMemory.add(bytes);
+    this.node.clients.memory.add(bytes);
   }
 
   /** Bytes that Lua uses for scripts. */
@@ -183,6 +156,12 @@ export class Scripts implements ScriptHost {
 
   // Running.
 
+  /** Returns the record for a new call. */
+  begin(call: ScriptCall): ScriptRun {
+    this.last ??= new ScriptRun(call.client);
+    return this.last.reset(call);
+  }
+
   /** Runs a script with the arguments of the current host command. */
   run(script: Script, run: ScriptRun): ReplyValue {
     if (script.reference === undefined) {
@@ -219,32 +198,32 @@ export class Scripts implements ScriptHost {
     const { node } = this;
     const { engine } = node;
     const argv = engine.arguments();
-    const resolved = node.modules.commands.resolve(argv);
+    const resolved = node.commands.resolve(argv);
     if ("error" in resolved) return error(resolved.error);
     const { row } = resolved;
     const { client, nowMs } = run;
     const id = engine.frameWord(Frame.CommandId) as Command;
     // Earlier key events are published before the effects of this command.
     if (engine.eventsLength > 0) this.takeEvents();
-    const reply = node.runHostCommand({ client, id, row, argv, insideExec: true, nowMs });
-    const stat = node.commandStats.of(row.fullName);
+    const reply = node.handlers.run({ client, id, row, argv, insideExec: true, nowMs });
+    const stat = node.diagnostics.commandStats.of(row.fullName);
     stat.calls++;
     engine.counters.countCommand();
     // Commands that answer later, or not at all, are not allowed in scripts.
     if (reply.kind === "later" || reply.kind === "silent") return error("ERR no reply");
     if (reply.kind === "error") {
       stat.failed++;
-      node.stats.countError(errorCodeOf(reply.text));
+      node.diagnostics.stats.countError(errorCodeOf(reply.text));
     }
     return reply;
   }
 
   takeEvents(): void {
-    this.node.execution.takeEvents();
+    this.callbacks.takeEvents();
   }
 
   countFailure(client: Client): void {
-    this.node.commandStats.of(client.hostCommand).failed++;
+    this.node.diagnostics.commandStats.of(client.hostCommand).failed++;
   }
 
   log(level: number, text: string): void {
@@ -256,15 +235,15 @@ export class Scripts implements ScriptHost {
   }
 
   isAllowed(run: ScriptRun, argv: readonly Uint8Array[]): boolean | undefined {
-    const row = this.node.modules.commands.lookupLine(argv);
-    return row && this.node.access.dryRun(run.client.user, row, argv) === undefined;
+    const row = this.node.commands.lookupLine(argv);
+    return row && this.access.dryRun(run.client.user, row, argv) === undefined;
   }
 
   // Scripts that run long.
 
   interrupt(run: ScriptRun): string | undefined {
     const { node } = this;
-    const nowMs = node.modules.clock.monotonicMs();
+    const nowMs = node.clock.monotonicMs();
     const elapsedMs = nowMs - run.startedMs;
     if (Math.min(elapsedMs, nowMs - run.servedMs) < servePeriodMs) return undefined;
     run.servedMs = nowMs;
@@ -288,8 +267,8 @@ export class Scripts implements ScriptHost {
     }
     // Messages wait for the end of the turn, and this one may have none.
     this.takeEvents();
-    node.publisher.flush();
-    node.execution.serveOthers(run.client);
+    this.publisher.flush();
+    this.callbacks.serveOthers(run.client);
     if (!run.isKilled) return undefined;
     node.log.warning("Lua script killed by user with SCRIPT KILL.");
     return "Script killed by user with SCRIPT KILL...";
@@ -299,19 +278,16 @@ export class Scripts implements ScriptHost {
   private passEarlierWrites(client: Client): void {
     const { node } = this;
     node.engine.scripts.withEarlierWrites(() => {
-      if (node.engine.journalLength > 0) node.scheduleJournal(client);
-      node.takeJournal();
+      if (node.engine.journalLength > 0) node.journal.schedule(client);
+      node.journal.take();
     });
-    node.replication.flushReplicas();
+    node.journal.stream.flushReplicas();
   }
 
   private setBusy(run: ScriptRun, isBusy: boolean): void {
-    this.node.setGate(run.isFunction ? Gate.BusyFunction : Gate.BusyScript, isBusy);
-    if (isBusy) this.node.execution.suspend(run.client);
-    else {
-      this.node.execution.endSuspension(run.client);
-      this.node.resumePaused();
-    }
+    this.node.gates.set(run.isFunction ? Gate.BusyFunction : Gate.BusyScript, isBusy);
+    this.callbacks.setSuspended(run.client, isBusy);
+    if (!isBusy) this.node.pauses.release();
   }
 
   /** SCRIPT KILL and FUNCTION KILL. Returns an error, or undefined if the script will end. */

@@ -1,7 +1,6 @@
 import { Logged } from "../../../assembly/abi.ts";
 import { concat, latin1 } from "../../base/bytes.ts";
 import { array, bulk, bulks, integer, type ReplyValue } from "../../base/reply.ts";
-import type { Client } from "../clients/client.ts";
 
 /** A command, or at least as much of it as `Logged` says. */
 export interface LoggedCommand {
@@ -10,6 +9,12 @@ export interface LoggedCommand {
   readonly count: number;
   /** The whole lengths of the arguments, if these may be cut. */
   readonly lengths?: readonly number[];
+}
+
+/** What an entry shows of its client. */
+interface Sender {
+  readonly name: string;
+  readonly link: { readonly remoteAddress: string };
 }
 
 /** How much of a command an entry keeps. */
@@ -41,7 +46,7 @@ export class CommandLog {
   }
 
   /** Adds a command. The caller has compared `amount` with the threshold. */
-  add(client: Client, nowMs: number, amount: number, command: LoggedCommand): void {
+  add(client: Sender, nowMs: number, amount: number, command: LoggedCommand): void {
     if (this.lengthMax === 0) return;
     this.entries.unshift(
       array([

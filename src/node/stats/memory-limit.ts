@@ -1,9 +1,7 @@
 /** How much data a node may hold, what sets that limit, and the log lines about it. */
 import { Stat } from "../../../assembly/abi.ts";
 import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Configuration } from "../../config/configuration.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { NodeModules } from "../modules.ts";
 import { humanBytes } from "./format.ts";
 
 /**
@@ -31,14 +29,6 @@ interface Ceiling {
   readonly bound: MemoryBound | undefined;
 }
 
-/** The parts of the node that the limit depends on. */
-interface MemoryNode {
-  readonly engine: Engine;
-  readonly configuration: Configuration;
-  readonly log: Logger;
-  readonly replication: { readonly isReplica: boolean };
-}
-
 /** Returns a clause that names the limit, such as "the cgroup allows 512.00M". */
 export function describeBound({ source, bytes, shares }: MemoryBound): string {
   const subject = {
@@ -61,7 +51,7 @@ export class MemoryWatch {
   private machine: MemoryBound | undefined;
   private addresses: MemoryBound | undefined;
 
-  constructor(private readonly node: MemoryNode) {}
+  constructor(private readonly node: Pick<NodeModules, "engine" | "configuration" | "log">) {}
 
   /** `addresses` is the limit under which the engine was instantiated. Call this before `checkConfigured`. */
   setBounds(machine: MemoryBound, addresses: MemoryBound | undefined): void {
@@ -135,7 +125,7 @@ export class MemoryWatch {
     }
   }
 
-  check(): void {
+  check(isReplica: boolean): void {
     const { engine, log } = this.node;
     const { bytes, bound } = this.ceiling;
     const share = engine.usedMemory / bytes;
@@ -149,7 +139,7 @@ export class MemoryWatch {
     const advice = this.isMachine(bound) ? " Set maxmemory to choose another limit." : "";
     log.warning(
       `Memory is ${Math.floor(share * 100)}% full: ${humanBytes(engine.usedMemory)} of the ${humanBytes(bytes)} that ` +
-        `${holder}${because(bound)}. When it is full, ${this.consequence}.${advice}`,
+        `${holder}${because(bound)}. When it is full, ${this.consequence(isReplica)}.${advice}`,
     );
   }
 
@@ -157,9 +147,9 @@ export class MemoryWatch {
     return bound !== undefined && bound === this.machine;
   }
 
-  private get consequence(): string {
-    const { configuration, replication } = this.node;
-    const ignoresLimit = replication.isReplica && configuration.get("replica-ignore-maxmemory");
+  private consequence(isReplica: boolean): string {
+    const { configuration } = this.node;
+    const ignoresLimit = isReplica && configuration.get("replica-ignore-maxmemory");
     if (ignoresLimit && this.isMachine(this.ceiling.bound)) {
       return "this replica still stores what its primary sends, until the kernel ends it";
     }

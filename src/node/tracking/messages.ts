@@ -2,23 +2,10 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { invalidationBatchBytes, invalidationsHeldBytesMax } from "../../base/limits.ts";
-import type { Engine } from "../../engine/engine.ts";
 import type { Client } from "../clients/client.ts";
-import type { ClientRegistry } from "../clients/registry.ts";
-import type { ServerStats } from "../stats/stats.ts";
-
-/** The part of `Node` that this class uses. */
-export interface MessagingNode {
-  readonly engine: Engine;
-  readonly clients: ClientRegistry;
-  readonly stats: ServerStats;
-  readonly publisher: { flushTo(client: Client): void };
-  readonly execution: { readonly current: Client | undefined };
-  readonly scripts: {
-    readonly current: { readonly client: Client } | undefined;
-  };
-  checkOutputLimit(client: Client): void;
-}
+import type { Commons } from "../commons.ts";
+import type { Publisher } from "../pubsub/publisher.ts";
+import type { Scripts } from "../scripts/scripts.ts";
 
 const pushHead = latin1(">2\r\n$10\r\ninvalidate\r\n");
 const messageHead = latin1("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
@@ -30,7 +17,11 @@ const messageHead = latin1("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r
 export class InvalidationMessages {
   private readonly waiting = new Map<Client, ByteSink>();
 
-  constructor(private readonly node: MessagingNode) {}
+  constructor(
+    private readonly node: Commons,
+    private readonly publisher: Publisher,
+    private readonly scripts: Scripts,
+  ) {}
 
   get hasWaiting(): boolean {
     return this.waiting.size > 0;
@@ -91,19 +82,19 @@ export class InvalidationMessages {
   }
 
   private maySend(target: Client, replied?: Client): boolean {
-    const { execution, scripts, engine } = this.node;
-    if (target === execution.current && target !== replied) return false;
-    if (target === scripts.current?.client) return false;
+    const { clients, engine } = this.node;
+    if (target === clients.call.client && target !== replied) return false;
+    if (target === this.scripts.current?.client) return false;
     return (engine.clientFlags(target.handle) & ClientFlag.Executing) === 0;
   }
 
   private send(target: Client, sink: ByteSink): void {
     const { node } = this;
     this.waiting.delete(target);
-    node.publisher.flushTo(target);
+    this.publisher.flushTo(target);
     target.link.send(sink.bytes(), 0, sink.length);
-    node.stats.netOutputBytes += sink.length;
-    node.stats.writes++;
-    if (target.link.pendingBytes > 0) node.checkOutputLimit(target);
+    node.diagnostics.stats.netOutputBytes += sink.length;
+    node.diagnostics.stats.writes++;
+    if (target.link.pendingBytes > 0) node.limits.checkOutput(target);
   }
 }

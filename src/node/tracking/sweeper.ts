@@ -1,15 +1,5 @@
 import { trackingSliceItems, trackingSweepPauseMs } from "../../base/limits.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { ClientRegistry } from "../clients/registry.ts";
-
-/** The part of `Node` that this class uses. */
-export interface SweptNode {
-  readonly engine: Engine;
-  readonly clients: ClientRegistry;
-  readonly cluster: object | undefined;
-  readonly modules: { readonly system: { after(milliseconds: number, action: () => void): void } };
-  takeEvents(): void;
-}
+import type { Commons } from "../commons.ts";
 
 /**
  * Cleans the tracking table in slices between commands. It removes clients that are gone, keys of slots that have left,
@@ -24,8 +14,10 @@ export class Sweeper {
   private isScheduled = false;
 
   constructor(
-    private readonly node: SweptNode,
+    private readonly node: Commons,
     private readonly isInUse: () => boolean,
+    /** Passes on the invalidations of a slice. */
+    private readonly afterChanges: () => void,
   ) {}
 
   /** Makes sure that all keys are examined once more. */
@@ -45,7 +37,7 @@ export class Sweeper {
   private schedule(isUrgent: boolean): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    this.node.modules.system.after(isUrgent ? 0 : trackingSweepPauseMs, () => {
+    this.node.system.after(isUrgent ? 0 : trackingSweepPauseMs, () => {
       this.isScheduled = false;
       this.slice();
     });
@@ -55,14 +47,15 @@ export class Sweeper {
     const { node } = this;
     if (!this.isInUse()) node.engine.tracking.close();
     if (!this.trim() && this.passesLeft > 0) this.sweep();
-    node.takeEvents();
+    this.afterChanges();
     if (this.passesLeft > 0) this.schedule(this.urgentPassesLeft > 0);
   }
 
   private sweep(): void {
-    const { engine, clients, cluster } = this.node;
+    const { engine, clients, configuration } = this.node;
     const ids = Uint32Array.from(clients, ({ id }) => id).sort();
-    const next = engine.tracking.sweep(this.cursor, trackingSliceItems, ids, cluster !== undefined);
+    const isCluster = configuration.get("cluster-enabled");
+    const next = engine.tracking.sweep(this.cursor, trackingSliceItems, ids, isCluster);
     this.cursor = next ?? this.cursor;
     if (next !== 0) return;
     this.passesLeft--;

@@ -1,18 +1,16 @@
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
-import { readableKeys, type User } from "../../acl/user.ts";
+import { readableKeys } from "../../acl/user.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { invalidationBatchBytes } from "../../base/limits.ts";
+import type { AccessControl } from "../access/access.ts";
 import type { Client, TrackingOptions } from "../clients/client.ts";
+import type { Commons } from "../commons.ts";
+import type { Publisher } from "../pubsub/publisher.ts";
+import type { Scripts } from "../scripts/scripts.ts";
 import { Broadcasts } from "./broadcasts.ts";
-import { InvalidationMessages, type MessagingNode } from "./messages.ts";
-import { Sweeper, type SweptNode } from "./sweeper.ts";
-
-type TrackingNode = MessagingNode &
-  SweptNode & {
-    readonly access: { user(name: string): User | undefined };
-    readonly modules: { readonly system: { soon(action: () => void): void } };
-  };
+import { InvalidationMessages } from "./messages.ts";
+import { Sweeper } from "./sweeper.ts";
 
 /**
  * Client-side caching (CLIENT TRACKING). The engine knows who has read which key, and reports changes as key events.
@@ -27,9 +25,17 @@ export class Tracking {
   private readonly messages: InvalidationMessages;
   private readonly sweeper: Sweeper;
 
-  constructor(private readonly node: TrackingNode) {
-    this.messages = new InvalidationMessages(node);
-    this.sweeper = new Sweeper(node, () => this.clients.size > 0);
+  constructor(
+    private readonly node: Commons,
+    private readonly parts: {
+      readonly publisher: Publisher;
+      readonly access: AccessControl;
+      readonly scripts: Scripts;
+    },
+    afterChanges: () => void,
+  ) {
+    this.messages = new InvalidationMessages(node, parts.publisher, parts.scripts);
+    this.sweeper = new Sweeper(node, () => this.clients.size > 0, afterChanges);
   }
 
   get clientCount(): number {
@@ -111,7 +117,7 @@ export class Tracking {
   /** Sends what the key events have caused. Broadcasts follow when all sockets that are readable now have been read. */
   afterEvents(): void {
     if (this.clients.size === 0 && !this.messages.hasWaiting) return;
-    const { engine, modules } = this.node;
+    const { engine, system } = this.node;
     if (engine.counters.stat(Stat.InvalidationLost) !== 0) {
       engine.counters.resetStat(Stat.InvalidationLost);
       this.invalidateAll();
@@ -120,7 +126,7 @@ export class Tracking {
     const hasWaiting = this.messages.hasWaiting || this.broadcasts.waitingBytes > 0;
     if (this.isFlushDue || !hasWaiting) return;
     this.isFlushDue = true;
-    modules.system.soon(() => {
+    system.soon(() => {
       this.isFlushDue = false;
       this.broadcast();
       this.messages.flush();
@@ -137,7 +143,7 @@ export class Tracking {
       const keys = encodeKeys(names);
       for (const client of clients) {
         // A prefix must not show the names of other users' keys.
-        const user = client.user === undefined ? undefined : this.node.access.user(client.user);
+        const user = client.user === undefined ? undefined : this.parts.access.user(client.user);
         const shown = user === undefined ? [] : readableKeys(user, names);
         if (shown.length > 0) this.messages.add(client, shown === names ? keys : encodeKeys(shown));
       }

@@ -102,24 +102,24 @@ export class DamageRun {
   /** Returns the files of a server that has run the commands above. */
   private write(options: { readonly rewrites: boolean; readonly preamble: string }): Files {
     this.disk.contents = new Map();
-    const { node, services } = this.start(options.preamble);
-    services.appendOnly.create(undefined);
+    const { node } = this.start(options.preamble);
+    node.appendOnly.create(undefined);
     const call = connectClient(node);
     for (const line of before.split("\n")) call(line.split(" "));
     if (options.rewrites) {
       call(["BGREWRITEAOF"]);
-      this.advanceUntil(() => !services.appendOnly.facts.rewriting);
+      this.advanceUntil(() => !node.appendOnly.facts.rewriting);
     }
     for (const line of after.split("\n")) call(JSON.parse(`"${line}"`).split(" "));
-    services.appendOnly.syncAtShutdown(true);
+    node.appendOnly.syncAtShutdown(true);
     return this.disk.contents;
   }
 
   /** Returns whether the files were loaded. */
-  private load({ services }: SimulatedServer): boolean {
+  private load({ node }: SimulatedServer): boolean {
     let fault: readonly string[] | undefined;
     let isDone = false;
-    services.appendOnly.reload((lines) => {
+    node.appendOnly.reload((lines) => {
       fault = lines;
       isDone = true;
     });

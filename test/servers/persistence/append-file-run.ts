@@ -6,7 +6,7 @@ import { VolatileDisk } from "./volatile-disk.ts";
 
 // Imported only now, so that the server's classes get the functions of the simulated disk.
 const { diskAppendFiles } = await import("../../../src/io/files/append-files.ts");
-const { loadDataset } = await import("../../../src/server/data-services.ts");
+const { loadDataset } = await import("../../../src/server/load-data.ts");
 const { createServer, SimulatedTime } = await import("./simulated-server.ts");
 
 const random = new Prng(1);
@@ -32,7 +32,7 @@ function syncsOverlap(): void {
 function manifestIsInDoubt(): void {
   const log: string[] = [];
   const { node, services } = createServer(time, { random, log, configure: () => undefined });
-  loadDataset(node, services, () => services.replication.begin(null));
+  loadDataset(node, services, () => node.replication.begin(null));
   const named = (): string[] => {
     const text = String(disk.contents.get("/volatile/appendonlydir/appendonly.aof.manifest") ?? "");
     return [...text.matchAll(/^file (\S+)/gm)].map(([, name]) => `/volatile/appendonlydir/${name}`);
@@ -45,11 +45,11 @@ function manifestIsInDoubt(): void {
     },
   });
   node.configuration.set(["appendonly", "yes"]);
-  while (services.appendOnly.rewriter.failures === 0) time.advance();
+  while (node.appendOnly.rewriter.failures === 0) time.advance();
   const first = named();
   expect(first.length).toBe(2);
   // The next attempt must not empty or delete them.
-  while (services.appendOnly.rewriter.failures === 1) time.advance();
+  while (node.appendOnly.rewriter.failures === 1) time.advance();
   expect(new Set([...first, ...named()]).size).toBe(4);
   expect([...disk.contents.keys()]).toEqual(expect.arrayContaining([...first, ...named()]));
 }

@@ -6,7 +6,8 @@
 import { Prng } from "../../../src/base/prng.ts";
 import { NodeFlag } from "../../../src/cluster/bus/message.ts";
 import { ClusterFile } from "../../../src/io/files/cluster-file.ts";
-import { type DataServices, loadDataset } from "../../../src/server/data-services.ts";
+import type { Node } from "../../../src/node/node.ts";
+import { loadDataset } from "../../../src/server/load-data.ts";
 import { me, record } from "../../support/cluster/core.ts";
 import { encodeCommand, type Reply } from "../../support/resp-client.ts";
 import {
@@ -124,7 +125,7 @@ export class PowerLossRun {
     loadDataset(server.node, server.services, (fault, history) => {
       if (disk.isOff) return;
       if (fault !== undefined) throw new Error(`the server does not start: ${fault.join("\n")}`);
-      server.services.replication.begin(history);
+      server.node.replication.begin(history);
       this.use(server, file);
     });
   }
@@ -161,7 +162,7 @@ export class PowerLossRun {
 
   // The client.
 
-  private use({ node, services }: SimulatedServer, file: ClusterFile): void {
+  private use({ node }: SimulatedServer, file: ClusterFile): void {
     const { time, random } = this;
     const connect = (): Call => connectClient(node, () => this.disk.isOff);
     let call = connect();
@@ -170,16 +171,16 @@ export class PowerLossRun {
     const act = (): void => {
       time.after(random.below(30), act);
       if (this.isFaulty && random.chance(0.01)) this.disk.failingSyncs = 1 + random.below(3);
-      if (!services.appendOnly.isLost) this.lostSinceMs = undefined;
+      if (!node.appendOnly.isLost) this.lostSinceMs = undefined;
       else this.lostSinceMs ??= time.nowMs;
       // As an import of slots does. Then syncs in the background overlap with those for replies.
-      if (random.chance(0.1)) services.appendOnly.requestSync();
+      if (random.chance(0.1)) node.appendOnly.requestSync();
       file.syncLater();
       if (random.chance(0.05)) this.saveCluster(file);
       // Without an append-only file, it would leave a base file that a later start prefers to the RDB file.
       const mayRewrite = this.mode !== "rdb" && random.chance(0.01);
       if (mayRewrite) call(["BGREWRITEAOF"]);
-      if (random.chance(0.01)) this.saveData(call, services);
+      if (random.chance(0.01)) this.saveData(call, node);
       for (let count = random.below(4); count > 0; count--) {
         // A client whose write cannot be synced is disconnected.
         if (!this.write(call)) call = connect();
@@ -213,7 +214,7 @@ export class PowerLossRun {
     return hasReply;
   }
 
-  private saveData(call: Call, { persistence }: DataServices): void {
+  private saveData(call: Call, { persistence }: Node): void {
     const written = this.writes.findLastIndex(({ keys }) => keys.length > 0) + 1;
     if (this.random.chance(0.5)) {
       call(["SAVE"], (reply) => {

@@ -10,9 +10,12 @@ import { instantiate } from "../../../src/engine/instantiate.ts";
 import { configEnvironment } from "../../../src/io/files/disk.ts";
 import { Connection } from "../../../src/io/net/connection.ts";
 import { loadLogSystem } from "../../../src/io/process/log-system.ts";
+import { createBareNode } from "../../../src/node/bare-node.ts";
 import type { Clock } from "../../../src/node/clock.ts";
-import { Node, type NodeSystem } from "../../../src/node/node.ts";
+import { createNode, type Node } from "../../../src/node/node.ts";
 import { applySettings } from "../../../src/node/settings.ts";
+import type { NodeSystem } from "../../../src/node/system.ts";
+import { addCommands } from "../../../src/server/commands.ts";
 import { type DataServices, openDataServices } from "../../../src/server/data-services.ts";
 import { nodeClients } from "../../../src/server/node-clients.ts";
 import { encodeCommand, parseReply, type Reply } from "../../support/resp-client.ts";
@@ -94,7 +97,7 @@ export function createServer(
   const write = (line: string): void => {
     options.log.push(line.trimEnd());
   };
-  const node = new Node({
+  const bare = createBareNode({
     engine: new Engine({ databases: 1, seed: [1, 2] }, { wasm: instantiate(engineModule) }),
     configuration,
     commands,
@@ -102,7 +105,9 @@ export function createServer(
     clock: time.clock,
     system: system as NodeSystem,
   });
-  const services = openDataServices(node);
+  const services = openDataServices(bare);
+  const node = createNode(services.node, undefined, { closeEverything() {}, exit() {} });
+  addCommands(node, services.connect);
   applySettings(node);
   const cron = (): void => {
     node.cron.tick();
@@ -136,7 +141,7 @@ export function connectClient(node: Node, isDead: () => boolean = () => false): 
     end: () => undefined,
   };
   const connection = new Connection(socket, nodeClients(node), "client:1", "server:1", false);
-  connection.client = node.openClient(connection);
+  connection.client = node.sessions.open(connection);
   return (words, done = () => undefined) => {
     waiting.push(done);
     connection.onData(encodeCommand(words));

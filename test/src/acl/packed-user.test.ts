@@ -4,7 +4,7 @@ import { expect, test } from "bun:test";
 import { packUser, unpackUser } from "../../../src/acl/packed-user.ts";
 import { acceptsPassword, newUser, withRules } from "../../../src/acl/user.ts";
 import { Prng } from "../../../src/base/prng.ts";
-import { AccessControl, type AccessHost } from "../../../src/node/access/access.ts";
+import { AccessControl } from "../../../src/node/access/access.ts";
 import { commandRule, nameRule } from "../../compat/differential/acl.ts";
 
 test("a packed user is the same user, and rules change only the copy, seed 1", () => {
@@ -22,7 +22,7 @@ test("a packed user is the same user, and rules change only the copy, seed 1", (
 
 test("a stored user needs less than 600 bytes of the host's heap", () => {
   const permissions = { setKeyPermits: () => {}, add: () => 8 };
-  const access = new AccessControl({ engine: { permissions } } as unknown as AccessHost);
+  const access = new AccessControl({ engine: { permissions } } as never, {} as never);
   const heapBytes = (): number => {
     Bun.gc(true);
     return heapStats().heapSize;

@@ -173,7 +173,7 @@ test("metrics need an ACL user who may run INFO, or the token; health checks nee
 test("protected mode refuses metrics to other hosts", async () => {
   const configuration = newConfiguration();
   const access = { defaultUser: defaultUser(""), dryRun: () => undefined };
-  const node = { configuration, access, modules: { commands: { lookup: () => ({}) } } };
+  const node = { configuration, access, commands: { lookup: () => ({}) } };
   const app = new Hono<HttpEnv>().get(
     "/",
     requireCommand(node as unknown as Node, "info"),

@@ -1,6 +1,7 @@
 /** Loaded before the program: simulates a bug in every host command. */
-import { Node } from "../../../src/node/node.ts";
 
-Node.prototype.runHostCommand = () => {
+import { HostHandlers } from "../../../src/node/host-command.ts";
+
+HostHandlers.prototype.run = () => {
   throw new Error("a simulated bug");
 };

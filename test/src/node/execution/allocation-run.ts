@@ -5,45 +5,26 @@
  */
 import { readFileSync, writeSync } from "node:fs";
 import { serverEnginePath } from "../../../../build/wasm.ts";
-import { Logger } from "../../../../src/base/log.ts";
-import { CommandTable } from "../../../../src/commands/table.ts";
-import { Configuration } from "../../../../src/config/configuration.ts";
 import { Engine } from "../../../../src/engine/engine.ts";
 import { instantiate } from "../../../../src/engine/instantiate.ts";
-import { SystemClock } from "../../../../src/io/clock.ts";
 import { runtimeLoop } from "../../../../src/io/event-loop.ts";
-import { configEnvironment } from "../../../../src/io/files/disk.ts";
-import { loadLogSystem } from "../../../../src/io/process/log-system.ts";
-import { nodeSystem } from "../../../../src/io/process/process.ts";
 import type { ClientLink } from "../../../../src/node/clients/client.ts";
-import { Node } from "../../../../src/node/node.ts";
+import { createNode } from "../../../../src/node/node.ts";
 import { applySettings } from "../../../../src/node/settings.ts";
 import { openDataServices } from "../../../../src/server/data-services.ts";
+import { bareNode } from "../../../support/bare-node.ts";
 
 const commandCount = Number(process.argv[2]);
 const cronCalls = Number(process.argv[3]);
 const wasm = new WebAssembly.Module(readFileSync(serverEnginePath()));
-const environment = configEnvironment(() => true);
 const dueActions: (() => void)[] = [];
-const node = new Node({
-  engine: new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) }),
-  configuration: new Configuration({ directory: process.cwd() }, { environment }),
-  commands: new CommandTable(),
-  log: new Logger(
-    { pid: process.pid },
-    { nowMs: () => 0, localTime: loadLogSystem().localTime, write: () => undefined },
-  ),
-  clock: new SystemClock(),
-  system: nodeSystem({
-    executable: process.execPath,
-    configFile: "",
-    startDirectory: ".",
-    loop: { ...runtimeLoop, soon: (action) => void dueActions.push(action) },
-    supervisor: "no",
-    expectLoad: () => undefined,
-  }),
+const engine = new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) });
+const bare = bareNode(engine, { ...runtimeLoop, soon: (action) => void dueActions.push(action) });
+const node = createNode(openDataServices(bare).node, undefined, {
+  closeEverything() {},
+  exit() {},
 });
-openDataServices(node).replication.begin(null);
+node.replication.begin(null);
 applySettings(node);
 
 let sentBytes = 0;
@@ -75,7 +56,7 @@ const chunks = [
   ["EVAL", script, "1", "key:1"],
   ["DEL", "key:1"],
 ].map(encode);
-const client = node.openClient(link);
+const client = node.sessions.open(link);
 if (client === undefined) throw new Error("no memory for a client");
 
 /** `process.stderr` would queue a line while the pipe is full of the collector's log, and lose it at the exit. */

@@ -19,14 +19,10 @@ function setUp() {
       return !this.isFull;
     },
   };
-  const barrier = new ReplyBarrier({
-    engine,
-    modules: { clock },
-    takeJournal: () => {
-      engine.journalLength = 0;
-      log.isDirty = true;
-    },
-    drop: (client) => events.push(`drop ${client.id}`),
+  const drop = (client: Client): void => void events.push(`drop ${client.id}`);
+  const barrier = new ReplyBarrier(clock, { drop }, () => {
+    if (engine.journalLength > 0) log.isDirty = true;
+    engine.journalLength = 0;
   });
   barrier.isActive = true;
   barrier.log = log;

@@ -1,6 +1,6 @@
 /** Loading the files of a manifest, without a server. */
 import { expect, test } from "bun:test";
-import type { Node } from "../../../../src/node/node.ts";
+import type { NodeModules } from "../../../../src/node/modules.ts";
 import { AofLoader, type AofLoadOutcome } from "../../../../src/node/persistence/aof-loader.ts";
 import type { SnapshotFiles } from "../../../../src/node/persistence/files.ts";
 
@@ -10,7 +10,7 @@ test("any number of empty increments is loaded, as rewrites that always fail lea
   const files = { open: () => empty } as unknown as SnapshotFiles;
   const outcomes: AofLoadOutcome[] = [];
   const loader = new AofLoader(
-    { modules: { clock } } as unknown as Node,
+    { clock } as unknown as NodeModules,
     { files } as unknown as ConstructorParameters<typeof AofLoader>[1],
     (outcome) => outcomes.push(outcome),
   );

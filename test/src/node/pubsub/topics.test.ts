@@ -4,8 +4,9 @@ import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import type { Client } from "../../../../src/node/clients/client.ts";
+import type { Commons } from "../../../../src/node/commons.ts";
 import { MessageLog } from "../../../../src/node/pubsub/message-log.ts";
-import { Publisher, type PublishingNode } from "../../../../src/node/pubsub/publisher.ts";
+import { Publisher } from "../../../../src/node/pubsub/publisher.ts";
 import { Topics } from "../../../../src/node/pubsub/topics.ts";
 
 test("names exist while they have listeners", () => {
@@ -107,8 +108,7 @@ test("the message log groups messages for the same listeners, in both protocols"
 
 test("publishing to long names without listeners keeps nothing", () => {
   const listener = { kind: "pubsub", closed: false } as Client;
-  const node = { tuning: { notifyEvents: 0 }, current: undefined, outer: undefined };
-  const publisher = new Publisher(node as unknown as PublishingNode);
+  const publisher = new Publisher({} as Commons, () => undefined);
   publisher.channels.add("somebody's", listener);
   const heldBytes = (): number => {
     Bun.gc(true);

@@ -1,14 +1,14 @@
 /** What is kept in memory for replicas that do not read. */
 import { expect, test } from "bun:test";
+import type { BareNode } from "../../../../src/node/bare-node.ts";
 import type { Client } from "../../../../src/node/clients/client.ts";
-import type { Node } from "../../../../src/node/node.ts";
 import { ReplicaOutputs } from "../../../../src/node/replication/outputs.ts";
 
 test("a thousand replicas that do not read their snapshot hold less than 100 MB", () => {
   const node = {
     execution: { flushOutput: () => undefined },
     engine: { setClientFlag: () => undefined },
-  } as unknown as Node;
+  } as unknown as BareNode;
   const ignore = (): undefined => undefined;
   const modules = { dispatch: ignore, onWritable: ignore };
   const outputs = new ReplicaOutputs(

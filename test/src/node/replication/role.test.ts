@@ -24,23 +24,24 @@ const primary = { host: "127.0.0.1", port: 1 };
 function start(): { replication: NodeReplication; load: () => void } {
   const engine = new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) });
   const node = bareNode(engine);
-  const { clock, log } = node.modules;
+  const { clock, log } = node;
   const soon = (): void => undefined;
   const modules = { engine, clock, log, soon };
   const loader = new DatasetLoader({
     ...modules,
-    onJournal: () => node.scheduleJournal(),
+    onJournal: () => node.journal.schedule(),
     libraries: node.libraries,
   });
   const socket = { close: () => undefined } as never;
   const replication = new NodeReplication(node, {
-    io: { soon, connect: () => socket },
+    connect: () => socket,
+    persistence: {} as never,
+    appendOnly: {} as never,
     files: new DiskSnapshotFiles(),
     snapshots: new Snapshots({ ...modules, onSaved: soon }),
     loader,
     random: new Prng(1),
   });
-  node.replication = replication;
   const source = {
     length: image.length,
     read: (at: number, max: number) => image.subarray(at, at + max),

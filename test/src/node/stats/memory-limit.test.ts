@@ -32,7 +32,6 @@ function fakeNode() {
       warning: (line: string) => lines.push(line),
       notice: (line: string) => notices.push(line),
     } as unknown as Logger,
-    replication: { isReplica: false },
   };
   return { settings, lines, notices, engine, node };
 }
@@ -58,7 +57,7 @@ test("logs a warning at 90%, and the next one only after memory was freed", () =
   const watch = new MemoryWatch(node);
   const at = (megabytes: number): number => {
     engine.usedMemory = megabytes << 20;
-    watch.check();
+    watch.check(false);
     return lines.length;
   };
   expect([at(899), at(901), at(999), at(870), at(950)]).toEqual([0, 1, 1, 1, 1]);
@@ -106,9 +105,8 @@ test("a replica is warned that the ceiling does not protect it", () => {
   const { lines, engine, node } = fakeNode();
   const watch = new MemoryWatch(node);
   watch.setBounds(smallCgroup, undefined);
-  node.replication.isReplica = true;
   engine.usedMemory = 300 << 20;
-  watch.check();
+  watch.check(true);
   expect(lines).toEqual([
     expect.stringContaining("this replica still stores what its primary sends"),
   ]);

@@ -1,7 +1,8 @@
 /** After FLUSHALL ASYNC the data is freed in consecutive slices, without waiting for calls of the cron. */
 import { expect, test } from "bun:test";
 import { Stat } from "../../../assembly/abi.ts";
-import { Cron, type CronNode } from "../../../src/node/cron.ts";
+import { LazyFree } from "../../../src/node/lazy-free.ts";
+import type { NodeModules } from "../../../src/node/modules.ts";
 
 /** Returns a node with this many slices to free. Each one takes all the time that a slice may use. */
 function fakeNode(slices: number) {
@@ -25,19 +26,19 @@ function fakeNode(slices: number) {
       actions.push(action);
     },
   };
-  const modules = { clock: { monotonicMs: () => counts.nowMs }, system };
-  const cron = new Cron({ engine, modules } as unknown as CronNode);
-  return { counts, actions, cron };
+  const clock = { monotonicMs: () => counts.nowMs };
+  const lazyFree = new LazyFree({ engine, clock, system } as unknown as NodeModules);
+  return { counts, actions, lazyFree };
 }
 
 test("an idle server frees flushed data at once, a busy one in slices with a timer between them", () => {
   const idle = fakeNode(100);
-  idle.cron.beginLazyFree();
+  idle.lazyFree.begin();
   for (let action = idle.actions.shift(); action; action = idle.actions.shift()) action();
   expect(idle.counts).toMatchObject({ left: 0, soon: 98, timers: 2 });
 
   const busy = fakeNode(100);
-  busy.cron.beginLazyFree();
+  busy.lazyFree.begin();
   for (let action = busy.actions.shift(); action; action = busy.actions.shift()) {
     busy.counts.commands++;
     action();

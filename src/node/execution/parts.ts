@@ -1,0 +1,35 @@
+import type { RedirectKind } from "../../../assembly/abi.ts";
+import type { AccessControl } from "../access/access.ts";
+import type { Client } from "../clients/client.ts";
+import type { Commons } from "../commons.ts";
+import type { Publisher } from "../pubsub/publisher.ts";
+import type { FunctionLibraries } from "../scripts/libraries.ts";
+import type { Scripts } from "../scripts/scripts.ts";
+import type { Tracking } from "../tracking/tracking.ts";
+
+/** What the execution of commands works with. */
+export interface ExecutionParts extends Commons {
+  readonly publisher: Publisher;
+  readonly access: AccessControl;
+  readonly scripts: Scripts;
+  readonly libraries: FunctionLibraries;
+  readonly tracking: Tracking;
+}
+
+/** The other nodes, for commands that concern them. A cluster registers this with `Execution.routeWith`. */
+export interface Router {
+  /** Returns the error text of a redirect without `-`: `MOVED 1 127.0.0.1:7001`. */
+  redirect(slot: number, kind: RedirectKind, client: Client): string;
+  /** Number of connections with known nodes. */
+  readonly linkCount: number;
+  /** Sends a client's PUBLISH (or SPUBLISH, if `sharded`) to the other nodes that may have subscribers. */
+  publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
+  /** Monotonic time in milliseconds. Input that arrives later may find that the cluster has already replaced this node. */
+  readonly stallDeadlineMs: number;
+  /**
+   * Called when input arrives after `stallDeadlineMs`: this process did nothing for longer than the node timeout.
+   */
+  onStalled(): void;
+  /** Answers other nodes in the middle of a script that runs long, so that they do not replace this one. */
+  serveDuringScript(): void;
+}

@@ -1,0 +1,156 @@
+import { Frame, JournalTarget, Region } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
+import type { Engine } from "../../engine/engine.ts";
+import type { Client } from "../clients/client.ts";
+import type { ClientRegistry } from "../clients/registry.ts";
+import type { NodeModules } from "../modules.ts";
+import { ReplyBarrier } from "./reply-barrier.ts";
+import { journalFor } from "./targets.ts";
+
+/** The replication stream, which the journal continues; `NodeReplication` implements it. */
+export interface ReplicationStream {
+  readonly isReplica: boolean;
+  readonly replicationId: string;
+  /** The replication offset after everything written so far, including what is still in the engine's journal. */
+  readonly writtenOffset: number;
+  /** The same without the journal. */
+  readonly streamOffset: number;
+  /** Called when the engine holds journal bytes: they must be taken at the end of this turn. */
+  onJournalWaiting(): void;
+  /** Receives journal bytes: whole commands and whole transactions. The view is valid only during the call. */
+  onJournal(bytes: Uint8Array): void;
+  /**
+   * Sends replicas what their sockets accept now, without waiting for the end of the turn. Called before the process
+   * ends (flushSlavesOutputBuffers) or blocks.
+   */
+  flushReplicas(): void;
+}
+
+/** The stream of a node without replication. */
+const noStream: ReplicationStream = {
+  isReplica: false,
+  replicationId: "",
+  writtenOffset: 0,
+  streamOffset: 0,
+  onJournalWaiting: () => undefined,
+  onJournal: () => undefined,
+  flushReplicas: () => undefined,
+};
+
+type FileReader = Pick<ReplicationStream, "onJournal">;
+
+interface SlotReader {
+  /** One bit for each slot. */
+  readonly slots: Uint8Array;
+  /** Receives the writes to these slots. "memory" and "flushed" say why they are not known. */
+  readonly onWrites: (bytes: Uint8Array | "memory" | "flushed") => void;
+}
+
+/**
+ * Takes the engine's record of writes out of its memory, and passes it to its readers: the replicas, the append-only file,
+ * and a migration of slots. While nobody reads it, the engine does not write it.
+ */
+export class Journal {
+  readonly barrier: ReplyBarrier;
+  /** True while the journal goes to replicas. */
+  feedsReplicas = false;
+  private replication = noStream;
+  private file: FileReader | undefined;
+  private slotReader: SlotReader | undefined;
+  private readonly engine: Engine;
+
+  constructor(
+    { engine, clock }: NodeModules,
+    private readonly clients: ClientRegistry,
+  ) {
+    this.engine = engine;
+    this.barrier = new ReplyBarrier(clock, clients, () => this.take());
+  }
+
+  get stream(): ReplicationStream {
+    return this.replication;
+  }
+
+  // Readers. Each begins and ends with an empty journal.
+
+  /** Called once. The stream gets all bytes, also those that are written only for other readers. */
+  streamTo(replication: ReplicationStream): void {
+    this.replication = replication;
+  }
+
+  setFeedsReplicas(on: boolean): void {
+    if (on === this.feedsReplicas) return;
+    this.take();
+    this.feedsReplicas = on;
+    this.applyReaders();
+  }
+
+  setFile(file: FileReader | undefined): void {
+    if (file === this.file) return;
+    this.take();
+    this.file = file;
+    this.applyReaders();
+  }
+
+  setSlotReader(reader: SlotReader | undefined): void {
+    if (reader === this.slotReader) return;
+    this.take();
+    this.slotReader = reader;
+    this.applyReaders();
+  }
+
+  private applyReaders(): void {
+    const isRead = this.feedsReplicas || this.file !== undefined || this.slotReader !== undefined;
+    this.engine.setSetting(Setting.Journal, isRead ? 1 : 0);
+  }
+
+  // Bytes.
+
+  /**
+   * Called when the engine holds journal bytes: they are taken at the end of the turn, or now if there are many.
+   * `client` is the one that may have written them.
+   */
+  schedule(client?: Client): void {
+    const { engine } = this;
+    // The offset is known only when the commands that replicas do not get have been removed.
+    if (engine.journalLength >= Region.FlushAt || engine.scripts.hasTargets) this.take();
+    else this.replication.onJournalWaiting();
+    if (client === undefined) return;
+    client.writeOffset = this.replication.writtenOffset;
+    this.barrier.noteWriter(client);
+  }
+
+  /** Adds a command that changes no data to the replication stream, but not to the append-only file. */
+  sendToReplicas(database: number, command: Uint8Array): void {
+    const { engine } = this;
+    if (this.file === undefined || engine.frameWord(Frame.InsideExec) !== 0) {
+      engine.journalAppend(database, command);
+      return;
+    }
+    this.take();
+    // Without a SELECT, which the append-only file would miss.
+    engine.journalAppend(-1, command);
+    this.pass(false);
+  }
+
+  /**
+   * Passes the journal to replication and to the append-only file. Called before anything reads the replication offset.
+   */
+  take(): void {
+    if (this.engine.journalLength > 0) this.pass(true);
+  }
+
+  private pass(toFile: boolean): void {
+    const { engine } = this;
+    const { hasTargets } = engine.scripts;
+    engine.scripts.hasTargets = false;
+    const partFor = (target: JournalTarget): Uint8Array =>
+      hasTargets ? journalFor(target, engine.journalView()) : engine.journalView();
+    this.replication.onJournal(partFor(JournalTarget.Replicas));
+    if (toFile) this.file?.onJournal(partFor(JournalTarget.File));
+    this.slotReader?.onWrites(engine.journalOfSlots(this.slotReader.slots));
+    engine.clearJournal();
+    const current = this.clients.call.client;
+    if (current !== undefined) current.writeOffset = this.replication.writtenOffset;
+  }
+}

@@ -1,0 +1,16 @@
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
+import type { AdminReply } from "../../cluster/effects.ts";
+import type { AdminCommand } from "../../cluster/events.ts";
+import type { DataNode } from "../data-node.ts";
+import type { SlotDeletions } from "./slot-deletions.ts";
+
+/** The cluster side of this node, as migrations of slots use it; `ClusterRuntime` implements it. */
+export interface SlotOwner {
+  readonly node: DataNode;
+  readonly core: { readonly queries: ClusterQueries };
+  readonly slotDeletions: SlotDeletions;
+  /** Runs a CLUSTER subcommand that changes state. */
+  admin(command: AdminCommand): AdminReply;
+  /** Writes these ranges to nodes.conf, if they have changed (`copies.ts`). */
+  saveCopiedSlots(ranges: readonly (readonly [number, number])[]): void;
+}

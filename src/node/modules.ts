@@ -1,0 +1,16 @@
+import type { Logger } from "../base/log.ts";
+import type { CommandTable } from "../commands/table.ts";
+import type { Configuration } from "../config/configuration.ts";
+import type { Engine } from "../engine/engine.ts";
+import type { Clock } from "./clock.ts";
+import type { NodeSystem } from "./system.ts";
+
+/** What a node is given. A part that needs no other part takes only this. */
+export interface NodeModules {
+  readonly engine: Engine;
+  readonly configuration: Configuration;
+  readonly commands: CommandTable;
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly system: NodeSystem;
+}

@@ -1,0 +1,12 @@
+/** The functions that higher parts have registered for an event of a lower one. They run in that order. */
+export class Observers<Value = void> {
+  private readonly observers: ((value: Value) => void)[] = [];
+
+  add(observer: (value: Value) => void): void {
+    this.observers.push(observer);
+  }
+
+  notify(value: Value): void {
+    for (const observer of this.observers) observer(value);
+  }
+}

@@ -1,0 +1,69 @@
+import type { Node } from "../node/node.ts";
+import type { SavedHistory } from "../node/persistence/header.ts";
+import type { DataServices } from "./data-services.ts";
+
+/**
+ * Loads the data set, and then starts what has waited for it. Clients may already connect and get -LOADING errors
+ * meanwhile. If the file cannot be loaded, the process ends.
+ */
+export function loadData(node: Node, data: DataServices, onReady: () => void): void {
+  const { log, cluster } = node;
+  loadDataset(node, data, (fault, history, hasFile) => {
+    if (fault !== undefined) {
+      for (const line of fault) log.warning(line);
+      process.exit(1);
+    }
+    if (hasUnreachableKeys(node)) {
+      log.warning("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.");
+      process.exit(1);
+    }
+    node.replication.begin(history, hasFile, node.appendOnly.loadedPoint, cluster?.beginsHistory);
+    cluster?.onDataLoaded();
+    data.saveCheck.begin();
+    onReady();
+  });
+}
+
+/** Returns true if databases have keys that clients of a cluster node cannot select. */
+function hasUnreachableKeys({ engine, configuration, cluster }: Node): boolean {
+  if (cluster === undefined || configuration.get("cluster-databases") > 1) return false;
+  for (let index = 1; index < engine.databaseCount; index++) {
+    if (engine.keyCount(index) > 0) return true;
+  }
+  return false;
+}
+
+/**
+ * Loads the data set at the start: from the append-only file if there is one and `appendonly` is on, otherwise from the
+ * RDB file. `done` receives lines for the log if that fails, or the replication history of the data. `hasFile` is false if
+ * there was none. An RDB file that an operator has given a cluster node takes the place of its append-only file.
+ */
+export function loadDataset(
+  node: Node,
+  { dataFiles }: DataServices,
+  done: (
+    fault: readonly string[] | undefined,
+    history: SavedHistory | null,
+    hasFile: boolean,
+  ) => void,
+): void {
+  const { persistence, appendOnly } = node;
+  const isOn = node.configuration.get("appendonly");
+  const finish: typeof done = (fault, history, hasFile) => {
+    if (fault === undefined) node.cluster?.onFilesLoaded();
+    done(fault, history, hasFile);
+  };
+  const isRestoredRdb = node.cluster?.inspectFiles() === "rdb";
+  const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
+  if (isOn && !outdatesLog && appendOnly.load((fault) => finish(fault, null, true))) return;
+  persistence.load((fault, history) => {
+    const { hasFile } = persistence;
+    if (fault !== undefined || !isOn) {
+      finish(fault?.lines, history, hasFile);
+      return;
+    }
+    const failure = outdatesLog ? dataFiles.retireAppendOnly() : undefined;
+    if (failure !== undefined) finish([failure], history, hasFile);
+    else finish(appendOnly.create(hasFile ? persistence.path : undefined), history, hasFile);
+  });
+}

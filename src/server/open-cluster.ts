@@ -1,0 +1,66 @@
+import { NodeFlag } from "../cluster/bus/message.ts";
+import type { PolledLoop } from "../io/epoll/loop.ts";
+import type { EventLoop } from "../io/event-loop.ts";
+import { ClusterFile } from "../io/files/cluster-file.ts";
+import { absolutePath } from "../io/files/path.ts";
+import { TcpClusterBus } from "../io/net/cluster-bus.ts";
+import type { ServerTls } from "../io/net/server-tls.ts";
+import { ClusterRuntime } from "../node/cluster/cluster.ts";
+import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
+import type { DataServices } from "./data-services.ts";
+
+export interface OpenCluster {
+  readonly cluster: ClusterRuntime;
+  readonly bus: TcpClusterBus;
+}
+
+/** Opens nodes.conf and the bus, and joins the node to its cluster. Returns undefined if that fails; the reason is in the log. */
+export function openCluster(
+  data: DataServices,
+  tls: ServerTls,
+  loop: EventLoop,
+  polledLoop: PolledLoop | undefined,
+): OpenCluster | undefined {
+  const { node } = data;
+  const { configuration, log } = node;
+  const problem = tlsProblem(configuration);
+  if (problem !== undefined) log.warning(`WARNING: ${problem}`);
+  const store = new ClusterFile(
+    absolutePath(configuration.get("cluster-config-file")),
+    (bytes) => node.diagnostics.diskWrites.add("nodes_conf", bytes),
+    (line) => log.warning(line),
+  );
+  const opened = store.open();
+  if ("failure" in opened) {
+    log.warning(opened.failure);
+    return undefined;
+  }
+  const own = opened.config?.nodes.find(({ flags }) => (flags & NodeFlag.myself) !== 0);
+  const hasData =
+    own !== undefined && (own.primaryId !== "" || own.slots.some((bits) => bits !== 0));
+  if (configuration.get("cluster-witness") && hasData) {
+    log.warning(
+      "cluster-witness is yes, but this node has slots or replicates a primary: exiting.",
+    );
+    return undefined;
+  }
+  const sourceAddress = (): string => configuration.get("bind-source-addr");
+  const bus = new TcpClusterBus(loop, tls, polledLoop, sourceAddress);
+  const exit = (code: number): never => process.exit(code);
+  const cluster = new ClusterRuntime(node, opened.config, { ...data, bus, store, exit });
+  const { busPort } = clusterOptions(configuration);
+  if (busPort > 65535) {
+    log.warning(
+      "Redis port number too high for cluster mode, port number plus 10000 must be 65535 or less.",
+    );
+    return undefined;
+  }
+  const failure = bus.listen(configuration.get("bind"), busPort, cluster);
+  if (failure !== undefined) {
+    log.warning(`Could not create server TCP listening socket ${failure}`);
+    log.warning(`Failed listening on port ${busPort} (cluster), aborting.`);
+    return undefined;
+  }
+  cluster.start();
+  return { cluster, bus };
+}

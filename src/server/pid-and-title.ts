@@ -1,0 +1,36 @@
+/** How other programs find this process: its pid file, and its title in `ps`. */
+
+import { expandTitleTemplate } from "../config/title-template.ts";
+import { absolutePath } from "../io/files/path.ts";
+import { setProcessTitle, writePidFile } from "../io/process/process.ts";
+import type { NodeModules } from "../node/modules.ts";
+
+/** Redis's default pid file for a daemon. */
+const defaultPidFile = "/var/run/redis.pid";
+
+/** Writes the pid file if there should be one, and returns its path. */
+export function writePid({ configuration, log }: NodeModules): string | undefined {
+  const named = configuration.get("pidfile");
+  if (named === "" && !configuration.get("daemonize")) return undefined;
+  const path = absolutePath(named === "" ? defaultPidFile : named);
+  const failure = writePidFile(path);
+  if (failure !== undefined) log.warning(`Failed to write PID file: ${failure}`);
+  return path;
+}
+
+export function setTitle({ configuration, system }: NodeModules): void {
+  if (!configuration.get("set-proc-title")) return;
+  const [address = "*"] = configuration.get("bind");
+  const port = configuration.clientPort;
+  const title = expandTitleTemplate(configuration.get("proc-title-template"), {
+    title: process.argv0,
+    "listen-addr":
+      port === 0 ? configuration.get("unixsocket") : `${address.replace(/^-/, "")}:${port}`,
+    "server-mode": configuration.get("cluster-enabled") ? "[cluster]" : "",
+    port: configuration.text("port"),
+    "tls-port": String(configuration.get("tls-port")),
+    "config-file": system.configFile,
+    unixsocket: configuration.get("unixsocket"),
+  });
+  if (title !== undefined) setProcessTitle(title);
+}
