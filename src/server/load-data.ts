@@ -17,7 +17,12 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
       log.warning("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.");
       process.exit(1);
     }
-    node.replication.begin(history, hasFile, node.appendOnly.loadedPoint, cluster?.beginsHistory);
+    node.replication.begin(
+      history,
+      hasFile,
+      node.appendOnly.loadedPoint,
+      cluster?.startFiles.beginsHistory,
+    );
     cluster?.onDataLoaded();
     data.saveCheck.begin();
     onReady();
@@ -53,7 +58,7 @@ export function loadDataset(
     if (fault === undefined) node.cluster?.onFilesLoaded();
     done(fault, history, hasFile);
   };
-  const isRestoredRdb = node.cluster?.inspectFiles() === "rdb";
+  const isRestoredRdb = node.cluster?.startFiles.inspect() === "rdb";
   const outdatesLog = isOn && isRestoredRdb && dataFiles.describe("aof") !== undefined;
   if (isOn && !outdatesLog && appendOnly.load((fault) => finish(fault, null, true))) return;
   persistence.load((fault, history) => {

@@ -161,7 +161,7 @@ class Server {
     if (!this.prepare()) return 1;
     let joined: OpenCluster | undefined;
     const listener = new Listener(
-      nodeClients(this.node, () => joined?.cluster.linkCount),
+      nodeClients(this.node, () => joined?.cluster.router.linkCount),
       {
         configuration,
         log,
@@ -248,7 +248,7 @@ class Server {
       garbage.check();
       oomScore.followRole();
       this.tls.reloadIfChanged();
-      http.limitConnections(node.clients.size + (node.cluster?.linkCount ?? 0));
+      http.limitConnections(node.clients.size + (node.cluster?.router.linkCount ?? 0));
       this.loop.after(cron.intervalMs, tick, cron.slackMs);
     };
     this.loop.after(cron.intervalMs, tick);

@@ -1,35 +1,26 @@
-import { RedirectKind } from "../../../assembly/abi.ts";
-import { Gate, Setting } from "../../../assembly/settings.ts";
+import { Gate } from "../../../assembly/settings.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { isNodeId } from "../../base/identifiers.ts";
 import { Prng } from "../../base/prng.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
-import type { LinkDescription } from "../../cluster/commands/queries.ts";
 import { ClusterCore } from "../../cluster/core.ts";
-import type { AdminReply, ClusterEffect, LinkId, SaveNeed } from "../../cluster/effects.ts";
-import {
-  type AdminCommand,
-  areSameFacts,
-  type ClusterEvent,
-  type ReplicationFacts,
-} from "../../cluster/events.ts";
+import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts";
+import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
-import type { Client } from "../clients/client.ts";
 import type { DataNode } from "../data-node.ts";
-import type { Router } from "../execution/parts.ts";
-import { callPeer, lacksSubcommand } from "../migration/peer.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
 import type { Connect } from "../migration/target.ts";
-import type { DataFiles, DataKind } from "../persistence/data-files.ts";
+import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";
-import { clusterDirectives, clusterOptions, stallMs } from "./options.ts";
-import { originOf } from "./origin.ts";
-import type { BusEvents, ClusterBus, ClusterStore, LinkBuffers } from "./ports.ts";
-import { publishSlots, redirectBlocked } from "./slots.ts";
+import { clusterDirectives, clusterOptions } from "./options.ts";
+import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
+import { ReplicationReport } from "./replication-report.ts";
+import { ClusterRouter } from "./router.ts";
+import { SavedConfig } from "./saved-config.ts";
+import { publishSlots } from "./slots.ts";
 import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
 
@@ -45,40 +36,26 @@ export interface ClusterModules {
 
 /** How many milliseconds early a timer may fire. */
 const tickToleranceMs = 5;
-/** When a replica asks again for the ID of its shard, after its primary did not reply. */
-const shardIdRetryMs = 5000;
-/** How often a replica checks its offset while writes are paused for its failover. */
-const catchUpPollMs = 2;
 
 /** The cluster side of one node: passes events to the core and performs its effects strictly in order. */
-export class ClusterRuntime implements Router, BusEvents {
+export class ClusterRuntime implements BusEvents {
   readonly core: ClusterCore;
+  readonly bus: ClusterBus;
+  readonly router: ClusterRouter;
+  readonly startFiles: StartFiles;
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
   private readonly queue: ClusterEvent[] = [];
   private readonly duringScript: DuringScript;
   private handling = false;
   private handledKind: ClusterEvent["kind"] = "start";
-  private lastFacts: ReplicationFacts = {
-    offset: -1,
-    lastContactMs: -1,
-    linkUp: false,
-    loading: false,
-  };
-  private reportsSoon = false;
-  /** True if we have asked since the link to our primary came up. */
-  private hasAskedShardId = false;
   private adminReply: AdminReply | undefined;
   private lastTickMs = 0;
-  /** The configuration to write to nodes.conf at the next tick. */
-  private unsavedConfig: ClusterConfig | undefined;
-  private lastSaveFailed = false;
-  private copiedSlots: NonNullable<ClusterConfig["copiedSlots"]>;
+  private readonly saved: SavedConfig;
+  private readonly report: ReplicationReport;
   private readonly busPort: number;
-  private readonly startFiles: StartFiles;
   /** The replication ID that our replicas were told last, before this process started; "": none. */
   historyBeforeStart: string;
-  stallDeadlineMs = Number.POSITIVE_INFINITY;
 
   constructor(
     readonly node: DataNode,
@@ -93,11 +70,18 @@ export class ClusterRuntime implements Router, BusEvents {
     const directives = clusterOptions(node.configuration);
     this.busPort = directives.busPort;
     this.historyBeforeStart = config?.sharedHistory ?? "";
-    this.copiedSlots = config?.copiedSlots ?? [];
     this.startFiles = new StartFiles(node, modules.dataFiles, config);
     this.core = new ClusterCore(
       { directives, config, nowMs: clock.steadyMs() },
       { prng: new Prng(seed), makeNodeId: () => system.randomHex(40) },
+    );
+    const dispatch = (event: ClusterEvent): void => this.dispatch(event);
+    this.bus = modules.bus;
+    this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
+    this.report = new ReplicationReport(node, this.core, dispatch, modules.connect);
+    this.saved = new SavedConfig(
+      { ...modules, log: node.log, startFiles: this.startFiles },
+      config,
     );
   }
 
@@ -107,10 +91,7 @@ export class ClusterRuntime implements Router, BusEvents {
    */
   start(): void {
     const { node } = this;
-    node.engine.setSetting(Setting.ClusterEnabled, 1);
-    this.applyAllowReads();
     node.configuration.onChange(clusterDirectives, () => {
-      this.applyAllowReads();
       // The bus keeps the port it was opened on, even if `port` changes.
       const { busPort } = this;
       this.dispatch({
@@ -119,21 +100,12 @@ export class ClusterRuntime implements Router, BusEvents {
       });
       return undefined;
     });
-    node.execution.routeWith(this);
-    node.replication.synchronized.add(() => this.onReplicationChanged());
+    node.execution.routeWith(this.router);
+    node.replication.synchronized.add(() => this.report.send());
     this.dispatch({ kind: "start" });
   }
 
-  private applyAllowReads(): void {
-    const { engine, configuration } = this.node;
-    const allowed = configuration.get("cluster-allow-reads-when-down");
-    engine.setSetting(Setting.ClusterAllowReadsWhenDown, allowed ? 1 : 0);
-  }
-
-  inspectFiles(): DataKind | undefined {
-    return this.startFiles.inspect();
-  }
-
+  /** Called when the data files are loaded, before replication begins. */
   onFilesLoaded(): void {
     const { startFiles, core } = this;
     const hadRecord = startFiles.records.stoppedWith !== undefined;
@@ -143,12 +115,8 @@ export class ClusterRuntime implements Router, BusEvents {
       this.dispatch({ kind: "dataRestored" });
     } else if (hadRecord) {
       // This can wait: no replica gets ahead of the files before the next save, that of `historyShared`.
-      this.unsavedConfig = core.queries.config();
+      this.saved.saveLater(core.queries.config());
     }
-  }
-
-  get beginsHistory(): boolean {
-    return this.startFiles.beginsHistory;
   }
 
   /** Called after the data set was loaded from disk: reports which slots contain keys. */
@@ -156,14 +124,14 @@ export class ClusterRuntime implements Router, BusEvents {
     const slotsWithKeys: number[] = [];
     const { engine } = this.node;
     const { copies, leftovers } = this.migrations;
-    copies.add(this.copiedSlots);
+    copies.add(this.saved.copiedSlots);
     // The loop would take a tenth of an empty node's start.
     const hasKeys = !engine.isEmpty;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
       if (engine.countKeysInSlot(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
     this.dispatch({ kind: "dataLoaded", slotsWithKeys });
-    if (this.core.queries.hasOpenSlots || this.copiedSlots.length > 0) leftovers.deleteSoon();
+    if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
   }
 
   // Events.
@@ -192,56 +160,12 @@ export class ClusterRuntime implements Router, BusEvents {
     this.handledKind = event.kind;
     this.perform(this.duringScript.takeHeld());
     if (event.kind === "tick" || event.kind === "messages" || event.kind === "admin") {
-      this.reportReplication(nowMs);
+      const facts = this.report.takeChanged();
+      if (facts !== undefined)
+        this.perform(this.core.handle({ kind: "replication", facts }, nowMs));
     }
     this.perform(this.core.handle(event, nowMs));
-    if (this.core.queries.isCatchingUp) this.reportSoon();
-  }
-
-  /** Writes are paused until this replica has everything, so it does not wait for the next tick to notice that. */
-  private reportSoon(): void {
-    if (this.reportsSoon) return;
-    this.reportsSoon = true;
-    this.node.system.after(catchUpPollMs, () => {
-      this.reportsSoon = false;
-      this.onReplicationChanged();
-    });
-  }
-
-  private onReplicationChanged(): void {
-    this.dispatch({ kind: "replication", facts: this.readFacts() });
-  }
-
-  private readFacts(): ReplicationFacts {
-    const { replication, persistence } = this.node;
-    const offset = replication.updateOffset();
-    const { lastContactMs, linkUp, shortfall } = replication;
-    return { offset, lastContactMs, linkUp, loading: persistence.isLoading, shortfall };
-  }
-
-  private reportReplication(nowMs: number): void {
-    const facts = this.readFacts();
-    if (facts.linkUp && !this.hasAskedShardId) this.learnShardId();
-    this.hasAskedShardId = facts.linkUp;
-    if (areSameFacts(facts, this.lastFacts)) return;
-    this.lastFacts = facts;
-    this.perform(this.core.handle({ kind: "replication", facts: this.lastFacts }, nowMs));
-  }
-
-  /** Asks our primary for the ID of our shard. Redis 7.0 has none, and its node ID is used. */
-  private learnShardId(): void {
-    const { queries } = this.core;
-    const { primaryId } = queries;
-    const primary = primaryId === null ? null : queries.node(primaryId);
-    if (primaryId === null || primary === null) return;
-    callPeer(this.node, this.modules.connect, primary, ["CLUSTER", "MYSHARDID"], (reply) => {
-      if (queries.primaryId !== primaryId) return;
-      const { text } = reply;
-      if (isNodeId(text)) this.dispatch({ kind: "shardId", shardId: text });
-      else if (lacksSubcommand(reply)) {
-        this.dispatch({ kind: "shardId", shardId: primaryId });
-      } else this.node.system.after(shardIdRetryMs, () => this.learnShardId());
-    });
+    if (this.core.queries.isCatchingUp) this.report.sendSoon();
   }
 
   /** Runs a CLUSTER subcommand that changes state. */
@@ -269,11 +193,7 @@ export class ClusterRuntime implements Router, BusEvents {
   }
 
   onMessages(linkId: LinkId, messages: readonly BusMessage[]): void {
-    if (this.duringScript.isActive) {
-      // No ticks come, but a node that receives messages would learn that it was replaced.
-      const nowMs = this.node.clock.monotonicMs();
-      if (nowMs <= this.stallDeadlineMs) this.stallDeadlineMs = nowMs + stallMs(this.node);
-    }
+    if (this.duringScript.isActive) this.router.postponeStall();
     const admitted = this.migrations.admit(this.duringScript.admit(messages));
     this.dispatch({ kind: "messages", linkId, messages: admitted });
   }
@@ -300,23 +220,23 @@ export class ClusterRuntime implements Router, BusEvents {
   }
 
   private performOne(effect: ClusterEffect): void {
-    const { node, modules } = this;
+    const { node, bus } = this;
     switch (effect.kind) {
       case "saveConfig":
         // Peers repeat what they send, so their changes are saved only once per tick. During a reshard, thousands of
         // messages would otherwise cause as many writes of the file.
         if (this.handledKind === "messages" && effect.need === "written") {
-          this.unsavedConfig = effect.config;
-        } else this.save(effect.config, effect.need);
+          this.saved.saveLater(effect.config);
+        } else this.saved.save(effect.config, effect.need);
         return;
       case "openLink":
-        modules.bus.open(effect.linkId, effect.host, effect.busPort);
+        bus.open(effect.linkId, effect.host, effect.busPort);
         return;
       case "closeLink":
-        modules.bus.closeLink(effect.linkId);
+        bus.closeLink(effect.linkId);
         return;
       case "send":
-        modules.bus.send(effect.linkId, effect.message);
+        bus.send(effect.linkId, effect.message);
         return;
       case "slotsChanged":
         publishSlots(node, effect.ranges, this.slotDeletions);
@@ -327,8 +247,7 @@ export class ClusterRuntime implements Router, BusEvents {
         return;
       case "replicate":
         if (this.core.queries.isReturning) this.startFiles.onReplaced();
-        // The new link may be up before the next report, which then sees no change.
-        this.hasAskedShardId = false;
+        this.report.onNewPrimary();
         this.migrations.failAll("This node has become a replica");
         this.migrations.copies.clear();
         // The remaining deletions belong to the replication history that ends here.
@@ -353,7 +272,7 @@ export class ClusterRuntime implements Router, BusEvents {
         return;
       case "deleteSlotKeys":
         // Blocked readers of a stream must learn that it has moved, not that it was deleted.
-        this.redirectBlocked(new Set(effect.slots));
+        this.router.redirectBlocked(new Set(effect.slots));
         this.slotDeletions.add(effect.slots);
         return;
       case "flushData":
@@ -379,63 +298,13 @@ export class ClusterRuntime implements Router, BusEvents {
     }
   }
 
-  /**
-   * Saves nodes.conf. Epochs and votes (`vital`) must be saved before they are sent, so a node that cannot save them
-   * exits. Other changes may wait until the disk has space again, because peers repeat them.
-   */
-  private save(config: ClusterConfig, need: SaveNeed = "written"): void {
-    const { log } = this.node;
-    const whole = { ...config, copiedSlots: this.copiedSlots, ...this.startFiles.records };
-    const failure = this.modules.store.save(whole, need !== "written");
-    if (failure === undefined) {
-      if (this.lastSaveFailed) log.notice("The cluster configuration can be saved again.");
-      this.lastSaveFailed = false;
-      this.unsavedConfig = undefined;
-      return;
-    }
-    if (need === "vital") {
-      log.warning(`Could not write the cluster configuration: ${failure}`);
-      log.warning("Fatal: can't update cluster config file.");
-      this.modules.exit(1);
-    }
-    if (!this.lastSaveFailed) {
-      log.warning(`Could not write the cluster configuration, will try again: ${failure}`);
-    }
-    this.lastSaveFailed = true;
-    this.unsavedConfig = config;
+  saveCopiedSlots(ranges: SavedConfig["copiedSlots"]): void {
+    if (String(ranges) === String(this.saved.copiedSlots)) return;
+    this.saved.copiedSlots = ranges;
+    this.saved.save(this.core.queries.config());
   }
 
-  saveCopiedSlots(ranges: typeof this.copiedSlots): void {
-    if (String(ranges) === String(this.copiedSlots)) return;
-    this.copiedSlots = ranges;
-    this.save(this.core.queries.config());
-  }
-
-  // Queries from the node.
-
-  redirect(slot: number, kind: RedirectKind, client: Client): string {
-    const { queries } = this.core;
-    const origin = originOf(client, this.node.configuration);
-    if (kind === RedirectKind.Ask) {
-      const { migratingTo } = queries.slot(slot);
-      const target =
-        migratingTo === null
-          ? null
-          : queries.endpointOfNode(migratingTo, !client.link.usesTls, origin);
-      if (target !== null) return `ASK ${slot} ${target.host}:${target.port}`;
-    }
-    const owner = queries.endpointOfSlot(slot, !client.link.usesTls, origin);
-    if (owner === null) return "CLUSTERDOWN Hash slot not served";
-    return `MOVED ${slot} ${owner.host}:${owner.port}`;
-  }
-
-  publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void {
-    this.dispatch({ kind: "publish", channel, message, sharded });
-  }
-
-  get hadOldFile(): boolean {
-    return this.core.queries.hadOldFile;
-  }
+  // For other parts.
 
   /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string): void {
@@ -445,81 +314,24 @@ export class ClusterRuntime implements Router, BusEvents {
   /** Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over instead. */
   onReplicaAhead(): boolean {
     this.dispatch({ kind: "replicaAhead" });
-    if (this.isHandingOver) this.startFiles.onHandOver();
-    return this.isHandingOver;
-  }
-
-  get isHandingOver(): boolean {
-    return this.core.queries.isHandingOver;
-  }
-
-  receiveLibrary(client: Client, code: Uint8Array): "added" | "kept" | undefined {
-    return this.migrations.importOf(client)?.receiveLibrary(code);
-  }
-
-  get linkCount(): number {
-    return this.core.queries.connectionCount;
-  }
-
-  get linkBytes(): number {
-    return this.modules.bus.heldBytes;
-  }
-
-  dropMessages(type: number): void {
-    this.core.dropMessages(type);
-  }
-
-  killLinks(nodeId: string, isMeant: (link: LinkDescription) => boolean): boolean {
-    const { queries } = this.core;
-    if (queries.node(nodeId) === null) return false;
-    for (const { linkId } of queries.links().filter(isMeant)) {
-      this.modules.bus.closeLink(linkId);
-      this.onLinkClosed(linkId, "DEBUG CLUSTERLINK KILL");
-    }
-    return true;
-  }
-
-  lookUp(name: string, done: (ip: string | undefined) => void): void {
-    this.modules.bus.lookUp(name, done);
-  }
-
-  buffersOf(linkId: LinkId): LinkBuffers {
-    return this.modules.bus.buffersOf(linkId);
+    const { isHandingOver } = this.core.queries;
+    if (isHandingOver) this.startFiles.onHandOver();
+    return isHandingOver;
   }
 
   /** Sends the core a tick ten times a second, because the node's cron may run more often (`hz`). */
   cron(nowMs: number): void {
     if (nowMs - this.lastTickMs < tickMs - tickToleranceMs) return;
     this.lastTickMs = nowMs;
-    const { node } = this;
-    const monotonicMs = node.clock.monotonicMs();
-    if (monotonicMs > this.stallDeadlineMs) this.onStalled();
-    this.stallDeadlineMs = monotonicMs + stallMs(node);
+    this.router.watchStall();
     this.dispatch({ kind: "tick" });
-    this.migrations.cron(this.lastFacts);
-    if (this.unsavedConfig !== undefined) this.save(this.unsavedConfig);
-    this.modules.store.syncLater();
-    this.redirectBlocked();
-  }
-
-  private redirectBlocked(lost?: ReadonlySet<number>): void {
-    const moved = (slot: number, client: Client) => this.redirect(slot, RedirectKind.Moved, client);
-    redirectBlocked(this.node, moved, lost);
+    this.migrations.cron(this.report.lastFacts);
+    this.saved.tick();
+    this.router.redirectBlocked();
   }
 
   get slackMs(): number {
     return this.core.tickSlackMs;
-  }
-
-  serveDuringScript(): void {
-    this.modules.bus.serveNow();
-  }
-
-  onStalled(): void {
-    const { node } = this;
-    // The next tick sets a new deadline.
-    this.stallDeadlineMs = Number.POSITIVE_INFINITY;
-    if (!node.cron.paused) this.dispatch({ kind: "stalled" });
   }
 
   stepDown(done: () => void): boolean {
@@ -534,7 +346,7 @@ export class ClusterRuntime implements Router, BusEvents {
   onShutdown(): void {
     this.startFiles.onStopped();
     this.dispatch({ kind: "shutdown" });
-    this.modules.bus.close();
+    this.bus.close();
     this.modules.store.close();
   }
 }

@@ -1,15 +1,6 @@
-import { busPortIncrement, tickMs } from "../../cluster/limits.ts";
+import { busPortIncrement } from "../../cluster/limits.ts";
 import type { ClusterOptions } from "../../cluster/options.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import type { BareNode } from "../bare-node.ts";
-
-/**
- * Returns after how many milliseconds without a tick the other nodes may have replaced this one. The usual time between
- * ticks does not count, however short the node timeout is: the others need ticks, too, to suspect a node and to elect.
- */
-export function stallMs({ configuration, cron }: BareNode): number {
-  return Math.max(configuration.get("cluster-node-timeout"), cron.intervalMs + 2 * tickMs);
-}
 
 /** Returns the options of the cluster core from the configuration. */
 export function clusterOptions(configuration: Configuration): ClusterOptions {

@@ -112,7 +112,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     if (!isName || call.insideExec) return meetAt(host);
     return {
       kind: "later",
-      begin: (answer) => cluster.lookUp(host, (ip) => answer(meetAt(ip ?? host))),
+      begin: (answer) => cluster.bus.lookUp(host, (ip) => answer(meetAt(ip ?? host))),
     };
   },
   forget: (cluster, call) => admin(cluster, { kind: "forget", nodeId: call.text(2) }),
@@ -218,7 +218,7 @@ function shard({ slots, nodes }: Shard): ReplyValue {
 }
 
 function linkReply(cluster: ClusterRuntime, link: LinkDescription): ReplyValue {
-  const buffers = cluster.buffersOf(link.linkId);
+  const buffers = cluster.bus.buffersOf(link.linkId);
   return map([
     [bulk("direction"), bulk(link.direction)],
     [bulk("node"), bulk(link.nodeId)],

@@ -75,7 +75,7 @@ function resetStatistics(call: HostCall): ReplyValue {
   latencies.reset();
   commandStats.reset();
   call.node.diagnostics.slotUsage.reset();
-  call.node.replication.resetCounters();
+  call.node.replication.core.resetCounters();
   engine.counters.resetCommandStats(statCount);
   engine.counters.resetErrorCounts();
   for (const stat of resetStats) engine.counters.resetStat(stat);

@@ -1,13 +1,12 @@
 /** The DEBUG subcommands that disturb the cluster bus. */
 import { error, ok, type ReplyValue } from "../../base/reply.ts";
-import type { LinkDescription } from "../../cluster/commands/queries.ts";
 import { type HostCall, notAnInteger } from "./host-call.ts";
 
 /** DEBUG DROP-CLUSTER-PACKET-FILTER type: messages of this type are ignored; -1: none. */
 export function dropClusterMessages(call: HostCall): ReplyValue {
   const type = call.integer(2);
   if (type === undefined) return notAnInteger;
-  call.node.cluster?.dropMessages(type);
+  call.node.cluster?.core.dropMessages(type);
   return ok;
 }
 
@@ -21,7 +20,13 @@ export function killClusterLink(call: HostCall): ReplyValue {
   if (direction !== "to" && direction !== "from" && direction !== "all") {
     return error(`ERR Unknown direction ${call.text(3)}`);
   }
-  const isMeant = (link: LinkDescription): boolean =>
-    link.nodeId === call.text(4) && (direction === "all" || link.direction === direction);
-  return cluster.killLinks(call.text(4), isMeant) ? ok : error(`ERR Unknown node ${call.text(4)}`);
+  const { queries } = cluster.core;
+  const nodeId = call.text(4);
+  if (queries.node(nodeId) === null) return error(`ERR Unknown node ${nodeId}`);
+  for (const link of queries.links()) {
+    if (link.nodeId !== nodeId || (direction !== "all" && link.direction !== direction)) continue;
+    cluster.bus.closeLink(link.linkId);
+    cluster.onLinkClosed(link.linkId, "DEBUG CLUSTERLINK KILL");
+  }
+  return ok;
 }

@@ -78,7 +78,7 @@ function load(call: HostCall): HostReply {
     replaces = true;
   }
   const code = call.bytes(call.count - 1);
-  const received = call.node.cluster?.receiveLibrary(call.client, code);
+  const received = call.node.cluster?.migrations.importOf(call.client)?.receiveLibrary(code);
   if (received === "added") replicate(call);
   // To the source, "+OK" means that it may begin.
   if (received !== undefined) return noReply;

@@ -65,7 +65,7 @@ function stats(call: HostCall): ReplyValue {
     ["replication.backlog", integer(facts.backlog)],
     ["clients.slaves", integer(facts.replicas)],
     ["clients.normal", integer(facts.clients)],
-    ["cluster.links", integer(node.cluster?.linkBytes ?? 0)],
+    ["cluster.links", integer(node.cluster?.bus.heldBytes ?? 0)],
     ["aof.buffer", integer(0)],
     ["lua.caches", integer(node.scripts.textBytes)],
     ["functions.caches", integer(node.libraries.textBytes)],

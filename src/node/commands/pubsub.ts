@@ -57,7 +57,7 @@ function publish(call: HostCall, sharded: boolean): ReplyValue {
   const receivers = sharded
     ? node.publisher.publishToShard(channel, message)
     : node.publisher.publish(channel, message);
-  if (node.cluster !== undefined) node.cluster.publish(channel, message, sharded);
+  if (node.cluster !== undefined) node.cluster.router.publish(channel, message, sharded);
   else if (node.journal.feedsReplicas) {
     node.journal.sendToReplicas(call.database, encodeCommand(call.argv));
   }

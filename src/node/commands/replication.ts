@@ -22,7 +22,7 @@ export function replicationHandlers(replication: NodeReplication): ReadonlyMap<C
 function replicaof(replication: NodeReplication, call: HostCall): HostReply {
   const { node } = call;
   const waiting = node.clients.blocked.size + node.clients.waits.size;
-  const reply = replication.onCall(call, {
+  const reply = replication.downstream.onCall(call, {
     kind: "replicaof",
     clientId: call.client.id,
     host: call.text(1),
@@ -35,12 +35,12 @@ function replicaof(replication: NodeReplication, call: HostCall): HostReply {
 }
 
 function replconf(replication: NodeReplication, call: HostCall): HostReply {
-  if (replication.isFromPrimary(call.client)) {
-    if (call.word(1) === "getack") replication.acknowledge();
+  if (replication.upstream.isStreamClient(call.client)) {
+    if (call.word(1) === "getack") replication.upstream.acknowledge();
     return noReply;
   }
   const args = call.argv.slice(1).map(latin1Text);
-  return replication.onCall(call, { kind: "replconf", clientId: call.client.id, args });
+  return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
 }
 
 function psync(replication: NodeReplication, call: HostCall): HostReply {
@@ -63,14 +63,14 @@ function sync(
     if (isRefused) return error("NOMASTERLINK This master has lost writes that you have");
   }
   // A new replica would get what is left of the data, and could be elected with it.
-  if (request !== null && cluster?.isHandingOver) {
+  if (request !== null && cluster?.core.queries.isHandingOver) {
     return error("NOMASTERLINK This master has lost writes that another replica has");
   }
   const { link, id } = call.client;
   const peerIp = link.remoteAddress.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
   const pendingOutput = link.pendingBytes > 0;
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;
-  const reply = replication.onCall(call, event);
+  const reply = replication.downstream.onCall(call, event);
   // The reply is sent at the end of this turn, when the ID is saved.
   if (!replication.isReplica) cluster?.onHistoryShared(replication.replicationId);
   return reply;
@@ -82,7 +82,7 @@ function mayBeAhead(
   replication: NodeReplication,
   request: SyncRequest,
 ): boolean {
-  if (cluster.hadOldFile && !request.replid.startsWith("?")) return true;
+  if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
   return replication.isBehind(request, cluster.historyBeforeStart);
 }
 
@@ -93,7 +93,11 @@ function failover(replication: NodeReplication, call: HostCall): HostReply {
   const isAbort = call.count === 2 && call.word(1) === "abort";
   const request = isAbort ? null : parseFailover(call);
   if (request !== null && "error" in request) return request.error;
-  return replication.onCall(call, { kind: "failover", clientId: call.client.id, request });
+  return replication.downstream.onCall(call, {
+    kind: "failover",
+    clientId: call.client.id,
+    request,
+  });
 }
 
 /** Parses `FAILOVER [TO host port [FORCE]] [TIMEOUT milliseconds]`, in any order. */

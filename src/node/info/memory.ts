@@ -98,7 +98,7 @@ export function memory(node: Node): string[] {
     `mem_total_replication_buffers:${stream}`,
     `mem_clients_slaves:${facts.replicas}`,
     `mem_clients_normal:${facts.clients}`,
-    `mem_cluster_links:${node.cluster?.linkBytes ?? 0}`,
+    `mem_cluster_links:${node.cluster?.bus.heldBytes ?? 0}`,
     "mem_aof_buffer:0",
     "mem_allocator:atoll",
     "active_defrag_running:0",

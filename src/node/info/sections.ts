@@ -3,7 +3,7 @@ import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { atollVersion, gitDirty, gitSha, redisVersion } from "../../base/version.ts";
 import type { Node } from "../node.ts";
-import type { AppendOnlyFacts } from "../persistence/append-only.ts";
+import type { AppendOnlyFacts } from "../persistence/facts.ts";
 import type { LoadProgress } from "../persistence/loader.ts";
 import { diskUses } from "../stats/disk-writes.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
@@ -101,7 +101,7 @@ function clients(node: Node): string[] {
   const { stats } = node.diagnostics;
   return [
     `connected_clients:${node.clients.size - node.clients.count("replica")}`,
-    `cluster_connections:${node.cluster?.linkCount ?? 0}`,
+    `cluster_connections:${node.cluster?.router.linkCount ?? 0}`,
     `maxclients:${node.configuration.get("maxclients")}`,
     `client_recent_max_input_buffer:${stats.inputPeak.at(nowMs)}`,
     `client_recent_max_output_buffer:${stats.outputPeak.at(nowMs)}`,

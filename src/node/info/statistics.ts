@@ -5,24 +5,24 @@ import type { Node } from "../node.ts";
 export function statistics(node: Node): string[] {
   const { engine } = node;
   const { stats } = node.diagnostics;
-  const { counters } = node.replication;
+  const { counters } = node.replication.core;
   const kilobytes = (perSecond: number): string => (perSecond / 1024).toFixed(2);
   return [
     `total_connections_received:${stats.connectionsReceived}`,
     `total_commands_processed:${engine.counters.stat(Stat.Commands)}`,
     `instantaneous_ops_per_sec:${Math.floor(stats.operations.perSecond)}`,
-    `total_net_input_bytes:${stats.netInputBytes + counters.inputBytes}`,
-    `total_net_output_bytes:${stats.netOutputBytes + counters.outputBytes}`,
-    `total_net_repl_input_bytes:${counters.inputBytes}`,
-    `total_net_repl_output_bytes:${counters.outputBytes}`,
+    `total_net_input_bytes:${stats.netInputBytes + stats.replicationInputBytes}`,
+    `total_net_output_bytes:${stats.netOutputBytes + stats.replicationOutputBytes}`,
+    `total_net_repl_input_bytes:${stats.replicationInputBytes}`,
+    `total_net_repl_output_bytes:${stats.replicationOutputBytes}`,
     `instantaneous_input_kbps:${kilobytes(stats.input.perSecond)}`,
     `instantaneous_output_kbps:${kilobytes(stats.output.perSecond)}`,
-    `instantaneous_input_repl_kbps:${kilobytes(counters.inputPerSecond)}`,
-    `instantaneous_output_repl_kbps:${kilobytes(counters.outputPerSecond)}`,
+    `instantaneous_input_repl_kbps:${kilobytes(stats.replicationInput.perSecond)}`,
+    `instantaneous_output_repl_kbps:${kilobytes(stats.replicationOutput.perSecond)}`,
     `rejected_connections:${stats.connectionsRejected}`,
-    `sync_full:${counters.fullSyncs}`,
-    `sync_partial_ok:${counters.partialSyncs}`,
-    `sync_partial_err:${counters.partialSyncErrors}`,
+    `sync_full:${counters.full}`,
+    `sync_partial_ok:${counters.partialOk}`,
+    `sync_partial_err:${counters.partialError}`,
     `expired_keys:${engine.counters.stat(Stat.ExpiredKeys)}`,
     `expired_stale_perc:${engine.counters.stat(Stat.ExpiredStalePercent).toFixed(2)}`,
     `expired_time_cap_reached_count:${stats.expireTimeCapReached}`,

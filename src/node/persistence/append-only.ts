@@ -12,32 +12,10 @@ import { AofRewriter, type RewrittenLog } from "./aof-rewriter.ts";
 import { AofWriter } from "./aof-writer.ts";
 import { writerHost } from "./aof-writer-host.ts";
 import type { AppendFile, AppendFiles } from "./append-files.ts";
+import type { AppendOnlyFacts } from "./facts.ts";
 import type { SnapshotFiles } from "./files.ts";
-import type { DatasetLoader, LoadProgress } from "./loader.ts";
+import type { DatasetLoader } from "./loader.ts";
 import type { Snapshots } from "./snapshots.ts";
-
-/** Facts about the append-only file for INFO persistence. */
-export interface AppendOnlyFacts {
-  readonly enabled: boolean;
-  readonly rewriting: boolean;
-  readonly scheduled: boolean;
-  /** Duration of the last and of the running rewrite; -1 if there is none. */
-  readonly lastRewriteSeconds: number;
-  readonly currentRewriteSeconds: number;
-  readonly lastRewriteOk: boolean;
-  readonly rewrites: number;
-  /** Rewrites that have failed since the last successful one. */
-  readonly failures: number;
-  readonly lastWriteOk: boolean;
-  readonly currentBytes: number;
-  /** Bytes at the end of the last rewrite. */
-  readonly baseBytes: number;
-  readonly bufferBytes: number;
-  readonly pendingSyncs: number;
-  readonly delayedSyncs: number;
-  /** Progress of the load at the start. */
-  readonly load: LoadProgress | undefined;
-}
 
 export interface AppendOnlyModules {
   readonly appendFiles: AppendFiles;

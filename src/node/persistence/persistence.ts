@@ -10,29 +10,11 @@ import type { LoadFailure } from "../../engine/load-failure.ts";
 import type { Commons } from "../commons.ts";
 import type { AppendOnly } from "./append-only.ts";
 import type { DataFiles } from "./data-files.ts";
+import type { PersistenceFacts } from "./facts.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import { type SavedHistory, snapshotHeader } from "./header.ts";
-import type { LoadProgress } from "./loader.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "./loader.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
-
-/** Facts for INFO persistence. */
-export interface PersistenceFacts {
-  readonly loading: boolean;
-  readonly saving: boolean;
-  /** Value of `Stat.Dirty` when the last snapshot was taken. */
-  readonly dirtyAtSave: number;
-  readonly lastSaveOk: boolean;
-  /** Duration of the last snapshot; -1 if there was none. */
-  readonly lastSaveSeconds: number;
-  /** Duration of the running snapshot so far; -1 if there is none. */
-  readonly currentSaveSeconds: number;
-  readonly saves: number;
-  readonly loadedKeys: number;
-  readonly loadedExpired: number;
-  /** Progress of the current load. */
-  readonly load?: LoadProgress | undefined;
-}
 
 /** The options of DEBUG RELOAD. */
 export interface ReloadRequest {

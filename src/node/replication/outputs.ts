@@ -27,8 +27,6 @@ interface SpoolReader {
  * sent after what is already queued. A slow replica uses memory only for what its own socket has not accepted.
  */
 export class ReplicaOutputs {
-  /** Bytes sent to replicas since the start or CONFIG RESETSTAT. */
-  sentBytes = 0;
   private readonly attached = new Map<number, Client>();
   /** Replicas that receive the stream. */
   private readonly streaming = new Set<Client>();
@@ -80,7 +78,7 @@ export class ReplicaOutputs {
 
   send(client: Client, bytes: Uint8Array): void {
     client.link.send(bytes, 0, bytes.length);
-    this.sentBytes += bytes.length;
+    this.node.diagnostics.stats.replicationOutputBytes += bytes.length;
   }
 
   beginStream(clientId: number): void {
@@ -97,7 +95,7 @@ export class ReplicaOutputs {
       for (let view = core.pending(id); view !== null; view = core.pending(id)) {
         const taken = link.offer(view, 0, view.length);
         core.sent(id, taken);
-        this.sentBytes += taken;
+        this.node.diagnostics.stats.replicationOutputBytes += taken;
         if (taken < view.length) break;
       }
     }

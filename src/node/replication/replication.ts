@@ -1,5 +1,4 @@
 import { unreachable } from "../../base/assert.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import type { Prng } from "../../base/prng.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { StreamPoint } from "../../persistence/aof-marks.ts";
@@ -13,18 +12,15 @@ import type {
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import { leftOutText } from "../../replication/shortfall.ts";
 import type { BareNode } from "../bare-node.ts";
-import type { Client } from "../clients/client.ts";
-import type { HostCommand } from "../host-command.ts";
-import { type HostReply, noReply } from "../host-command.ts";
 import type { ReplicationStream } from "../journal/journal.ts";
 import { Observers } from "../observers.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
 import type { SnapshotFiles } from "../persistence/files.ts";
-import { rdbWithoutData, type SavedHistory, snapshotHeader } from "../persistence/header.ts";
+import type { SavedHistory } from "../persistence/header.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
 import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
-import { InstantMetric } from "../stats/stats.ts";
+import { Downstream } from "./downstream.ts";
 import { replicaGateDirectives, replicationDirectives, replicationOptions } from "./options.ts";
 import { ReplicaOutputs } from "./outputs.ts";
 import { applyGates, applyRole, roleReply } from "./role.ts";
@@ -33,16 +29,6 @@ import { type Connect, Upstream } from "./upstream.ts";
 
 /** What a snapshot that is not for replicas is taken for. */
 type SnapshotPurpose = "save" | "rewrite" | "migration";
-
-export interface ReplicationCounters {
-  readonly fullSyncs: number;
-  readonly partialSyncs: number;
-  readonly partialSyncErrors: number;
-  readonly inputBytes: number;
-  readonly outputBytes: number;
-  readonly inputPerSecond: number;
-  readonly outputPerSecond: number;
-}
 
 export interface ReplicationModules {
   readonly connect: Connect;
@@ -53,8 +39,6 @@ export interface ReplicationModules {
   readonly loader: DatasetLoader;
   readonly random: Prng;
 }
-
-type EffectOf<Kind extends ReplicationEffect["kind"]> = Extract<ReplicationEffect, { kind: Kind }>;
 
 /**
  * Replication of this node: passes events to the core and performs its effects strictly in order.
@@ -70,7 +54,8 @@ export class NodeReplication implements ReplicationStream {
   readonly acknowledged = new Observers();
   core: ReplicationCore;
   private readonly outputs: ReplicaOutputs;
-  private readonly upstream: Upstream;
+  readonly upstream: Upstream;
+  readonly downstream: Downstream;
   /** True once the data set has been loaded at the start: from then on there may be links. */
   private dataLoaded = false;
   /**
@@ -82,20 +67,12 @@ export class NodeReplication implements ReplicationStream {
   private startedEmpty = false;
   /** The primary that was chosen before `begin`. */
   private primaryAtStart: PrimaryChoice | null;
-  /** Ids of the clients that the core knows. */
-  private readonly knownClientIds = new Set<number>();
-  /** The command that is running: what the core sends to its client is appended to the other replies. */
-  private call: HostCommand | undefined;
-  /** Id of the running snapshot for replicas; 0 if there is none. */
-  private snapshotId = 0;
   /** There may be two: one can begin while the file of the last one is still being synced. */
   private readonly otherSnapshots = new Set<SnapshotPurpose>();
   private flushPending = false;
   private ackRequestDue = false;
   private goodReplicas = 0;
-  private readonly input = new InstantMetric();
-  private readonly output = new InstantMetric();
-  private readonly flushNow = (): void => this.flush();
+  private readonly flushNow = (): void => this.flushReplicas();
 
   constructor(
     private readonly node: BareNode,
@@ -112,6 +89,12 @@ export class NodeReplication implements ReplicationStream {
       dispatch,
       onWritable: () => modules.snapshots.resume(),
     });
+    this.downstream = new Downstream(node, this.outputs, {
+      ...modules,
+      dispatch,
+      onDrained: () => this.flushSoon(),
+      streamDatabase: () => this.streamDatabase,
+    });
     this.upstream = new Upstream(node, {
       ...modules,
       core,
@@ -119,14 +102,6 @@ export class NodeReplication implements ReplicationStream {
       onExecuted: () => this.flushSoon(),
     });
     node.journal.streamTo(this);
-    node.sessions.closed.add((client) => this.onClientClosed(client));
-    node.sessions.replicaDrained.add((client) => {
-      this.outputs.onDrained(client);
-      this.flushSoon();
-    });
-    node.execution.replicaNewline.add(({ id }) =>
-      dispatch({ kind: "replicaNewline", clientId: id }),
-    );
     this.watchConfiguration();
     applyRole(this.node, this.core);
     this.applyState();
@@ -282,27 +257,6 @@ export class NodeReplication implements ReplicationStream {
     return this.core.streamMemoryBytes + this.outputs.heldBytes;
   }
 
-  get counters(): ReplicationCounters {
-    const { full, partialOk, partialError } = this.core.counters;
-    return {
-      fullSyncs: full,
-      partialSyncs: partialOk,
-      partialSyncErrors: partialError,
-      inputBytes: this.upstream.receivedBytes,
-      outputBytes: this.outputs.sentBytes,
-      inputPerSecond: this.input.perSecond,
-      outputPerSecond: this.output.perSecond,
-    };
-  }
-
-  resetCounters(): void {
-    this.core.resetCounters();
-    this.upstream.receivedBytes = 0;
-    this.outputs.sentBytes = 0;
-    this.input.reset();
-    this.output.reset();
-  }
-
   onJournalWaiting(): void {
     if (this.flushPending) return;
     this.flushPending = true;
@@ -354,35 +308,13 @@ export class NodeReplication implements ReplicationStream {
 
   cron(nowMs: number): void {
     if (!this.dataLoaded) return;
-    this.input.sample(this.upstream.receivedBytes, nowMs);
-    this.output.sample(this.outputs.sentBytes, nowMs);
+    const { stats } = this.node.diagnostics;
+    stats.replicationInput.sample(stats.replicationInputBytes, nowMs);
+    stats.replicationOutput.sample(stats.replicationOutputBytes, nowMs);
     if (this.outputs.count > 0) this.outputs.check();
     this.handle({ kind: "tick" });
     // Sends acknowledgement requests that a pause held back.
     if (this.ackRequestDue) this.flushSoon();
-  }
-
-  private onClientClosed(client: Client): void {
-    if (!this.knownClientIds.delete(client.id)) return;
-    this.outputs.forget(client);
-    this.handle({ kind: "clientClosed", clientId: client.id });
-    this.modules.snapshots.resume();
-  }
-
-  flushReplicas(): void {
-    this.flush();
-  }
-
-  // Commands.
-
-  /** Returns true if the client is the link to our primary. */
-  isFromPrimary(client: Client): boolean {
-    return this.upstream.isStreamClient(client);
-  }
-
-  /** Handles REPLCONF GETACK in the primary's stream. */
-  acknowledge(): void {
-    this.upstream.acknowledge();
   }
 
   /**
@@ -393,15 +325,6 @@ export class NodeReplication implements ReplicationStream {
     const position = Number(offset) - 1;
     if (!this.startedEmpty) return this.core.isBehind(replid, position, lastReplid);
     return position > 0 && !replid.startsWith("?") && this.node.engine.isEmpty;
-  }
-
-  /** Passes a client's command to the core, which sends the reply. */
-  onCall(call: HostCommand, event: ReplicationEvent): HostReply {
-    this.knownClientIds.add(call.client.id);
-    this.call = call;
-    this.handle(event);
-    this.call = undefined;
-    return noReply;
   }
 
   // The core.
@@ -420,22 +343,10 @@ export class NodeReplication implements ReplicationStream {
   }
 
   private perform(effect: ReplicationEffect): void {
-    const { node, outputs } = this;
+    const { node } = this;
     switch (effect.kind) {
       case "log":
         node.log[effect.level](effect.text);
-        return;
-      case "send":
-        this.send(effect.clientId, effect.bytes);
-        return;
-      case "close":
-        this.close(effect.clientId, effect.afterOutput);
-        return;
-      case "replicaAttached":
-        this.attach(effect.clientId);
-        return;
-      case "streamReady":
-        outputs.beginStream(effect.clientId);
         return;
       case "acknowledged":
         node.clients.waits.check(node.clock.steadyMs());
@@ -448,18 +359,15 @@ export class NodeReplication implements ReplicationStream {
         if (effect.on) node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
         else node.pauses.end("failover");
         return;
+      case "send":
+      case "close":
+      case "replicaAttached":
+      case "streamReady":
       case "startSnapshot":
-        this.startSnapshot(effect);
-        return;
       case "abortSnapshot":
-        if (this.snapshotId === effect.snapshotId) this.modules.snapshots.abort();
-        outputs.releaseSpool(effect.snapshotId);
-        return;
       case "sendSpool":
-        outputs.sendSpool(effect.clientId, effect.snapshotId);
-        return;
       case "releaseSpool":
-        outputs.releaseSpool(effect.snapshotId);
+        this.downstream.perform(effect);
         return;
       case "resetJournalDb":
         node.engine.journalForgetDatabase();
@@ -504,72 +412,12 @@ export class NodeReplication implements ReplicationStream {
     });
   }
 
-  // Clients and replicas.
-
-  private send(clientId: number, bytes: Uint8Array): void {
-    const client = this.node.clients.get(clientId);
-    if (client === undefined) return;
-    if (client.kind === "replica") {
-      this.outputs.send(client, bytes);
-    } else if (client === this.call?.client) {
-      if (bytes[0] === 0x2d) {
-        this.node.diagnostics.stats.countError(errorCode(bytes));
-        this.node.diagnostics.commandStats.of(this.call.row.fullName).failed++;
-      }
-      this.node.engine.reply(bytes);
-    } else {
-      client.link.send(bytes, 0, bytes.length);
-    }
-  }
-
-  private attach(clientId: number): void {
-    const client = this.node.clients.get(clientId);
-    if (client !== undefined) this.outputs.attach(client);
-  }
-
-  private close(clientId: number, afterOutput: boolean): void {
-    const client = this.node.clients.get(clientId);
-    if (client === undefined) return;
-    this.outputs.forget(client);
-    if (afterOutput) client.link.closeAfterSending();
-    else this.node.clients.drop(client);
-  }
-
-  private startSnapshot(effect: EffectOf<"startSnapshot">): void {
-    const { node, outputs } = this;
-    const { snapshotId, history } = effect;
-    const sink =
-      effect.form === "streamed"
-        ? outputs.streamSink(snapshotId, effect.clientIds)
-        : outputs.spoolSink(snapshotId);
-    const header = snapshotHeader({
-      nowMs: node.clock.nowMs(),
-      usedMemory: node.engine.usedMemory,
-      history: { ...history, database: this.streamDatabase },
-      functions: effect.filter.withFunctions ? this.modules.loader.functions : new Uint8Array(),
-    });
-    let reason = "a snapshot is being taken already";
-    if (typeof sink === "string") reason = sink;
-    else if (!effect.filter.withData) {
-      node.system.soon(() => {
-        const fault = sink.write(rdbWithoutData(header));
-        if (fault === undefined) sink.end();
-        else sink.failed(fault);
-      });
-      return;
-    } else if (this.modules.snapshots.start(header, sink)) {
-      this.snapshotId = snapshotId;
-      return;
-    }
-    this.handle({ kind: "snapshotFailed", snapshotId, reason });
-  }
-
   private flushSoon(): void {
     if (this.outputs.hasStreaming || this.ackRequestDue) this.onJournalWaiting();
   }
 
   /** Runs at the end of a turn: the journal goes to the backlog, and from there to the replicas. */
-  private flush(): void {
+  flushReplicas(): void {
     this.node.journal.take();
     this.flushPending = false;
     // REPLCONF GETACK is part of the stream, which must not grow while writes are paused.
@@ -579,8 +427,4 @@ export class NodeReplication implements ReplicationStream {
     }
     this.outputs.flush();
   }
-}
-
-function errorCode(bytes: Uint8Array): string {
-  return latin1Text(bytes.subarray(1)).split(" ", 1)[0] ?? "ERR";
 }

@@ -49,8 +49,6 @@ interface Link {
  * the engine and then to the backlog, without events of the core.
  */
 export class Upstream {
-  /** Bytes received from primaries. */
-  receivedBytes = 0;
   /** How far the append-only file went that was loaded at the start; 0 once its data is replaced. */
   offsetAtStart = 0;
   private readonly stream: PrimaryStream;
@@ -277,7 +275,7 @@ export class Upstream {
   }
 
   private onData(linkId: number, bytes: Uint8Array): void {
-    this.receivedBytes += bytes.length;
+    this.node.diagnostics.stats.replicationInputBytes += bytes.length;
     if (!this.stream.active) {
       this.modules.dispatch({ kind: "primaryData", linkId, bytes });
       return;

@@ -21,6 +21,9 @@ export class ServerStats {
   connectionsRejected = 0;
   netInputBytes = 0;
   netOutputBytes = 0;
+  /** Bytes received from primaries, and sent to replicas. */
+  replicationInputBytes = 0;
+  replicationOutputBytes = 0;
   reads = 0;
   writes = 0;
   expireTimeCapReached = 0;
@@ -33,6 +36,8 @@ export class ServerStats {
   readonly operations = new InstantMetric();
   readonly input = new InstantMetric();
   readonly output = new InstantMetric();
+  readonly replicationInput = new InstantMetric();
+  readonly replicationOutput = new InstantMetric();
   private readonly errors = new Map<string, number>();
   /** Error replies that the host has written. */
   hostErrors = 0;
@@ -64,6 +69,8 @@ export class ServerStats {
     this.connectionsRejected = 0;
     this.netInputBytes = 0;
     this.netOutputBytes = 0;
+    this.replicationInputBytes = 0;
+    this.replicationOutputBytes = 0;
     this.reads = 0;
     this.writes = 0;
     this.expireTimeCapReached = 0;
@@ -76,6 +83,8 @@ export class ServerStats {
     this.operations.reset();
     this.input.reset();
     this.output.reset();
+    this.replicationInput.reset();
+    this.replicationOutput.reset();
   }
 }
 

@@ -1,0 +1,84 @@
+import { isNodeId } from "../../base/identifiers.ts";
+import type { ClusterCore } from "../../cluster/core.ts";
+import type { ClusterEvent, ReplicationFacts } from "../../cluster/events.ts";
+import { areSameFacts } from "../../cluster/events.ts";
+import type { DataNode } from "../data-node.ts";
+import { callPeer, lacksSubcommand } from "../migration/peer.ts";
+import type { Connect } from "../migration/target.ts";
+
+/** When a replica asks again for the ID of its shard, after its primary did not reply. */
+const shardIdRetryMs = 5000;
+/** How often a replica checks its offset while writes are paused for its failover. */
+const catchUpPollMs = 2;
+
+/** Tells the cluster's core how far replication is, and to which shard a replica belongs. */
+export class ReplicationReport {
+  lastFacts: ReplicationFacts = {
+    offset: -1,
+    lastContactMs: -1,
+    linkUp: false,
+    loading: false,
+  };
+  private sendsSoon = false;
+  /** True if we have asked since the link to our primary came up. */
+  private hasAskedShardId = false;
+
+  constructor(
+    private readonly node: DataNode,
+    private readonly core: ClusterCore,
+    private readonly dispatch: (event: ClusterEvent) => void,
+    private readonly connect: Connect,
+  ) {}
+
+  /** The new link may be up before the next report, which then sees no change. */
+  onNewPrimary(): void {
+    this.hasAskedShardId = false;
+  }
+
+  /** Writes are paused until this replica has everything, so it does not wait for the next tick to notice that. */
+  sendSoon(): void {
+    if (this.sendsSoon) return;
+    this.sendsSoon = true;
+    this.node.system.after(catchUpPollMs, () => {
+      this.sendsSoon = false;
+      this.send();
+    });
+  }
+
+  send(): void {
+    this.dispatch({ kind: "replication", facts: this.readFacts() });
+  }
+
+  private readFacts(): ReplicationFacts {
+    const { replication, persistence } = this.node;
+    const offset = replication.updateOffset();
+    const { lastContactMs, linkUp, shortfall } = replication;
+    return { offset, lastContactMs, linkUp, loading: persistence.isLoading, shortfall };
+  }
+
+  /** Returns the facts if they have changed since the last call. */
+  takeChanged(): ReplicationFacts | undefined {
+    const facts = this.readFacts();
+    if (facts.linkUp && !this.hasAskedShardId) this.learnShardId();
+    this.hasAskedShardId = facts.linkUp;
+    if (areSameFacts(facts, this.lastFacts)) return undefined;
+    this.lastFacts = facts;
+    return facts;
+  }
+
+  /** Asks our primary for the ID of our shard. Redis 7.0 has none, and its node ID is used. */
+  private learnShardId(): void {
+    const { queries } = this.core;
+    const { primaryId } = queries;
+    const primary = primaryId === null ? null : queries.node(primaryId);
+    if (primaryId === null || primary === null) return;
+    callPeer(this.node, this.connect, primary, ["CLUSTER", "MYSHARDID"], (reply) => {
+      if (queries.primaryId !== primaryId) return;
+      const { text } = reply;
+      if (isNodeId(text)) this.dispatch({ kind: "shardId", shardId: text });
+      else if (lacksSubcommand(reply)) {
+        this.dispatch({ kind: "shardId", shardId: primaryId });
+      } else this.node.system.after(shardIdRetryMs, () => this.learnShardId());
+    });
+  }
+}

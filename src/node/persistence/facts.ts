@@ -1,0 +1,42 @@
+import type { LoadProgress } from "./loader.ts";
+
+/** Facts for INFO persistence. */
+export interface PersistenceFacts {
+  readonly loading: boolean;
+  readonly saving: boolean;
+  /** Value of `Stat.Dirty` when the last snapshot was taken. */
+  readonly dirtyAtSave: number;
+  readonly lastSaveOk: boolean;
+  /** Duration of the last snapshot; -1 if there was none. */
+  readonly lastSaveSeconds: number;
+  /** Duration of the running snapshot so far; -1 if there is none. */
+  readonly currentSaveSeconds: number;
+  readonly saves: number;
+  readonly loadedKeys: number;
+  readonly loadedExpired: number;
+  /** Progress of the current load. */
+  readonly load?: LoadProgress | undefined;
+}
+
+/** Facts about the append-only file for INFO persistence. */
+export interface AppendOnlyFacts {
+  readonly enabled: boolean;
+  readonly rewriting: boolean;
+  readonly scheduled: boolean;
+  /** Duration of the last and of the running rewrite; -1 if there is none. */
+  readonly lastRewriteSeconds: number;
+  readonly currentRewriteSeconds: number;
+  readonly lastRewriteOk: boolean;
+  readonly rewrites: number;
+  /** Rewrites that have failed since the last successful one. */
+  readonly failures: number;
+  readonly lastWriteOk: boolean;
+  readonly currentBytes: number;
+  /** Bytes at the end of the last rewrite. */
+  readonly baseBytes: number;
+  readonly bufferBytes: number;
+  readonly pendingSyncs: number;
+  readonly delayedSyncs: number;
+  /** Progress of the load at the start. */
+  readonly load: LoadProgress | undefined;
+}

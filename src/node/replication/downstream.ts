@@ -1,0 +1,165 @@
+import { unreachable } from "../../base/assert.ts";
+import { latin1Text } from "../../base/bytes.ts";
+import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import type { BareNode } from "../bare-node.ts";
+import type { Client } from "../clients/client.ts";
+import type { HostCommand, HostReply } from "../host-command.ts";
+import { noReply } from "../host-command.ts";
+import { rdbWithoutData, snapshotHeader } from "../persistence/header.ts";
+import type { Snapshots } from "../persistence/snapshots.ts";
+import type { ReplicaOutputs } from "./outputs.ts";
+
+type EffectOf<Kind extends ReplicationEffect["kind"]> = Extract<ReplicationEffect, { kind: Kind }>;
+
+type DownstreamEffect = EffectOf<
+  | "send"
+  | "close"
+  | "replicaAttached"
+  | "streamReady"
+  | "startSnapshot"
+  | "abortSnapshot"
+  | "sendSpool"
+  | "releaseSpool"
+>;
+
+/** Our replicas, and the other clients that the core answers: their commands, their snapshots, and their end. */
+export class Downstream {
+  /** Ids of the clients that the core knows. */
+  private readonly knownClientIds = new Set<number>();
+  /** The command that is running: what the core sends to its client is appended to the other replies. */
+  private call: HostCommand | undefined;
+  /** Id of the running snapshot for replicas; 0 if there is none. */
+  private snapshotId = 0;
+
+  constructor(
+    private readonly node: BareNode,
+    private readonly outputs: ReplicaOutputs,
+    private readonly modules: {
+      readonly snapshots: Snapshots;
+      readonly dispatch: (event: ReplicationEvent) => void;
+      /** Called when a replica can take more of the stream. */
+      readonly onDrained: () => void;
+      readonly streamDatabase: () => number;
+    },
+  ) {
+    node.sessions.closed.add((client) => this.onClientClosed(client));
+    node.sessions.replicaDrained.add((client) => {
+      outputs.onDrained(client);
+      modules.onDrained();
+    });
+    node.execution.replicaNewline.add(({ id }) =>
+      modules.dispatch({ kind: "replicaNewline", clientId: id }),
+    );
+  }
+
+  /** Passes a client's command to the core, which sends the reply. */
+  onCall(call: HostCommand, event: ReplicationEvent): HostReply {
+    this.knownClientIds.add(call.client.id);
+    this.call = call;
+    this.modules.dispatch(event);
+    this.call = undefined;
+    return noReply;
+  }
+
+  private onClientClosed(client: Client): void {
+    if (!this.knownClientIds.delete(client.id)) return;
+    this.outputs.forget(client);
+    this.modules.dispatch({ kind: "clientClosed", clientId: client.id });
+    this.modules.snapshots.resume();
+  }
+
+  perform(effect: DownstreamEffect): void {
+    const { outputs } = this;
+    switch (effect.kind) {
+      case "send":
+        this.send(effect.clientId, effect.bytes);
+        return;
+      case "close":
+        this.close(effect.clientId, effect.afterOutput);
+        return;
+      case "replicaAttached":
+        this.attach(effect.clientId);
+        return;
+      case "streamReady":
+        outputs.beginStream(effect.clientId);
+        return;
+      case "startSnapshot":
+        this.startSnapshot(effect);
+        return;
+      case "abortSnapshot":
+        if (this.snapshotId === effect.snapshotId) this.modules.snapshots.abort();
+        outputs.releaseSpool(effect.snapshotId);
+        return;
+      case "sendSpool":
+        outputs.sendSpool(effect.clientId, effect.snapshotId);
+        return;
+      case "releaseSpool":
+        outputs.releaseSpool(effect.snapshotId);
+        return;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  private send(clientId: number, bytes: Uint8Array): void {
+    const client = this.node.clients.get(clientId);
+    if (client === undefined) return;
+    if (client.kind === "replica") {
+      this.outputs.send(client, bytes);
+    } else if (client === this.call?.client) {
+      if (bytes[0] === 0x2d) {
+        this.node.diagnostics.stats.countError(errorCode(bytes));
+        this.node.diagnostics.commandStats.of(this.call.row.fullName).failed++;
+      }
+      this.node.engine.reply(bytes);
+    } else {
+      client.link.send(bytes, 0, bytes.length);
+    }
+  }
+
+  private attach(clientId: number): void {
+    const client = this.node.clients.get(clientId);
+    if (client !== undefined) this.outputs.attach(client);
+  }
+
+  private close(clientId: number, afterOutput: boolean): void {
+    const client = this.node.clients.get(clientId);
+    if (client === undefined) return;
+    this.outputs.forget(client);
+    if (afterOutput) client.link.closeAfterSending();
+    else this.node.clients.drop(client);
+  }
+
+  private startSnapshot(effect: EffectOf<"startSnapshot">): void {
+    const { node, outputs } = this;
+    const { snapshotId, history } = effect;
+    const sink =
+      effect.form === "streamed"
+        ? outputs.streamSink(snapshotId, effect.clientIds)
+        : outputs.spoolSink(snapshotId);
+    const header = snapshotHeader({
+      nowMs: node.clock.nowMs(),
+      usedMemory: node.engine.usedMemory,
+      history: { ...history, database: this.modules.streamDatabase() },
+      functions: effect.filter.withFunctions ? node.libraries.records : new Uint8Array(),
+    });
+    let reason = "a snapshot is being taken already";
+    if (typeof sink === "string") reason = sink;
+    else if (!effect.filter.withData) {
+      node.system.soon(() => {
+        const fault = sink.write(rdbWithoutData(header));
+        if (fault === undefined) sink.end();
+        else sink.failed(fault);
+      });
+      return;
+    } else if (this.modules.snapshots.start(header, sink)) {
+      this.snapshotId = snapshotId;
+      return;
+    }
+    this.modules.dispatch({ kind: "snapshotFailed", snapshotId, reason });
+  }
+}
+
+function errorCode(bytes: Uint8Array): string {
+  return latin1Text(bytes.subarray(1)).split(" ", 1)[0] ?? "ERR";
+}
