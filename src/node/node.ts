@@ -1,7 +1,6 @@
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
-import type { ShutdownSystem } from "./shutdown.ts";
-import { Shutdown } from "./shutdown.ts";
+import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
 /** A whole node, as host commands and reports see it. The parts themselves take only what lies below them. */
 export interface Node extends DataNode {

@@ -1,7 +1,6 @@
 import { isNodeId } from "../../base/identifiers.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
-import type { ClusterEvent, ReplicationFacts } from "../../cluster/events.ts";
-import { areSameFacts } from "../../cluster/events.ts";
+import { areSameFacts, type ClusterEvent, type ReplicationFacts } from "../../cluster/events.ts";
 import type { DataNode } from "../data-node.ts";
 import { callPeer, lacksSubcommand } from "../migration/peer.ts";
 import type { Connect } from "../migration/target.ts";

@@ -1,7 +1,6 @@
 import { type ReplyValue, verbatim } from "../../base/reply.ts";
 import { atollVersion, redisVersion } from "../../base/version.ts";
-import type { HostCall } from "./host-call.ts";
-import { notAnInteger } from "./host-call.ts";
+import { type HostCall, notAnInteger } from "./host-call.ts";
 
 const columns = 64;
 const rows = 19;

@@ -1,5 +1,4 @@
-import type { ClientLink } from "../clients/client.ts";
-import { Client, ClientState } from "../clients/client.ts";
+import { Client, type ClientLink, ClientState } from "../clients/client.ts";
 import { Observers } from "../observers.ts";
 import type { Execution } from "./execution.ts";
 import type { ExecutionParts } from "./parts.ts";

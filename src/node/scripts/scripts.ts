@@ -16,8 +16,7 @@ import { sha1 } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
 import { ScriptCache } from "./script-cache.ts";
 import { readShebang } from "./script-flags.ts";
-import type { ScriptCall } from "./script-run.ts";
-import { type Script, type ScriptHost, ScriptRun } from "./script-run.ts";
+import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./script-run.ts";
 
 /** How often others are served during a script that runs long. */
 const servePeriodMs = 1;

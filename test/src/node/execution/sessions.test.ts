@@ -1,0 +1,24 @@
+import { expect, test } from "bun:test";
+import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+
+test("all parts have forgotten a dropped client before its owner, and then the observers, learn of it once", () => {
+  const node = wholeNode();
+  const { clients, publisher, tracking, monitors } = node;
+  const { client, say } = linkClient(node);
+  say("HELLO 3\r\nCLIENT TRACKING ON\r\nSUBSCRIBE news\r\nBLPOP list 0");
+  monitors.add(client);
+  const known = (): number[] => [
+    clients.size,
+    clients.blocked.size,
+    publisher.channels.size,
+    tracking.clientCount,
+    Number(monitors.isActive),
+  ];
+  expect(known()).toEqual([1, 1, 1, 1, 1]);
+  const seen: string[] = [];
+  node.sessions.closed.add(() => seen.push("observer"));
+  client.onClosed = () => seen.push(`owner ${known()}`);
+  clients.drop(client);
+  node.sessions.close(client);
+  expect(seen).toEqual(["owner 0,0,0,0,0", "observer"]);
+});
