@@ -20,8 +20,7 @@ const HOST_ORDER: readonly (readonly string[])[] = [
 
 /** The same for the folders and files of src/node. */
 const NODE_ORDER: readonly (readonly string[])[] = [
-  ["clock", "turn-meter", "observers", "gates", "unsupported-settings"],
-  ["system"],
+  ["clock", "system", "observers", "gates", "unsupported-settings"],
   ["modules"],
   ["stats", "lazy-free"],
   ["clients"],

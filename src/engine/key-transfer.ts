@@ -9,7 +9,7 @@ export type MovingKey = number & { readonly movingKey: unique symbol };
 
 /**
  * What MIGRATE needs: DUMP payloads, also of large values in steps, and the deletion of keys that the other node has.
- * From `begin` to `end`, commands that would change the key wait; `Node.resumePaused` lets them continue.
+ * From `begin` to `end`, commands that would change the key wait; `Pauses.release` lets them continue.
  */
 export class KeyTransfer {
   constructor(

@@ -158,15 +158,9 @@ class Server {
     const { configuration, log, loop, polledLoop, tls, data } = this;
     if (!this.prepare()) return 1;
     let joined: OpenCluster | undefined;
-    const listener = new Listener(
-      nodeClients(this.node, () => joined?.cluster.router.linkCount),
-      {
-        configuration,
-        log,
-        loop: polledLoop,
-        openSession: tls.forClient,
-      },
-    );
+    const host = nodeClients(this.node, () => joined?.cluster.router.linkCount);
+    const openSession = tls.forClient;
+    const listener = new Listener(host, { configuration, log, loop: polledLoop, openSession });
     if (!listener.open()) return 1;
     if (configuration.get("cluster-enabled")) {
       joined = openCluster(data, tls, loop, polledLoop);

@@ -1,4 +1,4 @@
-import type { TurnMeter, TurnReport } from "../../node/turn-meter.ts";
+import type { TurnMeter, TurnReport } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import { loadThreadUsage, type ThreadUsage } from "./thread-usage.ts";
 

@@ -2,7 +2,7 @@ import { Client as Field } from "../../../assembly/abi.ts";
 import { array, bulk, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
 import type { Commons } from "../commons.ts";
-import type { TurnMeter, TurnReport } from "../turn-meter.ts";
+import type { TurnMeter, TurnReport } from "../system.ts";
 import { type HostCall, syntaxError } from "./host-call.ts";
 
 /** How many parts of the longest turn the reply names. */

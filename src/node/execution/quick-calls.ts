@@ -11,6 +11,7 @@ import { commandBytes } from "../clients/registry.ts";
 import { type ScriptRun, writtenReply } from "../scripts/script-run.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 import type { HostCommandStat } from "../stats/command-stats.ts";
+import type { Diagnostics } from "../stats/diagnostics.ts";
 import type { ExecutionParts, Router } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import { listenerCountsReply } from "./subscription-counts.ts";
@@ -23,25 +24,28 @@ import { sampleEvery, type Timing, timedCallsMin } from "./timing.ts";
 export class QuickCalls {
   /** Monotonic time at the end of the last call that was measured. */
   endedMs = 0;
+  private readonly diagnostics: Diagnostics;
 
   constructor(
     private readonly node: ExecutionParts,
     private readonly call: CurrentCall,
     private readonly timing: Timing,
     private readonly replies: Replies,
-  ) {}
+  ) {
+    this.diagnostics = node.diagnostics;
+  }
 
   /** Returns false when the current command is none of these, or needs the general path. */
   run(client: Client, router: Router | undefined): boolean {
     const { engine } = this.node;
     const id = engine.frameWord(Frame.CommandId);
     if (engine.argumentCount > manyArguments) this.node.system.expectLoad?.();
-    if (this.node.monitors.isActive || this.node.diagnostics.slotUsage.isEnabled) return false;
+    if (this.node.monitors.isActive || this.diagnostics.slotUsage.isEnabled) return false;
     if (id !== Command.PubSub && this.mayBeLarge()) return false;
     const repliedBefore = this.replies.totalBytes(client);
     if (!this.runById(client, id, router)) return false;
     const replyBytes = this.replies.totalBytes(client) - repliedBefore;
-    if (replyBytes >= this.node.diagnostics.largeReplies.threshold)
+    if (replyBytes >= this.diagnostics.largeReplies.threshold)
       this.logLargeReply(client, id, replyBytes);
     return true;
   }
@@ -49,14 +53,14 @@ export class QuickCalls {
   /** Returns true if the request may belong in COMMANDLOG. The general path measures it exactly. */
   private mayBeLarge(): boolean {
     const { engine } = this.node;
-    const { largeRequests } = this.node.diagnostics;
+    const { largeRequests } = this.diagnostics;
     const framingBytes = (engine.argumentCount + 1) * framingBytesMax;
     return framingBytes + engine.argumentBytes >= largeRequests.threshold;
   }
 
   private logIfLarge(client: Client): void {
     const { engine, clock } = this.node;
-    const { largeRequests } = this.node.diagnostics;
+    const { largeRequests } = this.diagnostics;
     const bytes = commandBytes(engine.argumentCount, (index) => engine.argumentLength(index));
     if (bytes < largeRequests.threshold) return;
     largeRequests.add(client, clock.nowMs(), bytes, this.loggedCommand(false));
@@ -64,7 +68,7 @@ export class QuickCalls {
 
   private logLargeReply(client: Client, id: Command, bytes: number): void {
     const { clock } = this.node;
-    const { largeReplies } = this.node.diagnostics;
+    const { largeReplies } = this.diagnostics;
     const isScript = id !== Command.PubSub && id !== Command.Publish && id !== Command.SPublish;
     largeReplies.add(client, clock.nowMs(), bytes, this.loggedCommand(isScript));
   }
@@ -73,10 +77,7 @@ export class QuickCalls {
     const { engine, scripts } = this.node;
     const script = isScript ? scripts.last : undefined;
     if (script?.argv !== undefined) return { argv: script.argv, count: script.argumentCount };
-    const countMax = Math.max(
-      slowlogArgumentsMax,
-      this.node.diagnostics.slowlog.limits.argumentsMax,
-    );
+    const countMax = Math.max(slowlogArgumentsMax, this.diagnostics.slowlog.limits.argumentsMax);
     return { argv: engine.arguments(countMax), count: engine.argumentCount };
   }
 
@@ -106,7 +107,7 @@ export class QuickCalls {
     if (engine.eventsLength > 0) this.replies.takeEvents();
     client.hostCommand = `pubsub|${word}`;
     if (!engine.reply(listenerCountsReply(engine, topics))) this.node.clients.drop(client);
-    this.measure(client, this.node.diagnostics.commandStats.of(client.hostCommand), 1, startedMs);
+    this.measure(client, this.diagnostics.commandStats.of(client.hostCommand), 1, startedMs);
     if (this.mayBeLarge()) this.logIfLarge(client);
     return true;
   }
@@ -116,7 +117,7 @@ export class QuickCalls {
     const { node } = this;
     const { engine } = node;
     const name = sharded ? "spublish" : "publish";
-    const stat = node.diagnostics.commandStats.of(name);
+    const stat = this.diagnostics.commandStats.of(name);
     const weight = this.weightOf(stat.calls);
     const startedMs = weight === 0 ? 0 : node.clock.monotonicMs();
     if (engine.eventsLength > 0) this.replies.takeEvents();
@@ -170,7 +171,7 @@ export class QuickCalls {
     const reply = this.runKnown(id, run);
     if (reply === undefined) return false;
     if (reply !== writtenReply) this.replies.addReply(client, reply, row);
-    this.measure(client, node.diagnostics.commandStats.of(row.fullName), 1, startedMs, true);
+    this.measure(client, this.diagnostics.commandStats.of(row.fullName), 1, startedMs, true);
     return true;
   }
 
@@ -222,7 +223,7 @@ export class QuickCalls {
     this.endedMs = node.clock.monotonicMs();
     const elapsed = (this.endedMs - startedMs) * 1000;
     stat.microseconds += elapsed * weight;
-    if (node.diagnostics.tracksLatency) stat.latency.add(elapsed, weight);
+    if (this.diagnostics.tracksLatency) stat.latency.add(elapsed, weight);
     timing.noteLatency(node.commands.rowOf(engine.frameWord(Frame.CommandId)), elapsed);
     if (!timing.isSlow(elapsed)) return;
     const { argv, count } = this.loggedCommand(isScript);

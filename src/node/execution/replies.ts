@@ -11,6 +11,7 @@ import type { CurrentCall } from "../clients/current-call.ts";
 import { Observers } from "../observers.ts";
 import { takeKeyEvents } from "../pubsub/key-events.ts";
 import { isAfterReply } from "../pubsub/notification-order.ts";
+import type { Diagnostics } from "../stats/diagnostics.ts";
 import { errorCodeOf } from "../stats/stats.ts";
 import type { ExecutionParts } from "./parts.ts";
 
@@ -23,12 +24,14 @@ export class Replies {
   /** FLUSHALL has deleted all data, and has not been answered yet. The value is true inside EXEC. */
   readonly flushed = new Observers<boolean>();
   private readonly engine: Engine;
+  private readonly diagnostics: Diagnostics;
 
   constructor(
     private readonly node: ExecutionParts,
     private readonly call: CurrentCall,
   ) {
     this.engine = node.engine;
+    this.diagnostics = node.diagnostics;
   }
 
   /** Sends the client's replies. The journal goes to the replicas at the end of the turn. */
@@ -57,8 +60,8 @@ export class Replies {
       this.node.limits.closeForOutput(client);
     } else if (!client.closed) {
       client.link.send(engine.memory.bytes, engine.replyAddress, length);
-      this.node.diagnostics.stats.netOutputBytes += length;
-      this.node.diagnostics.stats.writes++;
+      this.diagnostics.stats.netOutputBytes += length;
+      this.diagnostics.stats.writes++;
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
     }
     engine.clearReplies();
@@ -89,8 +92,8 @@ export class Replies {
    */
   takeEvents(client?: Client): void {
     const { engine, node } = this;
-    const { publisher } = node;
-    const { blocked } = node.clients;
+    const { clients, publisher } = node;
+    const { hotKeys, slotUsage, largeRequests, largeReplies } = this.diagnostics;
     const isSubscriber = client?.kind === "pubsub" && engine.frameWord(Frame.InsideExec) === 0;
     // Such a client's events are taken after each of its commands.
     const id = isSubscriber ? engine.frameWord(Frame.CommandId) : Command.None;
@@ -100,28 +103,20 @@ export class Replies {
       onFlushed: () => {
         isFlushed = true;
       },
-      onReady: (database, key) => blocked.noteReady(database, key),
+      onReady: (database, key) => clients.blocked.noteReady(database, key),
       onInvalidated: (key, writer, readers) => node.tracking.onInvalidated(key, writer, readers),
       onChanged: (key, writer) => node.tracking.onChanged(key, writer),
       onReplaced: (database) => {
         node.tracking.invalidateAll();
-        node.diagnostics.hotKeys.forget((it) => database < 0 || it.database === database);
+        hotKeys.forget((it) => database < 0 || it.database === database);
       },
-      onSampled: (database, key) => node.diagnostics.hotKeys.add(database, latin1Text(key)),
+      onSampled: (database, key) => hotKeys.add(database, latin1Text(key)),
       onSlotUsed: (slot, bytesIn, bytesOut) => {
-        node.diagnostics.slotUsage.add(
-          slot,
-          node.diagnostics.slotUsage.engineMicroseconds,
-          bytesIn,
-          bytesOut,
-        );
+        slotUsage.add(slot, slotUsage.engineMicroseconds, bytesIn, bytesOut);
       },
       onLarge: (kind, bytes, command) => {
         const { client: runner, nowMs } = this.call;
-        const log =
-          kind === KeyEvent.LargeRequest
-            ? node.diagnostics.largeRequests
-            : node.diagnostics.largeReplies;
+        const log = kind === KeyEvent.LargeRequest ? largeRequests : largeReplies;
         if (runner !== undefined) log.add(runner, nowMs, bytes, command);
       },
       onDenied: (details, name) => {
@@ -161,8 +156,8 @@ export class Replies {
     if (reply.kind === "error") {
       const { text, isCounted } = reply;
       if (isCounted !== true)
-        this.node.diagnostics.stats.countError(errorCodeOf(text), isCounted === false);
-      if (row !== undefined) this.node.diagnostics.commandStats.of(row.fullName).failed++;
+        this.diagnostics.stats.countError(errorCodeOf(text), isCounted === false);
+      if (row !== undefined) this.diagnostics.commandStats.of(row.fullName).failed++;
     }
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) return;
     const protocol: Protocol = engine.clientWord(client.handle, Field.Protocol) === 3 ? 3 : 2;

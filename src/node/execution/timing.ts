@@ -11,6 +11,7 @@ import { encodedBytes } from "../clients/registry.ts";
 import type { Commons } from "../commons.ts";
 import type { HostCommand } from "../host-command.ts";
 import { commandsIn } from "../stats/commands-in.ts";
+import type { Diagnostics } from "../stats/diagnostics.ts";
 import { redactedArguments } from "../stats/redact.ts";
 
 /**
@@ -39,17 +40,19 @@ export class Timing {
   /** Quick commands since the last one that was measured. */
   private untimed = 0;
   private readonly engine: Engine;
+  private readonly diagnostics: Diagnostics;
 
   constructor(
     private readonly node: Commons,
     private readonly call: CurrentCall,
   ) {
     this.engine = node.engine;
+    this.diagnostics = node.diagnostics;
   }
 
   /** Adds time and counters of the engine's last run to the command that it ended with. */
   measure(client: Client, measuredCommands: number): void {
-    const { engine, call } = this;
+    const { engine, call, diagnostics } = this;
     const before = call.chunkCommands;
     const counted = engine.frameWord(Frame.CommandCount);
     call.chunkCommands += counted;
@@ -61,10 +64,9 @@ export class Timing {
     if (weight === 0) return;
     const elapsed = (this.node.clock.monotonicMs() - call.segmentStartMs) * 1000;
     engine.counters.addCommandStat(id, CommandStat.Microseconds, elapsed * weight);
-    this.node.diagnostics.slotUsage.engineMicroseconds = elapsed / count;
-    if (this.node.diagnostics.tracksLatency)
-      this.node.diagnostics.latencies.add(id, elapsed / count, count * weight);
-    if (this.node.diagnostics.latencyMonitor.thresholdMs > 0)
+    diagnostics.slotUsage.engineMicroseconds = elapsed / count;
+    if (diagnostics.tracksLatency) diagnostics.latencies.add(id, elapsed / count, count * weight);
+    if (diagnostics.latencyMonitor.thresholdMs > 0)
       this.noteLatency(this.node.commands.rowOf(id), elapsed);
     if (this.isSlow(elapsed)) {
       this.logSlowBatch(client, { elapsed, count, before: before + measuredCommands, id });
@@ -90,17 +92,14 @@ export class Timing {
 
   /** True while the slow log, LATENCY or CLUSTER SLOT-STATS must not miss a call. */
   get measuresAll(): boolean {
-    const isLow = this.node.diagnostics.slowlog.threshold < quickMicroseconds;
-    return (
-      isLow ||
-      this.node.diagnostics.latencyMonitor.thresholdMs > 0 ||
-      this.node.diagnostics.slotUsage.isEnabled
-    );
+    const { slowlog, latencyMonitor, slotUsage } = this.diagnostics;
+    const isLow = slowlog.threshold < quickMicroseconds;
+    return isLow || latencyMonitor.thresholdMs > 0 || slotUsage.isEnabled;
   }
 
   /** Records the command for LATENCY if it took long. */
   noteLatency(row: CommandRow | undefined, microseconds: number): void {
-    const { latencyMonitor } = this.node.diagnostics;
+    const { latencyMonitor } = this.diagnostics;
     if (latencyMonitor.thresholdMs === 0 || row === undefined) return;
     const isFast = (row.flags & CommandFlag.Fast) !== 0;
     latencyMonitor.add(isFast ? "fast-command" : "command", microseconds / 1000);
@@ -127,9 +126,9 @@ export class Timing {
   ): void {
     const total = client.blockedMicroseconds + elapsed;
     this.engine.counters.addCommandStat(command, CommandStat.Microseconds, total);
-    if (this.node.diagnostics.tracksLatency) this.node.diagnostics.latencies.add(command, total, 1);
-    this.node.diagnostics.slotUsage.engineMicroseconds = total;
-    this.node.diagnostics.latencyMonitor.add("command-unblocking", elapsed / 1000);
+    if (this.diagnostics.tracksLatency) this.diagnostics.latencies.add(command, total, 1);
+    this.diagnostics.slotUsage.engineMicroseconds = total;
+    this.diagnostics.latencyMonitor.add("command-unblocking", elapsed / 1000);
     if (this.isSlow(total)) this.logSlow(client, total, argv);
   }
 
@@ -141,12 +140,12 @@ export class Timing {
     const { clock } = this.node;
     const { client, row } = command;
     const elapsed = (clock.monotonicMs() - startedMs) * 1000;
-    const stat = this.node.diagnostics.commandStats.of(row.fullName);
+    const stat = this.diagnostics.commandStats.of(row.fullName);
     stat.calls++;
     stat.microseconds += elapsed;
     this.noteLatency(row, elapsed);
     if (blocks) client.blockedMicroseconds = elapsed;
-    else if (this.node.diagnostics.tracksLatency) stat.latency.add(elapsed, 1);
+    else if (this.diagnostics.tracksLatency) stat.latency.add(elapsed, 1);
     if (!blocks && this.isSlow(elapsed)) {
       const shown = redactedArguments(row, command.argv);
       if (shown !== undefined) this.logSlow(client, elapsed, shown);
@@ -157,10 +156,10 @@ export class Timing {
   /** Counts a host command that CLIENT UNBLOCK has ended. That is a failure, as for the engine's commands. */
   measureHostUnblocked(client: Client): void {
     const total = client.blockedMicroseconds;
-    const stat = this.node.diagnostics.commandStats.of(client.hostCommand);
+    const stat = this.diagnostics.commandStats.of(client.hostCommand);
     stat.failed++;
     stat.microseconds += total;
-    if (this.node.diagnostics.tracksLatency) stat.latency.add(total, 1);
+    if (this.diagnostics.tracksLatency) stat.latency.add(total, 1);
     if (this.isSlow(total)) this.logSlow(client, total, []);
   }
 
@@ -169,7 +168,7 @@ export class Timing {
    * commands.
    */
   measureSizes({ client, row, argv }: HostCommand, microseconds: number, replyBytes: number): void {
-    const { largeRequests, largeReplies, slotUsage } = this.node.diagnostics;
+    const { largeRequests, largeReplies, slotUsage } = this.diagnostics;
     const requestBytes = encodedBytes(argv);
     const key = slotUsage.isEnabled ? findKeys(row.keys, argv)?.[0] : undefined;
     if (key !== undefined) {
@@ -190,7 +189,7 @@ export class Timing {
   // The slow log.
 
   isSlow(microseconds: number): boolean {
-    return microseconds >= this.node.diagnostics.slowlog.threshold;
+    return microseconds >= this.diagnostics.slowlog.threshold;
   }
 
   /**
@@ -203,7 +202,7 @@ export class Timing {
     argv: readonly Uint8Array[],
     argumentCount = argv.length,
   ): void {
-    this.node.diagnostics.slowlog.add(client, this.call.nowMs, microseconds, {
+    this.diagnostics.slowlog.add(client, this.call.nowMs, microseconds, {
       argv,
       count: argumentCount,
     });
