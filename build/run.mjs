@@ -67,7 +67,7 @@ const tasks = {
     run: (args) => bun("build/test.ts", "--checks", ...args),
   },
   types: {
-    what: "type-check src, test and build",
+    what: "type-check src and build",
     run: (args) => tool("typescript", "tsc", ...args),
   },
   lint: { what: "biome check", run: (args) => biome("check", ".", ...args) },

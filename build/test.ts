@@ -42,7 +42,7 @@ interface Check {
 
 const CHECKS: readonly Check[] = [
   {
-    name: "types of src, test and build (tsc)",
+    name: "types of src and build (tsc)",
     run: () => runTool("typescript", "tsc", "-p", "."),
   },
   {
