@@ -9,6 +9,7 @@ export interface LinkSocket {
   readonly unsentBytes: number;
   /** Keeps the bytes until they are sent, also before the socket is open. */
   write(bytes: Uint8Array): void;
+  /** Closes at once. */
   close(): void;
 }
 
@@ -16,12 +17,20 @@ export interface SocketEvents {
   onOpen(): void;
   /** The bytes are valid only during the call. */
   onData(bytes: Uint8Array): void;
-  onDrained(): void;
+  /** Called when all bytes have left the process, after some had to wait. */
+  onDrained?(): void;
+  /** `reason` is a text as from strerror. */
   onClose(reason: string): void;
 }
 
 /** No event may come before this returns. */
 export type OpenSocket = (events: SocketEvents) => LinkSocket;
+
+export type Connect<Socket = LinkSocket> = (
+  host: string,
+  port: number,
+  events: SocketEvents,
+) => Socket;
 
 export interface LinkModules {
   readonly clock: { monotonicMs(): number };

@@ -10,8 +10,9 @@ import { replicationHandlers } from "../node/commands/replication.ts";
 import { scriptingHandlers } from "../node/commands/scripting.ts";
 import { serverHandlers } from "../node/commands/server.ts";
 import { waitHandlers } from "../node/commands/wait.ts";
-import { type Connect, Targets } from "../node/migration/target.ts";
+import { Targets } from "../node/migration/target.ts";
 import type { Node } from "../node/node.ts";
+import type { Connect } from "../resp/link.ts";
 
 /** Gives the node the functions of all host commands. `connect` is for MIGRATE. */
 export function addCommands(node: Node, connect: Connect): void {

@@ -6,7 +6,6 @@ import { PrimaryConnection } from "../io/net/primary-link.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { DataNode } from "../node/data-node.ts";
-import type { Connect } from "../node/migration/target.ts";
 import { AofReplay } from "../node/persistence/aof-replay.ts";
 import { AppendOnly } from "../node/persistence/append-only.ts";
 import type { DataFiles } from "../node/persistence/data-files.ts";
@@ -15,7 +14,9 @@ import { Pace } from "../node/persistence/pace.ts";
 import { Persistence } from "../node/persistence/persistence.ts";
 import { SaveCheck } from "../node/persistence/save-check.ts";
 import { Snapshots } from "../node/persistence/snapshots.ts";
+import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import { NodeReplication } from "../node/replication/replication.ts";
+import type { Connect } from "../resp/link.ts";
 
 /** A node with replication and persistence, and what its cluster and its start need of them. */
 export interface DataServices {
@@ -24,7 +25,7 @@ export interface DataServices {
   readonly dataFiles: DataFiles;
   readonly saveCheck: SaveCheck;
   /** Opens a connection to another server. */
-  readonly connect: Connect;
+  readonly connect: Connect<PrimarySocket>;
 }
 
 /** Creates the node's replication and persistence, with their sockets and files. */
@@ -55,7 +56,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls): DataServices 
   const onJournal = (): void => node.journal.schedule();
   const loader = new DatasetLoader({ engine, clock, log, soon, onJournal, pace, libraries });
   const connectWith =
-    (directive: "tls-cluster" | "tls-replication"): Connect =>
+    (directive: "tls-cluster" | "tls-replication"): Connect<PrimarySocket> =>
     (host, port, events) =>
       new PrimaryConnection({ host, port }, events, {
         soon,

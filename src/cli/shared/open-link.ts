@@ -92,6 +92,6 @@ class ToolSocket {
 
   private flush(): void {
     if (this.channel !== undefined) this.unsent.flush(this.channel);
-    if (this.unsent.bytes === 0) this.events.onDrained();
+    if (this.unsent.bytes === 0) this.events.onDrained?.();
   }
 }

@@ -1,7 +1,8 @@
 import type { Socket } from "bun";
 import { isIpAddress } from "../../base/identifiers.ts";
 import { SendQueue } from "../../base/send-queue.ts";
-import type { PrimarySocket, PrimarySocketEvents } from "../../node/replication/primary-stream.ts";
+import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
+import type { SocketEvents } from "../../resp/link.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { errorCodeText } from "../system-error.ts";
@@ -34,7 +35,7 @@ export class PrimaryConnection implements PrimarySocket {
 
   constructor(
     { host, port }: { readonly host: string; readonly port: number },
-    private readonly events: PrimarySocketEvents,
+    private readonly events: SocketEvents,
     private readonly modules: {
       readonly soon: (action: () => void) => void;
       readonly lookUp?: typeof addressesOf;

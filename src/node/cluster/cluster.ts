@@ -8,10 +8,10 @@ import type { AdminReply, ClusterEffect, LinkId } from "../../cluster/effects.ts
 import type { AdminCommand, ClusterEvent } from "../../cluster/events.ts";
 import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import { tickMs } from "../../cluster/limits.ts";
+import type { Connect } from "../../resp/link.ts";
 import type { DataNode } from "../data-node.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
-import type { Connect } from "../migration/target.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";

@@ -1,9 +1,9 @@
 import { isNodeId } from "../../base/identifiers.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import { areSameFacts, type ClusterEvent, type ReplicationFacts } from "../../cluster/events.ts";
+import type { Connect } from "../../resp/link.ts";
 import type { DataNode } from "../data-node.ts";
 import { callPeer, lacksSubcommand } from "../migration/peer.ts";
-import type { Connect } from "../migration/target.ts";
 
 /** When a replica asks again for the ID of its shard, after its primary did not reply. */
 const shardIdRetryMs = 5000;

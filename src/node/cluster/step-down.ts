@@ -1,8 +1,8 @@
 import { stepDownAloneMsMax, stepDownMsMax, stepDownPollMs } from "../../base/limits.ts";
+import type { Connect } from "../../resp/link.ts";
 import { isStatus } from "../../resp/reply.ts";
 import { callPeer } from "../migration/peer.ts";
 import type { SlotOwner } from "../migration/slot-owner.ts";
-import type { Connect } from "../migration/target.ts";
 
 /**
  * Lets a replica take over before this primary stops. The primary sends CLUSTER FAILOVER to the replica with the most

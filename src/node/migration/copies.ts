@@ -7,14 +7,15 @@
  * That is not part of the replication stream, because a replica may be a Redis. It is repeated instead, and a replica
  * forgets what its primary no longer repeats.
  */
+
 import { copiesRepeatMs, copiesValidMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
 import { slotRanges, slotSet } from "../../cluster/slots/slot-bitmap.ts";
+import type { Connect } from "../../resp/link.ts";
 import { callPeer } from "./peer.ts";
 import { busySlots, type SlotJob, type SlotRange, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
-import type { Connect } from "./target.ts";
 
 export class Copies {
   private slots = new Set<number>();

@@ -6,13 +6,13 @@ import {
   keyByKeyRetryMs,
 } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
+import type { Connect } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { copyLibraries, warnOfLibrary } from "./libraries.ts";
 import { LocalPeer } from "./local-peer.ts";
 import { type Peer, peerCredentials, RemotePeer } from "./peer.ts";
 import { hasEnded, type JobState, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
-import type { Connect } from "./target.ts";
 
 /**
  * Moves slots when the other node does not understand `slot-export.ts`, as `redis-cli --cluster reshard` does. For each

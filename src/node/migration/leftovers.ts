@@ -11,11 +11,11 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { exportRetryMs, leftoversRetryMs } from "../../base/limits.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import { addSlot, emptySlots, removeSlot, slotNumbers } from "../../cluster/slots/slot-bitmap.ts";
+import type { Connect } from "../../resp/link.ts";
 import type { Copies } from "./copies.ts";
 import { callPeer, lacksSubcommand } from "./peer.ts";
 import { busySlots, type SlotJob, slotsOf } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
-import type { Connect } from "./target.ts";
 
 export class Leftovers {
   /** Not saved: after a restart this node may lack keys, and those elsewhere may be the only ones. */

@@ -1,10 +1,10 @@
 import { peerReplyMsMax } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import type { Connect } from "../../resp/link.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import type { NodeModules } from "../modules.ts";
-import type { Connect } from "./target.ts";
 
 /** Returns the AUTH command for other nodes, or undefined if they need none. */
 export function peerCredentials(configuration: Configuration): readonly string[] | undefined {

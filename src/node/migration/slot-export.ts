@@ -11,6 +11,7 @@ import {
 import type { Text } from "../../base/reply.ts";
 import { slotSet } from "../../cluster/slots/slot-bitmap.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import type { Connect } from "../../resp/link.ts";
 import { Link } from "../../resp/link.ts";
 import { isStatus, type Reply } from "../../resp/reply.ts";
 import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
@@ -25,7 +26,7 @@ import {
   slotsOf,
 } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
-import { type Connect, migrationLimits } from "./target.ts";
+import { migrationLimits } from "./target.ts";
 
 const notInTime = "The target has not taken over the slots in time";
 

@@ -3,6 +3,7 @@ import { exportRetryMs, requestRepeatMs } from "../../base/limits.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
+import type { Connect } from "../../resp/link.ts";
 import { isStatus } from "../../resp/reply.ts";
 import type { Client } from "../clients/client.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
@@ -23,7 +24,6 @@ import {
   slotsOf,
 } from "./slot-job.ts";
 import type { SlotOwner } from "./slot-owner.ts";
-import type { Connect } from "./target.ts";
 
 /** How many jobs CLUSTER GETSLOTMIGRATIONS remembers, besides older ones that have not ended. */
 const jobsMax = 100;

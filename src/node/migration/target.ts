@@ -3,11 +3,9 @@ import {
   migrationConnectionMs,
   migrationReplyBytesMax,
 } from "../../base/limits.ts";
+import type { Connect } from "../../resp/link.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
-import type { PrimarySocket, PrimarySocketEvents } from "../replication/primary-stream.ts";
-
-export type Connect = (host: string, port: number, events: PrimarySocketEvents) => PrimarySocket;
 
 /** `refused`: there has been no connection. `closed`: by the other side. `failed`: it is silent, or no server of this kind. */
 export type LossReason = "refused" | "closed" | "failed";

@@ -2,33 +2,19 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/limits.ts";
+import type { LinkSocket } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
 
 /** A connection to our primary; `src/io/net/primary-link.ts` implements it. */
-export interface PrimarySocket {
+export interface PrimarySocket extends LinkSocket {
   readonly remoteAddress: string;
   readonly localAddress: string;
   /** -1 if there is none. */
   readonly fileDescriptor: number;
-  readonly unsentBytes: number;
-  /** Sends the bytes, and keeps them until they are sent. */
-  write(bytes: Uint8Array): void;
   /** Stops reading. Data that was already read may still arrive. */
   pauseReading(): void;
   resumeReading(): void;
-  /** Closes at once; no event follows. */
-  close(): void;
-}
-
-export interface PrimarySocketEvents {
-  onOpen(): void;
-  /** The bytes are valid only during the call. */
-  onData(bytes: Uint8Array): void;
-  /** Called when all bytes have left the process, after some had to wait. */
-  onDrained?(): void;
-  /** Called once. `reason` is a text as from strerror. */
-  onClose(reason: string): void;
 }
 
 /** Events of the stream. */

@@ -11,6 +11,7 @@ import type {
 } from "../../replication/events.ts";
 import type { ReplicaLag } from "../../replication/replica-link.ts";
 import { leftOutText } from "../../replication/shortfall.ts";
+import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { ReplicationStream } from "../journal/journal.ts";
 import { Observers } from "../observers.ts";
@@ -23,15 +24,16 @@ import type { Snapshots } from "../persistence/snapshots.ts";
 import { Downstream } from "./downstream.ts";
 import { replicaGateDirectives, replicationDirectives, replicationOptions } from "./options.ts";
 import { ReplicaOutputs } from "./outputs.ts";
+import type { PrimarySocket } from "./primary-stream.ts";
 import { applyGates, applyRole, roleReply } from "./role.ts";
 import { StreamFiles } from "./stream-files.ts";
-import { type Connect, Upstream } from "./upstream.ts";
+import { Upstream } from "./upstream.ts";
 
 /** What a snapshot that is not for replicas is taken for. */
 type SnapshotPurpose = "save" | "rewrite" | "migration";
 
 export interface ReplicationModules {
-  readonly connect: Connect;
+  readonly connect: Connect<PrimarySocket>;
   readonly persistence: Persistence;
   readonly appendOnly: AppendOnly;
   readonly files: SnapshotFiles;

@@ -1,6 +1,7 @@
 import { unreachable } from "../../base/assert.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
+import type { Connect } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import type { AppendOnly } from "../persistence/append-only.ts";
@@ -8,14 +9,12 @@ import type { SnapshotFiles } from "../persistence/files.ts";
 import type { DatasetLoader } from "../persistence/loader.ts";
 import type { Persistence } from "../persistence/persistence.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
-import { type PrimarySocket, type PrimarySocketEvents, PrimaryStream } from "./primary-stream.ts";
+import { type PrimarySocket, PrimaryStream } from "./primary-stream.ts";
 import { ReplicaSync } from "./replica-sync.ts";
 import { isDataError, withoutData } from "./stream-errors.ts";
 import { UnsavedWrites } from "./unsaved-writes.ts";
 
 /** Starts to connect. Events follow only after this has returned. */
-export type Connect = (host: string, port: number, events: PrimarySocketEvents) => PrimarySocket;
-
 /** Effects that concern our primary. */
 export type UpstreamEffect = Extract<
   ReplicationEffect,
@@ -59,7 +58,7 @@ export class Upstream {
   constructor(
     private readonly node: BareNode,
     private readonly modules: {
-      readonly connect: Connect;
+      readonly connect: Connect<PrimarySocket>;
       readonly core: () => ReplicationCore;
       readonly dispatch: (event: ReplicationEvent) => void;
       /** Called when bytes of the stream were executed: they must be sent to our own replicas. */

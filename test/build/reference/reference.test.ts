@@ -26,7 +26,8 @@ test("every command and every name of a directive is there", () => {
   const names = [...directiveEntries.keys()];
   expect(
     names.filter(
-      (name) => !new RegExp(`^\\| (\`\\S+\`, )?\`${name}\``, "m").test(pages["docs/directives.md"]!),
+      (name) =>
+        !new RegExp(`^\\| (\`\\S+\`, )?\`${name}\``, "m").test(pages["docs/directives.md"]!),
     ),
   ).toEqual([]);
 });
