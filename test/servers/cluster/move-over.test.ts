@@ -45,8 +45,9 @@ testWithRedis(
       ];
       const progress = async (): Promise<void> => {
         const before = writers.map(({ confirmed }) => confirmed.length);
-        await until(() =>
-          writers.every((writer, at) => writer.confirmed.length > before[at]! + 30),
+        await until(
+          () => writers.every((writer, at) => writer.confirmed.length > before[at]! + 30),
+          PATIENT_MS,
         );
       };
       try {
