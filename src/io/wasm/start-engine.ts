@@ -3,7 +3,7 @@ import { isRefusal } from "../../base/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";
-import { addressLimit } from "../process/machine-memory.ts";
+import { addressLimit, unmappedBytes } from "../process/machine-memory.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
 const compilerLimitBytes = 3 * 2 ** 30;
@@ -19,7 +19,11 @@ export function startEngine(
 ): { readonly engine: Engine; readonly addresses: MemoryBound | undefined } | string {
   const addresses = addressLimit();
   try {
-    const wasm = instantiate(module, { addressBytes: addresses?.bytes, wallMs });
+    const wasm = instantiate(module, {
+      addressBytes: addresses?.bytes,
+      unmappedBytes: addresses && unmappedBytes(addresses),
+      wallMs,
+    });
     return { engine: new Engine(options, { wasm }), addresses };
   } catch (reason) {
     const note = shortageNote(reason);
