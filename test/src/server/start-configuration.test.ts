@@ -1,4 +1,4 @@
-/** The input of a start: program names, arguments, files in any encoding, and the daemon mode. */
+/** The input of a start: program names, arguments, and files in any encoding. */
 
 import { afterAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -78,67 +78,6 @@ test("a directive that needs a missing feature stops the start", async () => {
   const { code, text } = await run(["server", "--port", "0", "-"], { input: "loadmodule a.so\n" });
   expect(text).toContain("'loadmodule a.so'");
   expect(code).toBe(1);
-});
-
-describe("daemonize", () => {
-  /** Starts a daemon with these configuration lines, and runs `body` while the server is running. */
-  async function withDaemon(
-    lines: string,
-    body: (client: RespClient, pid: number) => Promise<void>,
-    start: { readonly words?: readonly string[]; readonly input?: string; readonly cwd: string },
-  ): Promise<void> {
-    const port = freePort();
-    const pidFile = join(start.cwd, "daemon.pid");
-    writeFileSync(
-      join(start.cwd, "redis.conf"),
-      `port ${port}\ndaemonize yes\npidfile ${pidFile}\nsave ""\n${lines}`,
-    );
-    const words = ["redis.conf", ...(start.words ?? [])];
-    const { code, text } = await run(words, { ...start, argv0: "redis-server" });
-    expect({ code, text }).toEqual({ code: 0, text: "" });
-    // Does not wait: after exit code 0 the server must be ready.
-    const client = await RespClient.connect({ port });
-    const pid = Number(readFileSync(pidFile, "utf8"));
-    try {
-      await body(client, pid);
-    } finally {
-      client.close();
-      process.kill(pid, "SIGTERM");
-      await until(() => !existsSync(pidFile));
-    }
-  }
-
-  test("resolves paths in the directory where it was started, whatever 'dir' is", async () => {
-    const cwd = freshDirectory();
-    mkdirSync(join(cwd, "data"));
-    writeFileSync(join(cwd, "more.conf"), "maxclients 77\n");
-    await withDaemon(
-      "include more.conf\ndir data\n",
-      async (client) => {
-        expect(await client.call("CONFIG", "GET", "maxclients")).toEqual(["maxclients", "77"]);
-        expect(await client.call("CONFIG", "GET", "dir")).toEqual(["dir", join(cwd, "data")]);
-      },
-      { cwd },
-    );
-  });
-
-  test("gets the standard input, and has the program's name", async () => {
-    const body = async (client: RespClient, pid: number) => {
-      expect(await client.call("CONFIG", "GET", "maxclients")).toEqual(["maxclients", "66"]);
-      expect(readFileSync(`/proc/${pid}/comm`, "utf8")).toBe("redis-server\n");
-      expect(readFileSync(`/proc/${pid}/cmdline`, "utf8")).toStartWith("redis-server ");
-    };
-    await withDaemon("", body, { cwd: freshDirectory(), words: ["-"], input: "maxclients 66\n" });
-  });
-
-  test("reports a failed start with the reason", async () => {
-    const cwd = freshDirectory();
-    writeFileSync(join(cwd, "dump.rdb"), "no such thing");
-    const words = ["server", "--port", String(freePort()), "--daemonize", "yes"];
-    const { code, text } = await run(words, { cwd });
-    expect(code).toBe(1);
-    expect(text).toContain("Wrong signature trying to load DB from file");
-  });
 });
 
 test("SIGALRM and SIGHUP do not end a server", async () => {

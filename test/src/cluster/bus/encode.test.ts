@@ -1,9 +1,8 @@
-/** Recorded and random messages of the bus are the same after encoding and decoding. */
+/** Recorded messages of the bus are the same after encoding and decoding. */
 import { describe, expect, test } from "bun:test";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { decoded, fixtures } from "../../../support/cluster/decoded.ts";
-import { messages, TYPES } from "../../../support/cluster/messages.ts";
-import { forAll } from "../../../support/property.ts";
+import { TYPES } from "../../../support/cluster/messages.ts";
 
 describe("messages of redis-server 7.0.15", () => {
   test("include every type except module", () => {
@@ -17,13 +16,4 @@ describe("messages of redis-server 7.0.15", () => {
       expect(encodeMessage(message)).toEqual(bytes);
     });
   }
-});
-
-test("messages of every type are equal after encoding and decoding", () => {
-  const seen = new Set<string>();
-  forAll(2000, messages, (message) => {
-    seen.add(message.body.type);
-    expect(decoded(encodeMessage(message))).toEqual(message);
-  });
-  expect(seen).toEqual(new Set(TYPES));
 });

@@ -1,0 +1,35 @@
+/** Whose data a replica holds, as nodes.conf records it. */
+import { expect, test } from "bun:test";
+import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import {
+  a,
+  b,
+  me,
+  record,
+  replica,
+  Teller,
+  threePrimaries,
+} from "../../../support/cluster/core.ts";
+
+function replicaOfA(): Teller {
+  const config = threePrimaries();
+  const own = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
+  return new Teller({ ...config, nodes: [own, ...config.nodes.slice(1)] }).connect();
+}
+
+test.each([
+  ["its own primary", a, "current"],
+  ["the primary of another shard", b, "foreign"],
+] as const)("after CLUSTER REPLICATE of %s", (_, nodeId, heldData) => {
+  const teller = replicaOfA();
+  teller.admin({ kind: "replicate", nodeId, dbEmpty: false });
+  expect(teller.core.queries.config().heldData).toBe(heldData);
+});
+
+test("the data is only older when another replica of the shard has taken over", () => {
+  const teller = replicaOfA();
+  const claim = { flags: NodeFlag.primary, primaryId: "", configEpoch: 6, currentEpoch: 6 };
+  teller.pong(replica, claim);
+  expect(teller.core.queries.primaryId).toBe(replica);
+  expect(teller.core.queries.config().heldData).toBe("older");
+});

@@ -1,0 +1,71 @@
+/**
+ * A node returns with a nodes.conf from long ago, before the others notice that it was away. It must get its latest role
+ * and slots again, and lose nothing.
+ */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { hashSlot } from "../../../support/hash-slot.ts";
+import { until } from "../../../support/server.ts";
+
+const nodeTimeoutMs = 5000;
+const key = "{b}key";
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({
+    kinds: Array(6).fill("atoll"),
+    nodeTimeoutMs,
+    args: ["--appendonly", "yes"],
+  });
+  await cluster.form(3);
+}, 60_000);
+afterAll(() => cluster.stop());
+
+const fileOf = ({ directory }: ClusterMember): string => join(directory, "nodes.conf");
+
+async function restartWith(node: ClusterMember, file: Uint8Array): Promise<void> {
+  await node.kill();
+  writeFileSync(fileOf(node), file);
+  await node.start();
+}
+
+async function expectKept(value: string): Promise<void> {
+  await cluster.untilOk();
+  expect(await cluster.callCluster("GET", key)).toBe(value);
+}
+
+test("a primary returns with a file from when it was a replica", async () => {
+  const [first, second] = [cluster.member(0), cluster.member(3)];
+  const file = readFileSync(fileOf(second));
+  await second.must("CLUSTER", "FAILOVER");
+  await until(async () => (await second.fields("replication")).get("role") === "master", 10_000);
+  await cluster.untilOk();
+  await second.must("SET", key, "1");
+  expect(await second.must("WAIT", 1, 1000)).toBe(1);
+  await restartWith(second, file);
+  await expectKept("1");
+  expect([first, second].filter((node) => node.isRunning)).toHaveLength(2);
+}, 60_000);
+
+test("a primary returns with a file from before it got a slot", async () => {
+  const [target, other] = [cluster.member(1), cluster.member(2)];
+  const file = readFileSync(fileOf(target));
+  const slot = hashSlot(key);
+  const owner = cluster.members.find(({ id }) => id !== target.id && id !== other.id);
+  expect(owner).toBeDefined();
+  const nodes = await other.clusterNodes();
+  const source = cluster.members.find(
+    ({ id }) =>
+      nodes
+        .find((node) => node.id === id)
+        ?.slots.some(({ first, last }) => first <= slot && slot <= last) === true,
+  )!;
+  await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
+  await until(async () => (await target.call("SET", key, "2")) === "OK", 10_000);
+  expect(await target.must("WAIT", 1, 1000)).toBe(1);
+  await cluster.untilOk();
+  await restartWith(target, file);
+  await expectKept("2");
+}, 60_000);

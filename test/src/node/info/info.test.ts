@@ -1,0 +1,54 @@
+/** The sections of INFO follow what the server does. */
+import { describe, expect, test } from "bun:test";
+import { until } from "../../../support/server.ts";
+import { Shared } from "../../../support/shared-server.ts";
+
+const shared = new Shared();
+
+describe("INFO", () => {
+  test("counts commands, errors and connections", async () => {
+    await shared.call("SET", "a", "b");
+    await shared.call("CONFIG", "RESETSTAT");
+    for (let i = 0; i < 10; i++) await shared.call("SET", "counted", i);
+    await shared.call("INCR", "a");
+    await shared.call("NOSUCH");
+    await shared.call("CLIENT", "NOSUCH");
+    await shared.call("CLIENT", "LIST", "TYPE", "x");
+    await shared.call("GET");
+    const fields = await shared.info("everything");
+    expect(fields.get("cmdstat_set")).toMatch(
+      /^calls=10,usec=\d+,usec_per_call=\d+\.\d\d,rejected_calls=0,failed_calls=0$/,
+    );
+    expect(fields.get("cmdstat_incr")).toEndWith("rejected_calls=0,failed_calls=1");
+    expect(fields.get("cmdstat_get")).toMatch(/^calls=0,.*rejected_calls=1,failed_calls=0$/);
+    expect(fields.get("cmdstat_client|list")).toMatch(/^calls=1,.*failed_calls=1$/);
+    expect(fields.get("errorstat_ERR")).toBe("count=5");
+    expect(fields.get("total_error_replies")).toBe("5");
+    expect(fields.get("latency_percentiles_usec_set")).toMatch(
+      /^p50=\d+\.\d{3},p99=\d+\.\d{3},p99\.9=\d+\.\d{3}$/,
+    );
+    expect(Number(fields.get("total_commands_processed"))).toBeGreaterThanOrEqual(12);
+  });
+
+  test("keyspace and memory", async () => {
+    await shared.call("FLUSHALL");
+    await shared.call("SET", "k", "v", "PX", "100000");
+    await shared.call("SELECT", "2");
+    await shared.call("SET", "k", "v");
+    await shared.call("SELECT", "0");
+    const fields = await shared.info();
+    expect(fields.get("db0")).toMatch(/^keys=1,expires=1,avg_ttl=\d+$/);
+    expect(fields.get("db2")).toBe("keys=1,expires=0,avg_ttl=0");
+    expect(Number(fields.get("used_memory"))).toBeGreaterThan(100_000);
+    expect(Number(fields.get("used_memory_rss"))).toBeGreaterThan(1_000_000);
+  });
+
+  test("instantaneous rates follow the load", async () => {
+    const commands = Array.from({ length: 500 }, (_, i) => ["SET", `k${i}`, "v"]);
+    const rate = async () => Number((await shared.info()).get("instantaneous_ops_per_sec"));
+    await until(async () => {
+      await shared.client.pipeline(commands);
+      return (await rate()) > 100;
+    });
+  });
+});

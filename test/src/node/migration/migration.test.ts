@@ -1,0 +1,71 @@
+/** Keys with a million elements move to another node, in many turns of both nodes: clients are served meanwhile. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { hashSlot } from "../../../support/hash-slot.ts";
+import type { RespClient } from "../../../support/resp-client.ts";
+import { until } from "../../../support/server.ts";
+import { expectSlices } from "../../../support/turns.ts";
+
+const elementCount = 1_000_000;
+const perCommand = 5000;
+const slot = hashSlot("big");
+let cluster: TestCluster;
+let clients: readonly RespClient[];
+
+beforeAll(async () => {
+  const args = ["--enable-debug-command", "yes"];
+  cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, nodeTimeoutMs: 15_000 });
+  await cluster.form(2);
+  clients = await Promise.all(cluster.members.map((member) => member.running.connect()));
+}, 60_000);
+
+afterAll(async () => {
+  for (const client of clients) client.close();
+  await cluster.stop();
+});
+
+type Move = (source: ClusterMember, target: ClusterMember) => Promise<unknown>;
+
+const migrate: Move = async (source, target) => {
+  await target.must("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id);
+  await source.must("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id);
+  const client = await source.running.connect();
+  expect(await client.must("MIGRATE", "127.0.0.1", target.port, "big", 0, 60_000)).toBe("OK");
+  client.close();
+  for (const each of [target, source]) {
+    await each.must("CLUSTER", "SETSLOT", slot, "NODE", target.id);
+  }
+};
+
+const migrateSlots: Move = async (source, target) => {
+  await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
+  const jobs = async () => String(await source.must("CLUSTER", "GETSLOTMIGRATIONS"));
+  await until(async () => /success|failed/.test((await jobs()).split("name,")[1] ?? ""), 60_000);
+};
+
+for (const [kind, command, count] of [
+  ["set", "SADD", "SCARD"],
+  ["list", "RPUSH", "LLEN"],
+] as const) {
+  test(`a ${kind} of a million elements`, async () => {
+    await cluster.callCluster("DEL", "big");
+    for (let first = 0; first < elementCount; first += perCommand) {
+      const elements = Array.from({ length: perCommand }, (_, at) => `element:${first + at}`);
+      await cluster.callCluster(command, "big", ...elements);
+    }
+    // Each way to move a key, with what the source and the target do in slices. RESTORE parks its client between two.
+    for (const [move, writing, reading] of [
+      [migrate, "moveNext", "park"],
+      [migrateSlots, "snapshotNext", command.toLowerCase()],
+    ] as const) {
+      await cluster.untilOk();
+      const isFirst = (await cluster.member(0).must("CLUSTER", "COUNTKEYSINSLOT", slot)) === 1;
+      const [from, to] = isFirst ? [0, 1] : [1, 0];
+      const [source, target] = [cluster.member(from), cluster.member(to)];
+      await expectSlices(clients[from]!, writing, () =>
+        expectSlices(clients[to]!, reading, () => move(source, target)),
+      );
+      expect(await target.must(count, "big")).toBe(elementCount);
+    }
+  }, 120_000);
+}
