@@ -1,4 +1,4 @@
-/** Random ACL rules and commands. `test/compat/acl.test.ts` checks what the rules allow. */
+/** Random ACL rules and commands. `test/src/acl/acl.test.ts` checks what the rules allow. */
 import type { Prng } from "../../../src/base/prng.ts";
 import { categoryNames } from "../../../src/commands/flags.ts";
 

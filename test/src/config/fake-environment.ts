@@ -1,7 +1,7 @@
 import { globMatch } from "../../../src/base/glob.ts";
 import { Configuration } from "../../../src/config/configuration.ts";
 import { type ConfigEnvironment, failure, success } from "../../../src/config/directive.ts";
-import { type LoadFailure, loadFailureText } from "../../../src/config/errors.ts";
+import { type LoadFailure, loadFailureText, setFailureText } from "../../../src/config/errors.ts";
 
 /** A file system for tests: a few texts under "/etc", and the directories "/", "/data" and "/etc". */
 export function fakeEnvironment(files: Readonly<Record<string, string>> = {}): ConfigEnvironment {
@@ -37,4 +37,11 @@ export function newConfiguration(files: Readonly<Record<string, string>> = {}): 
 export function redisFailureText(failure: LoadFailure): ReturnType<typeof loadFailureText> {
   const plain = failure.code === "line" ? { ...failure, redacted: undefined } : failure;
   return loadFailureText({ ...plain, advice: [] });
+}
+
+export const prefix = (name: string) =>
+  `ERR CONFIG SET failed (possibly related to argument '${name}') - `;
+
+export function reply(result: ReturnType<ReturnType<typeof newConfiguration>["set"]>): string {
+  return result.ok ? "OK" : setFailureText(result.error);
 }

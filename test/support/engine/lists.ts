@@ -1,10 +1,9 @@
-/** Settings, errors and random commands that the tests of lists share. */
+/** Settings and random commands that the tests of lists share. */
 
-import { expect } from "bun:test";
 import fc from "fast-check";
 import { Setting } from "../../../assembly/settings.ts";
 import { between, commandOf, listOf, repeated, weighted } from "../property.ts";
-import type { Instance, Reply, Session } from "./harness.ts";
+import type { Instance } from "./harness.ts";
 
 export function limit(instance: Instance, fill: number, packedThreshold = 0): void {
   instance.engine.setSetting(Setting.ListMaxListpackSize, fill);
@@ -53,16 +52,3 @@ export const limits = [
   [-2, 60],
   [0, 0],
 ] as const;
-
-export const wrongType = {
-  error: "WRONGTYPE Operation against a key holding the wrong kind of value",
-};
-export const syntaxError = { error: "ERR syntax error" };
-
-type Row = readonly [line: string, reply: Reply];
-
-export function runRows(session: Session, rows: readonly Row[]): void {
-  for (const [line, reply] of rows) {
-    expect([line, session.call(...line.split(" ")) as Reply]).toEqual([line, reply]);
-  }
-}

@@ -1,7 +1,8 @@
 /** Commands that move elements or pop from one of several lists. The expected replies are those of redis-server 7.0.15. */
 import { describe, test } from "bun:test";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
-import { limit, runRows, syntaxError, wrongType } from "../../../support/engine/lists.ts";
+import { limit } from "../../../support/engine/lists.ts";
+import { expectReplies, syntaxError, wrongType } from "../../../support/engine/transcript.ts";
 
 for (const instance of await startEngines()) {
   const { name } = instance;
@@ -11,7 +12,7 @@ for (const instance of await startEngines()) {
 
   describe(`lists (${name})`, () => {
     test("moves elements between lists and within one", () => {
-      runRows(session, [
+      expectReplies(session, [
         ["rpush m a b c", 3],
         ["rpoplpush m n", "c"],
         ["lmove m n left right", "a"],
@@ -35,7 +36,7 @@ for (const instance of await startEngines()) {
     });
 
     test("blocking commands that need not or must not wait", () => {
-      runRows(session, [
+      expectReplies(session, [
         ["rpush b 1 2 3 4 5", 5],
         ["blpop none b 0", ["b", "1"]],
         ["brpop none b 0", ["b", "5"]],

@@ -1,7 +1,8 @@
 /** LPOS. The expected replies are those of redis-server 7.0.15. */
 import { describe, test } from "bun:test";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
-import { limit, runRows, syntaxError } from "../../../support/engine/lists.ts";
+import { limit } from "../../../support/engine/lists.ts";
+import { expectReplies, syntaxError } from "../../../support/engine/transcript.ts";
 
 for (const instance of await startEngines()) {
   const { name } = instance;
@@ -12,7 +13,7 @@ for (const instance of await startEngines()) {
     test("LPOS", () => {
       const zero =
         "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list";
-      runRows(session, [
+      expectReplies(session, [
         ["rpush p a b c 1 2 3 c c", 8],
         ["lpos p c", 2],
         ["lpos p 3", 5],

@@ -1,76 +1,67 @@
-/** Random commands on a stream, compared with a sorted list. */
-import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
-import { type Reply, sound, startEngines } from "../../../support/engine/harness.ts";
-import { open } from "../../../support/engine/streams.ts";
-import { between, forAll, listOf, repeated, stepsOf, weighted } from "../../../support/property.ts";
+/** The commands of streams together. The replies are those of redis-server 7.0.15. */
+import { testReplies } from "../../../support/engine/transcript.ts";
 
-for (const instance of await startEngines()) {
-  describe(`streams (${instance.name})`, () => {
-    test("random commands match a sorted list", () => {
-      const pair = fc.tuple(
-        fc.nat(5).map((number) => `f${number}`),
-        fc.oneof(fc.nat(0xffff_ffff).map(String), repeated("v", 99)),
-      );
-      const operations = weighted(
-        [33, fc.record({ add: between(1, 3), pairs: listOf(pair, 3, 1) })],
-        [9, fc.record({ delete: fc.nat() })],
-        [3, fc.record({ maxLength: fc.nat(59) })],
-        [1, fc.record({ minId: fc.nat() })],
-        [14, fc.record({ from: fc.nat(), span: fc.nat(29) })],
-      );
-      for (const entriesMax of [3, 100, 0]) {
-        forAll(1, stepsOf(operations, 1500), (steps) => {
-          const session = open(instance, entriesMax);
-          let model: [number, string[]][] = [];
-          let last = 0;
-          const show = (list: typeof model): Reply => list.map(([id, f]) => [`${id}-0`, f]);
-          const expectLeft = (left: typeof model, ...command: (string | number)[]): void => {
-            expect(session.call(...command)).toBe(model.length - left.length);
-            model = left;
-          };
-          for (const [index, step] of steps.entries()) {
-            if ("add" in step) {
-              last += step.add;
-              expect(session.call("XADD", "s", `${last}-0`, ...step.pairs.flat())).toBe(
-                `${last}-0`,
-              );
-              model.push([last, step.pairs.flat()]);
-            } else if ("delete" in step) {
-              const gone = step.delete % (last + 3);
-              expectLeft(
-                model.filter(([id]) => id !== gone),
-                "XDEL",
-                "s",
-                `${gone}-0`,
-              );
-            } else if ("maxLength" in step) {
-              const left = model.slice(Math.max(0, model.length - step.maxLength));
-              expectLeft(left, "XTRIM", "s", "MAXLEN", step.maxLength);
-            } else if ("minId" in step) {
-              const least = step.minId % (last + 3);
-              expectLeft(
-                model.filter(([id]) => id >= least),
-                "XTRIM",
-                "s",
-                "MINID",
-                least,
-              );
-            } else {
-              const from = step.from % (last + 3);
-              const to = from + step.span;
-              const range = model.filter(([id]) => id >= from && id <= to);
-              expect(session.call("XRANGE", "s", from, to)).toEqual(show(range));
-              const back = range.toReversed().slice(0, 5);
-              expect(session.call("XREVRANGE", "s", to, from, "COUNT", 5)).toEqual(show(back));
-            }
-            if (index % 300 === 0) expect(sound(instance)).toBe(true);
-          }
-          expect(session.call("XLEN", "s")).toBe(model.length);
-          expect(session.call("XRANGE", "s", "-", "+")).toEqual(show(model));
-          expect(sound(instance)).toBe(true);
-        });
-      }
-    });
-  });
-}
+testReplies("entries are added, read, delivered, acknowledged and deleted", [
+  ["XADD s 1-1 a 1", "1-1"],
+  ["XADD s 1-* b 2", "1-2"],
+  ["XADD s 2-0 c 3", "2-0"],
+  ["XRANGE s (1-1 + COUNT 1", [["1-2", ["b", "2"]]]],
+  ["XREVRANGE s + - COUNT 1", [["2-0", ["c", "3"]]]],
+  ["XREAD STREAMS s 1-2", [["s", [["2-0", ["c", "3"]]]]]],
+  ["XGROUP CREATE s g 0", "OK"],
+  [
+    "XREADGROUP GROUP g ann COUNT 2 STREAMS s >",
+    [
+      [
+        "s",
+        [
+          ["1-1", ["a", "1"]],
+          ["1-2", ["b", "2"]],
+        ],
+      ],
+    ],
+  ],
+  ["XACK s g 1-1 9-9", 1],
+  ["XCLAIM s g bob 0 1-2 JUSTID", ["1-2"]],
+  ["XPENDING s g", [1, "1-2", "1-2", [["bob", "1"]]]],
+  ["XAUTOCLAIM s g ann 0 0 JUSTID", ["0-0", ["1-2"], []]],
+  [
+    "XINFO GROUPS s",
+    [
+      [
+        "name",
+        "g",
+        "consumers",
+        2,
+        "pending",
+        1,
+        "last-delivered-id",
+        "1-2",
+        "entries-read",
+        2,
+        "lag",
+        1,
+      ],
+    ],
+  ],
+  ["XDEL s 1-1", 1],
+  ["XTRIM s MAXLEN 0", 2],
+  ["XLEN s", 0],
+  ["EXISTS s", 1],
+]);
+
+testReplies("the last identifier outlives its entry, and XSETID moves it", [
+  ["XADD s 5-5 a 1", "5-5"],
+  [
+    "XSETID s 4-0",
+    { error: "ERR The ID specified in XSETID is smaller than the target stream top item" },
+  ],
+  ["XDEL s 5-5", 1],
+  [
+    "XADD s 5-5 a 1",
+    { error: "ERR The ID specified in XADD is equal or smaller than the target stream top item" },
+  ],
+  ["XSETID s 9-0", "OK"],
+  ["XADD s 9-* a 1", "9-1"],
+  ["XRANGE s x +", { error: "ERR Invalid stream ID specified as stream command argument" }],
+]);

@@ -3,17 +3,21 @@
  * `ATOLL_SEED` selects the seed, `ATOLL_COUNT` the number of commands.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { Prng } from "../../src/base/prng.ts";
-import { describeWithTools } from "../support/oracle.ts";
-import type { Reply, RespClient } from "../support/resp-client.ts";
-import { startServer, type TestServer } from "../support/server.ts";
-import { within } from "../support/time.ts";
-import { genericCommands, stringCommands, withoutSoon } from "./differential/commands.ts";
-import { choose } from "./differential/generate.ts";
-import { tinyEncodings, usualEncodings } from "./differential/settings.ts";
-import type { Source } from "./differential/source.ts";
-import { typeCommands } from "./differential/types.ts";
-import { Values } from "./differential/values.ts";
+import { Prng } from "../../../src/base/prng.ts";
+import {
+  genericCommands,
+  stringCommands,
+  withoutSoon,
+} from "../../compat/differential/commands.ts";
+import { choose } from "../../compat/differential/generate.ts";
+import { tinyEncodings, usualEncodings } from "../../compat/differential/settings.ts";
+import type { Source } from "../../compat/differential/source.ts";
+import { typeCommands } from "../../compat/differential/types.ts";
+import { Values } from "../../compat/differential/values.ts";
+import { describeWithTools } from "../../support/oracle.ts";
+import type { Reply, RespClient } from "../../support/resp-client.ts";
+import { startServer, type TestServer } from "../../support/server.ts";
+import { within } from "../../support/time.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 7);
 const count = Number(process.env["ATOLL_COUNT"] ?? 1500);

@@ -3,11 +3,11 @@
  * with many equal elements, GEOSEARCH and SORT must reply as redis-server does. `ATOLL_SEED` selects the seed.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { Prng } from "../../src/base/prng.ts";
-import { describeWithTools } from "../support/oracle.ts";
-import { startServer, type TestServer } from "../support/server.ts";
-import { encodeStep } from "./differential/step.ts";
-import { Wire } from "./differential/wire.ts";
+import { Prng } from "../../../src/base/prng.ts";
+import { encodeStep } from "../../compat/differential/step.ts";
+import { Wire } from "../../compat/differential/wire.ts";
+import { describeWithTools } from "../../support/oracle.ts";
+import { startServer, type TestServer } from "../../support/server.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 5);
 const ROUNDS = 20;

@@ -1,13 +1,13 @@
 /** ACL beside redis-server: both get the same commands, and must reply the same. */
 import { beforeEach, expect, test } from "bun:test";
-import { latin1 } from "../../src/base/bytes.ts";
-import { Prng } from "../../src/base/prng.ts";
-import { categoryNames } from "../../src/commands/flags.ts";
-import { describeWithRedis } from "../support/oracle.ts";
-import type { Reply, RespClient } from "../support/resp-client.ts";
-import { Shared } from "../support/shared-server.ts";
-import { aclCommand, commandRule, nameRule } from "./differential/acl.ts";
-import { generateSteps } from "./differential/generate.ts";
+import { latin1 } from "../../../src/base/bytes.ts";
+import { Prng } from "../../../src/base/prng.ts";
+import { categoryNames } from "../../../src/commands/flags.ts";
+import { aclCommand, commandRule, nameRule } from "../../compat/differential/acl.ts";
+import { generateSteps } from "../../compat/differential/generate.ts";
+import { describeWithRedis } from "../../support/oracle.ts";
+import type { Reply, RespClient } from "../../support/resp-client.ts";
+import { Shared } from "../../support/shared-server.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);
 

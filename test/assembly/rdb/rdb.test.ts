@@ -6,13 +6,13 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LoadStatus } from "../../assembly/abi.ts";
-import { Setting } from "../../assembly/settings.ts";
-import { encode, type Instance, Session, startEngines } from "../support/engine/harness.ts";
-import { loadAll, randomValue, snapshotOf } from "../support/engine/rdb.ts";
-import { describeWithRedis } from "../support/oracle.ts";
-import { seeded } from "../support/seed.ts";
-import { startServer, type TestServer } from "../support/server.ts";
+import { LoadStatus } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
+import { encode, type Instance, Session, startEngines } from "../../support/engine/harness.ts";
+import { loadAll, randomValue, snapshotOf } from "../../support/engine/rdb.ts";
+import { describeWithRedis } from "../../support/oracle.ts";
+import { seeded } from "../../support/seed.ts";
+import { startServer, type TestServer } from "../../support/server.ts";
 
 type Command = (string | Uint8Array)[];
 

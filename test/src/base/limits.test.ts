@@ -1,0 +1,14 @@
+/** What happens at a limit is tested with the file that applies it. */
+import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import * as limits from "../../../src/base/limits.ts";
+
+test("each stated limit is used by the source", () => {
+  const cwd = join(import.meta.dir, "../../../src");
+  const words = [...new Bun.Glob("**/*.ts").scanSync({ cwd, absolute: true })].flatMap(
+    (path) => readFileSync(path, "utf8").match(/\w+/g) ?? [],
+  );
+  const isUnused = (name: string): boolean => words.indexOf(name) === words.lastIndexOf(name);
+  expect(Object.keys(limits).filter(isUnused)).toEqual([]);
+});

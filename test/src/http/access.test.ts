@@ -1,0 +1,62 @@
+/** Who may use the HTTP port. */
+/** The HTTP port: listening, health checks, access, and the format of the metrics. */
+import { afterEach, expect, test } from "bun:test";
+import { Hono } from "hono/tiny";
+import { defaultUser } from "../../../src/acl/user.ts";
+import { requireCommand } from "../../../src/http/access.ts";
+import type { HttpEnv } from "../../../src/http/context.ts";
+import type { Node } from "../../../src/node/node.ts";
+import { newConfiguration } from "../config/fake-environment.ts";
+import { HttpNode } from "./support.ts";
+
+afterEach(() => HttpNode.stopAll());
+
+const basic = (login: string) => `Basic ${Buffer.from(login).toString("base64")}`;
+
+test("metrics need an ACL user who may run INFO, or the token; health checks need nothing", async () => {
+  const node = await HttpNode.start();
+  const status = async (authorization?: string) =>
+    (await node.get("/metrics", authorization)).slice(0, 3);
+  await node.client.must("ACL", "SETUSER", "watch", "on", ">pä:ss", "+info");
+  await node.client.must("ACL", "SETUSER", "app", "on", ">pass", "+get");
+  await node.client.must("ACL", "SETUSER", "gone", "off", ">pass", "+info");
+  await node.set("requirepass", "secret");
+  expect([await status(), await status("Basic !"), await status("Bearer secret")]).toEqual([
+    "401",
+    "401",
+    "401",
+  ]);
+  const expected = {
+    ":secret": "200",
+    "watch:pä:ss": "200",
+    "watch:secret": "401",
+    "gone:pass": "401",
+    "app:pass": "403",
+  };
+  for (const [login, code] of Object.entries(expected)) {
+    expect([login, await status(basic(login))]).toEqual([login, code]);
+  }
+  expect(String(await node.client.must("ACL", "LOG", 2))).toMatch(/info,username,app.*auth.*gone/);
+  await node.set("http-auth", "none");
+  expect(await status()).toBe("200");
+  await node.set("http-token", "t0ken");
+  for (const wrong of [undefined, "Bearer ", "Bearer t0ke", basic(":secret")])
+    expect(await status(wrong)).toBe("401");
+  expect(await status("bearer t0ken")).toBe("200");
+  expect([await node.get("/healthz"), await node.get("/readyz")]).toEqual(["200 ok\n", "200 ok\n"]);
+});
+
+test("protected mode refuses metrics to other hosts", async () => {
+  const configuration = newConfiguration();
+  const access = { defaultUser: defaultUser(""), dryRun: () => undefined };
+  const node = { configuration, access, commands: { lookup: () => ({}) } };
+  const app = new Hono<HttpEnv>().get(
+    "/",
+    requireCommand(node as unknown as Node, "info"),
+    (context) => context.text(""),
+  );
+  const status = async (remoteIp: string) => (await app.request("/", {}, { remoteIp })).status;
+  expect([await status("::1"), await status("192.0.2.1")]).toEqual([200, 403]);
+  configuration.set(["protected-mode", "no"]);
+  expect(await status("192.0.2.1")).toBe(200);
+});

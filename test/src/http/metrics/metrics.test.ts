@@ -1,0 +1,35 @@
+/** The page `/metrics` of a running server. */
+/** The HTTP port: listening, health checks, access, and the format of the metrics. */
+import { afterEach, expect, test } from "bun:test";
+import { until } from "../../../support/server.ts";
+import { TestAuthority } from "../../../support/tls.ts";
+import { HttpNode } from "../support.ts";
+
+afterEach(() => HttpNode.stopAll());
+
+test("the page stays valid with hostile names, and a scrape counts as no command", async () => {
+  const authority = new TestAuthority();
+  const node = await HttpNode.start(
+    ...authority.serverArguments,
+    "--tls-replication",
+    "yes",
+  ).finally(() => authority.remove());
+  await node.client.call("EVAL", String.raw`return {err = 'A"\\\255} b'}`, 0);
+  await node.set("latency-tracking-info-percentiles", "50 50");
+  const twins = [await node.server.connect(), await node.server.connect()];
+  for (const twin of twins) {
+    await twin.call("REPLCONF", "ip-address", "a\r\ncluster_b c:1\r\nmaster_link_status:down\r\n");
+    twin.send("SYNC\r\n");
+  }
+  await until(async () => (await node.metrics())["redis_connected_slaves"] === 2, 20_000);
+  const metrics = await node.metrics();
+  expect(metrics['redis_errors_total{err="A\\"\\\\_}"}']).toBe(1);
+  expect(metrics["atoll_ready"]).toBe(1);
+  const expiry = metrics['atoll_tls_certificate_expiry_timestamp_seconds{use="server"}'] ?? 0;
+  const twoDays = 2 * 86_400;
+  expect(expiry - twoDays).toBeWithin(performance.timeOrigin / 1000 - 1, Date.now() / 1000 + 1);
+  expect(await node.metrics()).toHaveProperty(
+    "redis_commands_processed_total",
+    metrics["redis_commands_processed_total"],
+  );
+});
