@@ -28,8 +28,15 @@ test("a test in a mirror is named after a source file, or after its folder", () 
   expect(strays).toEqual([]);
 });
 
-test("every folder of the source has a test", () => {
-  const tested = new Set(tests.map((path) => dirname(path).slice("test/".length)));
-  const folders = new Set(filesIn("{assembly,src}/**/*.ts").map((path) => dirname(path)));
-  expect([...folders].filter((folder) => !tested.has(folder))).toEqual([]);
+test("every source file has a test of its own name, or one of its folder's name", () => {
+  const named = new Set(tests.map((path) => path.slice("test/".length).split(".")[0]));
+  const without = filesIn("{assembly,src}/**/*.ts").filter((path) => {
+    const folder = dirname(path);
+    return (
+      !path.endsWith(".d.ts") &&
+      !named.has(path.slice(0, -3)) &&
+      !named.has(join(folder, basename(folder)))
+    );
+  });
+  expect(without).toEqual([]);
 });
