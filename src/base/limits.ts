@@ -247,3 +247,17 @@ export const tlsWriteBytesMax = 64 * 1024;
 export const tlsUnsentBytesMax = 4 * tlsWriteBytesMax;
 /** For links between servers, and for the tools. Clients have `timeout` and `maxclients` instead. */
 export const tlsHandshakeSecondsMax = 15;
+
+// Sentinel.
+
+/** Replicas of one primary that a sentinel keeps, and as many other sentinels. Further ones are ignored. */
+export const sentinelMembersMax = 1024;
+/** Host names whose addresses a sentinel keeps. */
+export const sentinelNamesMax = 16_384;
+/** With so many requests unanswered, a server gets no further pings and hellos. */
+export const sentinelPendingMax = 100;
+/** One reply to a sentinel. INFO is the largest. */
+export const sentinelReplyBytesMax = 4 << 20;
+/** Scripts that wait or run, and those that run at once. */
+export const sentinelScriptsMax = 256;
+export const sentinelRunningScriptsMax = 16;

@@ -117,8 +117,13 @@ export class Link {
   }
 
   /** Subscribes until the link ends. `done` gets the confirmation, which in RESP3 is a push, or the refusal. */
-  subscribe(command: "subscribe" | "psubscribe" | "ssubscribe", name: Text, done: Done): void {
-    this.send([command, name], { done, dueMs: Infinity, confirmation: command });
+  subscribe(
+    command: "subscribe" | "psubscribe" | "ssubscribe",
+    name: Text,
+    done: Done,
+    renamed: string = command,
+  ): void {
+    this.send([renamed, name], { done, dueMs: Infinity, confirmation: command });
   }
 
   /** Sends bytes whose replies, if any, are for `onMessage`. No request may follow before they have come. */

@@ -1,0 +1,173 @@
+/** Gives the core its events, and performs its effects with links of `src/resp/`. The process and the simulator use it. */
+
+import { unreachable } from "../base/assert.ts";
+import { sentinelReplyBytesMax } from "../base/limits.ts";
+import type { LogLevel } from "../base/log.ts";
+import type { ReplyValue } from "../base/reply.ts";
+import { type Connect, Link, type LinkModules, type LinkSocket } from "../resp/link.ts";
+import type { Reply } from "../resp/reply.ts";
+import type { Address } from "./address.ts";
+import type { SentinelCore } from "./core.ts";
+import type { Effect, SentinelEvent } from "./events.ts";
+import { tickMs } from "./periods.ts";
+
+/** The addresses are known when the socket is open. */
+export interface SentinelSocket extends LinkSocket {
+  readonly localIp: string;
+  readonly remoteIp: string;
+}
+
+/** What a sentinel needs of its surroundings. No function may call back before it has returned. */
+export interface SentinelHost extends LinkModules {
+  readonly connect: Connect<SentinelSocket>;
+  /** `ip` is empty if the name is unknown. */
+  resolve(name: string, done: (ip: string) => void): void;
+  /** Puts the core's state on disk. Returns false if that has failed. */
+  save(): boolean;
+  log(level: LogLevel, text: string): void;
+  publish(channel: string, text: string): void;
+  /** Starts a program without a shell. Returns undefined if it cannot be started. */
+  runScript(
+    argv: readonly string[],
+    onEnd: (code: number, signal: number) => void,
+  ): { readonly pid: number; kill(): void } | undefined;
+  crash(): void;
+}
+
+/** A connection that takes longer is tried anew: the kernel would wait ever longer between its own attempts. */
+const connectMsMax = 5000;
+const unsent: Reply = {
+  type: "error",
+  text: "ERR not sent, because the sentinel cannot save its vote",
+  items: [],
+};
+
+export class SentinelDriver {
+  private readonly links = new Map<number, Link>();
+  private readonly scripts = new Map<number, { kill(): void }>();
+  /** Events that come while effects are performed. */
+  private readonly waiting: SentinelEvent[] = [];
+  private isBusy = false;
+
+  constructor(
+    readonly core: SentinelCore,
+    private readonly host: SentinelHost,
+  ) {}
+
+  start(): void {
+    this.dispatch({ type: "tick" });
+    this.host.system.after(tickMs, () => this.start());
+  }
+
+  /** Runs SENTINEL with these arguments. */
+  command(words: readonly string[]): ReplyValue {
+    return this.dispatch({ type: "command", words })!;
+  }
+
+  /** Returns the answer, if the event is a command. */
+  dispatch(event: SentinelEvent): ReplyValue | undefined {
+    this.waiting.push(event);
+    if (this.isBusy) return undefined;
+    this.isBusy = true;
+    let answer: ReplyValue | undefined;
+    for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) {
+      let isSaved = true;
+      for (const effect of this.core.handle(next, this.host.clock.monotonicMs())) {
+        if (effect.type === "save") isSaved = this.host.save();
+        else if (effect.type === "answer")
+          answer = isSaved ? effect.reply : (effect.ifUnsaved ?? effect.reply);
+        else this.perform(effect, isSaved);
+      }
+      if (!isSaved) this.waiting.unshift({ type: "saveFailed" });
+    }
+    this.isBusy = false;
+    return answer;
+  }
+
+  private perform(effect: Exclude<Effect, { type: "save" | "answer" }>, isSaved: boolean): void {
+    const { host, links } = this;
+    switch (effect.type) {
+      case "connect":
+        this.connect(effect.link, effect.address);
+        break;
+      case "close":
+        links.get(effect.link)?.close();
+        links.delete(effect.link);
+        break;
+      case "send": {
+        const { link, purpose } = effect;
+        if (effect.needsSave && !isSaved)
+          this.dispatch({ type: "reply", link, purpose, reply: unsent });
+        else {
+          links.get(link)?.request(effect.words, (reply) => {
+            if (reply.type !== "loss") this.dispatch({ type: "reply", link, purpose, reply });
+          });
+        }
+        break;
+      }
+      case "subscribe":
+        links
+          .get(effect.link)
+          ?.subscribe("subscribe", effect.channel, () => undefined, effect.command);
+        break;
+      case "resolve":
+        host.resolve(effect.name, (ip) =>
+          this.dispatch({ type: "resolved", name: effect.name, ip }),
+        );
+        break;
+      case "log":
+        host.log(effect.level, effect.text);
+        break;
+      case "publish":
+        host.publish(effect.channel, effect.text);
+        break;
+      case "runScript":
+        this.runScript(effect.id, effect.argv);
+        break;
+      case "killScript":
+        this.scripts.get(effect.id)?.kill();
+        break;
+      case "crash":
+        host.crash();
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  private connect(link: number, { host, port }: Address): void {
+    let socket: SentinelSocket;
+    const options = {
+      connectMsMax,
+      bytesMax: sentinelReplyBytesMax,
+      onOpen: () =>
+        this.dispatch({ type: "opened", link, localIp: socket.localIp, remoteIp: socket.remoteIp }),
+      onMessage: ({ items: [kind, , message] }: Reply) => {
+        if (kind?.text === "message" && message)
+          this.dispatch({ type: "hello", link, text: message.text });
+      },
+      onLoss: () => {
+        this.links.delete(link);
+        this.dispatch({ type: "lost", link });
+      },
+    };
+    const opened = new Link(options, this.host, (events) => {
+      socket = this.host.connect(host, port, events);
+      return socket;
+    });
+    this.links.set(link, opened);
+  }
+
+  private runScript(id: number, argv: readonly string[]): void {
+    const onEnd = (code: number, signal: number): void => {
+      this.scripts.delete(id);
+      this.dispatch({ type: "scriptEnded", id, code, signal });
+    };
+    const script = this.host.runScript(argv, onEnd);
+    if (script === undefined) onEnd(2, 0);
+    else {
+      this.scripts.set(id, script);
+      this.dispatch({ type: "scriptStarted", id, pid: script.pid });
+    }
+  }
+}

@@ -1,0 +1,46 @@
+/** Chooses the replica to promote. */
+import type { Context } from "../context.ts";
+import { isReachable } from "../groups.ts";
+import type { Group, Server } from "../state.ts";
+
+/** The lowest priority wins, then the greatest offset, then the smallest run ID. */
+export function selectReplica(
+  context: Context,
+  group: Group,
+  among = group.replicas,
+): Server | undefined {
+  const history = group.primary.info?.replicationId;
+  // A leader that has died may have promoted one already, and clients may have written to it.
+  const isPromoted = ({ info }: Server): number =>
+    Number(info!.role === "master" && info!.formerReplicationId === history);
+  // The offset of any other primary is of another history.
+  const offsetOf = ({ info }: Server): number => (info!.role === "slave" ? info!.offset : -1);
+  return among
+    .filter((replica) => isFit(context, group, replica))
+    .sort(
+      (left, right) =>
+        isPromoted(right) - isPromoted(left) ||
+        Number(left.role === "master") - Number(right.role === "master") ||
+        left.info!.priority - right.info!.priority ||
+        offsetOf(right) - offsetOf(left) ||
+        (left.info!.runId < right.info!.runId ? -1 : 1),
+    )[0];
+}
+
+function isFit({ nowMs, state: { periods } }: Context, group: Group, replica: Server): boolean {
+  const { primary, settings, emptiedMs } = group;
+  const { info, contact } = replica;
+  if (info === undefined || info.priority === 0 || info.isLoading || !isReachable(replica))
+    return false;
+  if (info.runId === primary.info?.runId || nowMs - contact.lastValidPongMs > 5 * periods.ping)
+    return false;
+  const isPrimaryDown = primary.downSinceMs !== 0;
+  if (nowMs - replica.infoMs > (isPrimaryDown ? 5 * periods.ping : 3 * periods.info)) return false;
+  if (emptiedMs !== 0) return true;
+  // It must have had its link until shortly before the primary's trouble began.
+  const troubleMs = Math.min(
+    primary.downSinceMs || nowMs,
+    primary.role === "slave" ? primary.roleSinceMs : nowMs,
+  );
+  return info.linkDownMs <= nowMs - troubleMs + 10 * settings.downAfterMs;
+}

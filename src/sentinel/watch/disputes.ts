@@ -1,0 +1,160 @@
+/**
+ * Heals what epochs cannot: sentinels that name different primaries with the same epoch, and a "primary" that is a
+ * replica. Each sentinel looks at the servers in question, and all move to the same one without changing any. Where others
+ * stay behind, as those of Redis do, an election gives that one a new epoch.
+ */
+
+import { isLoopback } from "../../base/ip.ts";
+import { sentinelMembersMax } from "../../base/limits.ts";
+import type { Address } from "../address.ts";
+import type { Context } from "../context.ts";
+import { findServer, isReachable, release, runReconfigScript, switchPrimary } from "../groups.ts";
+import { settleMs } from "../periods.ts";
+import { type Group, Server } from "../state.ts";
+import { isWorkingPrimary } from "./roles.ts";
+import type { ServerInfo } from "./server-info.ts";
+
+export function checkDisputes(context: Context, group: Group): void {
+  const { nowMs } = context;
+  const claims = otherClaims(context, group);
+  group.disputedSinceMs = claims.length === 0 ? 0 : group.disputedSinceMs || nowMs;
+  const hints = hintsOfServers(context, group);
+  if (claims.length + hints.length + group.rivals.length === 0 && group.doubt === undefined) return;
+  const claimed = claims.flatMap((address) => lookAt(context, group, address));
+  const hinted = hints.flatMap((address) => lookAt(context, group, address));
+  const needless = group.rivals.filter(
+    (rival) => !claimed.includes(rival) && !hinted.includes(rival),
+  );
+  for (const rival of needless) release(context, rival);
+  group.rivals = group.rivals.filter((rival) => !needless.includes(rival));
+
+  const truth = hinted.find((server) => isTruePrimary(context, group, server));
+  const better = truth ?? claimed.find((server) => isBetter(context, group, server));
+  if (better === undefined || group.failover !== undefined || group.emptiedMs !== 0)
+    group.doubt = undefined;
+  else if (group.doubt?.server !== better) group.doubt = { server: better, sinceMs: nowMs };
+  else if (nowMs - group.doubt.sinceMs >= settleMs) move(context, group, better, better === truth);
+}
+
+/** Returns true if others still name another primary, although they had the time to see that ours works. */
+export function needsConfirmation(context: Context, group: Group): boolean {
+  const { disputedSinceMs, primary } = group;
+  if (disputedSinceMs === 0 || group.doubt !== undefined || !isWorkingPrimary(context, primary))
+    return false;
+  if (context.nowMs - disputedSinceMs < 2 * (settleMs + context.state.periods.publish))
+    return false;
+  return otherClaims(context, group).every((address) => {
+    const other = findServer(context, group, address);
+    if (other === undefined) return false;
+    if (!isWorkingPrimary(context, other))
+      return other.downSinceMs !== 0 || other.info?.role === "slave";
+    if (primary.info!.runId === other.info!.runId) return false;
+    return comparePrimaries(context, group, primary, other) > 0;
+  });
+}
+
+function otherClaims(context: Context, { peers, configEpoch, primary }: Group): Address[] {
+  const found: Address[] = [];
+  for (const peer of peers) {
+    const { claim } = peer;
+    if (claim?.epoch !== configEpoch || !isReachable(peer)) continue;
+    if (!context.isSame(claim.address, primary.address)) found.push(claim.address);
+  }
+  return found;
+}
+
+/** Where the servers say that the primary is: the one that ours replicates, or its address for other machines. */
+function hintsOfServers(context: Context, { primary, replicas }: Group): Address[] {
+  const isLocal = isLoopback(primary.address.host);
+  if (!isLocal && primary.role === "master") return [];
+  const asked =
+    primary.role === "slave"
+      ? [primary]
+      : replicas.filter(({ address }) => !isLoopback(address.host));
+  return asked
+    .flatMap(({ info }) => (info?.isLinkUp && info.primary !== undefined ? [info.primary] : []))
+    .filter(
+      (address) => context.isUsable(address.host) && !context.isSame(address, primary.address),
+    );
+}
+
+function lookAt(context: Context, group: Group, address: Address): Server[] {
+  const known = findServer(context, group, address);
+  if (known !== undefined) return [known];
+  if (group.rivals.length >= sentinelMembersMax) return [];
+  const rival = new Server(address, "master", context.nowMs);
+  group.rivals.push(rival);
+  return [rival];
+}
+
+/** Returns true if our primary is this very server, or has its data from it. A chain is followed one step at a time. */
+function isTruePrimary(context: Context, { primary }: Group, server: Server): boolean {
+  const [ours, theirs] = [primary.info, server.info];
+  if (ours === undefined || theirs === undefined || !isReachable(primary) || !isReachable(server))
+    return false;
+  if (ours.role === "master") return ours.runId === theirs.runId;
+  if (theirs.role === "slave" && !theirs.isLinkUp) return false;
+  return (
+    ours.replicationId === theirs.replicationId &&
+    context.nowMs - server.infoMs < 2 * context.state.periods.info
+  );
+}
+
+function isBetter(context: Context, group: Group, other: Server): boolean {
+  const { primary } = group;
+  const [ours, theirs] = [isWorkingPrimary(context, primary), isWorkingPrimary(context, other)];
+  if (ours && theirs)
+    return (
+      primary.info!.runId !== other.info!.runId &&
+      comparePrimaries(context, group, primary, other) < 0
+    );
+  if (theirs) return primary.downSinceMs !== 0 || primary.role === "slave";
+  // Neither works. A failover needs sentinels that agree on which has failed.
+  const hasFailed = (server: Server): boolean =>
+    server.downSinceMs !== 0 || server.info?.role === "slave";
+  if (primary.downSinceMs === 0 || !hasFailed(other)) return false;
+  return context.label(other.address) < context.label(primary.address);
+}
+
+/** Positive if the first should stay, negative if the second should, and 0 if either choice would lose a data set. */
+function comparePrimaries(context: Context, group: Group, first: Server, second: Server): number {
+  const [left, right] = [first.info!, second.info!];
+  const continues = (later: ServerInfo, earlier: ServerInfo): number =>
+    Number(later.formerReplicationId === earlier.replicationId);
+  const areSiblings =
+    /[^0]/.test(left.formerReplicationId) && left.formerReplicationId === right.formerReplicationId;
+  const byData =
+    Number(left.hasKeys) - Number(right.hasKeys) || continues(left, right) - continues(right, left);
+  if (byData !== 0) return byData;
+  const labels = [first, second].map(({ address }) => context.label(address)) as [string, string];
+  if (areSiblings || !left.hasKeys)
+    return left.replicas.length - right.replicas.length || (labels[0] < labels[1] ? 1 : -1);
+  const text =
+    `The sentinels of '${group.name}' name two primaries with unrelated data: ${labels.join(" and ")}. ` +
+    "Neither is changed. Make one a replica of the other, or give them different names.";
+  context.warnOnce(group, "unrelated", text);
+  return 0;
+}
+
+function move(context: Context, group: Group, next: Server, isTruth: boolean): void {
+  const { primary, name } = group;
+  const [from, to] = [context.label(primary.address), context.label(next.address)];
+  const advice =
+    group.configEpoch === 0
+      ? ` 'sentinel monitor ${name}' must name the same primary on all sentinels, not the server on the own machine.`
+      : "";
+  const reason = !isTruth
+    ? `other sentinels name ${to}, which is the better choice`
+    : primary.role === "slave"
+      ? `that is a replica of ${to}`
+      : `other machines know it as ${to}`;
+  context.log(
+    "warning",
+    `This sentinel took ${from} for the primary of '${name}', but ${reason}. Monitoring ${to}.${advice}`,
+  );
+  runReconfigScript(context, group, "observer", next.address);
+  // The new primary lists the old one among its replicas, under the address that is right for all.
+  switchPrimary(context, group, next.address, !isTruth);
+  // No election has replaced it.
+  primary.isDemoted = false;
+}

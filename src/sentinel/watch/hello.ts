@@ -1,0 +1,112 @@
+/**
+ * The hello message, by which sentinels find each other and spread a failover:
+ *   ip,port,id,current epoch,name,primary's ip,primary's port,configuration epoch
+ */
+
+import { isLoopback } from "../../base/ip.ts";
+import { type Address, addressOf } from "../address.ts";
+import type { Context } from "../context.ts";
+import { addPeer, removePeer, runReconfigScript, spreadNow, switchPrimary } from "../groups.ts";
+import type { Group, Instance, Peer } from "../state.ts";
+import { hasRoom, helloChannel } from "./links.ts";
+
+export function sendHelloIfDue(context: Context, group: Group, to: Instance): void {
+  const { state, nowMs } = context;
+  if (nowMs - to.helloSentMs < state.periods.publish || !hasRoom(to)) return;
+  to.helloSentMs = nowMs;
+  const { host, port } = ownAddress(context, to.contact.localIp);
+  const { address } = group.primary;
+  const fields = [host, port, state.id, state.currentEpoch, group.name];
+  const text = [...fields, context.hostOf(address), address.port, group.configEpoch].join(",");
+  context.send(group, to, ["PUBLISH", helloChannel, text], { kind: "hello" });
+}
+
+function ownAddress({ state: { settings, options } }: Context, localIp: string): Address {
+  return { host: settings.announceIp || localIp, port: settings.announcePort || options.port };
+}
+
+/** Returns undefined for what is no epoch, or leaves no room for later ones. */
+export function parseEpoch(text: string | undefined): number | undefined {
+  return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
+}
+
+/** Returns the group that the message is about. */
+export function onHello(context: Context, text: string): Group | undefined {
+  const [host, port, id = "", current, name = "", primaryHost, primaryPort, configured, extra] =
+    text.split(",", 9);
+  const group = context.state.groups.get(name);
+  if (group === undefined || id === context.state.id || extra !== undefined) return undefined;
+  const [sender, primary] = [addressOf(host, port), addressOf(primaryHost, primaryPort)];
+  const [currentEpoch, epoch] = [parseEpoch(current), parseEpoch(configured)];
+  if (!sender || !primary || currentEpoch === undefined || epoch === undefined) return undefined;
+  if (!/^[!-~]{1,40}$/.test(id)) return undefined;
+  const peer = learnPeer(context, group, id, sender);
+  context.raiseEpoch(Math.max(currentEpoch, epoch));
+  if (peer !== undefined) peer.lastHelloMs = context.nowMs;
+  if (!context.isUsable(primary.host)) return group;
+  if (peer !== undefined) peer.claim = { address: primary, epoch };
+  if (epoch > group.configEpoch) adopt(context, group, peer, primary, epoch);
+  return group;
+}
+
+function adopt(
+  context: Context,
+  group: Group,
+  from: Peer | undefined,
+  primary: Address,
+  epoch: number,
+): void {
+  group.configEpoch = epoch;
+  context.save();
+  spreadNow(group);
+  if (!context.isSame(primary, group.primary.address)) {
+    if (from !== undefined) context.report("warning", "+config-update-from", group, from);
+    runReconfigScript(context, group, "observer", primary);
+    const own = group.failover;
+    switchPrimary(context, group, primary);
+    // A replica that we have promoted in vain is a second primary.
+    if (own?.promoted !== undefined && own.promoted !== group.primary)
+      own.promoted.isDemoted = true;
+  } else if (epoch >= group.vote.epoch) {
+    // The leader that we have voted for has finished.
+    group.holdUntilMs = 0;
+    group.failover = undefined;
+  }
+}
+
+function learnPeer(context: Context, group: Group, id: string, address: Address): Peer | undefined {
+  const known = group.peers.find((peer) => peer.id === id);
+  if (known !== undefined && context.isSame(known.address, address)) return known;
+  if (!context.isUsable(address.host) || isOwn(context, group, address)) return known;
+  // A sentinel beside a server names 127.0.0.1 in the hellos that it publishes there.
+  if (known?.contact.isOpen && known.downSinceMs === 0 && known.contact.silentSinceMs === 0) {
+    if (known.address.port === address.port && isLoopback(address.host)) return known;
+  }
+  if (known !== undefined) {
+    removePeer(context, group, known);
+    const change = `ip ${address.host} port ${address.port} for ${id}`;
+    context.report("notice", "+sentinel-address-switch", group, group.primary, change);
+  }
+  const replaced = group.peers.find((peer) => context.isSame(peer.address, address));
+  if (replaced !== undefined) {
+    context.report("notice", "+sentinel-invalid-addr", group, replaced);
+    removePeer(context, group, replaced);
+  }
+  const peer = addPeer(context, group, id, address);
+  if (peer === undefined) return undefined;
+  if (known === undefined) context.report("notice", "+sentinel", group, peer);
+  context.save();
+  return peer;
+}
+
+/** A link to ourselves would count our opinion and our vote twice. */
+function isOwn(context: Context, group: Group, address: Address): boolean {
+  const own = ownAddress(context, group.primary.contact.localIp);
+  if (context.isSame(address, own)) return true;
+  return (
+    address.host === "127.0.0.1" &&
+    address.port === context.state.options.port &&
+    own.host !== "" &&
+    !isLoopback(own.host)
+  );
+}
