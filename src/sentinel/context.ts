@@ -24,6 +24,7 @@ export class Context {
   constructor(
     readonly state: State,
     readonly random: Prng,
+    readonly isExecutable: (path: string) => boolean,
   ) {}
 
   get isTilted(): boolean {

@@ -33,8 +33,8 @@ export class SentinelCore {
   private lastTickMs = 0;
   private saveFailedMs = 0;
 
-  constructor(state: State, random: Prng, nowMs: number) {
-    this.context = new Context(state, random);
+  constructor(state: State, random: Prng, nowMs: number, isExecutable: (path: string) => boolean) {
+    this.context = new Context(state, random, isExecutable);
     this.context.nowMs = nowMs;
   }
 
