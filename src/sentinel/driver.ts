@@ -105,11 +105,17 @@ export class SentinelDriver {
         }
         break;
       }
-      case "subscribe":
-        links
-          .get(effect.link)
-          ?.subscribe("subscribe", effect.channel, () => undefined, effect.command);
+      case "subscribe": {
+        const { link, channel, command } = effect;
+        // A refused subscription is a lost link: it shows as `disconnected`, and is tried again.
+        const done = ({ type }: { type: string }): void => {
+          if (type !== "error") return;
+          this.perform({ type: "close", link }, true);
+          this.dispatch({ type: "lost", link });
+        };
+        links.get(link)?.subscribe("subscribe", channel, done, command);
         break;
+      }
       case "resolve":
         host.resolve(effect.name, (ip) =>
           this.dispatch({ type: "resolved", name: effect.name, ip }),

@@ -1,9 +1,183 @@
+/** Reads the `sentinel` lines of the configuration file into the state. */
+import { isIpAddress } from "../../base/identifiers.ts";
+import { normalIp, PORT_MAX } from "../../base/ip.ts";
+import type { Address } from "../address.ts";
 import type { Context } from "../context.ts";
+import { addGroup, addPeer, addReplica } from "../groups.ts";
+import type { Group } from "../state.ts";
+import {
+  checkGroupName,
+  countMax,
+  groupSettings,
+  integerIn,
+  ownSettings,
+  renameCommand,
+  usualName,
+} from "./settings.ts";
 
-/** A line is the words after `sentinel`. Returns the line that is wrong, if there is one. */
+/** Returns why the line is wrong. */
+type Reader = (context: Context, values: readonly string[]) => string | undefined;
+
+interface Directive {
+  /** Lines are read in three rounds: the sentinel's own settings, `monitor`, and what is about a group. */
+  readonly round: 0 | 1 | 2;
+  /** The numbers of values that it may have. */
+  readonly counts: readonly number[];
+  readonly read: Reader;
+}
+
+/** A line is the words after `sentinel`, and the order does not matter. Returns a line that is wrong, if there is one. */
 export function loadLines(
-  _context: Context,
-  _lines: readonly (readonly string[])[],
+  context: Context,
+  lines: readonly (readonly string[])[],
 ): { index: number; reason: string } | undefined {
+  for (const round of [0, 1, 2]) {
+    for (const [index, [name = "", ...values]] of lines.entries()) {
+      const directive = directives.get(usualName(name));
+      if (!directive?.counts.includes(values.length))
+        return { index, reason: "Unrecognized sentinel configuration statement." };
+      const reason = directive.round === round ? directive.read(context, values) : undefined;
+      if (reason !== undefined) return { index, reason };
+    }
+  }
+  return undefined;
+}
+
+function own(read: (context: Context, value: string) => string | undefined): Directive {
+  return { round: 0, counts: [1], read: (context, [value = ""]) => read(context, value) };
+}
+
+function ofGroup(
+  counts: readonly number[],
+  read: (context: Context, group: Group, values: readonly string[]) => string | undefined,
+): Directive {
+  return {
+    round: 2,
+    counts,
+    read(context, [name = "", ...values]) {
+      const group = context.state.groups.get(name);
+      return group ? read(context, group, values) : "No such master with specified name.";
+    },
+  };
+}
+
+const directives = new Map<string, Directive>([
+  ["myid", own(readId)],
+  ["current-epoch", own((context, text) => readEpoch(context, text))],
+  ["monitor", { round: 1, counts: [4], read: readMonitor }],
+  ["config-epoch", ofGroup([2], readConfigEpoch)],
+  ["leader-epoch", ofGroup([2], readLeaderEpoch)],
+  ["known-replica", ofGroup([3], readReplica)],
+  ["known-sentinel", ofGroup([3, 4], readPeer)],
+  ["rename-command", ofGroup([3], readRename)],
+  ...[...ownSettings].map(([name, { set }]): [string, Directive] => [
+    name,
+    own((context, text) => set(context.state.settings, text, context)),
+  ]),
+  ...[...groupSettings].map(([name, { set }]): [string, Directive] => [
+    name,
+    ofGroup([2], (context, group, [text = ""]) => set(group.settings, text, context)),
+  ]),
+]);
+
+function readId({ state }: Context, id: string): string | undefined {
+  if (!/^[!-~]{40}$/.test(id) || id.includes(",")) return "Malformed Sentinel id in myid option.";
+  state.id = id;
+  return undefined;
+}
+
+/** No epoch goes back, and the current one is at least that of each group. */
+function readEpoch(
+  { state }: Context,
+  text: string,
+  keep?: (epoch: number) => void,
+): string | undefined {
+  const epoch = integerIn(text, 0);
+  if (epoch === undefined) return "Invalid epoch.";
+  state.currentEpoch = Math.max(state.currentEpoch, epoch);
+  keep?.(epoch);
+  return undefined;
+}
+
+function readConfigEpoch(
+  context: Context,
+  group: Group,
+  [text = ""]: readonly string[],
+): string | undefined {
+  return readEpoch(context, text, (epoch) => {
+    group.configEpoch = Math.max(group.configEpoch, epoch);
+  });
+}
+
+function readLeaderEpoch(
+  context: Context,
+  group: Group,
+  [text = ""]: readonly string[],
+): string | undefined {
+  return readEpoch(context, text, (epoch) => {
+    group.vote = { leader: undefined, epoch: Math.max(group.vote.epoch, epoch) };
+  });
+}
+
+/** Returns the address, or why it is none. A name is not looked up: it may be unknown until its machine has started. */
+function readAddress({ state }: Context, host: string, portText: string): Address | string {
+  const port = integerIn(portText, 1, PORT_MAX);
+  if (port === undefined) return "Invalid port number.";
+  const isValid = isIpAddress(host)
+    ? normalIp(host) !== null
+    : state.settings.resolveHostnames && /^[\w.-]{1,255}$/.test(host);
+  return isValid ? { host, port } : "Can't resolve instance hostname.";
+}
+
+function readMonitor(
+  context: Context,
+  [name = "", host = "", port = "", quorumText = ""]: readonly string[],
+): string | undefined {
+  const quorum = integerIn(quorumText, 1, countMax);
+  if (quorum === undefined) return "Quorum must be 1 or greater.";
+  const address = readAddress(context, host, port);
+  if (typeof address === "string") return address;
+  const reason = checkGroupName(context, name);
+  if (reason === undefined) addGroup(context, name, address, quorum);
+  return reason;
+}
+
+/** Redis writes the port 0 for a member whose address it does not know. */
+const noPort = "0";
+
+function readReplica(
+  context: Context,
+  group: Group,
+  [host = "", port = ""]: readonly string[],
+): string | undefined {
+  if (port === noPort) return undefined;
+  const address = readAddress(context, host, port);
+  if (typeof address === "string") return address;
+  addReplica(context, group, address);
+  return undefined;
+}
+
+function readPeer(
+  context: Context,
+  group: Group,
+  [host = "", port = "", id]: readonly string[],
+): string | undefined {
+  if (port === noPort || id === undefined || id === context.state.id) return undefined;
+  const address = readAddress(context, host, port);
+  if (typeof address === "string") return address;
+  // A sentinel that is listed twice would have two votes.
+  if (!group.peers.some((peer) => peer.id === id || context.isSame(peer.address, address)))
+    addPeer(context, group, id, address);
+  return undefined;
+}
+
+function readRename(
+  _context: Context,
+  { settings }: Group,
+  [from = "", to = ""]: readonly string[],
+): string | undefined {
+  if ((settings.renames.get(from.toLowerCase())?.to ?? to) !== to)
+    return "Same command renamed multiple times with rename-command.";
+  renameCommand(settings, from, to);
   return undefined;
 }

@@ -1,11 +1,67 @@
+/** Writes the state as the `sentinel` lines of the configuration file. */
+import { isIpAddress } from "../../base/identifiers.ts";
+import { asArgument } from "../../config/quoting.ts";
+import type { Address } from "../address.ts";
 import type { Context } from "../context.ts";
+import type { Group } from "../state.ts";
+import { groupSettings, ownSettings, type Setting, usualName } from "./settings.ts";
 
-/** Whole lines, without their ends. */
-export function sentinelLines(_context: Context): { key: string; text: string }[] {
-  return [];
+/** Whole lines, without their ends. Each has another key. A setting with its default value has no line. */
+export function sentinelLines(context: Context): { key: string; text: string }[] {
+  const { id, settings, groups, currentEpoch } = context.state;
+  return [
+    ["myid", id],
+    ...settingLines(ownSettings, settings),
+    ...[...groups.values()].flatMap((group) => groupLines(context, group)),
+    ["current-epoch", String(currentEpoch)],
+  ].map((words) => ({
+    key: keyOfLine(words),
+    text: `sentinel ${words.map(asArgument).join(" ")}`,
+  }));
 }
 
-/** `words` are those after `sentinel`. An old line whose key no new line has is dropped. */
-export function keyOfLine(words: readonly string[]): string {
-  return words.join(" ");
+/** Says what a line is about, so that a new line can take its place. `words` are those after `sentinel`. */
+export function keyOfLine([first = "", ...values]: readonly string[]): string {
+  const name = usualName(first);
+  const [group, subject = "", port, id] = values;
+  if (ownSettings.has(name) || name === "myid" || name === "current-epoch") return name;
+  if (name === "known-replica") return `${name} ${group} ${subject} ${port}`;
+  if (name === "known-sentinel") return `${name} ${group} ${id}`;
+  if (name === "rename-command") return `${name} ${group} ${subject.toLowerCase()}`;
+  return `${name} ${group}`;
+}
+
+function settingLines<Target>(
+  settings: ReadonlyMap<string, Setting<Target>>,
+  target: Target,
+  ...group: string[]
+): string[][] {
+  return [...settings]
+    .filter(([, { get, initial }]) => get(target) !== initial)
+    .map(([name, { get }]) => [name, ...group, get(target)]);
+}
+
+function groupLines(context: Context, group: Group): string[][] {
+  const { name, settings } = group;
+  const lineOf = (directive: string, address: Address, ...more: string[]): string[][] => {
+    const host = storedHost(context, address);
+    return host === "" ? [] : [[directive, name, host, String(address.port), ...more]];
+  };
+  return [
+    ...lineOf("monitor", group.primary.address, String(settings.quorum)),
+    ...settingLines(groupSettings, settings, name),
+    ["config-epoch", name, String(group.configEpoch)],
+    ["leader-epoch", name, String(group.vote.epoch)],
+    ...group.replicas.flatMap(({ address }) => lineOf("known-replica", address)),
+    ...group.peers.flatMap(({ address, id }) => lineOf("known-sentinel", address, id)),
+    ...[...settings.renames.values()].map(({ from, to }) => ["rename-command", name, from, to]),
+  ];
+}
+
+/**
+ * A name stays a name, so that the next start resolves it again. Without `resolve-hostnames` it would stop that start, so
+ * its IP address is stored. Empty if that is unknown.
+ */
+function storedHost(context: Context, { host }: Address): string {
+  return context.state.settings.resolveHostnames || isIpAddress(host) ? host : context.ipOf(host);
 }

@@ -1,0 +1,146 @@
+/** The settings of a sentinel and of its groups, as the file and the commands name them. */
+import { parseInteger } from "../../base/integer.ts";
+import { PORT_MAX } from "../../base/ip.ts";
+import type { Context } from "../context.ts";
+import { defaultPeriods } from "../periods.ts";
+import type { GroupSettings, Settings } from "../state.ts";
+
+export interface Setting<Target> {
+  /** The value for which the file needs no line. */
+  readonly initial: string;
+  get(target: Target): string;
+  /** Returns the error of the file for a bad value. */
+  set(target: Target, text: string, context: Context): string | undefined;
+}
+
+type FieldOf<Target, Value> = {
+  [Key in keyof Target]: Target[Key] extends Value ? Key : never;
+}[keyof Target];
+
+/** Redis keeps quorums and other counts in 32 bits. */
+export const countMax = 2 ** 31 - 1;
+
+export function integerIn(
+  text: string,
+  min: number,
+  max = Number.MAX_SAFE_INTEGER,
+): number | undefined {
+  const value = parseInteger(text);
+  return value !== undefined && value >= min && value <= max ? Number(value) : undefined;
+}
+
+function numeric<Target>(
+  field: FieldOf<Target, number>,
+  initial: number,
+  [min, max]: readonly [min: number, max?: number],
+  outOfRange: string,
+): Setting<Target> {
+  return {
+    initial: String(initial),
+    get: (target) => String(target[field]),
+    set(target, text) {
+      const value = integerIn(text, min, max);
+      if (value === undefined)
+        return integerIn(text, -Infinity) === undefined
+          ? "argument couldn't be parsed into an integer"
+          : outOfRange;
+      Object.assign(target as object, { [field]: value });
+      return undefined;
+    },
+  };
+}
+
+function textual<Target>(
+  field: FieldOf<Target, string>,
+  check?: (text: string, context: Context) => string | undefined,
+): Setting<Target> {
+  return {
+    initial: "",
+    get: (target) => String(target[field]),
+    set(target, text, context) {
+      const reason = text === "" ? undefined : check?.(text, context);
+      if (reason === undefined) Object.assign(target as object, { [field]: text });
+      return reason;
+    },
+  };
+}
+
+function yesOrNo(
+  field: FieldOf<Settings, boolean>,
+  initial: "yes" | "no",
+  what: string,
+): Setting<Settings> {
+  return {
+    initial,
+    get: (settings) => (settings[field] ? "yes" : "no"),
+    set(settings, text) {
+      if (!/^(?:yes|no)$/i.test(text)) return `Please specify yes or no for the ${what}.`;
+      settings[field] = text.toLowerCase() === "yes";
+      return undefined;
+    },
+  };
+}
+
+function script(field: FieldOf<GroupSettings, string>, what: string): Setting<GroupSettings> {
+  return textual(field, (path, context) =>
+    !path.includes("\0") && context.isExecutable(path)
+      ? undefined
+      : `${what} script seems non existing or non executable.`,
+  );
+}
+
+/** In the order of SENTINEL CONFIG GET. */
+export const ownSettings = new Map<string, Setting<Settings>>([
+  ["deny-scripts-reconfig", yesOrNo("denyScriptsReconfig", "yes", "deny-scripts-reconfig options")],
+  ["resolve-hostnames", yesOrNo("resolveHostnames", "no", "resolve-hostnames option")],
+  ["announce-hostnames", yesOrNo("announceHostnames", "no", "announce-hostnames option")],
+  [
+    "announce-ip",
+    textual("announceIp", (host) =>
+      /^[\w.:%-]{1,255}$/.test(host) ? undefined : "Invalid IP address or hostname specified.",
+    ),
+  ],
+  ["announce-port", numeric("announcePort", 0, [0, PORT_MAX], "Invalid port number.")],
+  ["sentinel-user", textual("user")],
+  ["sentinel-pass", textual("password")],
+]);
+
+const { defaultDownAfter, defaultFailoverTimeout } = defaultPeriods();
+const notPositive = "negative or zero time parameter.";
+
+/** In the order of the file. */
+export const groupSettings = new Map<string, Setting<GroupSettings>>([
+  ["down-after-milliseconds", numeric("downAfterMs", defaultDownAfter, [1], notPositive)],
+  ["failover-timeout", numeric("failoverTimeoutMs", defaultFailoverTimeout, [1], notPositive)],
+  ["parallel-syncs", numeric("parallelSyncs", 1, [0, countMax], "Invalid number of replicas.")],
+  ["notification-script", script("notificationScript", "Notification")],
+  ["client-reconfig-script", script("reconfigScript", "Client reconfiguration")],
+  ["auth-pass", textual("authPass")],
+  ["auth-user", textual("authUser")],
+  [
+    "master-reboot-down-after-period",
+    numeric("rebootDownAfterMs", 0, [0], "negative time parameter."),
+  ],
+]);
+
+/** Returns the spelling that all versions of Redis and Valkey read. */
+export function usualName(word: string): string {
+  const name = word.toLowerCase();
+  if (name === "primary-reboot-down-after-period") return "master-reboot-down-after-period";
+  return name === "known-slave" ? "known-replica" : name;
+}
+
+/** A command that is given its own name has no other one. */
+export function renameCommand({ renames }: GroupSettings, from: string, to: string): void {
+  const name = from.toLowerCase();
+  if (name === to.toLowerCase()) renames.delete(name);
+  else renames.set(name, { from, to });
+}
+
+/** Returns why a new group cannot have this name. Commas divide the hello message and INFO, and spaces the events. */
+export function checkGroupName({ state }: Context, name: string): string | undefined {
+  if (state.groups.has(name)) return "Duplicate master name.";
+  return /^$|,|[^!-~\x80-\xff]/.test(name)
+    ? "A master name must not be empty, or contain commas, spaces or control characters."
+    : undefined;
+}
