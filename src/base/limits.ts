@@ -254,6 +254,8 @@ export const tlsHandshakeSecondsMax = 15;
 export const sentinelMembersMax = 1024;
 /** Host names whose addresses a sentinel keeps. */
 export const sentinelNamesMax = 16_384;
+/** Warnings about one primary that a sentinel remembers, so as to log each once. */
+export const sentinelWarningsMax = 4096;
 /** With so many requests unanswered, a server gets no further pings and hellos. */
 export const sentinelPendingMax = 100;
 /** One reply to a sentinel. INFO is the largest. */

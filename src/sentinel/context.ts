@@ -2,7 +2,7 @@
 
 import { isIpAddress } from "../base/identifiers.ts";
 import { normalIp } from "../base/ip.ts";
-import { sentinelNamesMax, sentinelScriptsMax } from "../base/limits.ts";
+import { sentinelNamesMax, sentinelScriptsMax, sentinelWarningsMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";
 import type { Prng } from "../base/prng.ts";
 import type { Address } from "./address.ts";
@@ -148,6 +148,7 @@ export class Context {
   /** Logs a warning once for each primary of the group. */
   warnOnce(group: Group, topic: string, text: string): void {
     if (group.warned.has(topic)) return;
+    if (group.warned.size >= sentinelWarningsMax) group.warned.clear();
     group.warned.add(topic);
     this.log("warning", text);
   }
@@ -190,10 +191,10 @@ export class Context {
     );
   }
 
-  raiseEpoch(epoch: number): void {
+  raiseEpoch(group: Group, epoch: number): void {
     if (epoch <= this.state.currentEpoch) return;
     this.state.currentEpoch = epoch;
     this.save();
-    this.announce("warning", "+new-epoch", String(epoch));
+    this.announce("warning", "+new-epoch", String(epoch), group);
   }
 }

@@ -159,6 +159,8 @@ function onReply(
   if (purpose.kind === "ping") onPong(context, owner, reply);
   else if (purpose.kind === "login" && reply.type === "error")
     noteRefusal(context, group, instance, reply.text);
+  else if (purpose.kind === "hello" && reply.text.startsWith("NOPERM"))
+    noteRefusal(context, group, instance, reply.text);
   else if (purpose.kind === "ask") {
     const asking = context.state.groups.get(purpose.group);
     const peer = asking?.peers.find(({ contact }) => contact === wire);

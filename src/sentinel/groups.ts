@@ -119,7 +119,7 @@ export function switchPrimary(
   group.primary = next;
   group.replicas = group.replicas.filter((replica) => replica !== next);
   group.rivals = group.rivals.filter((rival) => rival !== next);
-  if (keepsOld) group.replicas.push(old);
+  if (keepsOld && group.replicas.length < sentinelMembersMax) group.replicas.push(old);
   else release(context, old);
   old.isDemoted = true;
   next.isDemoted = false;
@@ -136,6 +136,8 @@ export function switchPrimary(
   }
   spreadNow(group);
   for (const replica of group.replicas) context.report("notice", "+slave", group, replica);
+  if (old.downSinceMs !== 0 && group.replicas.includes(old))
+    context.report("warning", "+sdown", group, old);
   context.save();
 }
 

@@ -53,7 +53,7 @@ export class Server {
   /** When the question was sent that `info` answers. */
   infoAsOfMs = 0;
   roleSinceMs: number;
-  /** When it last changed its own primary, or we last told it to. */
+  /** When it last changed its own primary, we last told it to, or it came back. */
   followsSinceMs: number;
   /** When it came back with another run ID, until it has loaded its data. */
   rebootMs = 0;

@@ -15,7 +15,7 @@ import { selectReplica } from "./selection.ts";
  * that fail together spoil each other.
  */
 export function voteFor(context: Context, group: Group, leader: string, epoch: number): Vote {
-  context.raiseEpoch(epoch);
+  context.raiseEpoch(group, epoch);
   if (context.isUnsaved) context.save();
   if (epoch <= group.vote.epoch || epoch <= group.configEpoch) return group.vote;
   group.vote = { leader, epoch };
@@ -70,6 +70,7 @@ export function onAnswer(context: Context, peer: Peer, askedEpoch: number, { ite
   const [down, leader, epochText] = items;
   const epoch = parseEpoch(epochText?.text);
   if (down?.type !== "integer" || leader?.type !== "string" || epoch === undefined) return;
+  if (!/^[!-~]{1,40}$/.test(leader.text)) return;
   peer.answeredMs = context.nowMs;
   peer.seesPrimaryDown = down.text === "1";
   peer.answeredEpoch = Math.max(peer.answeredEpoch, askedEpoch);
@@ -128,7 +129,7 @@ export function standIfNeeded(context: Context, group: Group): void {
 /** Begins a failover in a new epoch, with our own vote. */
 export function stand(context: Context, group: Group, cause: Cause): void {
   const epoch = Math.max(context.state.currentEpoch, group.vote.epoch, group.configEpoch) + 1;
-  context.raiseEpoch(epoch);
+  context.raiseEpoch(group, epoch);
   if (cause !== "confirm") context.report("warning", "+try-failover", group, group.primary);
   voteFor(context, group, context.state.id, epoch);
   group.failover = { cause, epoch, step: "wait_start", stepMs: context.nowMs };

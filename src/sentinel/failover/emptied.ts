@@ -5,6 +5,7 @@
 import type { Context } from "../context.ts";
 import { canElect } from "../groups.ts";
 import type { Group, Server } from "../state.ts";
+import { sendReplicaOf } from "../watch/roles.ts";
 import { selectReplica } from "./selection.ts";
 
 export function checkRestart(context: Context, group: Group): void {
@@ -34,10 +35,7 @@ export function checkRestart(context: Context, group: Group): void {
   context.log("warning", text);
   if (info.role !== "master") return;
   // A replica without a link accepts no writes and no replicas. Those that it has already are closed.
-  const { address } = holder;
-  context.send(group, primary, ["SLAVEOF", context.hostOf(address), String(address.port)], {
-    kind: "other",
-  });
+  sendReplicaOf(context, group, primary, holder.address);
   context.send(group, primary, ["CLIENT", "KILL", "TYPE", "slave"], { kind: "other" });
 }
 

@@ -1,6 +1,6 @@
 /** Chooses the replica to promote. */
 import type { Context } from "../context.ts";
-import { isReachable } from "../groups.ts";
+import { findServer, isReachable } from "../groups.ts";
 import type { Group, Server } from "../state.ts";
 
 /** The lowest priority wins, then the greatest offset, then the smallest run ID. */
@@ -15,16 +15,27 @@ export function selectReplica(
     Number(info!.role === "master" && info!.formerReplicationId === history);
   // The offset of any other primary is of another history.
   const offsetOf = ({ info }: Server): number => (info!.role === "slave" ? info!.offset : -1);
+  // It has restarted without its data, and would wipe the others.
+  const isBlank = ({ info }: Server): number => Number(info!.linkDownMs < 0 && !info!.hasKeys);
   return among
-    .filter((replica) => isFit(context, group, replica))
+    .filter((replica) => isFit(context, group, replica) && !isForeign(context, group, replica))
     .sort(
       (left, right) =>
         isPromoted(right) - isPromoted(left) ||
         Number(left.role === "master") - Number(right.role === "master") ||
+        isBlank(left) - isBlank(right) ||
         left.info!.priority - right.info!.priority ||
         offsetOf(right) - offsetOf(left) ||
         (left.info!.runId < right.info!.runId ? -1 : 1),
     )[0];
+}
+
+/** Its address may have gone to a replica of another group. */
+function isForeign(context: Context, group: Group, { info }: Server): boolean {
+  const history = group.primary.info?.replicationId;
+  if (history === undefined || !info?.isLinkUp || info.primary === undefined) return false;
+  const isRelated = history === info.replicationId || history === info.formerReplicationId;
+  return !isRelated && findServer(context, group, info.primary) === undefined;
 }
 
 function isFit({ nowMs, state: { periods } }: Context, group: Group, replica: Server): boolean {

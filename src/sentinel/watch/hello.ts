@@ -41,7 +41,7 @@ export function onHello(context: Context, text: string): Group | undefined {
   if (!sender || !primary || currentEpoch === undefined || epoch === undefined) return undefined;
   if (!/^[!-~]{1,40}$/.test(id)) return undefined;
   const peer = learnPeer(context, group, id, sender);
-  context.raiseEpoch(Math.max(currentEpoch, epoch));
+  context.raiseEpoch(group, Math.max(currentEpoch, epoch));
   if (peer !== undefined) peer.lastHelloMs = context.nowMs;
   if (!context.isUsable(primary.host)) return group;
   if (peer !== undefined) peer.claim = { address: primary, epoch };
@@ -71,7 +71,7 @@ function adopt(
     // The leader that we have voted for has finished.
     group.holdUntilMs = 0;
     group.failover = undefined;
-  }
+  } else if (epoch >= (group.failover?.epoch ?? 0)) group.failover = undefined;
 }
 
 function learnPeer(context: Context, group: Group, id: string, address: Address): Peer | undefined {
@@ -79,7 +79,7 @@ function learnPeer(context: Context, group: Group, id: string, address: Address)
   if (known !== undefined && context.isSame(known.address, address)) return known;
   if (!context.isUsable(address.host) || isOwn(context, group, address)) return known;
   // A sentinel beside a server names 127.0.0.1 in the hellos that it publishes there.
-  if (known?.contact.isOpen && known.downSinceMs === 0 && known.contact.silentSinceMs === 0) {
+  if (known?.contact.isOpen && known.downSinceMs === 0) {
     if (known.address.port === address.port && isLoopback(address.host)) return known;
   }
   if (known !== undefined) {

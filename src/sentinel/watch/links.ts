@@ -42,6 +42,9 @@ export function hasRoom({ contact }: Instance): boolean {
 
 function connect(context: Context, owner: LinkOwner): void {
   const { wire, instance } = owner;
+  const { host } = instance.address;
+  // Others ask about it by its IP address, which no connection has shown.
+  if (wire.attemptMs !== 0 && context.ipOf(host) === "") context.resolve(host);
   wire.link = context.nextNumber();
   wire.attemptMs = wire.heardMs = context.nowMs;
   context.links.set(wire.link, owner);
@@ -128,7 +131,9 @@ export function noteRefusal(
   const label = context.label(instance.address);
   const directives =
     instance.kind === "server" ? "auth-pass and auth-user" : "sentinel-pass and sentinel-user";
-  const text = `${label} of '${group.name}' refuses this sentinel: ${reason.slice(0, 200)} Check ${directives}.`;
+  // The error for an unknown command repeats its arguments, which may be the password.
+  const shown = reason.slice(0, 200).replace(/, with args .*/s, ".");
+  const text = `${label} of '${group.name}' refuses this sentinel: ${shown} Check ${directives}.`;
   context.warnOnce(group, `refusal ${label}`, text);
 }
 
@@ -140,6 +145,8 @@ export function checkDown(context: Context, group: Group, instance: Instance): v
   if (isDown === (instance.downSinceMs !== 0)) return;
   instance.downSinceMs = isDown ? nowMs : 0;
   if (instance.kind === "server") instance.isScriptKillSent = false;
+  // A failover that we have missed may have given it its role. The hellos need their time.
+  if (instance.kind === "server" && !isDown) instance.followsSinceMs = nowMs;
   if (instance.kind === "server" && group.rivals.includes(instance)) return;
   context.report("warning", isDown ? "+sdown" : "-sdown", group, instance);
   if (instance === group.primary)

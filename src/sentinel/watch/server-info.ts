@@ -1,4 +1,5 @@
 /** Reads what a sentinel needs from a server's reply to INFO. */
+import { sentinelMembersMax } from "../../base/limits.ts";
 import { type Address, addressOf } from "../address.ts";
 
 export type Role = "master" | "slave";
@@ -56,7 +57,9 @@ export function parseServerInfo(text: string): ServerInfo | undefined {
     hasKeys,
     hasStartedEmpty:
       !hasKeys || (field("rdb_last_load_keys_loaded") === "0" && field("aof_enabled") === "0"),
-    replicas: [...listed].flatMap(([, host, port]) => addressOf(host, port) ?? []),
+    replicas: [...listed]
+      .slice(0, sentinelMembersMax)
+      .flatMap(([, host, port]) => addressOf(host, port) ?? []),
     failoverState: field("master_failover_state"),
     primary: isReplica ? addressOf(field("master_host"), field("master_port")) : undefined,
     isLinkUp: isReplica && field("master_link_status") === "up",
