@@ -274,6 +274,8 @@ export enum Command {
   SUnsubscribe,
   SPublish,
   PubSub,
+  // Only a sentinel has it.
+  Sentinel,
   Count,
 }
 

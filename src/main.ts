@@ -40,9 +40,11 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
 
 const subcommands: Readonly<Record<string, Subcommand>> = {
   server: runServer,
+  sentinel: runSentinel,
   ...tools,
   // Files for the container images of Redis and Valkey start their command with these: `command: redis-server --appendonly yes`.
   "redis-server": runServer,
+  "redis-sentinel": runSentinel,
   "redis-cli": tools.cli,
   "redis-benchmark": tools.benchmark,
   "redis-check-aof": tools["check-aof"],
@@ -52,6 +54,7 @@ const subcommands: Readonly<Record<string, Subcommand>> = {
 /** Names of links to the executable, with the subcommand that each one runs. See also `redisName`. */
 const linkNames: Readonly<Record<string, string>> = {
   "redis-server": "server",
+  "redis-sentinel": "sentinel",
   "redis-cli": "cli",
   "redis-benchmark": "benchmark",
   "create-cluster": "create-cluster",
@@ -61,23 +64,9 @@ const linkNames: Readonly<Record<string, string>> = {
   "redis-check-rdb": "check-rdb",
 };
 
-/** Programs of Redis that Atoll does not have yet, with the Debian package that contains them. */
-const missingPrograms: Readonly<Record<string, string>> = { "redis-sentinel": "redis-sentinel" };
-
-function reportMissingProgram(name: string): number {
-  const source = missingPrograms[name] ?? "redis-tools";
-  process.stderr.write(
-    `${name} is not part of Atoll yet. The one of Redis works with Atoll. To install it: ` +
-      `'apt-get install ${source}' on Debian and Ubuntu, 'apk add redis' on Alpine, ` +
-      "'dnf install redis' on Fedora.\n",
-  );
-  return 1;
-}
-
 function runServer(words: readonly string[], name: string): Outcome | Promise<Outcome> {
   const [first = ""] = words;
-  if (words.some((word) => /^--sentinel\s*$/i.test(word)))
-    return reportMissingProgram("redis-sentinel");
+  if (words.some((word) => /^--sentinel\s*$/i.test(word))) return runSentinel(words, name);
   if (first === "-v" || first === "--version") return print(versionLine());
   if (first === "--help" || (first === "-h" && words.length === 1)) {
     return import("./cli/help.ts").then(({ serverUsage }) =>
@@ -90,6 +79,15 @@ function runServer(words: readonly string[], name: string): Outcome | Promise<Ou
   if (first === "--test-memory") return testMemory(words.slice(1));
   if (first === "--check-system") return print("[system check] No problem was found.\n");
   return serve({ words, name, engineModule: engineModule() });
+}
+
+async function runSentinel(words: readonly string[], name: string): Promise<Outcome> {
+  const [first = ""] = words;
+  if (first === "-v" || first === "--version") return print(versionLine());
+  if (first === "--help" || first === "-h")
+    return print((await import("./cli/help.ts")).sentinelUsage(shown(name, "sentinel")));
+  const { serveSentinel } = await import("./server/sentinel/sentinel.ts");
+  return serveSentinel({ words, name, engineModule: engineModule() });
 }
 
 /** `atoll help [subcommand]`. Only `cluster` has topics of its own: to `cli`, more words would be a command. */
@@ -137,8 +135,7 @@ function isMistyped(word: string): boolean {
 }
 
 async function reportUnknownSubcommand(word: string): Promise<number> {
-  if (Object.hasOwn(missingPrograms, redisName(word))) return reportMissingProgram(redisName(word));
-  return (await import("./cli/help.ts")).reportUnknown(word, ["server", ...toolNames]);
+  return (await import("./cli/help.ts")).reportUnknown(word, ["server", "sentinel", ...toolNames]);
 }
 
 /** Returns the name in Redis of a program of Valkey or Atoll: `redis-cli` for `valkey-cli`. */
@@ -154,7 +151,6 @@ async function main(): Promise<void> {
   const name = calledAs();
   const words = process.argv.slice(2);
   const program = redisName(name);
-  if (Object.hasOwn(missingPrograms, program)) process.exit(reportMissingProgram(program));
   const linked = Object.hasOwn(linkNames, program) ? linkNames[program] : undefined;
   const [first = ""] = words;
   const asksForHelp = first === "--help" || (first === "-h" && words.length === 1);

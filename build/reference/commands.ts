@@ -1,5 +1,6 @@
 /** The page of commands, from the command table. */
 import type { CommandRow } from "../../src/commands/row.ts";
+import { namesSharedWithSentinel } from "../../src/commands/sentinel.ts";
 import { type Argument, parseSyntax } from "../../src/commands/syntax.ts";
 import { originalRows } from "../../src/commands/table.ts";
 import { code, generatedNote, sections, table } from "./markdown.ts";
@@ -21,13 +22,14 @@ const titles: Readonly<Record<string, string>> = {
   connection: "Connection",
   server: "Server",
   cluster: "Cluster",
+  sentinel: "Sentinel",
 };
 
 /** The `since` of a command that neither Redis nor Valkey has. */
 const ownVersion = "255.255.255";
 /** Commands whose `since` is a version of Valkey. */
 const fromValkey =
-  /^(commandlog|hotkeys|script\|show|cluster\|(slot-stats|migrateslots|\w+slotmigrations|syncslots))/;
+  /^(commandlog|hotkeys|script\|show|cluster\|(slot-stats|migrateslots|\w+slotmigrations|syncslots)|sentinel\|.*primar)/;
 /** What is Atoll's own in a command that others have, too. */
 const ownParts: Readonly<Record<string, string>> = {
   debug: "`TURN-LENGTH`",
@@ -45,6 +47,7 @@ export function commandsPage(): string {
     const lines = rows.filter((row) => row.group === group).map(lineOf);
     return [title, table(["command", "what it does", "from"], lines)];
   });
+  const sharedNames = namesSharedWithSentinel.map((name) => code(name.toUpperCase())).join(", ");
   return `# Commands
 
 ${generatedNote}
@@ -52,6 +55,8 @@ ${generatedNote}
 Atoll has every command of Redis 7.0. The column "from" is empty for these. It names the version for commands of a later Redis or
 Valkey, and marks what is **Atoll's own**. What behaves differently, and which later commands are missing, is in
 [differences.md](differences.md). \`atoll cli help <command>\` shows a command in the terminal.
+
+Only a sentinel has \`SENTINEL\`. Of the other commands it has ${sharedNames}.
 
 ${sections(bodies)}
 `;

@@ -13,6 +13,7 @@ A cluster on this machine:
 
 Servers and clusters anywhere:
   server            run one server, as redis-server does; also what runs without a subcommand
+  sentinel          watch primaries and replace those that fail, as redis-sentinel does
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
   ping              check whether a server replies
@@ -46,6 +47,25 @@ Examples:
        ${server} --port 7000
        ${server} --port 7000 --cluster-enabled yes
        ${server} /etc/redis.conf --loglevel verbose -
+`;
+}
+
+export function sentinelUsage(sentinel: string): string {
+  return `Usage: ${sentinel} /path/to/sentinel.conf [options]
+       atoll sentinel check HOST:PORT [name] (would a failover succeed?)
+       ${sentinel} -v or --version
+       ${sentinel} -h or --help
+
+A sentinel watches primaries and their replicas. With other sentinels, it replaces a primary that fails.
+It keeps its state in its file, so it must be able to write the file and its directory. One line is enough:
+
+       sentinel monitor mymaster 192.168.1.10 6379 2
+
+Each directive is also an option. Options win over the file. The default port is 26379.
+
+Examples:
+       ${sentinel} /etc/redis/sentinel.conf
+       ${sentinel} sentinel.conf --port 26380 --sentinel announce-ip 192.168.1.11
 `;
 }
 

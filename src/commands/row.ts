@@ -74,6 +74,12 @@ export class CommandRow {
       source.subcommands?.map((child) => new CommandRow(defaults, child, source.name)) ?? [];
   }
 
+  /** Returns this top-level row, less one subcommand. */
+  without(subcommand: string): CommandRow {
+    const subcommands = this.source.subcommands?.filter(({ name }) => name !== subcommand);
+    return subcommands ? new CommandRow(this.defaults, { ...this.source, subcommands }) : this;
+  }
+
   get categories(): readonly Category[] {
     return categoriesOf(this.source.categories ?? this.defaults.categories, this.flags);
   }

@@ -19,6 +19,7 @@ import { pubSubCommands } from "./pubsub.ts";
 import { replicationCommands } from "./replication.ts";
 import type { CommandRow } from "./row.ts";
 import { scriptingCommands } from "./scripting.ts";
+import { namesSharedWithSentinel, sentinelCommands } from "./sentinel.ts";
 import { serverCommands } from "./server.ts";
 import { setCommands } from "./set.ts";
 import { sortCommands } from "./sort.ts";
@@ -27,7 +28,7 @@ import { streamCommands } from "./stream.ts";
 import { stringCommands } from "./string.ts";
 import { transactionCommands } from "./transactions.ts";
 
-const allRows: readonly CommandRow[] = [
+const dataServerRows: readonly CommandRow[] = [
   ...stringCommands,
   ...genericCommands,
   ...listCommands,
@@ -50,6 +51,7 @@ const allRows: readonly CommandRow[] = [
   ...aclCommands,
 ];
 
+const allRows = [...dataServerRows, ...sentinelCommands];
 const subcommandRows = allRows.flatMap((row) => row.subcommands);
 const rowsByName: ReadonlyMap<string, CommandRow> = new Map(allRows.map((row) => [row.name, row]));
 
@@ -58,7 +60,13 @@ export function originalRow(fullName: string): CommandRow | undefined {
   return rowsByName.get(fullName) ?? subcommandRows.find((row) => row.fullName === fullName);
 }
 
-/** Returns the rows of all commands and subcommands. */
+/** Returns the top-level rows of a sentinel. */
+export function sentinelRows(): CommandRow[] {
+  const shared = dataServerRows.filter(({ name }) => namesSharedWithSentinel.includes(name));
+  return [...shared.map((row) => row.without("no-touch")), ...sentinelCommands];
+}
+
+/** Returns the rows of all commands and subcommands, of a data server and of a sentinel. */
 export function originalRows(): CommandRow[] {
   return allRows.flatMap((row) => [row, ...row.subcommands]);
 }
@@ -95,13 +103,14 @@ export type Resolved =
 
 export class CommandTable {
   /** By the name that clients send, as Latin-1 text: `rename-command` allows any bytes. */
-  private readonly byName = new Map(rowsByName);
+  private readonly byName = new Map<string, CommandRow>();
 
   /** By `statIndex`. */
   private readonly byIndex: (CommandRow | undefined)[] = [];
 
-  constructor() {
-    for (const row of this.byName.values()) {
+  constructor(rows = dataServerRows) {
+    for (const row of rows) {
+      this.byName.set(row.name, row);
       for (const each of [row, ...row.subcommands]) this.byIndex[statIndex(each)] = each;
     }
   }

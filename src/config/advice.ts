@@ -2,17 +2,9 @@
 import { closestName } from "../base/spelling.ts";
 import { characterSlip, typingSlip } from "../base/typing-slips.ts";
 import { directiveEntries, findDirective } from "./directives.ts";
-import type { ConfigError, Origin } from "./errors.ts";
+import type { ConfigError, Place } from "./errors.ts";
 import { splitArguments } from "./quoting.ts";
 import { fileOnlyNames } from "./rewrite.ts";
-
-/** A line of the configuration. Each option of the command line is one. */
-export interface Place {
-  readonly origin: Origin;
-  readonly file: string;
-  readonly lineNumber: number;
-  readonly line: string;
-}
 
 export function placeText({ origin, file, lineNumber, line }: Place): string {
   return origin === "options" ? `the option --${nameOf(line)}` : `line ${lineNumber} of ${file}`;
@@ -80,6 +72,8 @@ export function redacted(line: string): string | undefined {
     const end = line.toLowerCase().indexOf(written) + written.length;
     return end === line.length ? undefined : `${line.slice(0, end)} (redacted)`;
   }
+  const secret = /^sentinel\s+"?(?:auth-pass"?\s+\S+|sentinel-pass"?)(?=\s)/i.exec(line);
+  if (secret !== null) return `${secret[0]} (redacted)`;
   // The end of a password is not known in a line with a mistake.
   const password = name === "user" ? line.search(/[<>]/) : -1;
   return password < 0 ? undefined : `${line.slice(0, password + 1)}(redacted)`;

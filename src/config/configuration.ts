@@ -19,7 +19,7 @@ import {
   type ReadOf,
   type StoredOf,
 } from "./directives.ts";
-import type { ConfigError, SetFailure } from "./errors.ts";
+import type { ConfigError, Place, SetFailure } from "./errors.ts";
 import { splitArguments } from "./quoting.ts";
 
 /** Lines of redis.conf that are not directives with a value, so CONFIG GET does not show them. */
@@ -35,12 +35,12 @@ export interface FileOnlyLines {
   readonly sentinel: SentinelLine[];
 }
 
-export interface SentinelLine {
+export interface SentinelLine extends Place {
   /** The words after `sentinel`. */
   readonly words: readonly string[];
-  readonly lineNumber: number;
-  readonly line: string;
 }
+
+const sentinelPort = 26379;
 
 /**
  * Applies changed directives. Returns the reason when that fails. The whole CONFIG SET is then undone, and the
@@ -75,18 +75,33 @@ export class Configuration {
   /** Lines for the log about what was loaded, but is probably not what its author meant. */
   readonly loadWarnings: string[] = [];
   readonly environment: ConfigEnvironment;
+  private readonly isSentinel: boolean;
   private readonly values = new Map<DirectiveName, unknown>();
   private readonly read = new Map<DirectiveName, unknown>();
   private readonly seen = new Set<DirectiveName>();
   private readonly subscriptions: Subscription[] = [];
 
   constructor(
-    options: { /** The absolute working directory. */ readonly directory: string },
+    options: {
+      /** The absolute working directory. */
+      readonly directory: string;
+      readonly isSentinel?: boolean;
+    },
     modules: { readonly environment: ConfigEnvironment },
   ) {
     this.environment = modules.environment;
     for (const name of directiveNames) this.put(name, directiveOf(name).initial);
     this.put("dir", options.directory);
+    this.isSentinel = options.isSentinel === true;
+    if (!this.isSentinel) return;
+    // As in Redis: a sentinel that others cannot reach is of no use.
+    this.put("protected-mode", false);
+    this.load(findDirective("port")!, [String(sentinelPort)]);
+  }
+
+  get mode(): "standalone" | "cluster" | "sentinel" {
+    if (this.isSentinel) return "sentinel";
+    return this.get("cluster-enabled") ? "cluster" : "standalone";
   }
 
   /** Returns the value of a directive, by its primary name. */
@@ -221,6 +236,11 @@ export class Configuration {
     if (logFile !== "") {
       const reason = this.environment.logFileFault(logFile);
       if (reason !== undefined) return { code: "log-file", reason };
+    }
+    if (this.isSentinel) {
+      for (const name of ["appendonly", "cluster-enabled"] as const) this.put(name, false);
+      this.put("replicaof", undefined);
+      this.put("save", []);
     }
     if (this.get("cluster-enabled") && this.get("replicaof") !== undefined) {
       return { code: "replica-in-cluster" };

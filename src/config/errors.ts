@@ -101,6 +101,14 @@ function configErrorText(error: ConfigError): string {
 /** Where lines of the configuration come from. */
 export type Origin = "file" | "input" | "options";
 
+/** A line of the configuration. Each option of the command line is one. */
+export interface Place {
+  readonly origin: Origin;
+  readonly file: string;
+  readonly lineNumber: number;
+  readonly line: string;
+}
+
 /** Why a configuration could not be loaded at the start. */
 export type LoadFailure = (
   | {

@@ -1,18 +1,10 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
 import { untilZero } from "../base/bytes.ts";
 import { cleanText, trimEnd } from "../base/saved-text.ts";
-import {
-  lineAdvice,
-  type Place,
-  pathAdvice,
-  placeText,
-  redacted,
-  redactedError,
-  slipAt,
-} from "./advice.ts";
+import { lineAdvice, pathAdvice, placeText, redacted, redactedError, slipAt } from "./advice.ts";
 import type { Configuration } from "./configuration.ts";
 import { findDirective } from "./directives.ts";
-import type { ConfigError, LoadFailure, Origin } from "./errors.ts";
+import type { ConfigError, LoadFailure, Origin, Place } from "./errors.ts";
 import { splitArguments, trimLine } from "./quoting.ts";
 
 /** Directives of older versions. They have no effect, but must have exactly one argument. */
@@ -34,11 +26,6 @@ export interface LoadSources {
   readonly options?: string | undefined;
 }
 
-export interface LoadMode {
-  /** The server runs as a Sentinel, so `sentinel` lines are kept. Otherwise they are an error. */
-  readonly sentinel?: boolean;
-}
-
 /** A clean text with lines of the configuration. */
 interface Source {
   readonly origin: Origin;
@@ -54,7 +41,6 @@ interface Source {
 export function loadConfiguration(
   configuration: Configuration,
   { path, standardInput, options }: LoadSources,
-  mode: LoadMode = {},
 ): LoadFailure | undefined {
   const sources = path === undefined ? [] : readFiles(configuration, path, true);
   if (!Array.isArray(sources)) return sources;
@@ -62,7 +48,7 @@ export function loadConfiguration(
     sources.push({ origin: "input", name: "standard input", text: cleanText(standardInput) });
   }
   if (options !== undefined) sources.push({ origin: "options", name: "", text: options });
-  return new Loader(configuration, mode, path).run(sources);
+  return new Loader(configuration, path).run(sources);
 }
 
 /**
@@ -99,7 +85,6 @@ class Loader {
 
   constructor(
     private readonly configuration: Configuration,
-    private readonly mode: LoadMode,
     private readonly mainPath: string | undefined,
   ) {}
 
@@ -112,22 +97,13 @@ class Loader {
         const place = { origin: source.origin, file: source.name, lineNumber: index + 1, line };
         const failed = this.line(place);
         if (failed !== undefined)
-          return isLoadFailure(failed) ? failed : this.refuse(place, failed);
+          return isLoadFailure(failed) ? failed : lineFailure(place, failed, this.mainPath);
         const slip = slipAt(place);
         if (slip !== undefined) this.warn(place, slip);
       }
     }
     const error = this.configuration.finishLoading();
     return error === undefined ? undefined : { code: "whole", error };
-  }
-
-  private refuse(place: Place, error: ConfigError): LoadFailure {
-    const { origin, file, lineNumber } = place;
-    const line = untilZero(place.line);
-    const advice = lineAdvice(place, error);
-    if (origin === "file" && file !== this.mainPath) advice.push(`The line is in ${file}.`);
-    const shown = { redacted: redacted(line), error: redactedError(line, error) };
-    return { code: "line", origin, lineNumber, line, ...shown, advice };
   }
 
   private warn(place: Place, text: string): undefined {
@@ -180,8 +156,8 @@ class Loader {
     if (name === "sentinel") {
       // Without arguments, the line only selects the mode, which happens before any line is read.
       if (values.length === 0) return undefined;
-      if (this.mode.sentinel !== true) return { code: "sentinel-mode" };
-      fileOnly.sentinel.push({ words: values, lineNumber: place.lineNumber, line: place.line });
+      if (this.configuration.mode !== "sentinel") return { code: "sentinel-mode" };
+      fileOnly.sentinel.push({ ...place, words: values });
       return undefined;
     }
     return { code: "bad-directive" };
@@ -228,6 +204,20 @@ class Loader {
     fileOnly.renames.push({ source, target });
     return undefined;
   }
+}
+
+/** Describes a line that cannot be used, without its password. */
+export function lineFailure(
+  place: Place,
+  error: ConfigError,
+  mainPath: string | undefined,
+): LoadFailure {
+  const { origin, file, lineNumber } = place;
+  const line = untilZero(place.line);
+  const advice = lineAdvice(place, error);
+  if (origin === "file" && file !== mainPath) advice.push(`The line is in ${file}.`);
+  const shown = { redacted: redacted(line), error: redactedError(line, error) };
+  return { code: "line", origin, lineNumber, line, ...shown, advice };
 }
 
 function isLoadFailure(failed: ConfigError | LoadFailure): failed is LoadFailure {

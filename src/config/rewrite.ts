@@ -53,14 +53,24 @@ export function rewriteConfiguration(
   return file.finish();
 }
 
-class RewrittenFile {
+function directiveNameOf(line: string): string | undefined {
+  const name = splitArguments(line)?.[0]?.toLowerCase() ?? "";
+  return findDirective(name)?.name ?? (fileOnlyNames.has(name) ? name : undefined);
+}
+
+/** The lines of a file, which are replaced where they stand. */
+export class RewrittenFile {
   private readonly lines: string[] = [];
   /** The line numbers of each directive in the old file that have not been reused yet, the last one first. */
   private readonly places = new Map<string, number[]>();
   private readonly claimed = new Set<string>();
   private isSigned = false;
 
-  constructor(oldText: string) {
+  /** `nameOf` may give a line another name than that of its directive, for `claim` and `write`. */
+  constructor(
+    oldText: string,
+    private readonly nameOf?: (line: string) => string | undefined,
+  ) {
     if (oldText === "") return;
     for (const rawLine of cleanText(oldText).split("\n")) this.take(trimLine(untilZero(rawLine)));
     for (const places of this.places.values()) places.reverse();
@@ -72,17 +82,25 @@ class RewrittenFile {
       this.lines.push(line);
       return;
     }
-    const name = splitArguments(line)?.[0]?.toLowerCase();
-    const entry = name === undefined ? undefined : findDirective(name);
-    if (name === undefined || (entry === undefined && !fileOnlyNames.has(name))) {
+    const option = this.nameOf?.(line) ?? directiveNameOf(line);
+    if (option === undefined) {
       this.lines.push(`# ??? ${line}`);
       return;
     }
-    const option = entry?.name ?? name;
     const places = this.places.get(option) ?? [];
     places.push(this.lines.length);
     this.places.set(option, places);
     this.lines.push(line);
+  }
+
+  /** Lets new lines follow the last one directly. Redis leaves an empty line at each rewrite. */
+  trimEnd(): void {
+    while (this.lines.at(-1) === "") this.lines.pop();
+  }
+
+  /** The names of the old lines. */
+  get names(): Iterable<string> {
+    return this.places.keys();
   }
 
   /** Marks a directive whose remaining old lines must be removed. */

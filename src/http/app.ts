@@ -4,6 +4,7 @@
  */
 import { Hono } from "hono/tiny";
 import { printableUnicode } from "../base/printable.ts";
+import type { BareNode } from "../node/bare-node.ts";
 import { requireCommand } from "./access.ts";
 import type { HttpEnv, HttpModules } from "./context.ts";
 import { expositionType } from "./metrics/exposition.ts";
@@ -11,17 +12,29 @@ import { metricsText } from "./metrics/metrics.ts";
 import { whyNotReady } from "./readiness.ts";
 
 export function createApp(modules: HttpModules): Hono<HttpEnv> {
-  const { node } = modules;
+  return createRoutes(modules.node, {
+    whyNotReady: () => whyNotReady(modules),
+    metricsText: () => metricsText(modules),
+  });
+}
+
+/** What a data server and a sentinel answer differently. */
+export interface Pages {
+  whyNotReady(): string | undefined;
+  metricsText(): string;
+}
+
+export function createRoutes(node: BareNode, pages: Pages): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>();
   // Probes of Kubernetes and of load balancers have no credentials.
   app.get("/healthz", (context) => context.text("ok\n"));
   app.get("/readyz", (context) => {
-    const reason = whyNotReady(modules);
+    const reason = pages.whyNotReady();
     if (reason === undefined) return context.text("ok\n");
     return context.text(`${printableUnicode(reason)}\n`, 503);
   });
   app.get("/metrics", requireCommand(node, "info"), (context) =>
-    context.body(metricsText(modules), 200, { "Content-Type": expositionType }),
+    context.body(pages.metricsText(), 200, { "Content-Type": expositionType }),
   );
   app.notFound((context) =>
     context.text("Not found. Use GET with /metrics, /healthz or /readyz.\n", 404),

@@ -3,8 +3,8 @@ import { Client as Field, Frame, Logged } from "../../assembly/abi.ts";
 import { latin1Text } from "../base/bytes.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { quote } from "../config/quoting.ts";
-import { sections } from "./info/sections.ts";
-import type { Node } from "./node.ts";
+import type { BareNode } from "./bare-node.ts";
+import type { Section } from "./info/sections.ts";
 import { shorten } from "./stats/command-log.ts";
 import { withoutSecrets } from "./stats/redact.ts";
 
@@ -13,7 +13,9 @@ const clientsMax = 100;
 /** Without replication and persistence: asking those may pass on writes of the command that has failed. */
 const infoSections = ["server", "clients", "memory", "stats", "commandstats", "keyspace"];
 
-const parts: Readonly<Record<string, (node: Node, nowMs: number) => Iterable<string>>> = {
+const partsWith = <Parts extends BareNode>(
+  sections: readonly Section<Parts>[],
+): Record<string, (node: Parts, nowMs: number) => Iterable<string>> => ({
   "CURRENT COMMAND": currentCommand,
   "ENGINE REGISTERS": registers,
   INFO: function* (node, nowMs) {
@@ -23,14 +25,20 @@ const parts: Readonly<Record<string, (node: Node, nowMs: number) => Iterable<str
   },
   CLIENTS: ({ clients }) =>
     [...clients].slice(0, clientsMax).map((client) => clients.describeForLog(client)),
-};
+});
 
 /** Yields the lines one by one, the most important first: the state is damaged, so any part may fail. */
-export function* crashReport(node: Node, reason: unknown): Generator<string> {
+export function* crashReport<Parts extends BareNode>(
+  node: Parts,
+  sections: readonly Section<Parts>[],
+  reason: unknown,
+): Generator<string> {
   yield `=== ATOLL BUG REPORT START: version ${atollVersion}, commit ${atollCommit} ===`;
   yield "------ STACK TRACE ------";
   yield* ((reason instanceof Error && reason.stack) || String(reason)).split("\n");
-  const wanted = node.configuration.get("crash-log-enabled") ? Object.entries(parts) : [];
+  const wanted = node.configuration.get("crash-log-enabled")
+    ? Object.entries(partsWith(sections))
+    : [];
   for (const [title, lines] of wanted) {
     yield `------ ${title} ------`;
     try {
@@ -42,7 +50,7 @@ export function* crashReport(node: Node, reason: unknown): Generator<string> {
   yield "=== ATOLL BUG REPORT END: it may contain keys and values; check it before you share it ===";
 }
 
-function* currentCommand(node: Node): Generator<string> {
+function* currentCommand(node: BareNode): Generator<string> {
   const { engine, clients, commands } = node;
   engine.publishFrame();
   if (clients.call.client === undefined) {
@@ -62,7 +70,7 @@ function* currentCommand(node: Node): Generator<string> {
 }
 
 /** WebAssembly does not show the processor's registers. The words of the current call and client take their place. */
-function* registers({ engine, clients }: Node): Generator<string> {
+function* registers({ engine, clients }: BareNode): Generator<string> {
   const current = clients.call.client;
   yield `call: ${namedWords(Frame, (index) => engine.frameWord(index))}`;
   if (current === undefined) return;

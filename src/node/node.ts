@@ -1,3 +1,4 @@
+import type { BareNode } from "./bare-node.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
@@ -8,6 +9,9 @@ export interface Node extends DataNode {
   readonly cluster: ClusterRuntime | undefined;
   readonly shutdown: Shutdown;
 }
+
+/** The node of a data server or of a sentinel, which has only the parts of a `BareNode`. */
+export type AnyNode = BareNode & Partial<Node>;
 
 /** Adds the last parts, and connects the events that concern several parts in a fixed order. */
 export function createNode(

@@ -27,7 +27,7 @@ export function logStart(
 }
 
 export function logBanner({ configuration, log }: NodeModules, printsToTerminal: boolean): void {
-  const mode = configuration.get("cluster-enabled") ? "cluster" : "standalone";
+  const { mode } = configuration;
   const port = configuration.clientPort;
   const terminal = configuration.get("logfile") === "" && printsToTerminal;
   if (terminal || configuration.get("always-show-logo")) {

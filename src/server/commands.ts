@@ -1,7 +1,7 @@
 import { clusterHandlers } from "../node/commands/cluster.ts";
 import { connectionHandlers } from "../node/commands/connection.ts";
 import { functionHandlers } from "../node/commands/functions.ts";
-import { HostCall } from "../node/commands/host-call.ts";
+import { addHandlers } from "../node/commands/host-call.ts";
 import { memoryHandlers } from "../node/commands/memory.ts";
 import { migrateHandlers } from "../node/commands/migrate.ts";
 import { persistenceHandlers } from "../node/commands/persistence.ts";
@@ -20,7 +20,7 @@ export function addCommands(node: Node, connect: Connect): void {
   const onCount = (count: number): void => {
     diagnostics.stats.migrationConnections = count;
   };
-  const groups = [
+  addHandlers(node, [
     connectionHandlers,
     serverHandlers,
     scriptingHandlers,
@@ -32,8 +32,5 @@ export function addCommands(node: Node, connect: Connect): void {
     replicationHandlers(node.replication),
     persistenceHandlers(node.persistence, node.appendOnly),
     clusterHandlers(node.cluster),
-  ];
-  for (const [id, handler] of groups.flatMap((group) => [...group])) {
-    node.handlers.set(id, (command) => handler(new HostCall(node, command)));
-  }
+  ]);
 }

@@ -2,7 +2,7 @@ import { Prng } from "../base/prng.ts";
 import { diskAppendFiles } from "../io/files/append-files.ts";
 import { DiskDataFiles } from "../io/files/data-files.ts";
 import { DiskSnapshotFiles } from "../io/files/snapshot-files.ts";
-import { PrimaryConnection } from "../io/net/primary-link.ts";
+import { ServerConnection } from "../io/net/server-connection.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { DataNode } from "../node/data-node.ts";
@@ -58,7 +58,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls): DataServices 
   const connectWith =
     (directive: "tls-cluster" | "tls-replication"): Connect<PrimarySocket> =>
     (host, port, events) =>
-      new PrimaryConnection({ host, port }, events, {
+      new ServerConnection({ host, port }, events, {
         soon,
         tls: tls?.forPeer(directive, "client"),
         sourceAddress: configuration.get("bind-source-addr"),

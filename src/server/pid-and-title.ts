@@ -26,7 +26,7 @@ export function setTitle({ configuration, system }: NodeModules): void {
     title: process.argv0,
     "listen-addr":
       port === 0 ? configuration.get("unixsocket") : `${address.replace(/^-/, "")}:${port}`,
-    "server-mode": configuration.get("cluster-enabled") ? "[cluster]" : "",
+    "server-mode": configuration.mode === "standalone" ? "" : `[${configuration.mode}]`,
     port: configuration.text("port"),
     "tls-port": String(configuration.get("tls-port")),
     "config-file": system.configFile,

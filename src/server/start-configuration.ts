@@ -2,7 +2,7 @@
 import { readFileSync, readSync } from "node:fs";
 import { latin1Text, toByteText } from "../base/bytes.ts";
 import { Logger } from "../base/log.ts";
-import { CommandTable } from "../commands/table.ts";
+import { CommandTable, sentinelRows } from "../commands/table.ts";
 import { parseCommandLine } from "../config/command-line.ts";
 import { Configuration } from "../config/configuration.ts";
 import type { ConfigEnvironment, Outcome } from "../config/directive.ts";
@@ -30,15 +30,21 @@ export interface StartConfiguration {
 }
 
 /** Loads the configuration. If it cannot be used, prints the reason and returns the exit code. */
-export function loadStart(givenWords: readonly string[]): StartConfiguration | number {
+export function loadStart(
+  givenWords: readonly string[],
+  isSentinel = false,
+): StartConfiguration | number {
   const received = isDaemon() ? receiveInput() : undefined;
   const words = received?.words ?? argumentBytes(givenWords);
   const directory = workingDirectory();
-  const commands = new CommandTable();
+  const commands = new CommandTable(isSentinel ? sentinelRows() : undefined);
   const files: Record<string, string> = { ...received?.files };
   const environment = configEnvironment((name) => commands.lookup(name) !== undefined);
   const remembering = rememberFiles(environment, files);
-  const configuration = new Configuration({ directory }, { environment: remembering.environment });
+  const configuration = new Configuration(
+    { directory, isSentinel },
+    { environment: remembering.environment },
+  );
   const line = parseCommandLine(words);
   let standardInput = received?.standardInput;
   if (standardInput === undefined && line.readsStandardInput) {
@@ -82,7 +88,8 @@ export function startLogger({ localTime }: LogSystem, path: () => string): Logge
   return new Logger({ pid: process.pid }, modules);
 }
 
-function refuse(failure: LoadFailure): number {
+/** Prints why the start fails, and returns the exit code. */
+export function refuse(failure: LoadFailure): number {
   const { sink, text } = loadFailureText(failure);
   if (sink === "stderr") process.stderr.write(Buffer.from(text, "latin1"));
   else startLogger(loadLogSystem(), () => "").warning(text);

@@ -116,7 +116,7 @@ test.each([
   ["valkey-benchmark", "redis-benchmark "],
   ["valkey-check-rdb", "redis-check-rdb "],
   ["valkey-check-aof", "redis-check-aof "],
-  ["valkey-sentinel", "redis-sentinel is not part"],
+  ["valkey-sentinel", "Redis server v="],
 ])("%s is a link's name and a subcommand", async (name, start) => {
   const runs = [await runAtollAs(name, ["--version"]), await atoll(`${name} --version`)];
   for (const { output, errors } of runs) expect(output + errors).toStartWith(start);

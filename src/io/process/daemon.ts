@@ -60,9 +60,14 @@ export async function startDaemon(input: StartInput): Promise<number> {
 
 /** Replaces this process by a new run of its command, started in `directory`. */
 export function runAgain(directory: string): void {
-  const { [daemonMark]: _, ...environment } = process.env;
   enterDirectory(directory);
-  process.execve?.(process.execPath, [process.argv0, ...ownCommand().slice(1)], environment);
+  process.execve?.(process.execPath, [process.argv0, ...ownCommand().slice(1)], givenEnvironment());
+}
+
+/** Returns the environment that the user has given this process, for another program. */
+export function givenEnvironment(): NodeJS.ProcessEnv {
+  const { [daemonMark]: _, ...environment } = process.env;
+  return environment;
 }
 
 /** Returns the command that runs this program with the same arguments. */

@@ -25,18 +25,19 @@ import {
   set,
 } from "../../base/reply.ts";
 import { categoryNames, findCategory } from "../../commands/flags.ts";
-import { arityFits, rowsInCategory } from "../../commands/table.ts";
+import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
+import type { BareNode } from "../bare-node.ts";
 import {
+  type BareCall,
   container,
   type Handler,
-  type HostCall,
   notAnInteger,
   outOfMemory,
   subcommandSyntaxError,
 } from "./host-call.ts";
 
-export const aclHandler: Handler = container({
+export const aclHandler: Handler<BareNode> = container({
   setuser: setUser,
   getuser: getUser,
   deluser: deleteUsers,
@@ -54,7 +55,7 @@ export const aclHandler: Handler = container({
 const text = (value: string): ReplyValue => bulk(latin1(value));
 const failure = (message: string): ReplyValue => error(latin1(`ERR ${message}`));
 
-function setUser(call: HostCall): ReplyValue {
+function setUser(call: BareCall): ReplyValue {
   const { access, configuration } = call.node;
   const [name = "", ...rules] = call.argv.slice(2).map(latin1Text);
   if (hasBlanks(name)) return failure("Usernames can't contain spaces or null characters");
@@ -67,7 +68,7 @@ function setUser(call: HostCall): ReplyValue {
     : failure(`Error in ACL SETUSER modifier '${rule}': ${user.error.reason}`);
 }
 
-function getUser(call: HostCall): ReplyValue {
+function getUser(call: BareCall): ReplyValue {
   const user = call.node.access.user(call.text(2));
   if (user === undefined) return nullValue;
   const [root, ...others] = user.selectors;
@@ -87,21 +88,24 @@ function selectorFields(selector: Selector): [string, ReplyValue][] {
   ];
 }
 
-function deleteUsers(call: HostCall): ReplyValue {
+function deleteUsers(call: BareCall): ReplyValue {
   const names = call.argv.slice(2).map(latin1Text);
   if (names.includes("default")) return failure("The 'default' user cannot be removed");
   return integer(names.filter((name) => call.node.access.deleteUser(name)).length);
 }
 
-function listCategory(call: HostCall): ReplyValue {
+function listCategory(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   if (call.count === 2) return bulks(categoryNames);
   const category = findCategory(call.word(2));
-  if (category !== undefined) return bulks(rowsInCategory(category).map((row) => row.fullName));
+  if (category !== undefined) {
+    const rows = rowsInCategory(category).filter((row) => call.node.commands.rowOf(statIndex(row)));
+    return bulks(rows.map((row) => row.fullName));
+  }
   return failure(`Unknown category '${untilZero(call.text(2)).slice(0, 128)}'`);
 }
 
-function generatePassword(call: HostCall): ReplyValue {
+function generatePassword(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   const bits = call.count === 3 ? call.integer(2) : 256;
   if (bits === undefined) return notAnInteger;
@@ -111,7 +115,7 @@ function generatePassword(call: HostCall): ReplyValue {
   );
 }
 
-function log(call: HostCall): ReplyValue {
+function log(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   const { access, clock } = call.node;
   if (call.word(2) === "reset") {
@@ -140,7 +144,7 @@ function entryReply(entry: AclLogEntry, nowMs: number): ReplyValue {
   ]);
 }
 
-function dryRun(call: HostCall): ReplyValue {
+function dryRun(call: BareCall): ReplyValue {
   const { access, commands } = call.node;
   const name = call.text(2);
   if (access.user(name) === undefined) return failure(`User '${untilZero(name)}' not found`);
@@ -163,13 +167,13 @@ const noAclFile = failure(
     "file set) in order to store users in the Redis configuration.",
 );
 
-function load({ node }: HostCall): ReplyValue {
+function load({ node }: BareCall): ReplyValue {
   if (node.configuration.get("aclfile") === "") return noAclFile;
   const errors = loadAclFile(node);
   return errors === undefined ? ok : failure(errors);
 }
 
-function save({ node }: HostCall): ReplyValue {
+function save({ node }: BareCall): ReplyValue {
   if (node.configuration.get("aclfile") === "") return noAclFile;
   if (saveAclFile(node)) return ok;
   return failure(

@@ -12,16 +12,17 @@ import {
   type ReplyValue,
   set,
 } from "../../base/reply.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { TrackingState } from "../clients/client.ts";
 import {
-  type HostCall,
+  type BareCall,
   notAnInteger,
   outOfMemory,
   type Subcommands,
   syntaxError,
 } from "./host-call.ts";
 
-export const trackingSubcommands: Subcommands = {
+export const trackingSubcommands: Subcommands<BareNode> = {
   tracking,
   caching,
   getredir: ({ client }) => integer(client.tracking?.redirect ?? -1),
@@ -37,7 +38,7 @@ interface Request {
   readonly prefixes: string[];
 }
 
-function tracking(call: HostCall): ReplyValue {
+function tracking(call: BareCall): ReplyValue {
   const { client, node } = call;
   const request = parseRequest(call);
   if ("kind" in request) return request;
@@ -56,7 +57,7 @@ function tracking(call: HostCall): ReplyValue {
   return node.tracking.enable(client, options, prefixes) ? ok : outOfMemory;
 }
 
-function parseRequest(call: HostCall): Request | ReplyValue {
+function parseRequest(call: BareCall): Request | ReplyValue {
   const request: Request = { redirect: 0, words: new Set(), prefixes: [] };
   for (let at = 3; at < call.count; at++) {
     const word = call.word(at);
@@ -131,7 +132,7 @@ function overlappingOf(prefixes: string[]): Set<string> {
   return found;
 }
 
-function caching(call: HostCall): ReplyValue {
+function caching(call: BareCall): ReplyValue {
   const { tracking: state, handle } = call.client;
   if (state === undefined) {
     return error(
@@ -150,7 +151,7 @@ function caching(call: HostCall): ReplyValue {
   return ok;
 }
 
-function trackingInfo(call: HostCall): ReplyValue {
+function trackingInfo(call: BareCall): ReplyValue {
   const state = call.client.tracking;
   const flags = [state === undefined ? "off" : "on"];
   if (state !== undefined && state.mode !== "default") flags.push(state.mode);

@@ -9,21 +9,22 @@ import {
   type ReplyValue,
   verbatim,
 } from "../../base/reply.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { Client, ClientKind } from "../clients/client.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import { badClientName, isClientName } from "./client-name.ts";
 import { trackingSubcommands } from "./client-tracking.ts";
 import {
+  type BareCall,
   container,
   type Handler,
-  type HostCall,
   notAnInteger,
   parseNumber,
   subcommandSyntaxError,
   syntaxError,
 } from "./host-call.ts";
 
-export const clientHandler: Handler = container({
+export const clientHandler: Handler<BareNode> = container({
   id: (call) => integer(call.client.id),
   info: (call) => verbatim(`${describe(call, call.client)}\n`),
   list,
@@ -40,7 +41,7 @@ export const clientHandler: Handler = container({
   ...trackingSubcommands,
 });
 
-function list(call: HostCall): ReplyValue {
+function list(call: BareCall): ReplyValue {
   const { clients } = call.node;
   let chosen: Client[] = [...clients];
   if (call.count === 4 && call.word(2) === "type") {
@@ -62,7 +63,7 @@ function list(call: HostCall): ReplyValue {
   return verbatim(lines.join(""));
 }
 
-function describe(call: HostCall, client: Client): string {
+function describe(call: BareCall, client: Client): string {
   return call.node.clients.describe(client, client === call.client ? call.argv : []);
 }
 
@@ -89,7 +90,7 @@ interface KillFilter {
   skipMe: boolean;
 }
 
-function kill(call: HostCall): ReplyValue {
+function kill(call: BareCall): ReplyValue {
   // CLIENT KILL addr:port, the old form without filters: kills one client, which may be the caller.
   if (call.count === 3) {
     const killed = killMatching(call, { address: call.text(2), skipMe: false });
@@ -101,7 +102,7 @@ function kill(call: HostCall): ReplyValue {
     : integer(killMatching(call, filter as KillFilter));
 }
 
-function killFilter(call: HostCall): KillFilter | (ReplyValue & { readonly kind: "error" }) {
+function killFilter(call: BareCall): KillFilter | (ReplyValue & { readonly kind: "error" }) {
   const failed = (text: string) => ({ kind: "error", text }) as const;
   const filter: KillFilter = { skipMe: true };
   for (let at = 2; at < call.count; at += 2) {
@@ -144,7 +145,7 @@ function killFilter(call: HostCall): KillFilter | (ReplyValue & { readonly kind:
   return filter;
 }
 
-function killMatching(call: HostCall, filter: KillFilter): number {
+function killMatching(call: BareCall, filter: KillFilter): number {
   let killed = 0;
   for (const client of [...call.node.clients]) {
     const { link } = client;
@@ -162,7 +163,7 @@ function killMatching(call: HostCall, filter: KillFilter): number {
   return killed;
 }
 
-function setName(call: HostCall): ReplyValue {
+function setName(call: BareCall): ReplyValue {
   const name = call.text(2);
   if (!isClientName(name)) return badClientName;
   call.client.name = name;
@@ -170,7 +171,7 @@ function setName(call: HostCall): ReplyValue {
 }
 
 /** CLIENT SETINFO of Redis 7.2: name and version of the client library. */
-function setInfo(call: HostCall): ReplyValue {
+function setInfo(call: BareCall): ReplyValue {
   const attribute = call.word(2);
   if (attribute !== "lib-name" && attribute !== "lib-ver") {
     return error(`ERR Unrecognized option '${call.text(2)}'`);
@@ -184,7 +185,7 @@ function setInfo(call: HostCall): ReplyValue {
   return ok;
 }
 
-function replyMode(call: HostCall): HostReply {
+function replyMode(call: BareCall): HostReply {
   const { engine } = call.node;
   const { handle } = call.client;
   switch (call.word(2)) {
@@ -205,14 +206,14 @@ function replyMode(call: HostCall): HostReply {
   }
 }
 
-function switchFlag(call: HostCall, flag: ClientFlag): ReplyValue {
+function switchFlag(call: BareCall, flag: ClientFlag): ReplyValue {
   const word = call.word(2);
   if (word !== "on" && word !== "off") return syntaxError;
   call.node.engine.setClientFlag(call.client.handle, flag, word === "on");
   return ok;
 }
 
-function pause(call: HostCall): ReplyValue {
+function pause(call: BareCall): ReplyValue {
   const word = call.word(3);
   if (call.count > 4) return syntaxError;
   if (call.count === 4 && word !== "write" && word !== "all") {
@@ -228,12 +229,12 @@ function pause(call: HostCall): ReplyValue {
   return ok;
 }
 
-function unpause(call: HostCall): ReplyValue {
+function unpause(call: BareCall): ReplyValue {
   call.node.pauses.end("client");
   return ok;
 }
 
-function unblock(call: HostCall): ReplyValue {
+function unblock(call: BareCall): ReplyValue {
   const word = call.word(3);
   if (call.count > 4) return subcommandSyntaxError(call);
   if (call.count === 4 && word !== "timeout" && word !== "error") {

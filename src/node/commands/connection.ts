@@ -12,13 +12,17 @@ import {
   simple,
 } from "../../base/reply.ts";
 import { redisVersion } from "../../base/version.ts";
+import type { AnyNode } from "../node.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
 import { badClientName, isClientName } from "./client-name.ts";
 import { type Handler, type HostCall, parseNumber, syntaxError } from "./host-call.ts";
 
 /** ACL AUTH HELLO QUIT RESET CLIENT. */
-export const connectionHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
+export const connectionHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
+  Command,
+  Handler<AnyNode>
+>([
   [Command.Acl, aclHandler],
   [Command.Auth, auth],
   [Command.Hello, hello],
@@ -27,7 +31,7 @@ export const connectionHandlers: ReadonlyMap<Command, Handler> = new Map<Command
   [Command.Client, clientHandler],
 ]);
 
-function auth(call: HostCall): ReplyValue {
+function auth(call: HostCall<AnyNode>): ReplyValue {
   if (call.count > 3) return syntaxError;
   if (call.count === 2) {
     if (call.node.access.defaultUser.passwords === "nopass") return noPassword;
@@ -43,14 +47,14 @@ const noPassword = error(
 const wrongPassword = error("WRONGPASS invalid username-password pair or user is disabled.");
 
 /** Authenticates the client if the password is correct. Returns false otherwise. */
-function logIn(call: HostCall, user: string, password: string): boolean {
+function logIn(call: HostCall<AnyNode>, user: string, password: string): boolean {
   const { access } = call.node;
   if (access.logIn(call.client, user, password)) return true;
   access.onLoginFailed(call.client, call.text(0), latin1(user), call.insideExec);
   return false;
 }
 
-function hello(call: HostCall): ReplyValue {
+function hello(call: HostCall<AnyNode>): ReplyValue {
   let version: number | undefined;
   if (call.count >= 2) {
     version = parseNumber(call.text(1));
@@ -85,7 +89,7 @@ const helloNeedsAuth = error(
     "RESP protocol version at the same time",
 );
 
-function greeting(call: HostCall): ReplyValue {
+function greeting(call: HostCall<AnyNode>): ReplyValue {
   const { node, client } = call;
   const zone = node.configuration.get("availability-zone");
   return bulkMap([
@@ -93,19 +97,21 @@ function greeting(call: HostCall): ReplyValue {
     ["version", bulk(redisVersion)],
     ["proto", integer(call.protocol)],
     ["id", integer(client.id)],
-    ["mode", bulk(node.configuration.get("cluster-enabled") ? "cluster" : "standalone")],
-    ["role", bulk(node.replication.isReplica ? "replica" : "master")],
+    ["mode", bulk(node.configuration.mode)],
+    ...(node.replication
+      ? [["role", bulk(node.replication.isReplica ? "replica" : "master")] as const]
+      : []),
     ["modules", emptyArray],
     ...(zone === "" ? [] : [["availability_zone", bulk(latin1(zone))] as const]),
   ]);
 }
 
-function quit(call: HostCall): ReplyValue {
+function quit(call: HostCall<AnyNode>): ReplyValue {
   call.client.closeAfterReply = true;
   return ok;
 }
 
-function reset(call: HostCall): ReplyValue {
+function reset(call: HostCall<AnyNode>): ReplyValue {
   const { client, node } = call;
   if (client.kind !== "normal" && client.kind !== "pubsub") {
     return error("ERR can only reset normal client connections");

@@ -7,12 +7,13 @@ import { parseInteger } from "../../base/integer.ts";
 import { error, type Protocol, type ReplyValue } from "../../base/reply.ts";
 import { helpReply } from "../../commands/introspect.ts";
 import type { CommandRow } from "../../commands/row.ts";
+import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import type { HostCommand, HostReply } from "../host-command.ts";
 import type { Node } from "../node.ts";
 
 /** One call of a host command: the client and its arguments. */
-export class HostCall implements HostCommand {
+export class HostCall<Parts extends BareNode = Node> implements HostCommand {
   readonly client: Client;
   readonly id: Command;
   readonly row: CommandRow;
@@ -21,7 +22,7 @@ export class HostCall implements HostCommand {
   readonly nowMs: number;
 
   constructor(
-    readonly node: Node,
+    readonly node: Parts,
     command: HostCommand,
   ) {
     this.client = command.client;
@@ -84,15 +85,30 @@ export class HostCall implements HostCommand {
   }
 }
 
-export type Handler = (call: HostCall) => HostReply;
+/** A call of a command that a sentinel has, too. */
+export type BareCall = HostCall<BareNode>;
+
+export type Handler<Parts extends BareNode = Node> = (call: HostCall<Parts>) => HostReply;
+
+/** Makes the node run these handlers. A later one replaces an earlier one for the same command. */
+export function addHandlers<Parts extends BareNode>(
+  node: Parts,
+  groups: readonly ReadonlyMap<Command, Handler<Parts>>[],
+): void {
+  for (const [id, handler] of groups.flatMap((group) => [...group])) {
+    node.handlers.set(id, (command) => handler(new HostCall(node, command)));
+  }
+}
 
 /** Handlers of a container command, by subcommand name. */
-export type Subcommands = Readonly<Record<string, Handler>>;
+export type Subcommands<Parts extends BareNode = Node> = Readonly<Record<string, Handler<Parts>>>;
 
 /**
  * Returns a handler that calls the subcommand's handler. The caller has found the subcommand's row and checked its arity.
  */
-export function container(subcommands: Subcommands): Handler {
+export function container<Parts extends BareNode = Node>(
+  subcommands: Subcommands<Parts>,
+): Handler<Parts> {
   return (call) => {
     const { name } = call.row;
     return (subcommands[name] ?? (name === "help" ? help : subcommandSyntaxError))(call);
@@ -100,13 +116,13 @@ export function container(subcommands: Subcommands): Handler {
 }
 
 /** The subcommand HELP of any command. */
-export function help(call: HostCall): ReplyValue {
+export function help(call: BareCall): ReplyValue {
   const row = call.node.commands.rowOf(call.id);
   return (row && helpReply(row)) ?? syntaxError;
 }
 
 /** Returns the error for an unknown subcommand or a wrong number of arguments (addReplySubcommandSyntaxError). */
-export function subcommandSyntaxError(call: HostCall): ReplyValue {
+export function subcommandSyntaxError(call: BareCall): ReplyValue {
   const given = untilZero(call.text(1)).slice(0, 128);
   return error(
     latin1(

@@ -1,16 +1,23 @@
 import { printable } from "../../base/printable.ts";
 import { type ReplyValue, verbatim } from "../../base/reply.ts";
-import { type Section, sections } from "../info/sections.ts";
+import type { BareNode } from "../bare-node.ts";
+import type { Section } from "../info/sections.ts";
 import type { HostCall } from "./host-call.ts";
 
 /** INFO [section ...]. Unknown names are ignored, as in Redis. */
-export function info(call: HostCall): ReplyValue {
+export function info<Parts extends BareNode>(
+  call: HostCall<Parts>,
+  sections: readonly Section<Parts>[],
+): ReplyValue {
   const words = new Set<string>();
   for (let at = 1; at < call.count; at++) words.add(call.word(at));
-  return verbatim(infoText(call, chooseSections(words)));
+  return verbatim(infoText(call, chooseSections(sections, words)));
 }
 
-function chooseSections(words: ReadonlySet<string>): readonly Section[] {
+function chooseSections<Parts>(
+  sections: readonly Section<Parts>[],
+  words: ReadonlySet<string>,
+): readonly Section<Parts>[] {
   const everything = words.has("everything") || words.has("all");
   const byDefault = words.size === 0 || words.has("default");
   return sections.filter(
@@ -21,7 +28,10 @@ function chooseSections(words: ReadonlySet<string>): readonly Section[] {
   );
 }
 
-function infoText(call: HostCall, chosen: readonly Section[]): string {
+function infoText<Parts extends BareNode>(
+  call: HostCall<Parts>,
+  chosen: readonly Section<Parts>[],
+): string {
   return chosen
     .map(({ title, lines }) => {
       const body = lines(call.node, call.nowMs).map((line) => `${printable(line)}\r\n`);

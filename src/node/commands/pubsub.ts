@@ -3,11 +3,15 @@ import { latin1 } from "../../base/bytes.ts";
 import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { type HostReply, noReply } from "../host-command.ts";
+import type { AnyNode } from "../node.ts";
 import type { TopicKind } from "../pubsub/topics.ts";
 import { container, type Handler, type HostCall, subcommandSyntaxError } from "./host-call.ts";
 
 /** Pub/sub commands. Behaviour: Redis 7.0 pubsub.c. */
-export const pubSubHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
+export const pubSubHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
+  Command,
+  Handler<AnyNode>
+>([
   [Command.Subscribe, (call) => subscribe(call, "channel")],
   [Command.PSubscribe, (call) => subscribe(call, "pattern")],
   [Command.SSubscribe, sSubscribe],
@@ -18,7 +22,7 @@ export const pubSubHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.SPublish, (call) => publish(call, true)],
   [
     Command.PubSub,
-    container({
+    container<AnyNode>({
       channels: (call) => names(call, "channel"),
       shardchannels: (call) => names(call, "shardChannel"),
       numsub: (call) => listenerCounts(call, "channel"),
@@ -28,20 +32,20 @@ export const pubSubHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   ],
 ]);
 
-function subscribe(call: HostCall, kind: TopicKind): HostReply {
+function subscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
   for (const name of call.argv.slice(1)) call.node.publisher.subscribe(call.client, kind, name);
   return noReply;
 }
 
 /** SSUBSCRIBE is refused in transactions, where SUBSCRIBE is allowed for compatibility. */
-function sSubscribe(call: HostCall): HostReply {
+function sSubscribe(call: HostCall<AnyNode>): HostReply {
   if (call.insideExec) {
     return error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
   }
   return subscribe(call, "shardChannel");
 }
 
-function unsubscribe(call: HostCall, kind: TopicKind): HostReply {
+function unsubscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
   const { client, node } = call;
   if (call.count === 1) node.publisher.unsubscribeAll(client, kind);
   for (const name of call.argv.slice(1)) node.publisher.unsubscribe(client, kind, name);
@@ -51,7 +55,7 @@ function unsubscribe(call: HostCall, kind: TopicKind): HostReply {
 /**
  * In a cluster the bus sends the message to the other nodes. Otherwise the replication stream sends it to the replicas.
  */
-function publish(call: HostCall, sharded: boolean): ReplyValue {
+function publish(call: HostCall<AnyNode>, sharded: boolean): ReplyValue {
   const { node } = call;
   const [channel, message] = [call.bytes(1), call.bytes(2)];
   const receivers = sharded
@@ -64,13 +68,13 @@ function publish(call: HostCall, sharded: boolean): ReplyValue {
   return integer(receivers);
 }
 
-function names(call: HostCall, kind: TopicKind): ReplyValue {
+function names(call: HostCall<AnyNode>, kind: TopicKind): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   const found = call.node.publisher.topics(kind).names(call.count === 3 ? call.text(2) : undefined);
   return array(found.map((name) => bulk(latin1(name))));
 }
 
-function listenerCounts(call: HostCall, kind: TopicKind): ReplyValue {
+function listenerCounts(call: HostCall<AnyNode>, kind: TopicKind): ReplyValue {
   const topics = call.node.publisher.topics(kind);
   const items: ReplyValue[] = [];
   for (let at = 2; at < call.count; at++) {

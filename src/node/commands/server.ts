@@ -9,13 +9,15 @@ import {
   commandInfo,
   commandList,
 } from "../../commands/introspect.ts";
+import type { BareNode } from "../bare-node.ts";
 import { type HostReply, noReply } from "../host-command.ts";
+import { sections } from "../info/sections.ts";
 import { busyError } from "../scripts/scripts.ts";
 import type { ShutdownRequest } from "../shutdown.ts";
 import { commandLogHandler, slowlogHandler } from "./command-log.ts";
 import { configHandler } from "./config.ts";
 import { debug } from "./debug.ts";
-import { container, type Handler, type HostCall, syntaxError } from "./host-call.ts";
+import { type BareCall, container, type Handler, type HostCall, syntaxError } from "./host-call.ts";
 import { hotKeysHandler } from "./hot-keys.ts";
 import { info } from "./info.ts";
 import { latencyHandler } from "./latency.ts";
@@ -27,7 +29,7 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.Command, commandHandler()],
   [Command.Config, configHandler],
   [Command.Debug, debug],
-  [Command.Info, info],
+  [Command.Info, (call) => info(call, sections)],
   [Command.Time, time],
   [Command.Monitor, monitor],
   [Command.Role, (call) => call.node.replication.role()],
@@ -41,8 +43,8 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.Module, moduleHandler],
 ]);
 
-function commandHandler(): Handler {
-  const subcommands = container({
+export function commandHandler(): Handler<BareNode> {
+  const subcommands = container<BareNode>({
     count: (call) => commandCount(call.node.commands),
     docs: (call) => commandDocs(call.node.commands, texts(call, 2)),
     getkeys: (call) => commandGetKeys(call.node.commands, call.argv.slice(2)),
@@ -53,7 +55,7 @@ function commandHandler(): Handler {
   return (call) => (call.count === 1 ? commandInfo(call.node.commands, []) : subcommands(call));
 }
 
-function texts(call: HostCall, from: number): string[] {
+function texts(call: BareCall, from: number): string[] {
   return call.argv.slice(from).map(latin1Text);
 }
 
@@ -73,7 +75,7 @@ function shutdown(call: HostCall): HostReply {
   if (request === undefined) return syntaxError;
   const { shutdown: control } = call.node;
   if (request === "abort") {
-    return control.abort() ? ok : error("ERR No shutdown in progress.");
+    return control.abort() ? ok : noShutdown;
   }
   const script = call.node.scripts.current;
   // A file must not get half of a script's writes.
@@ -97,10 +99,11 @@ function shutdown(call: HostCall): HostReply {
   }
 }
 
+export const noShutdown = error("ERR No shutdown in progress.");
 const shutdownFailed = error("ERR Errors trying to SHUTDOWN. Check logs.");
 
 /** Parses `SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER]` or `SHUTDOWN ABORT`. Returns undefined for a syntax error. */
-function parseShutdown(call: HostCall): ShutdownRequest | "abort" | undefined {
+export function parseShutdown(call: BareCall): ShutdownRequest | "abort" | undefined {
   let save: ShutdownRequest["save"] = "default";
   let now = false;
   let force = false;

@@ -25,6 +25,8 @@ export class QuickCalls {
   /** Monotonic time at the end of the last call that was measured. */
   endedMs = 0;
   private readonly diagnostics: Diagnostics;
+  /** Its PUBLISH has a handler of its own. */
+  private readonly isSentinel: boolean;
 
   constructor(
     private readonly node: ExecutionParts,
@@ -33,6 +35,7 @@ export class QuickCalls {
     private readonly replies: Replies,
   ) {
     this.diagnostics = node.diagnostics;
+    this.isSentinel = node.configuration.mode === "sentinel";
   }
 
   /** Returns false when the current command is none of these, or needs the general path. */
@@ -113,7 +116,7 @@ export class QuickCalls {
   }
 
   private publish(client: Client, sharded: boolean, router: Router | undefined): boolean {
-    if (!this.isPlain(client, ClientFlag.Executing)) return false;
+    if (this.isSentinel || !this.isPlain(client, ClientFlag.Executing)) return false;
     const { node } = this;
     const { engine } = node;
     const name = sharded ? "spublish" : "publish";

@@ -2,7 +2,7 @@
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
 import { atollVersion, gitDirty, gitSha, redisVersion } from "../../base/version.ts";
-import type { Node } from "../node.ts";
+import type { AnyNode, Node } from "../node.ts";
 import type { AppendOnlyFacts } from "../persistence/facts.ts";
 import type { LoadProgress } from "../persistence/loader.ts";
 import { diskUses } from "../stats/disk-writes.ts";
@@ -10,29 +10,37 @@ import { commandStatistics, errorStatistics, latencyStatistics } from "./command
 import { memory } from "./memory.ts";
 import { statistics } from "./statistics.ts";
 
-export interface Section {
+export interface Section<Parts = Node> {
   readonly name: string;
   readonly title: string;
   /** True if INFO without arguments includes the section. */
   readonly byDefault: boolean;
   /** True for a section that Redis 7.0 lacks: INFO ALL leaves it out. */
   readonly byNameOnly?: boolean;
-  readonly lines: (node: Node, nowMs: number) => readonly string[];
+  readonly lines: (node: Parts, nowMs: number) => readonly string[];
 }
 
+/** The sections that a sentinel has, too. */
+export const sharedSections = {
+  server: { name: "server", title: "Server", byDefault: true, lines: server },
+  clients: { name: "clients", title: "Clients", byDefault: true, lines: clients },
+  stats: { name: "stats", title: "Stats", byDefault: true, lines: statistics },
+  cpu: { name: "cpu", title: "CPU", byDefault: true, lines: cpu },
+} satisfies Record<string, Section<AnyNode>>;
+
 export const sections: readonly Section[] = [
-  { name: "server", title: "Server", byDefault: true, lines: server },
-  { name: "clients", title: "Clients", byDefault: true, lines: clients },
+  sharedSections.server,
+  sharedSections.clients,
   { name: "memory", title: "Memory", byDefault: true, lines: memory },
   { name: "persistence", title: "Persistence", byDefault: true, lines: persistence },
-  { name: "stats", title: "Stats", byDefault: true, lines: statistics },
+  sharedSections.stats,
   {
     name: "replication",
     title: "Replication",
     byDefault: true,
     lines: (node) => node.replication.infoLines(),
   },
-  { name: "cpu", title: "CPU", byDefault: true, lines: cpu },
+  sharedSections.cpu,
   { name: "modules", title: "Modules", byDefault: true, lines: () => [] },
   {
     name: "commandstats",
@@ -58,18 +66,18 @@ export const sections: readonly Section[] = [
   },
 ];
 
-function server(node: Node, nowMs: number): string[] {
+function server(node: AnyNode, nowMs: number): string[] {
   const { configuration, clock, system } = node;
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - node.diagnostics.startedMs) / 1000));
   const hz = configuration.get("hz");
   const zone = configuration.get("availability-zone");
-  const shutdownMs = node.shutdown.leftMs(clock.steadyMs());
+  const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
   return [
     `redis_version:${redisVersion}`,
     `redis_git_sha1:${gitSha}`,
     `redis_git_dirty:${gitDirty}`,
     "redis_build_id:0",
-    `redis_mode:${configuration.get("cluster-enabled") ? "cluster" : "standalone"}`,
+    `redis_mode:${configuration.mode}`,
     `os:${system.operatingSystem}`,
     "arch_bits:64",
     "monotonic_clock:POSIX clock_gettime",
@@ -96,7 +104,7 @@ function server(node: Node, nowMs: number): string[] {
   ];
 }
 
-function clients(node: Node): string[] {
+function clients(node: AnyNode): string[] {
   const nowMs = node.clock.steadyMs();
   const { stats } = node.diagnostics;
   return [
@@ -182,7 +190,7 @@ function persistence(node: Node, nowMs: number): string[] {
   ];
 }
 
-function cpu(node: Node): string[] {
+function cpu(node: AnyNode): string[] {
   const usage = node.system.usage();
   const seconds = (value: number): string => value.toFixed(6);
   return [

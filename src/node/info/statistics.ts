@@ -1,11 +1,11 @@
 /** INFO stats. */
 import { Stat } from "../../../assembly/abi.ts";
-import type { Node } from "../node.ts";
+import type { AnyNode } from "../node.ts";
 
-export function statistics(node: Node): string[] {
+export function statistics(node: AnyNode): string[] {
   const { engine } = node;
   const { stats } = node.diagnostics;
-  const { counters } = node.replication.core;
+  const counters = node.replication?.core.counters ?? { full: 0, partialOk: 0, partialError: 0 };
   const kilobytes = (perSecond: number): string => (perSecond / 1024).toFixed(2);
   return [
     `total_connections_received:${stats.connectionsReceived}`,

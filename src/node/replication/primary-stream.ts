@@ -6,7 +6,7 @@ import type { LinkSocket } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
 
-/** A connection to our primary; `src/io/net/primary-link.ts` implements it. */
+/** A connection to our primary; `src/io/net/server-connection.ts` implements it. */
 export interface PrimarySocket extends LinkSocket {
   readonly remoteAddress: string;
   readonly localAddress: string;

@@ -109,6 +109,7 @@ export class MemoryWatch {
     const { engine, log } = this.node;
     if (this.isMachine(ceiling.bound)) engine.setCeiling(ceiling.bytes, budgetOf(ceiling.bound));
     else engine.setCeiling(0, 0);
+    if (this.node.configuration.mode === "sentinel") return;
     if (configured === 0) {
       log.notice(`maxmemory is not set. This node holds at most ${describe(ceiling)}.`);
     } else if (configured > ceiling.bytes) {

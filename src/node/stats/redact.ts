@@ -29,6 +29,13 @@ export function withoutSecrets(
       return redactMigrate(argv);
     case "config|set":
       return redactConfigSet(argv);
+    case "sentinel|set":
+    case "sentinel|config":
+      return argv.map((argument, at) =>
+        at > 0 && /^(auth|sentinel)-pass$/i.test(latin1Text(argv[at - 1] as Uint8Array))
+          ? hidden
+          : argument,
+      );
     default:
       return argv;
   }

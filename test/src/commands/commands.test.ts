@@ -8,8 +8,10 @@ import { Session, startEngines } from "../../support/engine/harness.ts";
 import { encodeCommand } from "../../support/resp-client.ts";
 import { startServer } from "../../support/server.ts";
 
-/** Without the containers that cannot be called alone. */
-const rows = originalRows().filter((row) => row.subcommands.length === 0 || row.arity === -1);
+/** Those of a data server, without the containers that cannot be called alone. */
+const rows = new CommandTable().rows
+  .flatMap((row) => [row, ...row.subcommands])
+  .filter((row) => row.subcommands.length === 0 || row.arity === -1);
 
 /** Returns a short call. `x` is no port, time or mode, so nothing connects, waits or stops. */
 function callOf(row: CommandRow): string[] {

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { Configuration } from "../../../src/config/configuration.ts";
 import { loadFailureText } from "../../../src/config/errors.ts";
 import { loadConfiguration } from "../../../src/config/load.ts";
 import { newConfiguration } from "./fake-environment.ts";
@@ -121,9 +122,16 @@ test("lines that are allowed only in files are kept", () => {
 });
 
 test("sentinel lines are kept in sentinel mode", () => {
-  const configuration = newConfiguration({ "/etc/c": "\nsentinel monitor m ::1 1 2\n" });
-  expect(loadConfiguration(configuration, { path: "/etc/c" }, { sentinel: true })).toBeUndefined();
+  const { environment } = newConfiguration({ "/etc/c": "\nsentinel monitor m ::1 1 2\n" });
+  const configuration = new Configuration({ directory: "/", isSentinel: true }, { environment });
+  expect(loadConfiguration(configuration, { path: "/etc/c" })).toBeUndefined();
   expect(configuration.fileOnly.sentinel).toEqual([
-    { words: ["monitor", "m", "::1", "1", "2"], lineNumber: 2, line: "sentinel monitor m ::1 1 2" },
+    {
+      words: ["monitor", "m", "::1", "1", "2"],
+      origin: "file",
+      file: "/etc/c",
+      lineNumber: 2,
+      line: "sentinel monitor m ::1 1 2",
+    },
   ]);
 });

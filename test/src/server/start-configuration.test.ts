@@ -35,13 +35,6 @@ async function run(
 }
 
 describe("program names", () => {
-  test("a link named redis-sentinel says what to install", async () => {
-    const { code, text } = await run(["-p", "7000", "ping"], { argv0: "redis-sentinel" });
-    expect(text).toStartWith("redis-sentinel is not part of Atoll yet.");
-    expect(text).toContain("apt-get install redis-sentinel");
-    expect(code).toBe(1);
-  });
-
   test("a link named redis-cli is the client", async () => {
     const { code, text } = await run(["--version"], { argv0: "redis-cli" });
     expect({ code, text }).toEqual({ code: 0, text: "redis-cli 7.0.15\n" });
@@ -53,15 +46,19 @@ describe("program names", () => {
     expect(code).toBe(1);
   });
 
-  test("--sentinel is refused, too", async () => {
-    const { code, text } = await run(["sentinel.conf", "--sentinel"]);
-    expect(text).toStartWith("redis-sentinel is not part of Atoll yet.");
-    expect(code).toBe(1);
+  test("a link named redis-sentinel and --sentinel start a sentinel", async () => {
+    const runs = [await run([], { argv0: "redis-sentinel" }), await run(["--sentinel"])];
+    for (const { code, text } of runs) {
+      expect(text).toContain("Sentinel needs config file on disk to save state.");
+      expect(code).toBe(1);
+    }
   });
 
   test("a word that is neither a subcommand nor a file is an unknown subcommand", async () => {
     const { code, text } = await run(["frobnicate"]);
-    expect(text).toStartWith("atoll: unknown subcommand 'frobnicate'. Subcommands: server, up,");
+    expect(text).toStartWith(
+      "atoll: unknown subcommand 'frobnicate'. Subcommands: server, sentinel, up,",
+    );
     expect(code).toBe(1);
     const file = await run(["missing.conf"]);
     expect(file.text).toContain(`can't open config file '${root}/missing.conf'`);

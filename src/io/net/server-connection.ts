@@ -6,25 +6,18 @@ import type { SocketEvents } from "../../resp/link.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { errorCodeText } from "../system-error.ts";
+import { addressesOf } from "./addresses.ts";
 import { connectFrom, descriptorOf, endpoint, isDisconnected, throwIfBug } from "./socket.ts";
 
 /** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
 const readBytesMax = 256 * 1024;
 
-/**
- * Returns the addresses of a host. `Bun.connect` would use an old address for 30 seconds, and a primary that restarts in
- * Kubernetes has a new one.
- */
-async function addressesOf(host: string): Promise<readonly string[]> {
-  // Few nodes need the module, and a static import would delay every start.
-  const { lookup } = await import("node:dns/promises");
-  return (await lookup(host, { all: true })).map(({ address }) => address);
-}
-
-/** One connection to our primary. Bytes that the socket does not accept at once are kept, and sent when it drains. */
-export class PrimaryConnection implements PrimarySocket {
+/** One connection to another server, as its client. Bytes that the socket does not accept at once are kept, and sent when it drains. */
+export class ServerConnection implements PrimarySocket {
   remoteAddress = "";
   localAddress = "";
+  remoteIp = "";
+  localIp = "";
   fileDescriptor = -1;
   private socket: Socket | undefined;
   private channel: Channel | undefined;
@@ -131,8 +124,10 @@ export class PrimaryConnection implements PrimarySocket {
       return;
     }
     socket.setNoDelay(true);
-    this.remoteAddress = endpoint(socket.remoteAddress, socket.remotePort);
-    this.localAddress = endpoint(socket.localAddress, socket.localPort);
+    this.remoteIp = socket.remoteAddress;
+    this.localIp = socket.localAddress;
+    this.remoteAddress = endpoint(this.remoteIp, socket.remotePort);
+    this.localAddress = endpoint(this.localIp, socket.localPort);
     this.fileDescriptor = descriptorOf(socket);
     this.events.onOpen();
     // What was written before the connection was open.

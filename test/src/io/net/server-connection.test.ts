@@ -1,7 +1,7 @@
 /** Connections to a primary: by its name, and with more output than the socket accepts. */
 import { expect, test } from "bun:test";
 import { createServer, type Server } from "node:net";
-import { PrimaryConnection } from "../../../../src/io/net/primary-link.ts";
+import { ServerConnection } from "../../../../src/io/net/server-connection.ts";
 import { createTlsContext } from "../../../../src/tls/context.ts";
 import type { OpenSession } from "../../../../src/tls/session.ts";
 import { until } from "../../../support/server.ts";
@@ -20,7 +20,7 @@ async function listenOn(host: string, wanted: number): Promise<number> {
 /** Connects, and returns the address of the other side, or why that failed. */
 function connect(host: string, addresses?: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
-    const link = new PrimaryConnection(
+    const link = new ServerConnection(
       { host, port },
       {
         onOpen: () => resolve(link.remoteAddress),
@@ -69,7 +69,7 @@ test.each(["TCP", "TLS"])("over %s, bytes that had to wait arrive in order", asy
   });
   const sent = Buffer.alloc(8 << 20, "a text of a prime length, 29.");
   let drained = false;
-  const link = new PrimaryConnection(
+  const link = new ServerConnection(
     { host: "127.0.0.1", port: peer.port },
     {
       onOpen: () => link.write(sent.subarray(100)),

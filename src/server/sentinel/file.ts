@@ -1,0 +1,137 @@
+/**
+ * The configuration file of a sentinel, which is also its state. Only the `sentinel` and `user` lines are rewritten:
+ * a sentinel has no CONFIG SET, and a file without Atoll's directives stays one that Redis can read.
+ *
+ * Included files are never written. A line that one of them has is not repeated in the main file. A line that differs
+ * from theirs goes to its end, where it wins.
+ */
+import { accessSync, constants, statSync } from "node:fs";
+import type { SentinelLine } from "../../config/configuration.ts";
+import { splitArguments } from "../../config/quoting.ts";
+import { RewrittenFile } from "../../config/rewrite.ts";
+import { failureOf } from "../../io/files/disk.ts";
+import { pathBytes } from "../../io/files/path.ts";
+import { dropIgnoredPassword, userLines } from "../../node/access/stored-users.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { NodeModules } from "../../node/modules.ts";
+import type { Context } from "../../sentinel/context.ts";
+import { keyOfLine, sentinelLines } from "../../sentinel/file/write.ts";
+
+/** Returns why a sentinel cannot keep its state in this file. */
+export function fileFault(path: string): string | undefined {
+  const reason = failureOf(() => {
+    if (!statSync(pathBytes(path)).isFile()) throw new Error("Not a regular file");
+    accessSync(pathBytes(path), constants.W_OK);
+  });
+  return reason && `Sentinel config file ${path} is not writable: ${reason}.`;
+}
+
+/**
+ * Returns the `sentinel` lines to load. Where several sources say the same thing, the last one counts. But the main
+ * file's `monitor` always does: it has the result of the last failover.
+ */
+export function linesInForce({ configuration, system }: NodeModules): SentinelLine[] {
+  const lines = configuration.fileOnly.sentinel;
+  const sources = new Map<string, string>();
+  for (const { words, file } of lines) {
+    const key = keyOfLine(words);
+    const isSettled =
+      words[0]?.toLowerCase() === "monitor" && sources.get(key) === system.configFile;
+    if (!isSettled) sources.set(key, file);
+  }
+  return lines.filter(({ words, file }) => sources.get(keyOfLine(words)) === file);
+}
+
+const prefix = "sentinel ";
+
+/** Returns the name of a `sentinel` line for `RewrittenFile`. */
+function nameOf(line: string): string | undefined {
+  const [directive, ...words] = splitArguments(line) ?? [];
+  const isOurs = directive?.toLowerCase() === "sentinel" && words.length > 0;
+  return isOurs ? prefix + keyOfLine(words) : undefined;
+}
+
+export class SentinelFile {
+  /** The words of the lines in included files, by their keys. */
+  private readonly included = new Map<string, readonly string[]>();
+  /** What was last written. A file that somebody has deleted is made again from it. */
+  private text = "";
+  /** The names of its `sentinel` lines, which need not be parsed again before each vote. */
+  private readonly names = new Map<string, string>();
+  /** Why the last `save` has failed. */
+  private failure: string | undefined;
+
+  /** With `savesPort`, the file gets the port that an option has set. */
+  constructor(
+    private readonly node: BareNode,
+    private readonly context: Context,
+    private readonly savesPort: boolean,
+  ) {
+    for (const { origin, file, words } of node.configuration.fileOnly.sentinel) {
+      if (origin === "file" && file !== node.system.configFile)
+        this.included.set(keyOfLine(words), words);
+    }
+  }
+
+  /** Writes the file, and logs a failure once. Returns false if the state is not on disk. */
+  save(): boolean {
+    const { log } = this.node;
+    const failure = this.write();
+    if (failure === undefined) log.notice("Sentinel new configuration saved on disk");
+    else if (failure !== this.failure) {
+      log.warning(
+        `WARNING: Sentinel was not able to save the new configuration on disk: ${failure}. ` +
+          "It gives no vote until it can.",
+      );
+    }
+    this.failure = failure;
+    return failure === undefined;
+  }
+
+  /** Returns the reason if that fails. */
+  write(): string | undefined {
+    const { configuration, system } = this.node;
+    const old = configuration.environment.readFile(system.configFile);
+    // A file that cannot be read must not be replaced, because edits would be lost.
+    if (!old.ok && old.error !== "No such file or directory") return old.error;
+    const file = new RewrittenFile(
+      old.ok ? old.value : this.text,
+      (line) => this.names.get(line) ?? nameOf(line),
+    );
+    file.trimEnd();
+    this.writeDirectives(file);
+    this.writeState(file);
+    this.text = file.finish();
+    return system.replaceFile(system.configFile, this.text);
+  }
+
+  private writeDirectives(file: RewrittenFile): void {
+    const { node } = this;
+    const { configuration } = node;
+    if (this.savesPort) {
+      file.claim("port");
+      file.write("port", `port ${configuration.text("port")}`, true);
+    }
+    if (configuration.get("aclfile") !== "") return;
+    dropIgnoredPassword(node);
+    // With `nopass`, a `requirepass` would stop the next start.
+    const hadPassword = this.context.state.options.password !== "";
+    if (hadPassword && configuration.get("requirepass") === "") file.claim("requirepass");
+    file.claim("user");
+    for (const user of userLines(node)) file.write("user", `user ${user}`, true);
+  }
+
+  private writeState(file: RewrittenFile): void {
+    for (const name of file.names) if (name.startsWith(prefix)) file.claim(name);
+    this.names.clear();
+    for (const { key, text } of sentinelLines(this.context)) {
+      const name = prefix + key;
+      this.names.set(text, name);
+      const included = this.included.get(key);
+      if (included === undefined) file.write(name, text, true);
+      // No old line has the empty name, so the new one is appended.
+      else if (!Bun.deepEquals(included, splitArguments(text)?.slice(1)))
+        file.write("", text, true);
+    }
+  }
+}

@@ -1,0 +1,111 @@
+/** The start and the end of a sentinel. A `BareNode` serves its clients; it has no data, no replicas and no cluster. */
+import { Prng } from "../../base/prng.ts";
+import { parseCommandLine } from "../../config/command-line.ts";
+import { lineFailure } from "../../config/load.ts";
+import { startDaemon } from "../../io/process/daemon.ts";
+import { OomScore } from "../../io/process/oom-score.ts";
+import { isExecutable } from "../../io/process/programs.ts";
+import { addHandlers } from "../../node/commands/host-call.ts";
+import { SentinelCore } from "../../sentinel/core.ts";
+import { SentinelDriver } from "../../sentinel/driver.ts";
+import { loadLines } from "../../sentinel/file/read.ts";
+import { State } from "../../sentinel/state.ts";
+import { logCrashes } from "../crash-log.ts";
+import { needsDaemon, type ServerOptions, ServerProcess } from "../server-process.ts";
+import { loadStart, refuse } from "../start-configuration.ts";
+import { sentinelHandlers, sentinelSections } from "./commands.ts";
+import { fileFault, linesInForce, SentinelFile } from "./file.ts";
+import { ProcessHost } from "./host.ts";
+
+/** Returns an exit code if the sentinel does not run in this process: after an error, or as a daemon. */
+export async function serveSentinel(options: ServerOptions): Promise<number | undefined> {
+  const line = parseCommandLine(options.words);
+  if (line.readsStandardInput) {
+    return refuseFor("A sentinel keeps its state in its file, so it cannot read standard input.");
+  }
+  if (!line.path) {
+    return refuseFor(
+      "Sentinel needs config file on disk to save state. Give its path as the first argument.",
+    );
+  }
+  const loaded = loadStart(options.words, true);
+  if (typeof loaded === "number") return loaded;
+  const fault = fileFault(loaded.configFile);
+  if (fault !== undefined) return refuseFor(fault);
+  if (needsDaemon(loaded.configuration)) return startDaemon(loaded.input);
+  const server = new ServerProcess(options, loaded, await options.engineModule);
+  return start(server, /^port /im.test(line.options));
+}
+
+function refuseFor(reason: string): number {
+  return refuse({ code: "whole", error: { code: "refused", reason } });
+}
+
+function start(server: ServerProcess, isPortAnOption: boolean): number | undefined {
+  const { node } = server;
+  const { configuration, log, system } = node;
+  const core = createCore(server);
+  const { context } = core;
+  const lines = linesInForce(node);
+  const wrong = loadLines(
+    context,
+    lines.map(({ words }) => words),
+  );
+  if (wrong !== undefined) {
+    const error = { code: "refused", reason: wrong.reason } as const;
+    return refuse(lineFailure(lines[wrong.index]!, error, system.configFile));
+  }
+  // The ports come first: a sentinel that is started twice must not write the file of the one that runs.
+  if (!server.prepare() || server.listen() === undefined) return 1;
+  const loadRoutes = async () =>
+    (await import("../../http/sentinel.ts")).createSentinelApp(node, context);
+  if (!server.openHttp(loadRoutes)) return 1;
+  const file = new SentinelFile(node, context, isPortAnOption);
+  const failure = file.write();
+  if (failure !== undefined) {
+    server.close();
+    return refuseFor(`Sentinel cannot save its state in ${system.configFile}: ${failure}.`);
+  }
+  const host = new ProcessHost(node, server.tls, file);
+  const driver = new SentinelDriver(core, host);
+  const stop = (): never => shutDown(server);
+  addHandlers(node, sentinelHandlers(driver, stop));
+  server.announce((signal) => {
+    log.warning(`Received ${signal} scheduling shutdown...`);
+    stop();
+  });
+  logCrashes(node, sentinelSections(context));
+  log.warning(`Sentinel ID is ${context.state.id}`);
+  for (const group of context.state.groups.values())
+    context.report("warning", "+monitor", group, group.primary, `quorum ${group.settings.quorum}`);
+  const oomScore = new OomScore({ configuration, log, replication: { isReplica: false } });
+  server.runCron(() => oomScore.followRole(), {
+    open: () => context.links.size,
+    opened: () => host.openedCount,
+  });
+  // Before any script runs, which would inherit the pipe to the process that waits for a daemon.
+  server.reportReady();
+  driver.start();
+  return undefined;
+}
+
+function createCore({ node: { configuration, system, clock } }: ServerProcess): SentinelCore {
+  // Other sentinels reach this one in the way in which it reaches them.
+  const tlsPort = configuration.get("tls-replication") ? configuration.get("tls-port") : 0;
+  const state = new State(system.randomHex(40), {
+    port: tlsPort || configuration.clientPort,
+    password: configuration.get("requirepass"),
+  });
+  const random = new Prng(Number.parseInt(system.randomHex(8), 16));
+  return new SentinelCore(state, random, clock.monotonicMs(), isExecutable);
+}
+
+/** Nothing is left to save: each change is on disk before it has any effect. */
+function shutDown(server: ServerProcess): never {
+  const { log } = server.node;
+  log.warning("User requested shutdown...");
+  server.supervision.reportStopping();
+  server.close();
+  log.warning("Sentinel is now ready to exit, bye bye...");
+  process.exit(0);
+}
