@@ -10,14 +10,10 @@ const startPages = 1024;
 const ampleBytes = 16 * 2 ** 30;
 /** Under a limit, a sixteenth of it stays free. Lua takes 16 MiB for scripts, and as much for functions. */
 const reserveBytes = { least: 24 << 20, usual: 64 << 20, most: 256 << 20 };
-/** The runtime aborts if it gets no addresses for the stack of a new thread, and never takes them from its own reserve. */
-const stackBytes = 12 << 20;
 
 export interface InstanceOptions {
   /** The limit of the process's addresses, if it has one. */
   readonly addressBytes?: number | undefined;
-  /** The part of that limit which is not mapped yet. */
-  readonly unmappedBytes?: number | undefined;
   /** With a clock, the engine notices that a call has taken long, and returns for a new time. */
   readonly wallMs?: (() => number) | undefined;
 }
@@ -29,13 +25,13 @@ export interface InstanceOptions {
  */
 export function instantiate(
   module: WebAssembly.Module,
-  { addressBytes = ampleBytes, unmappedBytes = ampleBytes, wallMs = () => 0 }: InstanceOptions = {},
+  { addressBytes = ampleBytes, wallMs = () => 0 }: InstanceOptions = {},
 ): EngineExports {
   const instance = new WebAssembly.Instance(module, { clock: { wallMs } });
   const wasm = instance.exports as unknown as EngineExports;
   if (addressBytes >= ampleBytes) growTo(wasm.memory, startPages);
   else {
-    const pages = takeAddresses(wasm.memory, addressBytes, unmappedBytes);
+    const pages = takeAddresses(wasm.memory, addressBytes);
     // The engine adds a sixteenth for replies.
     if (pages < pagesMax) wasm.limitMemory(Math.floor((pages * 16) / 17));
   }
@@ -43,27 +39,18 @@ export function instantiate(
 }
 
 /** Grows the memory as far as the limit allows, but leaves room for the host and for Lua. Returns its size in pages. */
-function takeAddresses(
-  memory: WebAssembly.Memory,
-  addressBytes: number,
-  unmappedBytes: number,
-): number {
+function takeAddresses(memory: WebAssembly.Memory, addressBytes: number): number {
   const reserve = Math.min(Math.max(addressBytes / 16, reserveBytes.usual), reserveBytes.most);
-  const grow = (pages: number): boolean => {
-    const leftBytes = unmappedBytes - pages * pageBytes;
-    // More than the unmapped addresses can only come from the runtime's reserve, and leaves them alone.
-    return (leftBytes < -stackBytes || leftBytes >= stackBytes) && growTo(memory, pages);
-  };
   const pages =
-    growBeside(grow, addressBytes, reserve, reserveBytes.usual) ??
-    growBeside(grow, reserveBytes.usual, reserveBytes.least, engineBytesMin);
+    growBeside(memory, addressBytes, reserve, reserveBytes.usual) ??
+    growBeside(memory, reserveBytes.usual, reserveBytes.least, engineBytesMin);
   if (pages === undefined) throw new RangeError("Out of memory");
   return pages;
 }
 
 /** Grows the memory to a size between `most` and `least` bytes, so that `reserve` stay free. Returns that in pages. */
 function growBeside(
-  grow: (pages: number) => boolean,
+  memory: WebAssembly.Memory,
   most: number,
   reserve: number,
   least: number,
@@ -72,7 +59,7 @@ function growBeside(
   if (placeholder === undefined) return undefined;
   let pages = Math.min(pagesMax, Math.floor(most / pageBytes));
   // Only trying tells: what the runtime has reserved for itself may or may not have room.
-  while (pages * pageBytes >= least && !grow(pages)) pages -= pages >> 5;
+  while (pages * pageBytes >= least && !growTo(memory, pages)) pages -= pages >> 5;
   // Frees it at once.
   placeholder.transfer(0);
   return pages * pageBytes >= least ? pages : undefined;

@@ -1,6 +1,7 @@
 import type { Listener } from "../io/net/listener.ts";
 import { startDaemon } from "../io/process/daemon.ts";
 import { OomScore } from "../io/process/oom-score.ts";
+import { keepAddressesForStacks } from "../io/wasm/start-engine.ts";
 import type { Client } from "../node/clients/client.ts";
 import { sections } from "../node/info/sections.ts";
 import { createNode } from "../node/node.ts";
@@ -20,6 +21,7 @@ import { loadStart } from "./start-configuration.ts";
  * returns undefined, and the server runs until it is stopped.
  */
 export async function serve(options: ServerOptions): Promise<number | undefined> {
+  keepAddressesForStacks(options.words);
   const loaded = loadStart(options.words);
   if (typeof loaded === "number") return loaded;
   if (needsDaemon(loaded.configuration)) return startDaemon(loaded.input);

@@ -61,7 +61,12 @@ export async function startDaemon(input: StartInput): Promise<number> {
 /** Replaces this process by a new run of its command, started in `directory`. */
 export function runAgain(directory: string): void {
   enterDirectory(directory);
-  process.execve?.(process.execPath, [process.argv0, ...ownCommand().slice(1)], givenEnvironment());
+  execAgain(givenEnvironment());
+}
+
+/** Replaces the process by a new run of its command line. */
+export function execAgain(environment: NodeJS.ProcessEnv): void {
+  process.execve?.(process.execPath, [process.argv0, ...ownCommand().slice(1)], environment);
 }
 
 /** Returns the environment that the user has given this process, for another program. */

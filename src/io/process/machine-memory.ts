@@ -53,15 +53,6 @@ export function addressLimit(read = readText): MemoryBound | undefined {
   return { source: data < all ? "ulimit-d" : "ulimit-v", bytes, shares: 1 };
 }
 
-/** Returns how many bytes below this limit of addresses the process has not mapped yet (proc(5)). */
-export function unmappedBytes({ source, bytes }: MemoryBound, read = readText): number | undefined {
-  const kibibytes = numberAfter(
-    source === "ulimit-d" ? "VmData:\t" : "VmSize:\t",
-    read("/proc/self/status"),
-  );
-  return Number.isFinite(kibibytes) ? bytes - 1024 * kibibytes : undefined;
-}
-
 /** Returns the number that follows `name` in a line. Infinity if there is none, as in "max" and "unlimited". */
 function numberAfter(name: string, text: string): number {
   return Number(new RegExp(`^${name} *(\\d+)`, "m").exec(text)?.[1] ?? Number.POSITIVE_INFINITY);

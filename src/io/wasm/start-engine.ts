@@ -3,13 +3,31 @@ import { isRefusal } from "../../base/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";
-import { addressLimit, unmappedBytes } from "../process/machine-memory.ts";
+import { execAgain } from "../process/daemon.ts";
+import { addressLimit } from "../process/machine-memory.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
 const compilerLimitBytes = 3 * 2 ** 30;
 const advice =
   "Remove that limit: the runtime reserves far more addresses than it uses. " +
   "To limit memory, set maxmemory or use a cgroup (MemoryMax in systemd).";
+
+/**
+ * glibc reserves 64 MiB of addresses for a thread that allocates. Under a low `ulimit -v` that may leave none for the
+ * stack of the next thread, and the runtime aborts. Only the environment at the start turns it off (mallopt(3)), so the
+ * program starts anew. Call this before any input is read.
+ */
+export function keepAddressesForStacks(words: readonly string[]): void {
+  // Arguments that are no UTF-8 would not arrive as they were.
+  if (
+    process.env["MALLOC_ARENA_MAX"] !== undefined ||
+    words.some((word) => word.includes("\ufffd"))
+  )
+    return;
+  const limit = addressLimit();
+  if (limit?.source === "ulimit-v" && limit.bytes < compilerLimitBytes)
+    execAgain({ ...process.env, MALLOC_ARENA_MAX: "1" });
+}
 
 /** Returns the engine with the limit that it has, or a sentence that says why there is none. */
 export function startEngine(
@@ -19,11 +37,7 @@ export function startEngine(
 ): { readonly engine: Engine; readonly addresses: MemoryBound | undefined } | string {
   const addresses = addressLimit();
   try {
-    const wasm = instantiate(module, {
-      addressBytes: addresses?.bytes,
-      unmappedBytes: addresses && unmappedBytes(addresses),
-      wallMs,
-    });
+    const wasm = instantiate(module, { addressBytes: addresses?.bytes, wallMs });
     return { engine: new Engine(options, { wasm }), addresses };
   } catch (reason) {
     const note = shortageNote(reason);

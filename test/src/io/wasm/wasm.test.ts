@@ -161,12 +161,9 @@ test.each(["d", "v"])(
     await server.untilLogged(new RegExp(`This node holds at most .*, because ${limit}`));
     expect(server.log).not.toContain("MemoryDenyWriteExecute");
     expect(await info(client, "maxmemory_source")).toBe(`ulimit-${kind}`);
-    // Without room for another thread's stack, the first script would end the process.
-    const status = readFileSync(`/proc/${server.process.pid}/status`, "utf8");
-    const mappedKib = new RegExp(`^Vm${kind === "v" ? "Size" : "Data"}:\\s*(\\d+)`, "m").exec(
-      status,
-    )?.[1];
-    expect(524288 - Number(mappedKib)).toBeGreaterThan(6 * 1024);
+    // With an arena for each thread, the first script may find no addresses for its thread's stack.
+    const environment = readFileSync(`/proc/${server.process.pid}/environ`, "latin1").split("\0");
+    expect(environment.includes("MALLOC_ARENA_MAX=1")).toBe(kind === "v");
     expect(await fill(client, 1000)).toContain("OOM command not allowed");
     expect(await client.call("GET", "k0")).toBe(value);
     expect(await client.call("EVAL", "return 1", "0")).toBe(1);
