@@ -83,6 +83,8 @@ function runServer(words: readonly string[], name: string): Outcome | Promise<Ou
 
 async function runSentinel(words: readonly string[], name: string): Promise<Outcome> {
   const [first = ""] = words;
+  if (first === "check")
+    return (await import("./cli/sentinel/check.ts")).checkSentinel(words.slice(1));
   if (first === "-v" || first === "--version") return print(versionLine());
   if (first === "--help" || first === "-h")
     return print((await import("./cli/help.ts")).sentinelUsage(shown(name, "sentinel")));
@@ -168,7 +170,7 @@ const CODE_AFTER_SIGPIPE = 141;
 function onFatal(reason: unknown): never {
   // The reader of a tool's output, such as `head`, has seen enough.
   const isBrokenPipe = reason instanceof Error && "code" in reason && reason.code === "EPIPE";
-  if (isBrokenPipe && isCalledAsTool(process.argv0, process.argv[2])) {
+  if (isBrokenPipe && isCalledAsTool(process.argv0, process.argv[2], process.argv[3])) {
     process.exit(CODE_AFTER_SIGPIPE);
   }
   const text = reason instanceof Error ? (reason.stack ?? reason.message) : String(reason);

@@ -16,7 +16,12 @@ export const toolNames = [
 ] as const;
 
 /** Returns true when the program was not called as a server, so that it needs no engine. */
-export function isCalledAsTool(programName: string, firstWord: string | undefined): boolean {
+export function isCalledAsTool(
+  programName: string,
+  firstWord: string | undefined,
+  secondWord?: string,
+): boolean {
+  if (firstWord === "sentinel") return secondWord === "check";
   const isTool =
     /(?:^|\/)(?:(?:redis|valkey|atoll)-(?:cli|benchmark|trib|trib\.rb)|create-cluster)$/;
   if (isTool.test(programName) || isTool.test(firstWord ?? "")) return true;

@@ -8,12 +8,14 @@ Atoll is a server that is compatible with Redis Cluster.
 
 A cluster on this machine:
   up                start it: six nodes on the ports 7000 to 7005, with files in ./atoll-data
+  up --sentinel     start a primary, two replicas and three sentinels instead
   status            show its nodes
   down              save its data and stop it
 
 Servers and clusters anywhere:
   server            run one server, as redis-server does; also what runs without a subcommand
   sentinel          watch primaries and replace those that fail, as redis-sentinel does
+  sentinel check    say whether a failover would succeed
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
   ping              check whether a server replies

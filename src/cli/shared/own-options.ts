@@ -9,12 +9,16 @@ export interface BadArguments {
   readonly advice: string;
 }
 
-/** Returns the values, or what is wrong. `otherNames` are options that the caller has taken out of `argv`. */
+/**
+ * Returns the values, or what is wrong. `otherNames` are options that the caller has taken out of `argv`. Words that
+ * are no options are added to `positionals`, and are an error without it.
+ */
 export function readOptions<const Options extends ParseArgsOptionsConfig>(
   tool: string,
   argv: readonly string[],
   options: Options,
   otherNames: readonly string[] = [],
+  positionals?: string[],
 ) {
   const args = [...argv];
   const bad = (problem: string, advice = ""): BadArguments => ({
@@ -22,7 +26,10 @@ export function readOptions<const Options extends ParseArgsOptionsConfig>(
     advice: advice.trim(),
   });
   for (const token of parseArgs({ args, options, strict: false, tokens: true }).tokens) {
-    if (token.kind === "positional") return bad(`unexpected argument "${token.value}"`);
+    if (token.kind === "positional") {
+      if (positionals === undefined) return bad(`unexpected argument "${token.value}"`);
+      positionals.push(token.value);
+    }
     if (token.kind !== "option") continue;
     const { name, rawName, value, inlineValue } = token;
     const type = Object.hasOwn(options, name) ? options[name]?.type : undefined;
@@ -35,7 +42,7 @@ export function readOptions<const Options extends ParseArgsOptionsConfig>(
     const names = [...Object.keys(options).map((each) => `--${each}`), ...otherNames];
     return bad(`unknown option ${rawName}`, didYouMean(args[token.index]!.split("=")[0]!, names));
   }
-  return parseArgs({ args, options }).values;
+  return parseArgs({ args, options, allowPositionals: true }).values;
 }
 
 export function isBad(result: object): result is BadArguments {

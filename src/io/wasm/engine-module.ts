@@ -8,7 +8,7 @@ import scalarPath from "../../../build/out/engine-scalar.wasm" with { type: "fil
 import { isCalledAsTool } from "../../base/tool-names.ts";
 import { hasSimd } from "../../engine/simd.ts";
 
-const isTool = isCalledAsTool(process.argv0, process.argv[2]);
+const isTool = isCalledAsTool(process.argv0, process.argv[2], process.argv[3]);
 const started = isTool ? undefined : compile();
 
 export function engineModule(): Promise<WebAssembly.Module> {

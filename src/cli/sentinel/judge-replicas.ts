@@ -1,0 +1,116 @@
+/** Decides which replica the sentinels would promote, by the rules that those of Redis, Valkey and Atoll share. */
+import {
+  at,
+  distinct,
+  type Facts,
+  type Finding,
+  finding,
+  label,
+  type Place,
+  type Seen,
+  type SentinelFacts,
+} from "./facts.ts";
+
+/** A replica is too old when its link has been down for so many times down-after-milliseconds. */
+const LINK_DOWN_FACTOR = 10;
+
+export interface Choice {
+  /** The best one first, then those that could replace it by having more of the data. Empty without any. */
+  readonly candidates: readonly Place[];
+  readonly findings: readonly Finding[];
+}
+
+/** A sentinel asks again before it chooses, so what the replica says itself counts. */
+function refreshed({ servers }: Facts, seen: Seen): Seen {
+  const info = at(servers, seen.place)?.info;
+  if (info?.role !== "slave") return seen;
+  const { priority, offset, isLinkUp, linkDownMs } = info;
+  return { ...seen, priority, offset, isLinkUp, linkDownMs };
+}
+
+/** Returns why this sentinel would not promote the replica, or undefined. */
+function flawOf(
+  facts: Facts,
+  sentinel: SentinelFacts,
+  replica: Seen,
+): [string, string] | undefined {
+  const info = at(facts.servers, replica.place)?.info;
+  if (replica.contact !== "good" || replica.id === "")
+    return ["the sentinels get no answer from it", ""];
+  if (replica.id === sentinel.primary.id)
+    return [
+      "it is the primary under another address",
+      `Run SENTINEL RESET ${facts.name} on each sentinel.`,
+    ];
+  if (info?.role === "master")
+    return ["it is a primary itself", "The sentinels should make it a replica within seconds."];
+  if (info?.isLoading) return ["it is loading its data", ""];
+  if (replica.priority === 0)
+    return [
+      "its replica-priority is 0",
+      "If that is not intended: CONFIG SET replica-priority 100.",
+    ];
+  const limitMs = LINK_DOWN_FACTOR * sentinel.downAfterMs + sentinel.primary.downMs;
+  if (replica.linkDownMs <= limitMs) return undefined;
+  return [
+    `its link has been down for ${seconds(replica.linkDownMs)}, and the limit is ${seconds(limitMs)}`,
+    "Its log says why it cannot connect.",
+  ];
+}
+
+function seconds(ms: number): string {
+  return `${Math.round(ms / 1000)} s`;
+}
+
+function bestFirst(left: Seen, right: Seen): number {
+  return (
+    left.priority - right.priority || right.offset - left.offset || (left.id < right.id ? -1 : 1)
+  );
+}
+
+/** Any of the `leaders` may be elected. One that finds no replica gives up, and another tries later. */
+export function chooseReplica(facts: Facts, leaders: readonly SentinelFacts[]): Choice {
+  const views = leaders.flatMap((sentinel) =>
+    sentinel.replicas.map((seen) => {
+      const replica = refreshed(facts, seen);
+      return { ...replica, flaw: flawOf(facts, sentinel, replica) };
+    }),
+  );
+  const fit = distinct(views.filter(({ flaw }) => flaw === undefined)).sort(bestFirst);
+  const unfit = distinct(views.filter(({ place }) => at(fit, place) === undefined));
+  const [best] = fit;
+  const findings = [
+    ...(best === undefined ? [lackOfReplicas(facts, unfit.length)] : []),
+    ...unfit.map(({ place, flaw }) =>
+      finding("warning", `Replica ${label(place)} cannot be promoted: ${flaw![0]}.`, flaw![1]),
+    ),
+    ...fit.flatMap((replica) => judgeLink(replica, replica === best, leaders[0]!)),
+  ];
+  const rivals = fit.filter(
+    (each) => each === best || (each.priority === best!.priority && each.isLinkUp),
+  );
+  return { candidates: rivals.map(({ place }) => place), findings };
+}
+
+function lackOfReplicas(facts: Facts, knownCount: number): Finding {
+  if (knownCount > 0) return finding("problem", "No replica can be promoted.");
+  const { place } = facts.sentinels[0]!.primary;
+  const hasSome = (at(facts.servers, place)?.info.replicas.length ?? 0) > 0;
+  const advice = hasSome
+    ? "The primary has some. Sentinels learn of them within 10 s if they can log in to it; host names need resolve-hostnames."
+    : `Start one with 'replicaof ${place.host} ${place.port}'. If there is one, its log says why it cannot connect.`;
+  return finding("problem", "The sentinels know no replica.", advice);
+}
+
+function judgeLink(replica: Seen, isChosen: boolean, { primary }: SentinelFacts): Finding[] {
+  const that = `Replica ${label(replica.place)}`;
+  const advice = "Wait until it has synchronized. If it does not, its log says why.";
+  if (replica.linkDownMs < 0) {
+    const text = `${that} has had no link since its start, so it has old data or none.`;
+    if (!isChosen) return [finding("warning", text, advice)];
+    return [finding("problem", `${text} The sentinels would promote it all the same.`, advice)];
+  }
+  if (replica.isLinkUp || primary.contact === "silent") return [];
+  const text = `${that} has had no link for ${seconds(replica.linkDownMs)}, and lacks the writes since then.`;
+  return [finding("warning", text, advice)];
+}

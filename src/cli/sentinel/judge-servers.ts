@@ -1,0 +1,199 @@
+/** Finds what keeps a server from being watched, from being promoted, or from following a new primary. */
+import {
+  at,
+  distinct,
+  type Facts,
+  type Finding,
+  finding,
+  isMissing,
+  isSame,
+  label,
+  labels,
+  listed,
+  type Place,
+  type Seen,
+  type ServerFacts,
+  type ServerSettings,
+  sentinelsThat,
+  type UserFacts,
+} from "./facts.ts";
+
+/** `candidates` are the replicas that may be promoted. */
+export function judgeServers(facts: Facts, candidates: readonly Place[]): Finding[] {
+  const named = distinct(
+    facts.sentinels.flatMap(({ primary, replicas }) => [primary, ...replicas]),
+  );
+  const isCandidate = ({ place }: ServerFacts): boolean =>
+    candidates.some((each) => isSame(each, place));
+  return [
+    ...judgePrimary(facts),
+    ...named.flatMap(({ place }) => judgeContact(facts, place)),
+    ...facts.servers.flatMap((server) => [
+      ...judgeCommands(facts, server, isCandidate(server)),
+      ...judgeLogin(facts, server),
+      ...judgeFile(server),
+      ...(isCandidate(server) ? judgeWrites(facts, server) : []),
+    ]),
+  ];
+}
+
+function judgePrimary({ name, sentinels, servers }: Facts): Finding[] {
+  return distinct(sentinels.map(({ primary }) => primary)).flatMap(({ place }) => {
+    const info = at(servers, place)?.info;
+    if (info?.role !== "slave") return [];
+    const source = info.primary === undefined ? "" : ` of ${label(info.primary)}`;
+    return finding(
+      "problem",
+      `${label(place)} is monitored as the primary, but is a replica${source}.`,
+      `Every sentinel needs the address of the one primary in 'sentinel monitor ${name}', not that of the server beside it.`,
+    );
+  });
+}
+
+function judgeContact({ name, sentinels, unaskedServers }: Facts, place: Place): Finding[] {
+  const that = label(place);
+  const seeing = (contact: Seen["contact"]) =>
+    sentinels.filter(
+      ({ primary, replicas }) => at([primary, ...replicas], place)?.contact === contact,
+    );
+  const [good, silent, refused] = [seeing("good"), seeing("silent"), seeing("refused")];
+  const unasked = at(unaskedServers, place);
+  const watching = sentinels.filter(({ primary }) => isSame(primary.place, place));
+  if (unasked?.cause === "silent" && good.length + refused.length === 0) {
+    if (watching.length > 0) return [finding("warning", `The primary ${that} is down.`)];
+    const advice = `Start it. If it is gone for good, run SENTINEL RESET ${name} on each sentinel.`;
+    return [finding("warning", `Replica ${that} is down.`, advice)];
+  }
+  const findings: Finding[] = [];
+  if (unasked !== undefined)
+    findings.push(finding("unchecked", `Server ${that}: ${unasked.text}.`));
+  // They would take a working primary for dead, and the next one as well.
+  const isBlind = watching.length > 0 && good.length === 0;
+  if (silent.length > 0) {
+    findings.push(
+      finding(
+        isBlind && unasked === undefined ? "problem" : "warning",
+        `${sentinelsThat(silent, "gets", "get")} no reply from server ${that}.`,
+        "Look at firewalls, and at its bind, protected-mode and TLS settings.",
+      ),
+    );
+  }
+  if (refused.length > 0) {
+    findings.push(
+      finding(
+        isBlind ? "problem" : "warning",
+        `${sentinelsThat(refused, "cannot", "cannot")} log in to server ${that}.`,
+        `All servers need the same password, and each sentinel needs it: SENTINEL SET ${name} auth-pass PASSWORD (and auth-user).`,
+      ),
+    );
+  }
+  return findings;
+}
+
+/** Redis and Valkey send all commands of a promotion in one transaction, which fails if one is refused. */
+function judgeCommands(facts: Facts, server: ServerFacts, isCandidate: boolean): Finding[] {
+  const { place, absent, forbidden } = server;
+  const that = label(place);
+  const usesTransactions = facts.sentinels.some(({ isAtoll }) => !isAtoll);
+  const report = (commands: readonly string[], how: string, advice: string): Finding[] => {
+    const needed = commands.filter((each) => usesTransactions || !/^(?:MULTI|EXEC)$/.test(each));
+    if (needed.length === 0) return [];
+    const isFatal = usesTransactions || needed.includes("SLAVEOF");
+    const names = listed(needed.map((each) => each.replace("SLAVEOF", "SLAVEOF (REPLICAOF)")));
+    const effect = isFatal ? "cannot change its role" : "can change its role, but not finish that";
+    const text = `Server ${that} ${how} ${names}, so the sentinels ${effect}.`;
+    return [finding(isFatal && isCandidate ? "problem" : "warning", text, advice)];
+  };
+  const rename = `Remove its rename-command. Or give each sentinel 'sentinel rename-command ${facts.name} OLD NEW', and this check --renamed OLD=NEW.`;
+  const findings = isMissing(absent)
+    ? [finding("unchecked", `Whether ${that} has the commands of a failover: ${absent.text}.`)]
+    : report(absent, "does not have", rename);
+  if (isMissing(forbidden)) {
+    const text = `Whether the sentinels may change the role of ${that}: ${forbidden.text}.`;
+    return [...findings, finding("unchecked", text)];
+  }
+  for (const [user, entries] of Map.groupBy(forbidden, (entry) => entry.user)) {
+    const commands = entries.map(({ command }) => command);
+    const rules = commands.map((each) => `+${each.toLowerCase().replace(" ", "|")}`).join(" ");
+    const advice = `Allow it there: ACL SETUSER ${user} ${rules}`;
+    findings.push(...report(commands, `forbids the user '${user}'`, advice));
+  }
+  return findings;
+}
+
+/** Every server may become the replica of any other, the primary when it returns. */
+function judgeLogin({ servers }: Facts, server: ServerFacts): Finding[] {
+  const { settings, info } = server;
+  const that = label(server.place);
+  const question = `Whether ${that} can log in to`;
+  if (isMissing(settings))
+    return [finding("unchecked", `${question} a new primary (masterauth): ${settings.text}.`)];
+  const findings: Finding[] = [];
+  const others = servers.filter((other) => other.info.runId !== info.runId);
+  const failures = Map.groupBy(others, (other) => {
+    const user = other.users.get(settings.user || "default")!;
+    if (!isMissing(user)) return loginFailure(settings, user);
+    findings.push(
+      finding("unchecked", `Which replicas ${label(other.place)} accepts: ${user.text}.`),
+    );
+    return undefined;
+  });
+  for (const [failure, targets] of failures) {
+    if (failure === undefined) continue;
+    const who =
+      info.role === "master" ? `The primary ${that} could not return as` : `${that} cannot be`;
+    findings.push(
+      finding(
+        "warning",
+        `${who} a replica of ${labels(targets)}: ${failure}.`,
+        "Give all servers, the primary too, the same users and the same masterauth (and masteruser): CONFIG SET, then CONFIG REWRITE.",
+      ),
+    );
+  }
+  return findings;
+}
+
+function loginFailure(
+  { user, passwordHash }: ServerSettings,
+  target: UserFacts,
+): string | undefined {
+  if (passwordHash === undefined && (target.needsPassword || !target.isOn))
+    return "it has no masterauth, and a password is needed there";
+  if (!target.isOn) return `the user '${user || "default"}' is missing or off there`;
+  if (passwordHash !== undefined && !target.needsPassword && user === "")
+    return "it has a masterauth, which is refused where no password is set";
+  if (target.needsPassword && !target.passwordHashes.includes(passwordHash!))
+    return "its masterauth is not the password there";
+  if (target.mayReplicate === false)
+    return `the user '${user || "default"}' must not run PSYNC there`;
+  return undefined;
+}
+
+function judgeFile({ place, hasFile, hasFailedRewrite }: ServerFacts): Finding[] {
+  if (hasFile && !hasFailedRewrite) return [];
+  const cause = hasFile
+    ? "has failed to rewrite its configuration file"
+    : "runs without a configuration file";
+  return [
+    finding(
+      "warning",
+      `Server ${label(place)} ${cause}. After a failover, a restart would give it its old role.`,
+      "Start it with a file that it may write, in a directory that it may write.",
+    ),
+  ];
+}
+
+function judgeWrites({ sentinels }: Facts, { place, settings }: ServerFacts): Finding[] {
+  const working = sentinels.flatMap(({ replicas }) =>
+    replicas.filter(({ contact }) => contact === "good"),
+  );
+  const left = distinct(working).length - 1;
+  if (isMissing(settings) || settings.replicasToWrite <= left) return [];
+  return [
+    finding(
+      "warning",
+      `As the primary, ${label(place)} would refuse writes: min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
+      "Add a replica, or lower the setting.",
+    ),
+  ];
+}
