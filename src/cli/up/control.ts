@@ -8,24 +8,26 @@ import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { type DirectoryLock, lockDirectory } from "./lock.ts";
 import { NodeProcess, suspension } from "./node.ts";
 import { DIRECTORY } from "./options.ts";
-import { describeHealth, describeLoad, describeNode, StatusProbe, sumStatus } from "./status.ts";
+import { storedPassword } from "./sentinel/files.ts";
+import { describeNode, StatusProbe } from "./status.ts";
 import { NodeStop } from "./stop.ts";
 import { directoryProblem, suggest } from "./suggestion.ts";
+import { summarize } from "./summary.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 const LOCK_POLL_MS = 100;
 
 const STATUS_HELP = `usage: atoll status [--dir PATH]
 
-Shows the nodes of the cluster in PATH (default ./${DIRECTORY}).
-The exit code is 0 when all nodes reply and the cluster is ok. The password is that of REDISCLI_AUTH
-or VALKEYCLI_AUTH in the environment.
+Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}).
+The exit code is 0 when all nodes reply and the state is ok. The password is that of REDISCLI_AUTH
+or VALKEYCLI_AUTH in the environment, or else the one in the files of a Sentinel setup.
 `;
 
 const DOWN_HELP = `usage: atoll down [--dir PATH]
 
-Saves the data of the cluster in PATH (default ./${DIRECTORY}) and stops all nodes.
-atoll up starts the same cluster again.
+Saves the data of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}) and stops all
+nodes. atoll up starts them again.
 `;
 
 interface FoundCluster {
@@ -37,7 +39,7 @@ interface FoundCluster {
 export async function status(argv: readonly string[]): Promise<number> {
   const found = findCluster("status", argv, STATUS_HELP);
   if (typeof found === "number") return found;
-  const password = clientVariable("AUTH");
+  const password = passwordFor(found);
   const nodes = await Promise.all(
     placesOf(found.directory, found.layout).map(async (place) => {
       const probe = new StatusProbe(place, PROBE_TIMEOUT_MS, password);
@@ -49,12 +51,20 @@ export async function status(argv: readonly string[]): Promise<number> {
   for (const { place, reading, pid, failure } of nodes) {
     print(`${place.host}:${place.port}  ${describeNode(reading, pid, failure)}\n`);
   }
-  const sum = sumStatus(nodes.map(({ reading }) => reading));
-  print(`${describeHealth(sum)} | ${describeLoad(sum)}\n`);
+  const { health, load, isOk } = summarize(
+    found.layout,
+    nodes.map(({ reading }) => reading),
+  );
+  print(`${health} | ${load}\n`);
   if (nodes.some(({ pid }) => pid === undefined)) {
-    print(`${suggest("up", found.directory)} starts the nodes that are down.\n`);
+    const options = found.layout.sentinel ? ["--sentinel"] : [];
+    print(`${suggest("up", found.directory, ...options)} starts the nodes that are down.\n`);
   }
-  return sum.state === "ok" && sum.down === 0 ? 0 : 1;
+  return isOk ? 0 : 1;
+}
+
+function passwordFor({ directory, layout }: FoundCluster): string | undefined {
+  return clientVariable("AUTH") ?? (layout.sentinel && storedPassword(placesOf(directory, layout)));
 }
 
 /** Returns the exit code: 0 when no node is running any more. */
@@ -76,7 +86,7 @@ export async function down(argv: readonly string[]): Promise<number> {
       );
     }
     const nodes = places.flatMap((place) => NodeProcess.find(place) ?? []);
-    const stop = new NodeStop(nodes, print, clientVariable("AUTH"));
+    const stop = new NodeStop(nodes, print, passwordFor(found));
     if (nodes.length === 0) print("No node is running.\n");
     return (await stop.run()) ? 0 : 1;
   } finally {

@@ -1,19 +1,22 @@
 /**
  * The directory of an `atoll up` cluster. `atoll-up.json` describes the cluster. Each node has a directory with its
- * port as the name, which contains `redis.conf`, `nodes.conf`, `atoll.log` and `atoll.pid`.
+ * port as the name, which contains `redis.conf` or `sentinel.conf`, its data, `atoll.log` and `atoll.pid`.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes.ts";
-import { isLoopback } from "../../base/ip.ts";
-import { cleanText } from "../../base/saved-text.ts";
-import { quote, splitArguments } from "../../config/quoting.ts";
-import { runNow } from "../../io/files/disk-steps.ts";
-import { replaceContent } from "../../io/files/replace-file.ts";
-import type { NodePlace } from "./node.ts";
+import { splitArguments } from "../../config/quoting.ts";
+import {
+  configText,
+  directoryLine,
+  readConfig,
+  writeAtomically,
+  writeConfig,
+} from "./config-file.ts";
+import { configName, type NodePlace } from "./node.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
-import { clientOptions, tlsDirectives, writeCertificates } from "./tls.ts";
+import { clientOptions, writeCertificates } from "./tls.ts";
 
 export interface Layout {
   readonly nodes: number;
@@ -21,10 +24,14 @@ export interface Layout {
   readonly port: number;
   readonly host: string;
   readonly tls?: true;
+  /** The first node and `replicas` more are servers, and the others sentinels. */
+  readonly sentinel?: true;
   /** False from the time the first file is written until all nodes have joined the cluster. */
   readonly formed: boolean;
   /** The absolute path at which the files were written. The `dir` of each node's configuration is inside it. */
   readonly home?: string | undefined;
+  /** The same without symbolic links, as a node writes it when it rewrites its configuration. */
+  readonly realHome?: string | undefined;
 }
 
 export type LayoutResult =
@@ -39,7 +46,10 @@ export type LayoutResult =
   | { readonly ok: false; readonly reason: string };
 
 const RECORD = "atoll-up.json";
-const CONFIG = "redis.conf";
+
+export function nounOf({ sentinel }: Pick<Layout, "sentinel">): string {
+  return sentinel ? "Sentinel setup" : "cluster";
+}
 
 /**
  * Returns what to start: the existing cluster of the directory, or a new one. Options that were given must match an
@@ -58,6 +68,7 @@ export function readLayout(options: UpOptions): LayoutResult {
     host,
     formed: false,
     ...(options.tls && { tls: true }),
+    ...(options.sentinel && { sentinel: true }),
   };
   const path = join(directory, RECORD);
   if (!existsSync(path)) {
@@ -73,10 +84,18 @@ export function readLayout(options: UpOptions): LayoutResult {
   if (found === undefined) return { ok: false, reason: `${path} is damaged` };
   if (!found.formed) return { ok: true, directory, layout: asked, isUnfinished: true };
 
+  const contains = `${directory} contains a ${nounOf(found)}`;
+  if (found.sentinel !== asked.sentinel) {
+    const remedy = found.sentinel ? "add --sentinel" : "omit --sentinel";
+    return {
+      ok: false,
+      reason: `${contains}, not a ${nounOf(asked)}; ${remedy} or choose another --dir`,
+    };
+  }
   if (options.tls && !found.tls) {
     return {
       ok: false,
-      reason: `${directory} contains a cluster that was created without --tls; choose another --dir`,
+      reason: `${contains} that was created without --tls; choose another --dir`,
     };
   }
   const differing = [...options.given].filter((name) => found[name] !== asked[name]);
@@ -85,14 +104,14 @@ export function readLayout(options: UpOptions): LayoutResult {
     const wanted = differing.map((name) => `--${name} ${asked[name]}`).join(" ");
     return {
       ok: false,
-      reason: `${directory} contains a cluster that was created with ${was}, not ${wanted}; omit these options or choose another --dir`,
+      reason: `${contains} that was created with ${was}, not ${wanted}; omit these options or choose another --dir`,
     };
   }
   const missing = portsOf(found).find((each) => !existsSync(join(directory, String(each))));
   if (missing !== undefined) {
     return {
       ok: false,
-      reason: `${directory} contains a cluster, but the directory of its node ${missing} is missing`,
+      reason: `${contains}, but the directory of its node ${missing} is missing`,
     };
   }
   return { ok: true, directory, layout: found, isUnfinished: false };
@@ -105,7 +124,8 @@ function portsOf(layout: Pick<Layout, "port" | "nodes">): number[] {
 
 export function placesOf(directory: string, layout: Layout): NodePlace[] {
   const tls = layout.tls && clientOptions(directory);
-  return portsOf(layout).map((port) => ({
+  return portsOf(layout).map((port, index) => ({
+    ...(layout.sentinel && { kind: index > layout.replicas ? "sentinel" : "server" }),
     tls,
     host: layout.host,
     port,
@@ -129,7 +149,10 @@ export function writeLayout(directory: string, layout: Layout, nodeTimeoutMs: nu
   if (layout.tls) writeCertificates(directory, layout.host);
   for (const place of placesOf(directory, layout)) {
     mkdirSync(place.directory, { recursive: true });
-    writeFileSync(join(place.directory, CONFIG), configText(place, nodeTimeoutMs), "latin1");
+    const text = configText(place, layout.port, nodeTimeoutMs);
+    // The files of a Sentinel setup get its password.
+    const mode = layout.sentinel ? 0o600 : 0o666;
+    writeFileSync(join(place.directory, configName(place)), text, { encoding: "latin1", mode });
   }
 }
 
@@ -138,37 +161,31 @@ export function writeLayout(directory: string, layout: Layout, nodeTimeoutMs: nu
  * the files there must not be changed. Lines that the user has changed are kept.
  */
 export function updateDirectories(directory: string, layout: Layout): void {
-  const { home } = layout;
-  if (home === directory) return;
+  const { home, realHome } = layout;
+  if (home === directory && (realHome === undefined || realHome === realpathSync(directory)))
+    return;
   for (const place of placesOf(directory, layout)) {
-    const path = join(place.directory, CONFIG);
-    const lines = cleanText(readFileSync(path, "latin1")).split("\n");
-    const old = home === undefined ? undefined : toByteText(nodeDirectory(home, place.port));
+    const lines = readConfig(place);
+    const old = [home ?? [], realHome ?? []]
+      .flat()
+      .map((each) => toByteText(nodeDirectory(each, place.port)));
     const isDirectory = (line: string, value?: string): boolean => {
       const [name, found] = splitArguments(line) ?? [];
       return name?.toLowerCase() === "dir" && (value === undefined || found === value);
     };
     const updated = lines.map((line) =>
-      old !== undefined && isDirectory(line, old) ? directoryLine(place) : line,
+      old.some((each) => isDirectory(line, each)) ? directoryLine(place) : line,
     );
     if (!updated.some((line) => isDirectory(line))) updated.unshift(directoryLine(place));
-    writeAtomically(path, updated.join("\n"));
+    writeConfig(place, updated);
   }
   saveRecord(directory, layout);
 }
 
-function directoryLine(place: NodePlace): string {
-  return `dir ${quote(toByteText(place.directory))}`;
-}
-
 export function saveRecord(directory: string, layout: Layout): void {
-  const record = JSON.stringify({ ...layout, home: directory }, null, 2);
+  const realHome = layout.sentinel && realpathSync(directory);
+  const record = JSON.stringify({ ...layout, home: directory, realHome }, null, 2);
   writeAtomically(join(directory, RECORD), toByteText(`${record}\n`));
-}
-
-/** Writes a file completely or not at all, so that it is readable after a crash. */
-function writeAtomically(path: string, text: string): void {
-  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
 }
 
 /** Deletes the nodes' files of a cluster that was never completed and therefore has no data. */
@@ -182,36 +199,17 @@ export function clearUnfinished(directory: string): void {
   rmSync(path, { force: true });
 }
 
-function configText(place: NodePlace, nodeTimeoutMs: number): string {
-  const { host, port } = place;
-  const lines = [
-    "# Created by atoll up. You can edit this file: it is read at every start. To start only this node:",
-    "# atoll server <this file>",
-    ...(place.tls === undefined ? [`port ${port}`] : tlsDirectives(port)),
-    `bind ${host}`,
-    // Nodes learn each other's address from their connections, which on this network would all come from 127.0.0.1.
-    ...(host.startsWith("127.") && host !== "127.0.0.1" ? [`bind-source-addr ${host}`] : []),
-    // Protected mode would refuse clients that do not use the loopback interface.
-    ...(isLoopback(host) ? [] : ["protected-mode no"]),
-    directoryLine(place),
-    // `atoll up`, `status` and `down` find the process by this file, even if it was started by hand.
-    "pidfile atoll.pid",
-    "cluster-enabled yes",
-    "cluster-config-file nodes.conf",
-    `cluster-node-timeout ${nodeTimeoutMs}`,
-    "# Synchronize new replicas at once: until then they cannot take over.",
-    "repl-diskless-sync-delay 0",
-  ];
-  return `${lines.join("\n")}\n`;
-}
-
 function parseRecord(text: string): Layout | undefined {
   const value: unknown = attempt(() => JSON.parse(text));
   if (typeof value !== "object" || value === null) return undefined;
-  const { nodes, replicas, port, host, formed, home, tls } = value as Record<string, unknown>;
+  const { nodes, replicas, port, host, formed, home, realHome, tls, sentinel } = value as Record<
+    string,
+    unknown
+  >;
   if (!isCount(nodes) || !isCount(replicas) || !isCount(port)) return undefined;
   if (typeof host !== "string" || typeof formed !== "boolean") return undefined;
-  if (layoutProblem({ nodes, replicas, port }) !== undefined) return undefined;
+  const kind = sentinel === true ? ({ sentinel } as const) : {};
+  if (layoutProblem({ nodes, replicas, port, ...kind }) !== undefined) return undefined;
   return {
     nodes,
     replicas,
@@ -219,7 +217,9 @@ function parseRecord(text: string): Layout | undefined {
     host,
     formed,
     home: typeof home === "string" ? home : undefined,
+    ...(typeof realHome === "string" && { realHome }),
     ...(tls === true && { tls }),
+    ...kind,
   };
 }
 

@@ -22,6 +22,13 @@ export interface NodePlace {
   readonly tls?: TlsOptions | undefined;
   /** The node's own directory, as an absolute path. */
   readonly directory: string;
+  /** Undefined for a node of a cluster. */
+  readonly kind?: "server" | "sentinel";
+}
+
+/** Returns the name of the node's configuration file. */
+export function configName({ kind }: NodePlace): string {
+  return kind === "sentinel" ? "sentinel.conf" : "redis.conf";
 }
 
 export interface NodeExit {
@@ -68,7 +75,7 @@ export class NodeProcess {
   ): NodeProcess {
     const log = openSync(join(place.directory, LOG), "a");
     try {
-      const child = Bun.spawn([...command, "redis.conf", ...serverArguments], {
+      const child = Bun.spawn([...command, configName(place), ...serverArguments], {
         cwd: place.directory,
         env: sharingMemory(nodeCount),
         detached: true,

@@ -12,6 +12,8 @@ export interface UpOptions {
   readonly port: number;
   readonly host: string;
   readonly tls: boolean;
+  /** A primary, its replicas and sentinels instead of a cluster. */
+  readonly sentinel?: true;
   readonly directory: string;
   readonly nodeTimeoutMs: number;
   /** Exit when the cluster is running, and leave the nodes running. */
@@ -35,6 +37,16 @@ export type UpArguments =
 /** The default of --dir. */
 export const DIRECTORY = "atoll-data";
 
+/** With --sentinel: a primary, its replicas, and then the sentinels. Steps of 100 from 7000 are for further clusters. */
+export const SENTINEL_SETUP = {
+  nodes: 6,
+  replicas: 2,
+  sentinels: 3,
+  quorum: 2,
+  port: 7050,
+  name: "mymaster",
+} as const;
+
 const NODES_MAX = 100;
 const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;
@@ -45,6 +57,8 @@ Starts a cluster on this machine, shows its status, and restarts nodes that have
 the data and stops all nodes. The next start with the same directory starts the same cluster again.
 Nodes that are still running are kept.
 
+  --sentinel           instead of a cluster: a primary and two replicas on the ports 7050 to 7052,
+                       and three sentinels on 7053 to 7055, which call the primary "mymaster"
   --nodes N            number of nodes (default 6)
   --replicas N         replicas of each primary (default 1)
   --port P             port of the first node; the others use the following ports (default 7000);
@@ -52,19 +66,22 @@ Nodes that are still running are kept.
   --host ADDRESS       IP address to listen on and to announce (default 127.0.0.1)
   --tls                use only TLS, with certificates that are created in <dir>/tls
   --dir PATH           directory for the files of the nodes (default ./atoll-data)
-  --node-timeout MS    cluster-node-timeout (default 5000)
+  --node-timeout MS    cluster-node-timeout, or down-after-milliseconds (default 5000)
   -d, --detach         exit when the cluster is running; the nodes continue in the background
   --verbose            print each step, with the IDs of the nodes
   --help               show this text
 
 Options after "--" are passed to every server: atoll up -- --maxmemory 100mb
 They apply to this start only. Permanent settings belong in <dir>/<port>/redis.conf.
+With --sentinel they are stored there, because a failover rewrites these files anyway. The password
+of --requirepass is then also that of the sentinels.
 
 atoll status           shows the nodes of ./${DIRECTORY}, or of --dir PATH
 atoll down             saves their data and stops them
 `;
 
 const OPTIONS = {
+  sentinel: { type: "boolean" },
   nodes: { type: "string" },
   replicas: { type: "string" },
   port: { type: "string" },
@@ -103,13 +120,22 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
     return { kind: "error", reason: values.reason, advice: values.advice || otherwise };
   }
   if (values.help) return { kind: "help" };
+  const { sentinel } = values;
+  if (sentinel && (values.nodes ?? values.replicas) !== undefined) {
+    return failure(
+      "--nodes and --replicas are for a cluster; --sentinel starts a primary, two replicas and three sentinels",
+    );
+  }
+  const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: 7000 };
+  const portMax = sentinel ? PORT_MAX - preset.nodes + 1 : PORT_MAX - busPortIncrement;
   try {
     return check({
-      nodes: parseCount("--nodes", values.nodes, 6, 1, NODES_MAX),
-      replicas: parseCount("--replicas", values.replicas, 1, 0, REPLICAS_MAX),
-      port: parseCount("--port", values.port, 7000, 1, PORT_MAX - busPortIncrement),
+      nodes: parseCount("--nodes", values.nodes, preset.nodes, 1, NODES_MAX),
+      replicas: parseCount("--replicas", values.replicas, preset.replicas, 0, REPLICAS_MAX),
+      port: parseCount("--port", values.port, preset.port, 1, portMax),
       host: parseAddress(values.host ?? "127.0.0.1"),
       tls: values.tls ?? false,
+      ...(sentinel ? { sentinel } : {}),
       directory: values.dir ?? DIRECTORY,
       nodeTimeoutMs: parseCount(
         "--node-timeout",
@@ -137,9 +163,13 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
  * Checks whether a cluster with this number of nodes, replicas and first port is possible. Returns the reason if not.
  */
 export function layoutProblem(
-  layout: Pick<UpOptions, "nodes" | "replicas" | "port">,
+  layout: Pick<UpOptions, "nodes" | "replicas" | "port" | "sentinel">,
 ): string | undefined {
   const { nodes, replicas } = layout;
+  if (layout.sentinel) {
+    const isUsual = nodes === SENTINEL_SETUP.nodes && replicas === SENTINEL_SETUP.replicas;
+    return isUsual && layout.port + nodes - 1 <= PORT_MAX ? undefined : "not a Sentinel setup";
+  }
   const primaries = countPrimaries(nodes, replicas);
   if (primaries < PRIMARIES_MIN) {
     const needed = PRIMARIES_MIN * (replicas + 1);

@@ -1,24 +1,23 @@
 /**
- * One run of `atoll up`. It starts the nodes, or takes over those already running, and creates the cluster if the
- * directory is new. Then it stays attached until the user stops it, and stops all nodes.
+ * One run of `atoll up`. It starts the nodes, or takes over those already running, and waits until they work
+ * together. Then it stays attached until the user stops it, and stops all nodes.
  */
 import { relative } from "node:path";
 import { messageOf } from "../../base/attempt.ts";
-import { countPrimaries } from "../cluster/formation.ts";
-import { untilServed } from "../cluster/join.ts";
-import { ManagedNode } from "../cluster/node.ts";
 import { currentDirectory } from "../shared/environment.ts";
-import { RespClient } from "../shared/resp-client.ts";
 import { StatusLine } from "../shared/status-line.ts";
-import { UpCluster } from "./cluster.ts";
-import { type Layout, placesOf, saveRecord } from "./layout.ts";
+import { ClusterTopology } from "./cluster-topology.ts";
+import { type Layout, nounOf, placesOf, saveRecord } from "./layout.ts";
 import { type NodePlace, NodeProcess } from "./node.ts";
-import { passwordOf, type UpOptions } from "./options.ts";
+import type { UpOptions } from "./options.ts";
 import { NodeRestarter } from "./restarter.ts";
-import { describeHealth, describeLoad, StatusProbe, sumStatus } from "./status.ts";
+import { SentinelTopology } from "./sentinel/topology.ts";
+import { StatusProbe } from "./status.ts";
 import { NodeStop } from "./stop.ts";
-import { commandLine, suggest } from "./suggestion.ts";
+import { suggest } from "./suggestion.ts";
+import { summarize } from "./summary.ts";
 import { clientArguments } from "./tls.ts";
+import type { Topology } from "./topology.ts";
 
 /** Access to the process and the terminal, which tests replace. */
 export interface UpModules {
@@ -35,7 +34,6 @@ export interface UpModules {
 }
 
 const READY_WITHIN_MS = 30_000;
-const OK_WITHIN_MS = 60_000;
 const STATUS_EVERY_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
 
@@ -48,7 +46,7 @@ export function fail(modules: UpModules, reason: string): number {
 /** Manages the nodes from the start of the first one until all have ended or `atoll up` detaches. */
 export class UpSession {
   private readonly line: StatusLine;
-  private readonly password: string | undefined;
+  private readonly topology: Topology;
   /** The process of each node, by port. */
   private readonly nodes = new Map<number, NodeProcess>();
   /** Processes of an earlier `atoll up` that were already running. */
@@ -65,14 +63,18 @@ export class UpSession {
     private readonly modules: UpModules,
   ) {
     this.line = new StatusLine(modules.write, modules.columns);
-    this.password = passwordOf(options.serverArguments);
     for (const node of found) this.nodes.set(node.place.port, node);
     this.found = new Set(found);
+    const { nodes } = this;
+    const print = (text: string): void => this.line.print(text);
+    const isStopping = (): boolean => this.stop !== undefined;
+    const context = { options, layout, directory, nodes, print, isStopping };
+    this.topology = layout.sentinel ? new SentinelTopology(context) : new ClusterTopology(context);
     this.restarter = new NodeRestarter({
-      nodes: this.nodes,
+      nodes,
       start: (place) => this.start(place),
-      print: (text) => this.line.print(text),
-      password: this.password,
+      print,
+      waitForTakeover: (place) => this.topology.waitForTakeover(place),
     });
   }
 
@@ -91,7 +93,7 @@ export class UpSession {
       const outcome = await Promise.race([this.bringUp(), this.stopped.promise]);
       if (outcome === "stop") {
         await this.stopNodes();
-        this.line.print("Stopped before the cluster was running.\n");
+        this.line.print(`Stopped before the ${nounOf(this.layout)} was running.\n`);
         return 130;
       }
       this.printHowToConnect();
@@ -113,8 +115,10 @@ export class UpSession {
 
   private start(place: NodePlace): NodeProcess {
     const { serverCommand } = this.modules;
-    const { serverArguments } = this.options;
-    const node = NodeProcess.start(place, serverCommand, serverArguments, this.layout.nodes);
+    const words = place.kind === "sentinel" ? ["--sentinel"] : this.options.serverArguments;
+    const sharing = placesOf(this.directory, this.layout).filter(({ kind }) => kind !== "sentinel");
+    this.topology.prepare?.(place);
+    const node = NodeProcess.start(place, serverCommand, words, sharing.length);
     this.nodes.set(place.port, node);
     return node;
   }
@@ -129,10 +133,11 @@ export class UpSession {
           ? `All ${count} nodes are already running.\n`
           : `${running} of the ${count} nodes are already running; starting the others...\n`,
     );
-    const places = placesOf(this.directory, this.layout);
-    await Promise.all(places.map((place) => this.bringUpNode(place)));
+    for (const places of this.topology.stages())
+      await Promise.all(places.map((place) => this.bringUpNode(place)));
     const lost = Promise.race([...this.nodes.values()].map((node) => this.rejectOnExit(node)));
-    await Promise.race([this.formOrRejoin(), lost]);
+    await Promise.race([this.topology.settle(), lost]);
+    if (!this.layout.formed) saveRecord(this.directory, { ...this.layout, formed: true });
     return "up";
   }
 
@@ -145,7 +150,7 @@ export class UpSession {
       if (found?.exit === undefined) throw error;
     }
     if (found !== undefined && found.exit === undefined) return;
-    if (this.found.size > 0) await this.restarter.waitForTakeover(place);
+    if (this.found.size > 0) await this.topology.waitForTakeover(place);
     if (this.stop !== undefined) throw new Error("stopped");
     await this.start(place).ready(READY_WITHIN_MS);
   }
@@ -155,61 +160,20 @@ export class UpSession {
     throw new Error(`node ${node.name} died ${node.exitText(exit)}`);
   }
 
-  private async formOrRejoin(): Promise<void> {
-    const clients = await this.connect();
-    const print = (text: string): void => {
-      if (this.options.verbose || /^\[(?:ERR|WARNING)\]/.test(text)) this.line.print(text);
-    };
-    const cluster = new UpCluster(clients, print);
-    try {
-      if (this.layout.formed) {
-        this.line.print("The nodes have loaded their files; waiting until the cluster is ok...\n");
-        const isOk = await untilServed(cluster, OK_WITHIN_MS);
-        await cluster.check();
-        const status = suggest("status", this.options.directory);
-        if (!isOk) print(`[WARNING] The cluster is not ok yet; ${status} shows its nodes.\n`);
-        return;
-      }
-      const { nodes, replicas } = this.layout;
-      const primaries = countPrimaries(nodes, replicas);
-      this.line.print(
-        `Creating a cluster of ${primaries} primaries and ${nodes - primaries} replicas...\n`,
-      );
-      await cluster.create(primaries);
-      if (!(await untilServed(cluster, OK_WITHIN_MS))) {
-        throw new Error(`cluster_state is not ok within ${OK_WITHIN_MS / 1000} s`);
-      }
-      const problem = await cluster.check();
-      if (problem !== undefined) throw new Error(problem);
-      saveRecord(this.directory, { ...this.layout, formed: true });
-    } finally {
-      for (const client of clients.values()) client.close();
-    }
-  }
-
-  private async connect(): Promise<Map<ManagedNode, RespClient>> {
-    const entries = placesOf(this.directory, this.layout).map(async ({ host, port, tls }) => {
-      const client = await RespClient.connect({ host, port, tls, password: this.password });
-      return [new ManagedNode(host, port), client] as const;
-    });
-    return new Map(await Promise.all(entries));
-  }
-
   private printHowToConnect(): void {
-    const { host, port, nodes: count } = this.layout;
+    const { host, nodes: count } = this.layout;
     const given = this.options.directory;
     const shown = relative(currentDirectory() ?? this.directory, this.directory);
     const directory = shown === "" || shown.startsWith("..") ? this.directory : `./${shown}`;
-    const client = commandLine(
-      ...["cli", "-c", ...(host === "127.0.0.1" ? [] : ["-h", host]), "-p", String(port)],
+    const access = (port: number): string[] => [
+      ...[...(host === "127.0.0.1" ? [] : ["-h", host]), "-p", String(port)],
       ...(this.layout.tls ? clientArguments(directory) : []),
-      ...(this.password === undefined ? [] : ["--askpass"]),
-    );
+      ...(this.topology.password === undefined ? [] : ["--askpass"]),
+    ];
     this.line.print(
       [
         "",
-        `Connect with     ${client}`,
-        `or any client    ${host}:${port} to ${host}:${port + count - 1}, in cluster mode`,
+        ...this.topology.howToConnect(access),
         `Files and logs   ${directory}/<port>/`,
         this.options.detach
           ? `Show the nodes   ${suggest("status", given)}\nStop them        ${suggest("down", given)}`
@@ -220,14 +184,14 @@ export class UpSession {
     );
   }
 
-  /** Shows the cluster's status and restarts nodes, until the user stops it. */
+  /** Shows the status and restarts nodes, until the user stops it. */
   private async watchStatus(): Promise<void> {
     let isStopping = false;
     const stopping = this.stopped.promise.then(() => {
       isStopping = true;
     });
     const probes = placesOf(this.directory, this.layout).map(
-      (place) => new StatusProbe(place, PROBE_TIMEOUT_MS, this.password),
+      (place) => new StatusProbe(place, PROBE_TIMEOUT_MS, this.topology.password),
     );
     this.restarter.watch();
     let lastHealth = "";
@@ -237,10 +201,9 @@ export class UpSession {
         stopping,
       ]);
       if (readings === undefined || isStopping) break;
-      const status = sumStatus(readings);
-      const health = describeHealth(status);
+      const { health, load } = summarize(this.layout, readings);
       if (this.line.isTerminal || health !== lastHealth) {
-        this.line.set(`${health} | ${describeLoad(status)}`);
+        this.line.set(`${health} | ${load}`);
       }
       lastHealth = health;
       await Promise.race([Bun.sleep(STATUS_EVERY_MS), stopping]);
@@ -252,7 +215,7 @@ export class UpSession {
   private async stopNodes(which: (node: NodeProcess) => boolean = () => true): Promise<boolean> {
     this.restarter.stop();
     const print = (text: string): void => this.line.print(text);
-    this.stop = new NodeStop([...this.nodes.values()].filter(which), print, this.password);
+    this.stop = new NodeStop([...this.nodes.values()].filter(which), print, this.topology.password);
     return await this.stop.run();
   }
 }

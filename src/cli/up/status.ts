@@ -4,9 +4,20 @@ import { messageOf } from "../../base/attempt.ts";
 import { infoNumber, infoText } from "../shared/info-fields.ts";
 import { RespClient } from "../shared/resp-client.ts";
 import { type NodePlace, suspension } from "./node.ts";
+import { SENTINEL_SETUP } from "./options.ts";
+
+/** What a sentinel says about the primary. */
+export interface Watch {
+  /** `ok`, `sdown`, `odown` or `tilt`. */
+  readonly state: string;
+  readonly address: string;
+  readonly replicas: number;
+  readonly sentinels: number;
+}
 
 export interface NodeStatus {
-  readonly role: "primary" | "replica";
+  readonly role: "primary" | "replica" | "sentinel";
+  readonly watch?: Watch;
   /** For a replica: the link to its primary is up. Always true for a primary. */
   readonly isLinked: boolean;
   readonly clusterState: string;
@@ -44,8 +55,11 @@ export interface ClusterStatus {
 export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
   const isReplica = infoText(info, "role") === "slave";
   const keyCounts = Array.from(info.matchAll(/^db\d+:keys=(\d+)/gm), ([, count]) => Number(count));
+  const isSentinel = infoText(info, "sentinel_masters") !== undefined;
+  const watch = isSentinel ? readWatch(info) : undefined;
   return {
-    role: isReplica ? "replica" : "primary",
+    role: isSentinel ? "sentinel" : isReplica ? "replica" : "primary",
+    ...(watch && { watch }),
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",
     slotsOk: infoNumber(clusterInfo, "cluster_slots_ok") ?? 0,
@@ -53,6 +67,19 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
     commandsProcessed: infoNumber(info, "total_commands_processed") ?? 0,
     replicasConnected: infoNumber(info, "connected_slaves") ?? 0,
     memoryBytes: infoNumber(info, "used_memory") ?? 0,
+  };
+}
+
+function readWatch(info: string): Watch | undefined {
+  const fields = "status=(\\w+),address=([^,]+),slaves=(\\d+),sentinels=(\\d+)";
+  const found = new RegExp(`^master\\d+:name=${SENTINEL_SETUP.name},${fields}`, "m").exec(info);
+  if (found === null) return undefined;
+  const [, state = "", address = "", replicas, sentinels] = found;
+  return {
+    state: infoText(info, "sentinel_tilt") === "1" ? "tilt" : state,
+    address,
+    replicas: Number(replicas),
+    sentinels: Number(sentinels),
   };
 }
 
@@ -65,7 +92,7 @@ export function sumStatus(nodes: readonly (NodeReading | undefined)[]): ClusterS
   return {
     nodeCount: nodes.length,
     primaries: primaries.length,
-    replicas: up.length - primaries.length,
+    replicas: up.filter(({ role }) => role === "replica").length,
     unlinked: up.filter(({ isLinked }) => !isLinked).length,
     down: nodes.length - up.length,
     state: states.size > 1 ? "inconsistent" : onlyState,
@@ -99,7 +126,13 @@ export function describeNode(
       : `process ${pid} ${suspension(pid) ?? describeFailure(failure)}`;
   const lag = node.isLinked ? "" : " (not in sync)";
   const process = pid === undefined ? "" : ` | process ${pid}`;
+  if (node.role === "sentinel") return `sentinel | ${describeWatch(node.watch)}${process}`;
   return `${node.role}${lag} | ${node.keys} keys | ${megabytes(node.memoryBytes)}${process}`;
+}
+
+function describeWatch(watch: Watch | undefined): string {
+  if (watch === undefined) return `does not monitor ${SENTINEL_SETUP.name}`;
+  return `primary ${watch.address}${watch.state === "ok" ? "" : ` (${watch.state})`}`;
 }
 
 function describeFailure(failure: string): string {
@@ -121,15 +154,23 @@ function megabytes(bytes: number): string {
 
 /** The number of commands that each reading adds to a node's count. */
 const COMMANDS_PER_READING = 2;
+/** Each sentinel sends a PING every second, a hello every two and an INFO every ten. */
+const SENTINEL_COMMANDS_PER_SECOND = 1.6 * SENTINEL_SETUP.sentinels;
 
 /**
  * Returns the clients' commands per second between two readings of a node, as a whole number of at least 0. The
- * commands of this tool and one REPLCONF ACK per second and replica are subtracted.
+ * commands of this tool and of sentinels, and one REPLCONF ACK per second and replica, are subtracted.
  */
-export function commandRate(before: NodeStatus, after: NodeStatus, elapsedMs: number): number {
+export function commandRate(
+  before: NodeStatus,
+  after: NodeStatus,
+  elapsedMs: number,
+  isWatched = false,
+): number {
   if (elapsedMs <= 0 || after.commandsProcessed < before.commandsProcessed) return 0;
   const seconds = elapsedMs / 1000;
-  const own = COMMANDS_PER_READING + after.replicasConnected * seconds;
+  const asked = isWatched ? 1 + SENTINEL_COMMANDS_PER_SECOND * seconds : COMMANDS_PER_READING;
+  const own = asked + after.replicasConnected * seconds;
   return Math.max(
     0,
     Math.round((after.commandsProcessed - before.commandsProcessed - own) / seconds),
@@ -160,15 +201,16 @@ export class StatusProbe {
         });
       }
       const client = this.client;
+      const isWatched = this.place.kind !== undefined;
       const [info, clusterInfo] = await Promise.all([
         client.text("INFO"),
-        client.text("CLUSTER", "INFO"),
+        isWatched ? "" : client.text("CLUSTER", "INFO"),
       ]);
       const status = readNodeStatus(info, clusterInfo);
       const at = performance.now();
       const last = this.last;
       const operationsPerSecond =
-        last === undefined ? 0 : commandRate(last.status, status, at - last.at);
+        last === undefined ? 0 : commandRate(last.status, status, at - last.at, isWatched);
       this.last = { status, at };
       return { ...status, operationsPerSecond };
     } catch (error) {

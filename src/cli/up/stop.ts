@@ -34,7 +34,10 @@ export class NodeStop {
     if (running.length === 0) return true;
     this.print(`Stopping ${running.length} nodes...\n`);
     const timer = setInterval(() => this.printWaiting(), PRINT_EVERY_MS);
-    await Promise.all(running.map((node) => this.end(node)));
+    // Sentinels end first, so that they begin no failover.
+    const sentinels = running.filter(({ place }) => place.kind === "sentinel");
+    for (const stage of [sentinels, running.filter((node) => !sentinels.includes(node))])
+      await Promise.all(stage.map((node) => this.end(node)));
     clearInterval(timer);
     if (this.refused.size === 0) {
       this.print("All nodes are stopped.\n");

@@ -40,7 +40,16 @@ export function commandLine(...words: readonly string[]): string {
 }
 
 /** Returns the command line of `subcommand` for the cluster in `directory`. */
-export function suggest(subcommand: "status" | "down" | "up", directory: string): string {
-  if (resolve(directory) === resolve(DIRECTORY)) return commandLine(subcommand);
-  return commandLine(subcommand, "--dir", directory.startsWith("-") ? `./${directory}` : directory);
+export function suggest(
+  subcommand: "status" | "down" | "up",
+  directory: string,
+  ...options: readonly string[]
+): string {
+  if (resolve(directory) === resolve(DIRECTORY)) return commandLine(subcommand, ...options);
+  return commandLine(
+    subcommand,
+    ...options,
+    "--dir",
+    directory.startsWith("-") ? `./${directory}` : directory,
+  );
 }

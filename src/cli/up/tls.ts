@@ -26,11 +26,11 @@ export function writeCertificates(directory: string, host: string): void {
 }
 
 /** Returns the lines for a node's configuration. Paths are relative to its `dir`, so that the cluster can be moved. */
-export function tlsDirectives(port: number): string[] {
+export function tlsDirectives(port: number, hasBus: boolean): string[] {
   return [
     "port 0",
     `tls-port ${port}`,
-    "tls-cluster yes",
+    ...(hasBus ? ["tls-cluster yes"] : []),
     "tls-replication yes",
     "tls-ca-cert-file ../tls/ca.crt",
     "tls-cert-file ../tls/node.crt",

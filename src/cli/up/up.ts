@@ -1,6 +1,6 @@
 /**
- * `atoll up`: starts a whole cluster on this machine with one command. This file checks everything that can be checked
- * before a node is started; `session.ts` does the rest.
+ * `atoll up`: starts a whole cluster, or a Sentinel setup, on this machine with one command. This file checks
+ * everything that can be checked before a node is started; `session.ts` does the rest.
  */
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -8,7 +8,15 @@ import { messageOf } from "../../base/attempt.ts";
 import { serverCommand } from "../shared/environment.ts";
 import { errorText } from "../shared/own-options.ts";
 import { writeText } from "../shared/visible.ts";
-import { clearUnfinished, placesOf, readLayout, updateDirectories, writeLayout } from "./layout.ts";
+import {
+  clearUnfinished,
+  findLayout,
+  nounOf,
+  placesOf,
+  readLayout,
+  updateDirectories,
+  writeLayout,
+} from "./layout.ts";
 import { lockDirectory } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
@@ -45,7 +53,7 @@ export async function up(
 function lockedText(directory: string, holder: number | undefined): string {
   const who = holder === undefined ? "another atoll" : `another atoll (process ${holder})`;
   return (
-    `${who} is running the cluster in ${directory}; ` +
+    `${who} is running the ${nounOf(findLayout(directory) ?? {})} in ${directory}; ` +
     `${suggest("status", directory)} shows it, ${suggest("down", directory)} stops it`
   );
 }
@@ -58,18 +66,18 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
   if (found.isUnfinished && running.length > 0) {
     return fail(
       modules,
-      `the last start failed before the cluster was created, but some of its nodes are still running; run ${suggest("down", options.directory)}`,
+      `the last start failed before the ${nounOf(layout)} was created, but some of its nodes are still running; run ${suggest("down", options.directory)}`,
     );
   }
   const taken = new Set(running.map(({ place }) => place.port));
   const free = placesOf(directory, layout).flatMap(({ port }) => (taken.has(port) ? [] : port));
-  const busy = portProblem(layout.host, free);
+  const busy = portProblem(layout.host, free, !layout.sentinel);
   if (busy !== undefined) return fail(modules, busy);
 
   try {
     if (found.isUnfinished) {
       modules.write(
-        "The last start failed before the cluster was created. Starting from the beginning.\n",
+        `The last start failed before the ${nounOf(layout)} was created. Starting from the beginning.\n`,
       );
       clearUnfinished(directory);
     }

@@ -2,36 +2,8 @@ import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
 import { NodeProcess } from "../../../../src/cli/up/node.ts";
-import { NodeRestarter, restartDelayMs, takeoverOf } from "../../../../src/cli/up/restarter.ts";
-
-const nodes = parseClusterNodes(
-  [
-    "a 127.0.0.1:1@11 myself,master - 0 0 1 connected 0-99",
-    "b 127.0.0.1:2@12 master,fail? - 0 0 2 connected 100-199",
-    "c 127.0.0.1:3@13 master - 0 0 3 connected 200-299",
-    "d 127.0.0.1:4@14 slave b 0 0 2 connected",
-    "e 127.0.0.1:5@15 master - 0 0 4 connected",
-  ].join("\n"),
-);
-
-/** Returns which replicas replace the first of these ports when all of them are down. */
-function succession(...down: readonly number[]): string {
-  const found = takeoverOf(nodes, down[0] ?? 0, (port) => !down.includes(port));
-  if (found === undefined) return "nobody";
-  const ids = found.replicas.map(({ id }) => id).join(" ");
-  return `${ids}, ${found.canElect ? "elected" : "appointed"}`;
-}
-
-test("a replica takes over from a primary with slots, by votes when a majority is left", () => {
-  expect(succession(2)).toBe("d, elected");
-  expect(succession(2, 3)).toBe("d, appointed");
-  // Its replica is down too.
-  expect(succession(2, 4)).toBe("nobody");
-  // A primary without a replica, one without slots, a replica, and an unknown node.
-  for (const port of [1, 5, 4, 9]) expect(succession(port)).toBe("nobody");
-});
+import { NodeRestarter, restartDelayMs } from "../../../../src/cli/up/restarter.ts";
 
 test("the delay before restarts grows up to one minute", () => {
   expect([0, 1, 2, 5, 6, 50].map(restartDelayMs)).toEqual([
@@ -55,7 +27,7 @@ test("a failed start is tried again", async () => {
       return NodeProcess.start(place, ["false"], []);
     },
     print: (text) => said.push(text),
-    password: undefined,
+    waitForTakeover: async () => {},
   });
   restarter.watch();
   await restarted.promise;

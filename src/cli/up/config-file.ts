@@ -1,0 +1,76 @@
+/** The configuration files of the nodes of `atoll up`. Lines have one character per byte. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { toByteText } from "../../base/bytes.ts";
+import { isLoopback } from "../../base/ip.ts";
+import { cleanText } from "../../base/saved-text.ts";
+import { quote } from "../../config/quoting.ts";
+import { runNow } from "../../io/files/disk-steps.ts";
+import { replaceContent } from "../../io/files/replace-file.ts";
+import { configName, type NodePlace } from "./node.ts";
+import { SENTINEL_SETUP } from "./options.ts";
+import { tlsDirectives } from "./tls.ts";
+
+/** After a failed attempt, sentinels wait twice as long for the next. Their default would make that six minutes. */
+const FAILOVER_TIMEOUT_MS = 30_000;
+
+export function configText(place: NodePlace, firstPort: number, nodeTimeoutMs: number): string {
+  const { host, port, kind } = place;
+  const lines = [
+    "# Created by atoll up. You can edit this file: it is read at every start. To start only this node:",
+    `# atoll ${kind ?? "server"} <this file>`,
+    ...(place.tls === undefined ? [`port ${port}`] : tlsDirectives(port, kind === undefined)),
+    `bind ${host}`,
+    // Nodes learn each other's address from their connections, which on this network would all come from 127.0.0.1.
+    ...(host.startsWith("127.") && host !== "127.0.0.1" ? [`bind-source-addr ${host}`] : []),
+    // Protected mode would refuse clients that do not use the loopback interface.
+    ...(isLoopback(host) ? [] : ["protected-mode no"]),
+    directoryLine(place),
+    // `atoll up`, `status` and `down` find the process by this file, even if it was started by hand.
+    "pidfile atoll.pid",
+    ...(kind === undefined ? clusterLines(nodeTimeoutMs) : []),
+    ...(kind === "sentinel"
+      ? sentinelLines(host, firstPort, nodeTimeoutMs)
+      : [
+          "# Synchronize new replicas at once: until then they cannot take over.",
+          "repl-diskless-sync-delay 0",
+        ]),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+function clusterLines(nodeTimeoutMs: number): string[] {
+  return [
+    "cluster-enabled yes",
+    "cluster-config-file nodes.conf",
+    `cluster-node-timeout ${nodeTimeoutMs}`,
+  ];
+}
+
+function sentinelLines(host: string, primaryPort: number, downAfterMs: number): string[] {
+  const { name, quorum } = SENTINEL_SETUP;
+  return [
+    `sentinel announce-ip ${host}`,
+    `sentinel monitor ${name} ${host} ${primaryPort} ${quorum}`,
+    `sentinel down-after-milliseconds ${name} ${downAfterMs}`,
+    `sentinel failover-timeout ${name} ${FAILOVER_TIMEOUT_MS}`,
+  ];
+}
+
+export function directoryLine(place: NodePlace): string {
+  return `dir ${quote(toByteText(place.directory))}`;
+}
+
+export function readConfig(place: NodePlace): string[] {
+  const text = cleanText(readFileSync(join(place.directory, configName(place)), "latin1"));
+  return text.replace(/\n$/, "").split("\n");
+}
+
+export function writeConfig(place: NodePlace, lines: readonly string[]): void {
+  writeAtomically(join(place.directory, configName(place)), `${lines.join("\n")}\n`);
+}
+
+/** Writes a file completely or not at all, so that it is readable after a crash. */
+export function writeAtomically(path: string, text: string): void {
+  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
+}

@@ -1,0 +1,147 @@
+/** The primary, replicas and sentinels of `atoll up --sentinel`. */
+import { messageOf } from "../../../base/attempt.ts";
+import { infoNumber, infoText } from "../../shared/info-fields.ts";
+import { poll } from "../../shared/poll.ts";
+import { RespClient } from "../../shared/resp-client.ts";
+import { placesOf } from "../layout.ts";
+import type { NodePlace } from "../node.ts";
+import { passwordOf, SENTINEL_SETUP } from "../options.ts";
+import { StatusProbe } from "../status.ts";
+import { commandLine, suggest } from "../suggestion.ts";
+import { summarize } from "../summary.ts";
+import {
+  promoteFreshest,
+  replicationInfo,
+  TAKEOVER_POLL_MS,
+  TAKEOVER_TIMEOUTS_MAX,
+} from "../takeover.ts";
+import { OK_WITHIN_MS, type Topology, type UpContext } from "../topology.ts";
+import { correctFile, storedDownAfterMs, storedPassword, storedPrimary } from "./files.ts";
+
+const PROBE_TIMEOUT_MS = 2_000;
+/** Beyond down-after-milliseconds, for an election and for sentinels that have to start first. */
+const ELECTION_MS = 5_000;
+
+export class SentinelTopology implements Topology {
+  readonly password: string | undefined;
+  /** Empty if the user removes the password. */
+  private readonly wantedPassword: string | undefined;
+  private readonly places: NodePlace[];
+  private readonly servers: NodePlace[];
+  private readonly sentinels: NodePlace[];
+
+  constructor(private readonly context: UpContext) {
+    this.places = placesOf(context.directory, context.layout);
+    this.servers = this.places.filter(({ kind }) => kind === "server");
+    this.sentinels = this.places.filter(({ kind }) => kind === "sentinel");
+    const stored = storedPassword(this.places);
+    this.wantedPassword = passwordOf(context.options.serverArguments) ?? stored;
+    this.password = this.wantedPassword || undefined;
+  }
+
+  /** Sentinels would take a primary that is still starting for dead. But a dead one needs them to be replaced. */
+  stages(): NodePlace[][] {
+    const { servers, sentinels } = this;
+    const isRunning = servers.some(({ port }) => this.context.nodes.has(port));
+    const primary = servers.filter((place) => this.isPrimary(place));
+    const replicas = servers.filter((place) => !primary.includes(place));
+    return isRunning ? [sentinels, primary, replicas] : [primary, replicas, sentinels];
+  }
+
+  prepare(place: NodePlace): void {
+    correctFile(place, storedPrimary(this.places), this.wantedPassword);
+  }
+
+  /**
+   * Sentinels that were down as well may find the replicas' data too old. One is then promoted here, which is safe because
+   * the primary's process has certainly ended, and the sentinels choose that one.
+   */
+  async waitForTakeover(place: NodePlace): Promise<void> {
+    const roundMs = storedDownAfterMs(this.places) + ELECTION_MS;
+    const startMs = performance.now();
+    while (!this.context.isStopping() && this.isPrimary(place)) {
+      const others = this.servers.filter((each) => each.port !== place.port);
+      const infos = await Promise.all(others.map((each) => replicationInfo(each, this.password)));
+      const isPromoted = infos.some((info) => infoText(info, "role") === "master");
+      const heirs = others.filter((_, index) => isHeir(infos[index]!));
+      const rounds = (performance.now() - startMs) / roundMs;
+      if ((!isPromoted && heirs.length === 0) || rounds > TAKEOVER_TIMEOUTS_MAX) return;
+      if (!isPromoted && rounds > 2 && this.isPrimary(place))
+        await promoteFreshest(heirs, this.password, ["REPLICAOF", "NO", "ONE"]);
+      await Bun.sleep(TAKEOVER_POLL_MS);
+    }
+  }
+
+  async settle(): Promise<void> {
+    const { layout, options, print, isStopping } = this.context;
+    print("Waiting until the sentinels know the replicas and each other...\n");
+    const probes = this.places.map(
+      (place) => new StatusProbe(place, PROBE_TIMEOUT_MS, this.password),
+    );
+    let health = "";
+    const isOk = await poll(async () => {
+      const readings = await Promise.all(probes.map((probe) => probe.read()));
+      const summary = summarize(layout, readings);
+      const refusal = probes.find(({ failure }) =>
+        /NOAUTH|WRONGPASS|without any password/.test(failure),
+      );
+      if (refusal !== undefined) throw new Error(refusal.failure);
+      health = summary.health;
+      return summary.isOk || isStopping();
+    }, OK_WITHIN_MS).finally(() => {
+      for (const probe of probes) probe.close();
+    });
+    if (isStopping()) throw new Error("stopped");
+    if (!isOk && !layout.formed)
+      throw new Error(`not ok within ${OK_WITHIN_MS / 1000} s: ${health}`);
+    if (!isOk)
+      print(
+        `[WARNING] It is not ok yet; ${suggest("status", options.directory)} shows the nodes.\n`,
+      );
+    if (options.serverArguments.length > 0) await this.storeArguments();
+  }
+
+  howToConnect(access: (port: number) => string[]): string[] {
+    const { name } = SENTINEL_SETUP;
+    const primary = storedPrimary(this.places) ?? this.servers[0]!;
+    const addresses = this.sentinels.map(({ host, port }) => `${host}:${port}`);
+    const ask = ["sentinel", "get-master-addr-by-name", name];
+    return [
+      `Connect with     ${commandLine("cli", ...access(primary.port))}`,
+      `or any client    in Sentinel mode: name ${name}, sentinels ${addresses.join(" ")}`,
+      ...(this.password === undefined
+        ? []
+        : ["                 The sentinels have the same password as the servers."]),
+      `Find the primary ${commandLine("cli", ...access(this.sentinels[0]!.port), ...ask)}`,
+    ];
+  }
+
+  private isPrimary({ host, port }: NodePlace): boolean {
+    const primary = storedPrimary(this.places);
+    return primary?.host === host && primary.port === port;
+  }
+
+  /** A failover would store them in some of the files only, and the servers would differ at the next start. */
+  private async storeArguments(): Promise<void> {
+    for (const place of this.servers) {
+      let client: RespClient | undefined;
+      try {
+        client = await RespClient.connect({ ...place, password: this.password });
+        await client.call("CONFIG", "REWRITE");
+      } catch (error) {
+        this.context.print(`[WARNING] The server options are not stored: ${messageOf(error)}\n`);
+      } finally {
+        client?.close();
+      }
+    }
+  }
+}
+
+/** Returns true for a replica that has had a link, so that its data may be newer than the files, and that may be promoted. */
+function isHeir(info: string): boolean {
+  return (
+    infoText(info, "role") === "slave" &&
+    infoNumber(info, "master_link_down_since_seconds") !== -1 &&
+    infoNumber(info, "slave_priority") !== 0
+  );
+}
