@@ -149,7 +149,7 @@ export function at<Member extends { readonly place: Place }>(
   return members.find((member) => isSame(member.place, place));
 }
 
-/** Keeps one of those with the same place. */
+/** Keeps the last of those with the same place. */
 export function distinct<Member extends { readonly place: Place }>(
   members: readonly Member[],
 ): Member[] {

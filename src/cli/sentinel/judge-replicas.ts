@@ -77,14 +77,19 @@ export function chooseReplica(facts: Facts, leaders: readonly SentinelFacts[]): 
     }),
   );
   const fit = distinct(views.filter(({ flaw }) => flaw === undefined)).sort(bestFirst);
-  const unfit = distinct(views.filter(({ place }) => at(fit, place) === undefined));
+  // A sentinel that reaches the replica knows the better reason.
+  const unfit = distinct(
+    views
+      .filter(({ place }) => at(fit, place) === undefined)
+      .sort((left, right) => Number(left.contact === "good") - Number(right.contact === "good")),
+  );
   const [best] = fit;
   const findings = [
     ...(best === undefined ? [lackOfReplicas(facts, unfit.length)] : []),
     ...unfit.map(({ place, flaw }) =>
       finding("warning", `Replica ${label(place)} cannot be promoted: ${flaw![0]}.`, flaw![1]),
     ),
-    ...fit.flatMap((replica) => judgeLink(replica, replica === best, leaders[0]!)),
+    ...fit.flatMap((replica) => judgeData(facts, replica, replica === best, leaders[0]!.primary)),
   ];
   const rivals = fit.filter(
     (each) => each === best || (each.priority === best!.priority && each.isLinkUp),
@@ -102,15 +107,27 @@ function lackOfReplicas(facts: Facts, knownCount: number): Finding {
   return finding("problem", "The sentinels know no replica.", advice);
 }
 
-function judgeLink(replica: Seen, isChosen: boolean, { primary }: SentinelFacts): Finding[] {
+/** The sentinels ignore all of this when they choose. */
+function judgeData({ servers }: Facts, replica: Seen, isChosen: boolean, primary: Seen): Finding[] {
   const that = `Replica ${label(replica.place)}`;
-  const advice = "Wait until it has synchronized. If it does not, its log says why.";
-  if (replica.linkDownMs < 0) {
-    const text = `${that} has had no link since its start, so it has old data or none.`;
-    if (!isChosen) return [finding("warning", text, advice)];
-    return [finding("problem", `${text} The sentinels would promote it all the same.`, advice)];
+  const wait = "Wait until it has synchronized. If it does not, its log says why.";
+  const loss = (text: string, advice: string): Finding[] =>
+    isChosen
+      ? [finding("problem", `${text} The sentinels would promote it all the same.`, advice)]
+      : [finding("warning", text, advice)];
+  if (replica.linkDownMs < 0)
+    return loss(`${that} has had no link since its start, so it has old data or none.`, wait);
+  const [own, wanted] = [replica, primary].map(({ place }) => at(servers, place)?.info);
+  if (
+    own?.isLinkUp &&
+    own.primary &&
+    wanted?.role === "master" &&
+    own.replicationId !== wanted.replicationId
+  ) {
+    const advice = `Run there: REPLICAOF ${primary.place.host} ${primary.place.port}`;
+    return loss(`${that} has the data of ${label(own.primary)}, not that of the primary.`, advice);
   }
   if (replica.isLinkUp || primary.contact === "silent") return [];
   const text = `${that} has had no link for ${seconds(replica.linkDownMs)}, and lacks the writes since then.`;
-  return [finding("warning", text, advice)];
+  return [finding("warning", text, wait)];
 }

@@ -63,10 +63,11 @@ export function describeVerdict(facts: Facts, { answer, candidates, findings }: 
     `${name}: primary ${label(primary.place)}, ${counted(replicaCount, "replica")}, ` +
       `${counted(sentinels.length + unaskedSentinels.length, "sentinel")}, quorum ${quorum}`,
     ...answers[answer],
-    ...findings.flatMap(({ level, text, advice }) => [
-      "",
+    // Findings in a row share their advice.
+    ...findings.flatMap(({ level, text, advice }, index) => [
+      ...(advice === findings[index - 1]?.advice ? [] : [""]),
       `${headings[level]}: ${text}`,
-      ...(advice === "" ? [] : [`  ${advice}`]),
+      ...(advice === "" || advice === findings[index + 1]?.advice ? [] : [`  ${advice}`]),
     ]),
   ];
   return lines.map((line) => `${oneLine(line)}\n`).join("");

@@ -7,6 +7,7 @@ import {
   mkdtempSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -120,5 +121,32 @@ describe("the directory of a cluster", () => {
       ok: false,
       reason: `cannot write to ${join(directory, "file", "deep")}: a part of the path is not a directory`,
     });
+  });
+});
+
+describe("the directory of a Sentinel setup", () => {
+  test("refuses a cluster", () => {
+    write(true, "--sentinel");
+    expect(read("--sentinel")).toMatchObject({
+      ok: true,
+      layout: { sentinel: true, formed: true },
+    });
+    expect(read().reason).toContain("contains a Sentinel setup, not a cluster; add --sentinel");
+  });
+
+  test("is not made of that of a cluster", () => {
+    write(true);
+    expect(read("--sentinel").reason).toContain("a cluster, not a Sentinel setup; omit --sentinel");
+  });
+
+  test("that was copied refers to its new path, also where a node has resolved a link in the old one", () => {
+    const [real, link, copy] = ["real", "link", "copy"].map((name) => join(directory, name));
+    mkdirSync(real);
+    symlinkSync(real, link);
+    writeLayout(link, read("--sentinel").layout, 5000);
+    writeFileSync(join(link, "7053", "sentinel.conf"), `dir "${real}/7053"\n`);
+    cpSync(real, copy, { recursive: true });
+    updateDirectories(copy, findLayout(copy));
+    expect(readFileSync(join(copy, "7053", "sentinel.conf"), "utf8")).toBe(`dir "${copy}/7053"\n`);
   });
 });

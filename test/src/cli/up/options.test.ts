@@ -76,3 +76,12 @@ test("the servers' password is also used by replicas and by atoll up", () => {
   expect(passwordOf(serverArguments)).toBe("last");
   expect(passwordOf(["--maxmemory", "1mb"])).toBeUndefined();
 });
+
+test("--sentinel has ports of its own, no bus ports and a fixed number of nodes", () => {
+  expect(parseUpArguments(["--sentinel"])).toMatchObject({
+    options: { sentinel: true, port: 7050 },
+  });
+  expect(reasonOf("--sentinel", "--port", "65530")).toBe("no error: options");
+  expect(reasonOf("--sentinel", "--port", "65531")).toContain("from 1 to 65530");
+  expect(reasonOf("--sentinel", "--replicas", "1")).toContain("are for a cluster");
+});

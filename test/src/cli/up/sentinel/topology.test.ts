@@ -1,0 +1,103 @@
+/** Runs `atoll up --sentinel` through a failover, a stop and a second start. */
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { RespClient } from "../../../../../src/cli/shared/resp-client.ts";
+import { clientArguments, clientOptions } from "../../../../../src/cli/up/tls.ts";
+import { freePorts } from "../../../../support/ports.ts";
+import { runProgram } from "../../../../support/programs.ts";
+import { atollCommand, until } from "../../../../support/server.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "atoll-up-sentinel-"));
+const first = freePorts(6);
+const password = 'pass "word"';
+const atoll = (...words: string[]) => runProgram([...atollCommand(), ...words]);
+const inDirectory = (name: string, ...words: string[]) => atoll(name, "--dir", directory, ...words);
+const file = (port: number, name: string): string =>
+  readFileSync(join(directory, String(port), name), "utf8");
+
+async function call(port: number, ...words: string[]) {
+  const tls = clientOptions(directory);
+  const client = await RespClient.connect({
+    host: "127.0.0.1",
+    port,
+    tls,
+    password,
+    timeoutMs: 60_000,
+  });
+  try {
+    // WAIT is about the writes of its own connection.
+    const reply = await client.call(...words);
+    if (words[0] === "SET") await client.call("WAIT", "2", "0");
+    return reply;
+  } finally {
+    client.close();
+  }
+}
+
+async function primary(): Promise<number> {
+  return Number(
+    (await call(first + 3, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")).items[1].text,
+  );
+}
+
+afterAll(async () => {
+  await inDirectory("down");
+  rmSync(directory, { recursive: true, force: true });
+});
+
+test("it starts with TLS and a password, survives the primary's death, and continues after a stop", async () => {
+  const options = ["--sentinel", "--tls", "--port", String(first), "--node-timeout", "1000"];
+  const serverOptions = ["--requirepass", password, "--maxmemory", "77mb"];
+  const started = await inDirectory("up", ...options, "-d", "--", ...serverOptions);
+  expect(started).toMatchObject({ code: 0, errors: "" });
+  expect(started.output).toContain(`name mymaster, sentinels 127.0.0.1:${first + 3} `);
+  const access = ["-a", password, ...clientArguments(directory)];
+  await until(
+    async () => (await atoll("sentinel", "check", `127.0.0.1:${first + 3}`, ...access)).code === 0,
+    60_000,
+  );
+
+  // The key is in no file, so a primary that returned too early would wipe it.
+  const old = await primary();
+  await call(old, "SET", "key", "value");
+  const attached = Bun.spawn([...atollCommand(), "up", "--sentinel", "--dir", directory]);
+  let output = "";
+  void (async () => {
+    for await (const bytes of attached.stdout) output += Buffer.from(bytes);
+  })();
+  await until(
+    () => output.includes("mymaster ok"),
+    60_000,
+    () => output,
+  );
+  process.kill(Number(file(old, "atoll.pid")), "SIGKILL");
+  await until(
+    () => /running again[\s\S]*mymaster ok.* 2 replicas,/.test(output),
+    90_000,
+    () => output,
+  );
+  const promoted = await primary();
+  expect(promoted).not.toBe(old);
+  expect((await call(old, "GET", "key")).text).toBe("value");
+
+  expect((await inDirectory("down")).code).toBe(0);
+  expect(await attached.exited).toBe(0);
+  const stopped = await inDirectory("status");
+  expect(stopped).toMatchObject({
+    code: 1,
+    output: expect.stringContaining("up --sentinel --dir"),
+  });
+
+  const again = await inDirectory("up", "--sentinel", "-d");
+  expect(again.output).toContain(`cli -p ${promoted} `);
+  expect((await call(promoted, "GET", "key")).text).toBe("value");
+  expect((await call(old, "CONFIG", "GET", "maxmemory")).items[1].text).toBe(String(77 << 20));
+  expect(await inDirectory("status")).toMatchObject({
+    code: 0,
+    output: expect.stringContaining(
+      `mymaster ok | primary 127.0.0.1:${promoted}, 2 replicas, 3 sentinels | 1 keys`,
+    ),
+  });
+}, 240_000);
