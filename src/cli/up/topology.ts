@@ -17,7 +17,7 @@ export interface UpContext {
 
 export interface Topology {
   readonly password: string | undefined;
-  /** Returns all nodes, in groups that start one after the other. */
+  /** Returns all nodes, in groups that start one after the other. Throws if none may start. */
   stages(): NodePlace[][];
   /** Brings a node's files up to date before it starts. */
   prepare?(place: NodePlace): void;

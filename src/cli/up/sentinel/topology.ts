@@ -42,6 +42,10 @@ export class SentinelTopology implements Topology {
   /** Sentinels would take a primary that is still starting for dead. But a dead one needs them to be replaced. */
   stages(): NodePlace[][] {
     const { servers, sentinels } = this;
+    if (this.context.nodes.size > 0 && this.password !== storedPassword(servers)) {
+      const down = suggest("down", this.context.options.directory);
+      throw new Error(`the running nodes keep their password; to change it, run ${down} first`);
+    }
     const isRunning = servers.some(({ port }) => this.context.nodes.has(port));
     const primary = servers.filter((place) => this.isPrimary(place));
     const replicas = servers.filter((place) => !primary.includes(place));

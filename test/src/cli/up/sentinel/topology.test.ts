@@ -59,6 +59,9 @@ test("it starts with TLS and a password, survives the primary's death, and conti
     60_000,
   );
 
+  const changed = await inDirectory("up", "--sentinel", "-d", "--", "--requirepass", "other");
+  expect(changed.errors).toContain("the running nodes keep their password");
+
   // The key is in no file, so a primary that returned too early would wipe it.
   const old = await primary();
   await call(old, "SET", "key", "value");
