@@ -29,6 +29,8 @@ export class SentinelTopology implements Topology {
   private readonly places: NodePlace[];
   private readonly servers: NodePlace[];
   private readonly sentinels: NodePlace[];
+  /** The server that has replaced a dead primary, while the sentinels still name that one. */
+  private successor: NodePlace | undefined;
 
   constructor(private readonly context: UpContext) {
     this.places = placesOf(context.directory, context.layout);
@@ -53,27 +55,32 @@ export class SentinelTopology implements Topology {
   }
 
   prepare(place: NodePlace): void {
-    correctFile(place, storedPrimary(this.places), this.wantedPassword);
+    const successor = this.isPrimary(place) ? this.successor : undefined;
+    correctFile(place, successor ?? storedPrimary(this.places), this.wantedPassword);
   }
 
   /**
    * Sentinels that were down as well may find the replicas' data too old. One is then promoted here, which is safe because
-   * the primary's process has certainly ended, and the sentinels choose that one.
+   * the primary's process has certainly ended. If the sentinels do not follow in time, the primary returns as its replica.
    */
   async waitForTakeover(place: NodePlace): Promise<void> {
+    if (!this.isPrimary(place)) return;
     const roundMs = storedDownAfterMs(this.places) + ELECTION_MS;
     const startMs = performance.now();
+    const others = this.servers.filter((each) => each.port !== place.port);
     while (!this.context.isStopping() && this.isPrimary(place)) {
-      const others = this.servers.filter((each) => each.port !== place.port);
       const infos = await Promise.all(others.map((each) => replicationInfo(each, this.password)));
-      const isPromoted = infos.some((info) => infoText(info, "role") === "master");
+      this.successor = others.find((_, index) => infoText(infos[index]!, "role") === "master");
       const heirs = others.filter((_, index) => isHeir(infos[index]!));
       const rounds = (performance.now() - startMs) / roundMs;
-      if ((!isPromoted && heirs.length === 0) || rounds > TAKEOVER_TIMEOUTS_MAX) return;
-      if (!isPromoted && rounds > 2 && this.isPrimary(place))
-        await promoteFreshest(heirs, this.password, ["REPLICAOF", "NO", "ONE"]);
+      if (rounds > TAKEOVER_TIMEOUTS_MAX) return;
+      if (this.successor === undefined) {
+        if (heirs.length === 0) return;
+        if (rounds > 2) await promoteFreshest(heirs, this.password, ["REPLICAOF", "NO", "ONE"]);
+      }
       await Bun.sleep(TAKEOVER_POLL_MS);
     }
+    this.successor = undefined;
   }
 
   async settle(): Promise<void> {
