@@ -12,11 +12,15 @@ import {
   listed,
   type Place,
   type Seen,
+  type SentinelFacts,
   type ServerFacts,
   type ServerSettings,
   sentinelsThat,
   type UserFacts,
 } from "./facts.ts";
+
+/** An election and a promotion take a few seconds. */
+const OVERDUE_MS = 15_000;
 
 /** `candidates` are the replicas that may be promoted. */
 export function judgeServers(facts: Facts, candidates: readonly Place[]): Finding[] {
@@ -60,7 +64,7 @@ function judgeContact({ name, sentinels, unaskedServers }: Facts, place: Place):
   const unasked = at(unaskedServers, place);
   const watching = sentinels.filter(({ primary }) => isSame(primary.place, place));
   if (unasked?.cause === "silent" && good.length + refused.length === 0) {
-    if (watching.length > 0) return [finding("warning", `The primary ${that} is down.`)];
+    if (watching.length > 0) return [judgeOutage(name, watching)];
     const advice = `Start it. If it is gone for good, run SENTINEL RESET ${name} on each sentinel.`;
     return [finding("warning", `Replica ${that} is down.`, advice)];
   }
@@ -88,6 +92,17 @@ function judgeContact({ name, sentinels, unaskedServers }: Facts, place: Place):
     );
   }
   return findings;
+}
+
+function judgeOutage(name: string, watching: readonly SentinelFacts[]): Finding {
+  const that = `The primary ${label(watching[0]!.primary.place)}`;
+  const downMs = Math.min(...watching.map(({ primary }) => primary.downMs));
+  if (downMs <= OVERDUE_MS) return finding("warning", `${that} is down.`);
+  return finding(
+    "problem",
+    `${that} has been down for ${Math.round(downMs / 1000)} s, and has not been replaced.`,
+    `After a failed attempt, sentinels may wait for twice the failover-timeout. SENTINEL FAILOVER ${name} does not wait.`,
+  );
 }
 
 /** Redis and Valkey send all commands of a promotion in one transaction, which fails if one is refused. */

@@ -98,6 +98,13 @@ test("the choice follows priority, then offset, then run ID", () => {
 
 const cases = {
   no: [
+    [
+      "down for 60 s, and has not been replaced",
+      (f) => {
+        set(primaries(f), { contact: "silent", downMs: 60_000 });
+        f.unaskedServers.push({ place: f.servers.shift().place, cause: "silent", text: "" });
+      },
+    ],
     ["quorum is 4, but the number of known sentinels is 3", (f) => set(f.sentinels, { quorum: 4 })],
     ["only 3 of 6 sentinels would vote, and 4 are needed", (f) => addGhosts(f, 3)],
     ["cannot log in to sentinel 10.0.0.1:26379", (f) => set(peers(f), { contact: "refused" })],
@@ -188,8 +195,8 @@ const cases = {
     [
       "The primary 10.0.0.1:6379 is down",
       (f) => {
-        set(primaries(f), { contact: "silent", downMs: 60_000 });
-        set(replicaInfos(f), { isLinkUp: false, linkDownMs: 61_000 });
+        set(primaries(f), { contact: "silent", downMs: 5000 });
+        set(replicaInfos(f), { isLinkUp: false, linkDownMs: 14_000 });
         f.unaskedServers.push({ place: f.servers.shift().place, cause: "silent", text: "" });
       },
     ],
