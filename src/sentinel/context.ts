@@ -91,7 +91,7 @@ export class Context {
 
   /** Empty for a name that is not resolved. */
   ipOf(host: string): string {
-    if (isIpAddress(host)) return normalIp(host) ?? host;
+    if (isIpAddress(host)) return host.includes(":") ? (normalIp(host) ?? host) : host;
     return this.state.names.get(host.toLowerCase())?.ip ?? "";
   }
 
@@ -100,9 +100,16 @@ export class Context {
     return this.state.settings.announceHostnames ? host : this.ipOf(host) || host;
   }
 
+  /** As other sentinels are told it on a link with this local address. */
+  ownAddress(localIp: string): Address {
+    const { settings, options } = this.state;
+    return { host: settings.announceIp || localIp, port: settings.announcePort || options.port };
+  }
+
   isSame(left: Address, right: Address): boolean {
     if (left.port !== right.port) return false;
-    if (left.host.toLowerCase() === right.host.toLowerCase()) return true;
+    if (left.host === right.host || left.host.toLowerCase() === right.host.toLowerCase())
+      return true;
     const ip = this.ipOf(left.host);
     return ip !== "" && ip === this.ipOf(right.host);
   }

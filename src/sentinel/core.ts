@@ -9,7 +9,13 @@ import type { Reply } from "../resp/reply.ts";
 import { runCommand } from "./commands/commands.ts";
 import { Context, type LinkOwner } from "./context.ts";
 import type { Effect, Purpose, SentinelEvent } from "./events.ts";
-import { askPeers, checkAgreement, onAnswer, standIfNeeded } from "./failover/election.ts";
+import {
+  askPeers,
+  checkAgreement,
+  onAnswer,
+  standIfNeeded,
+  withdraw,
+} from "./failover/election.ts";
 import { checkRestart } from "./failover/emptied.ts";
 import { advanceFailover, onFailoverReply } from "./failover/failover.ts";
 import { instancesOf, reconnect, serversOf } from "./groups.ts";
@@ -89,10 +95,7 @@ export class SentinelCore {
       case "saveFailed":
         context.isUnsaved = true;
         this.saveFailedMs = context.nowMs;
-        // Our own vote is not on disk. A sentinel that can save must lead.
-        for (const group of state.groups.values())
-          if (group.failover !== undefined && group.failover.epoch > group.configEpoch)
-            group.failover = undefined;
+        for (const group of state.groups.values()) withdraw(group);
         return undefined;
       case "scriptStarted":
         for (const job of state.scripts) if (job.id === event.id) job.pid = event.pid;

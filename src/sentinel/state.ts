@@ -145,6 +145,13 @@ export interface Failover {
   promoted?: Server;
 }
 
+/** When the primary came back with another run ID, and what it had before. */
+export interface Restart {
+  readonly atMs: number;
+  readonly replicationId: string;
+  readonly replicas: readonly Server[];
+}
+
 /** A primary with its replicas and its other sentinels, under one name. */
 export class Group {
   replicas: Server[] = [];
@@ -161,8 +168,7 @@ export class Group {
   holdUntilMs = 0;
   /** The last failover has found no replica. If one appears, the next need not wait. */
   lacksReplica = false;
-  /** When the primary came back with another run ID, and the replicas that it had before. */
-  restart: { readonly atMs: number; readonly replicas: readonly Server[] } | undefined;
+  restart: Restart | undefined;
   /** Since when the primary is known to have lost data that a replica has. */
   emptiedMs = 0;
   /** Since when we see a better primary than ours, and which. */

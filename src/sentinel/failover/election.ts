@@ -39,6 +39,13 @@ export function abort(context: Context, group: Group, reason: string): void {
   group.failover = undefined;
 }
 
+/** Our own vote may not be on disk, so a sentinel that can save must lead. A promotion that has begun is finished. */
+export function withdraw(group: Group): void {
+  if (group.failover === undefined || group.failover.promoted !== undefined) return;
+  group.failover = undefined;
+  group.holdUntilMs = 0;
+}
+
 export function askPeers(context: Context, group: Group): void {
   const { nowMs, state } = context;
   const { primary, failover } = group;

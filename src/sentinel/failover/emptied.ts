@@ -11,8 +11,15 @@ import { selectReplica } from "./selection.ts";
 export function checkRestart(context: Context, group: Group): void {
   const { restart, primary } = group;
   const { info } = primary;
-  if (restart === undefined || info === undefined || info.isLoading || group.emptiedMs !== 0)
-    return;
+  if (restart === undefined || info === undefined || info.isLoading) return;
+  if (group.emptiedMs !== 0) {
+    // No replica has taken over, and somebody has made it a primary again.
+    const isOverruled =
+      info.role === "master" &&
+      primary.infoAsOfMs - group.emptiedMs > group.settings.failoverTimeoutMs;
+    if (!isOverruled) return;
+    group.emptiedMs = 0;
+  }
   const isSettled = restart.replicas.every(
     ({ info: own }) => own?.replicationId === info.replicationId,
   );
@@ -24,9 +31,11 @@ export function checkRestart(context: Context, group: Group): void {
     group.restart = undefined;
     return;
   }
-  const holder = selectReplica(context, group, holdersOf(group));
+  // Only a reply of this moment shows that it is not too late.
+  const holders = holdersOf(group).filter(({ infoMs }) => infoMs === context.nowMs);
+  const holder = selectReplica(context, group, holders);
   // Without an election to follow, the fence would only end the service.
-  if (holder === undefined || !canElect(group)) return;
+  if (holder === undefined || !canElect(group) || context.isUnsaved) return;
   group.emptiedMs = context.nowMs;
   group.holdUntilMs = 0;
   const text =
@@ -41,7 +50,9 @@ export function checkRestart(context: Context, group: Group): void {
 
 /** Returns the replicas that have keys from before the primary's restart. */
 export function holdersOf({ restart, primary }: Group): Server[] {
-  return (restart?.replicas ?? []).filter(
-    ({ info }) => info?.hasKeys && info.replicationId !== primary.info?.replicationId,
-  );
+  return (restart?.replicas ?? []).filter(({ info }) => {
+    if (!info?.hasKeys || info.replicationId === primary.info?.replicationId) return false;
+    // A primary changes its ID for its first replica, and we may not know the new one yet.
+    return !info.isLinkUp || info.replicationId === restart?.replicationId;
+  });
 }

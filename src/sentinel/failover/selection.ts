@@ -48,6 +48,8 @@ function isFit({ nowMs, state: { periods } }: Context, group: Group, replica: Se
   const isPrimaryDown = primary.downSinceMs !== 0;
   if (nowMs - replica.infoMs > (isPrimaryDown ? 5 * periods.ping : 3 * periods.info)) return false;
   if (emptiedMs !== 0) return true;
+  // Where all are replicas of each other, no link comes back.
+  if (primary.info?.role === "slave" && info.offset >= primary.info.offset) return true;
   // It must have had its link until shortly before the primary's trouble began.
   const troubleMs = Math.min(
     primary.downSinceMs || nowMs,

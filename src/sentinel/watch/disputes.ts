@@ -63,19 +63,26 @@ function otherClaims(context: Context, { peers, configEpoch, primary }: Group): 
   return found;
 }
 
-/** Where the servers say that the primary is: the one that ours replicates, or its address for other machines. */
-function hintsOfServers(context: Context, { primary, replicas }: Group): Address[] {
-  const isLocal = isLoopback(primary.address.host);
-  if (!isLocal && primary.role === "master") return [];
-  const asked =
-    primary.role === "slave"
-      ? [primary]
-      : replicas.filter(({ address }) => !isLoopback(address.host));
-  return asked
-    .flatMap(({ info }) => (info?.isLinkUp && info.primary !== undefined ? [info.primary] : []))
-    .filter(
-      (address) => context.isUsable(address.host) && !context.isSame(address, primary.address),
-    );
+/** Where the servers say that the primary is: those that ours replicates in a chain, or its address for other machines. */
+function hintsOfServers(context: Context, group: Group): Address[] {
+  const { primary, replicas } = group;
+  if (!isLocal(context, primary) && primary.role === "master") return [];
+  const isChain = primary.role === "slave";
+  const asked = isChain ? [primary] : replicas.filter((replica) => !isLocal(context, replica));
+  const hints: Address[] = [];
+  for (const { info } of asked) {
+    const address = info?.isLinkUp ? info.primary : undefined;
+    if (!address || !context.isUsable(address.host) || context.isSame(address, primary.address))
+      continue;
+    hints.push(address);
+    const next = isChain ? findServer(context, group, address) : undefined;
+    if (next !== undefined && !asked.includes(next)) asked.push(next);
+  }
+  return hints;
+}
+
+function isLocal(context: Context, { address }: Server): boolean {
+  return isLoopback(context.ipOf(address.host));
 }
 
 function lookAt(context: Context, group: Group, address: Address): Server[] {
@@ -87,17 +94,13 @@ function lookAt(context: Context, group: Group, address: Address): Server[] {
   return [rival];
 }
 
-/** Returns true if our primary is this very server, or has its data from it. A chain is followed one step at a time. */
+/** Returns true if our primary is this very server, or has its data from it. */
 function isTruePrimary(context: Context, { primary }: Group, server: Server): boolean {
   const [ours, theirs] = [primary.info, server.info];
   if (ours === undefined || theirs === undefined || !isReachable(primary) || !isReachable(server))
     return false;
   if (ours.role === "master") return ours.runId === theirs.runId;
-  if (theirs.role === "slave" && !theirs.isLinkUp) return false;
-  return (
-    ours.replicationId === theirs.replicationId &&
-    context.nowMs - server.infoMs < 2 * context.state.periods.info
-  );
+  return isWorkingPrimary(context, server) && ours.replicationId === theirs.replicationId;
 }
 
 function isBetter(context: Context, group: Group, other: Server): boolean {
@@ -153,8 +156,8 @@ function move(context: Context, group: Group, next: Server, isTruth: boolean): v
     `This sentinel took ${from} for the primary of '${name}', but ${reason}. Monitoring ${to}.${advice}`,
   );
   runReconfigScript(context, group, "observer", next.address);
-  // The new primary lists the old one among its replicas, under the address that is right for all.
-  switchPrimary(context, group, next.address, !isTruth);
+  // A loopback address is wrong for the others. The new primary lists that server under the right one.
+  switchPrimary(context, group, next.address, !(isTruth && isLocal(context, primary)));
   // No election has replaced it.
   primary.isDemoted = false;
 }

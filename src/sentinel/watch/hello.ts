@@ -14,15 +14,11 @@ export function sendHelloIfDue(context: Context, group: Group, to: Instance): vo
   const { state, nowMs } = context;
   if (nowMs - to.helloSentMs < state.periods.publish || !hasRoom(to)) return;
   to.helloSentMs = nowMs;
-  const { host, port } = ownAddress(context, to.contact.localIp);
+  const { host, port } = context.ownAddress(to.contact.localIp);
   const { address } = group.primary;
   const fields = [host, port, state.id, state.currentEpoch, group.name];
   const text = [...fields, context.hostOf(address), address.port, group.configEpoch].join(",");
   context.send(group, to, ["PUBLISH", helloChannel, text], { kind: "hello" });
-}
-
-function ownAddress({ state: { settings, options } }: Context, localIp: string): Address {
-  return { host: settings.announceIp || localIp, port: settings.announcePort || options.port };
 }
 
 /** Returns undefined for what is no epoch, or leaves no room for later ones. */
@@ -101,12 +97,11 @@ function learnPeer(context: Context, group: Group, id: string, address: Address)
 
 /** A link to ourselves would count our opinion and our vote twice. */
 function isOwn(context: Context, group: Group, address: Address): boolean {
-  const own = ownAddress(context, group.primary.contact.localIp);
+  const own = context.ownAddress(group.primary.contact.localIp);
   if (context.isSame(address, own)) return true;
   return (
     address.host === "127.0.0.1" &&
     address.port === context.state.options.port &&
-    own.host !== "" &&
     !isLoopback(own.host)
   );
 }

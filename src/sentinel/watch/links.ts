@@ -65,6 +65,11 @@ export function onOpened(
   if (!isIpAddress(host))
     state.names.set(host.toLowerCase(), { ip: remoteIp, askedMs: context.nowMs });
   const isServer = instance.kind === "server";
+  // Another sentinel may have had our address. We would count our own vote as its vote.
+  if (!isServer && context.isSame(instance.address, context.ownAddress(localIp))) {
+    context.closeLink(wire);
+    return;
+  }
   const named = (command: string): string =>
     isServer ? context.commandName(group, command) : command;
   const { user, password } = isServer
@@ -173,6 +178,7 @@ export function askInfoIfDue(context: Context, group: Group, server: Server): vo
     group.failover !== undefined ||
     group.primary.downSinceMs !== 0 ||
     group.disputedSinceMs !== 0 ||
+    group.restart !== undefined ||
     info === undefined ||
     info.isLoading ||
     (server === group.primary ? info.role !== "master" : !info.isLinkUp);

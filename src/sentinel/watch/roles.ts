@@ -21,12 +21,15 @@ export function onInfo(context: Context, group: Group, server: Server, reply: Re
   server.info = info;
   server.infoMs = nowMs;
   server.infoAsOfMs = server.infoAskedMs;
-  if (old !== undefined && old.runId !== info.runId && isMember) onRestart(context, group, server);
+  if (old !== undefined && old.runId !== info.runId && isMember)
+    onRestart(context, group, server, old);
   if (old?.primary?.host !== info.primary?.host || old?.primary?.port !== info.primary?.port)
     server.followsSinceMs = nowMs;
   if (info.role !== server.role) {
     server.role = info.role;
     server.roleSinceMs = nowMs;
+    // The primary may have handed over to it.
+    if (!isPrimary && info.role === "master") group.primary.infoWantedMs = nowMs;
     const channel = isPrimary === (info.role === "master") ? "+role-change" : "-role-change";
     if (isMember)
       context.report("verbose", channel, group, server, `new reported role is ${info.role}`);
@@ -36,11 +39,16 @@ export function onInfo(context: Context, group: Group, server: Server, reply: Re
   if (isPrimary) for (const address of info.replicas) learnReplica(context, group, address);
 }
 
-function onRestart(context: Context, group: Group, server: Server): void {
+function onRestart(
+  context: Context,
+  group: Group,
+  server: Server,
+  { replicationId }: ServerInfo,
+): void {
   context.report("notice", "+reboot", group, server);
   if (server !== group.primary) return;
   if (server.info?.isLoading) server.rebootMs = context.nowMs;
-  group.restart = { atMs: context.nowMs, replicas: [...group.replicas] };
+  group.restart = { atMs: context.nowMs, replicationId, replicas: [...group.replicas] };
   for (const replica of group.replicas) replica.infoWantedMs = context.nowMs;
 }
 
@@ -72,7 +80,7 @@ export function isWorkingPrimary({ nowMs, state }: Context, server: Server): boo
 
 /**
  * Sends REPLICAOF, and has the server store it. These are no transaction: where CONFIG is disabled, that would fail as
- * a whole. Without a primary, the server becomes one.
+ * a whole. Without a primary, the server becomes one, for which our vote must be on disk.
  */
 export function sendReplicaOf(
   context: Context,
@@ -82,7 +90,7 @@ export function sendReplicaOf(
 ): void {
   const target =
     primary === undefined ? ["NO", "ONE"] : [context.hostOf(primary), String(primary.port)];
-  context.send(group, server, ["SLAVEOF", ...target], { kind: "replicaof" }, true);
+  context.send(group, server, ["SLAVEOF", ...target], { kind: "replicaof" }, primary === undefined);
   server.followsSinceMs = context.nowMs;
 }
 

@@ -25,7 +25,7 @@ function restarted(arrange: (all: All) => unknown = () => undefined) {
 
 test("an emptied primary is kept from its replicas, and one of them takes over", () => {
   const { rig, primary, first } = restarted();
-  rig.until("+reboot");
+  rig.until("+try-failover");
   expect(primary.requests(/^SLAVEOF|KILL/)).toEqual([
     "SLAVEOF 10.0.0.2 6379",
     "CLIENT KILL TYPE slave",
