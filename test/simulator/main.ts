@@ -4,21 +4,23 @@
  *   --seeds N    so many (default 1000)
  *   --from N     start with this seed (default 1)
  *   --hours H    instead: as many as fit into this simulated time
- *   --seed N     only this one, and print what happened if it fails
+ *   --seed N     only this one, and print what happened: for a cluster only if it fails
  *   --nodes N    with this number of nodes, 4 to 26 (default: 4 to 6)
+ *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *
  *   --scale N    instead: the costs of a cluster of N nodes (`scale.ts`)
  *   --timeout S  with this node timeout in seconds (default 15)
  */
 import { parseArgs } from "node:util";
-import { runSeed } from "./random.ts";
+import { runSeed, type SeedResult } from "./random.ts";
 import { LargeCluster } from "./scale.ts";
+import { runSentinelSeed } from "./sentinel/schedules.ts";
 
 const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
 const seedMax = 2 ** 32 - 1;
 
-type Options = Partial<Record<(typeof names)[number], number>>;
+type Options = Partial<Record<(typeof names)[number], number>> & { sentinel?: boolean };
 const names = ["seeds", "from", "hours", "seed", "nodes", "scale", "timeout"] as const;
 const bounds: Readonly<Record<(typeof names)[number], readonly [number, number]>> = {
   seeds: [1, seedMax],
@@ -34,9 +36,12 @@ function readOptions(args: readonly string[]): Options {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
     args: [...args],
-    options: Object.fromEntries(names.map((name) => [name, text])),
+    options: {
+      ...Object.fromEntries(names.map((name) => [name, text])),
+      sentinel: { type: "boolean" },
+    },
   });
-  const options: Options = {};
+  const options: Options = { sentinel: values.sentinel === true };
   for (const name of names) {
     const value = values[name];
     if (value === undefined) continue;
@@ -55,7 +60,8 @@ function say(text: string): void {
 }
 
 /** Runs one schedule after the other. Returns true if no rule was broken. */
-function runSeeds({ seeds = 1000, from = 1, hours, nodes }: Options): boolean {
+function runSeeds(options: Options): boolean {
+  const { seeds = 1000, from = 1, hours } = options;
   const startedMs = Date.now();
   let shownMs = startedMs;
   let simulatedMs = 0;
@@ -70,13 +76,13 @@ function runSeeds({ seeds = 1000, from = 1, hours, nodes }: Options): boolean {
     hours === undefined ? count === seeds : simulatedMs >= hours * hourMs;
   while (!isDone()) {
     const seed = from + count;
-    const result = runSeed(seed, nodes);
+    const result = run(seed, options);
     simulatedMs += result.simulatedMs;
     count++;
     if (result.error === undefined) passed++;
     else {
       const [reason] = String(result.error).split("\n");
-      say(`seed ${seed} failed: ${reason}\n  ${replay(seed, nodes)}`);
+      say(`seed ${seed} failed: ${reason}\n  ${replay(seed, options)}`);
     }
     if (Date.now() - shownMs < progressEveryMs) continue;
     shownMs = Date.now();
@@ -86,15 +92,20 @@ function runSeeds({ seeds = 1000, from = 1, hours, nodes }: Options): boolean {
   return passed === count;
 }
 
-function replay(seed: number, nodes: number | undefined): string {
+function run(seed: number, { sentinel, nodes }: Options): SeedResult {
+  return sentinel ? runSentinelSeed(seed) : runSeed(seed, nodes);
+}
+
+function replay(seed: number, { sentinel, nodes }: Options): string {
   const size = nodes === undefined ? "" : ` --nodes ${nodes}`;
-  return `npm run simulate -- --seed ${seed}${size}`;
+  return `npm run simulate --${sentinel ? " --sentinel" : ""} --seed ${seed}${size}`;
 }
 
 /** Runs one schedule, and prints everything that happened if it fails. */
-function runOne(seed: number, nodes: number | undefined): boolean {
-  const { simulation, error } = runSeed(seed, nodes);
-  if (error !== undefined) say(`${simulation.transcript()}\n${error}`);
+function runOne(seed: number, options: Options): boolean {
+  const { simulation, error } = run(seed, options);
+  if (error !== undefined || options.sentinel) say(simulation.transcript());
+  if (error !== undefined) say(String(error));
   say(`seed ${seed} ${error === undefined ? "passed" : "failed"}`);
   return error === undefined;
 }
@@ -127,7 +138,7 @@ function main(): void {
   const options = readOptions(process.argv.slice(2));
   const { seed, scale } = options;
   if (scale !== undefined) measureScale(scale, options.timeout ?? 15);
-  else if (!(seed === undefined ? runSeeds(options) : runOne(seed, options.nodes))) {
+  else if (!(seed === undefined ? runSeeds(options) : runOne(seed, options))) {
     process.exitCode = 1;
   }
 }

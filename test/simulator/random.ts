@@ -10,7 +10,7 @@ import { Simulation, type SimulationOptions } from "./simulation.ts";
 const encodedSeedPeriod = 31;
 
 export interface SeedResult {
-  readonly simulation: Simulation;
+  readonly simulation: { transcript(linesMax?: number): string };
   readonly simulatedMs: number;
   /** Undefined: no rule was broken. */
   readonly error: unknown;

@@ -1,10 +1,11 @@
 /** A cluster of simulated machines with a simulated clock. Everything that happens depends only on the seed. */
 import { Prng } from "../../src/base/prng.ts";
 import type { ClusterOptions } from "../../src/cluster/options.ts";
-import { BrokenInvariant, Invariants, viewOf } from "./checks.ts";
+import { Invariants, viewOf } from "./checks.ts";
 import { watchedSlots } from "./dataset.ts";
 import { Network } from "./network.ts";
 import { type Sabotage, SimNode, type World } from "./sim-node.ts";
+import { keptLines, Timeline } from "./timeline.ts";
 import { type WriteBounds, Writes } from "./writes.ts";
 
 export interface SimulationOptions {
@@ -17,7 +18,6 @@ export interface SimulationOptions {
   readonly directives?: Partial<ClusterOptions>;
 }
 
-const keptLines = 1000;
 /** The longest time from the decision to replace a primary until its replica has. */
 const electionMaxMs = 3000;
 
@@ -37,8 +37,7 @@ function writeBounds(directives: typeof defaultDirectives): WriteBounds {
   };
 }
 
-export class Simulation implements World {
-  nowMs = 1_700_000_000_000;
+export class Simulation extends Timeline implements World {
   readonly prng: Prng;
   readonly network: Network;
   readonly invariants: Invariants;
@@ -52,13 +51,9 @@ export class Simulation implements World {
   readonly isQuick: boolean;
   crashBetweenEffects = 0;
   onVote: (voter: SimNode) => void = () => {};
-  /** The last events, printed when a test fails. */
-  readonly lines: string[] = [];
-  steps = 0;
-  private readonly queue: { at: number; order: number; run: () => void }[] = [];
-  private order = 0;
 
   constructor(private readonly options: SimulationOptions) {
+    super();
     this.seed = options.seed;
     this.prng = new Prng(options.seed);
     this.network = new Network(this, this.prng);
@@ -92,59 +87,11 @@ export class Simulation implements World {
     return node;
   }
 
-  note(line: string): void {
-    // Every node logs this ten times a second while another is down, which would push out all else.
-    if (line.endsWith("Connection refused")) return;
-    this.lines.push(`${String(this.nowMs % 10_000_000).padStart(7)} ${line}`);
-    if (this.lines.length > keptLines) this.lines.shift();
-  }
-
   /** Returns the last events, with names instead of node IDs. */
   transcript(linesMax = keptLines): string {
     let text = this.lines.slice(-linesMax).join("\n");
     for (const { id, name } of this.nodes) if (id !== "") text = text.replaceAll(id, name);
     return text;
-  }
-
-  after(delayMs: number, run: () => void): void {
-    const item = { at: this.nowMs + delayMs, order: this.order++, run };
-    // A binary heap, ordered by time and then by creation.
-    let i = this.queue.push(item) - 1;
-    while (i > 0) {
-      const parent = (i - 1) >> 1;
-      if (!before(item, this.queue[parent])) break;
-      this.queue[i] = this.queue[parent] as typeof item;
-      i = parent;
-    }
-    this.queue[i] = item;
-  }
-
-  step(): void {
-    const first = this.queue[0];
-    const last = this.queue.pop();
-    if (first === undefined || last === undefined) throw new Error("nothing is left to happen");
-    if (this.queue.length > 0) this.sink(last);
-    this.nowMs = first.at;
-    this.steps++;
-    first.run();
-  }
-
-  run(durationMs: number): void {
-    const endMs = this.nowMs + durationMs;
-    while ((this.queue[0]?.at ?? endMs) < endMs) this.step();
-    this.nowMs = endMs;
-  }
-
-  /** Runs until the condition is true. Checks it every 50 ms, and throws after `limitMs`. */
-  until(what: string, limitMs: number, condition: () => boolean): number {
-    const startMs = this.nowMs;
-    while (!condition()) {
-      if (this.nowMs - startMs > limitMs) {
-        throw new BrokenInvariant(`after ${limitMs} ms still not: ${what}\n${this.describe()}`);
-      }
-      this.run(50);
-    }
-    return this.nowMs - startMs;
   }
 
   /**
@@ -199,28 +146,4 @@ export class Simulation implements World {
       })
       .join("");
   }
-
-  private sink(item: { at: number; order: number; run: () => void }): void {
-    let i = 0;
-    for (;;) {
-      let child = 2 * i + 1;
-      if (child >= this.queue.length) break;
-      if (before(this.queue[child + 1], this.queue[child])) child++;
-      if (!before(this.queue[child], item)) break;
-      this.queue[i] = this.queue[child] as typeof item;
-      i = child;
-    }
-    this.queue[i] = item;
-  }
-}
-
-interface Timed {
-  readonly at: number;
-  readonly order: number;
-}
-
-function before(left: Timed | undefined, right: Timed | undefined): boolean {
-  if (left === undefined) return false;
-  if (right === undefined) return true;
-  return left.at < right.at || (left.at === right.at && left.order < right.order);
 }
