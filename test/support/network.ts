@@ -4,7 +4,7 @@
  */
 import { test } from "bun:test";
 import { existsSync } from "node:fs";
-import type { Place } from "./cluster/cluster.ts";
+import type { Place } from "./member.ts";
 
 /** The range 198.18.0.0/15 is for tests of networks (RFC 2544). Each network takes 16 addresses of it. */
 const NETWORKS = 2 ** 13;

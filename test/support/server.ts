@@ -40,6 +40,8 @@ export interface ServerOptions {
   readonly preload?: string | undefined;
   /** Starts redis-server instead of Atoll. */
   readonly real?: boolean;
+  /** The whole command line. The port and the directory must be set by it, or by its configuration file. */
+  readonly command?: readonly string[];
   readonly env?: Record<string, string>;
   /** How long to wait for the first PONG, in milliseconds. */
   readonly startTimeoutMs?: number;
@@ -132,21 +134,8 @@ export async function startServer(options: ServerOptions = {}): Promise<TestServ
 export async function spawnServer(options: ServerOptions = {}): Promise<TestServer> {
   const port = options.port ?? freePort();
   const directory = options.directory ?? mkdtempSync(join(tmpdir(), "atoll-test-"));
-  const program = options.real ? ["redis-server"] : atollCommand(options.preload);
-  const command = [...(options.wrapper ?? []), ...program];
-  if (options.config !== undefined) {
-    const file = join(directory, "redis.conf");
-    await Bun.write(file, options.config);
-    command.push(file);
-  }
-  command.push("--port", String(port), "--dir", directory);
-  if (options.address && "tls" in options.address && options.address.tls) {
-    command.push("--port", "0", "--tls-port", String(port));
-  }
-  if (options.real) command.push("--save", "");
-  if (options.cluster) command.push("--cluster-enabled", "yes");
-  command.push(...(options.args ?? []));
-  const child = Bun.spawn(command, {
+  const command = options.command ?? (await commandLine(options, port, directory));
+  const child = Bun.spawn([...(options.wrapper ?? []), ...command], {
     cwd: directory,
     stdin: "ignore",
     stdout: "pipe",
@@ -165,6 +154,27 @@ export async function spawnServer(options: ServerOptions = {}): Promise<TestServ
     output,
     ended,
   );
+}
+
+async function commandLine(
+  options: ServerOptions,
+  port: number,
+  directory: string,
+): Promise<string[]> {
+  const command = options.real ? ["redis-server"] : atollCommand(options.preload);
+  if (options.config !== undefined) {
+    const file = join(directory, "redis.conf");
+    await Bun.write(file, options.config);
+    command.push(file);
+  }
+  command.push("--port", String(port), "--dir", directory);
+  if (options.address && "tls" in options.address && options.address.tls) {
+    command.push("--port", "0", "--tls-port", String(port));
+  }
+  if (options.real) command.push("--save", "");
+  if (options.cluster) command.push("--cluster-enabled", "yes");
+  command.push(...(options.args ?? []));
+  return command;
 }
 
 async function collect(stream: ReadableStream<Uint8Array>, into: { text: string }): Promise<void> {

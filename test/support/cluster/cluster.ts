@@ -7,19 +7,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../build/executable.ts";
 import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster/node-lines.ts";
+import { here, Member, type NodeKind, type Place } from "../member.ts";
 import { freePorts } from "../ports.ts";
-import { type Argument, type Reply, ReplyError, RespClient } from "../resp-client.ts";
-import { startServer, type TestServer, until } from "../server.ts";
-import { pace, within } from "../time.ts";
+import { type Argument, type Reply, ReplyError } from "../resp-client.ts";
+import { type ServerOptions, until } from "../server.ts";
+import { pace } from "../time.ts";
 
-export type NodeKind = "atoll" | "redis";
+export type { NodeKind };
 
 /** Default node timeout. */
 export const NODE_TIMEOUT_MS = 1000;
 
 const SLOT_COUNT = 16_384;
-/** A stopped node must not block the test that sends it a command. */
-const CALL_TIMEOUT_MS = 5000;
 
 /** Makes tests use the built executable, and builds it if a source is newer. */
 export async function useExecutable(): Promise<string> {
@@ -27,124 +26,27 @@ export async function useExecutable(): Promise<string> {
   return process.env["ATOLL_BINARY"];
 }
 
-/** Where a node runs. */
-export interface Place {
-  readonly host: string;
-  /** If given, the port is a TLS port, and the test connects with these options. */
-  readonly tls?: Bun.TLSOptions;
-  /** See `ServerOptions`. */
-  readonly wrapper?: readonly string[];
-  readonly preload?: string;
-}
-
-const here: Place = { host: "127.0.0.1" };
-
-/** One node. Its process may end and start again, with the same directory and arguments. */
-export class ClusterMember {
-  private server: TestServer | undefined;
-  private client: RespClient | undefined;
-  private earlierLogs = "";
+export class ClusterMember extends Member {
   /** CLUSTER MYID, set once the node was asked. */
   id = "";
 
   constructor(
-    readonly kind: NodeKind,
-    /** May be changed while the process does not run. */
-    public port: number,
-    readonly directory: string,
+    kind: NodeKind,
+    port: number,
+    directory: string,
     readonly args: readonly string[],
-    readonly place: Place = here,
-  ) {}
-
-  get host(): string {
-    return this.place.host;
+    place: Place = here,
+  ) {
+    super(kind, port, directory, place);
   }
 
-  get address(): string {
-    return `${this.host}:${this.port}`;
+  protected startOptions(): ServerOptions {
+    return { args: this.args, cluster: true, real: this.kind === "redis" };
   }
 
-  get log(): string {
-    return this.server?.log ?? "";
-  }
-
-  /** The logs of all processes that this node has had. */
-  get history(): string {
-    return this.earlierLogs + this.log;
-  }
-
-  get pid(): number {
-    return this.running.pid;
-  }
-
-  get isRunning(): boolean {
-    const child = this.server?.process;
-    return child !== undefined && child.exitCode === null && child.signalCode === null;
-  }
-
-  /** The node's server process, which may have ended. */
-  get running(): TestServer {
-    if (this.server === undefined) throw new Error(`node ${this.port} was never started`);
-    return this.server;
-  }
-
-  async start(): Promise<void> {
-    const { port, host, directory, args, kind } = this;
-    this.dropConnection();
-    this.earlierLogs = this.history;
-    this.server = await startServer({
-      port,
-      directory,
-      args,
-      address: { host, port, tls: this.place.tls },
-      wrapper: this.place.wrapper ?? [],
-      preload: this.place.preload,
-      cluster: true,
-      real: kind === "redis",
-    });
+  override async start(): Promise<void> {
+    await super.start();
     if (this.id === "") this.id = String(await this.call("CLUSTER", "MYID"));
-  }
-
-  /** Sends a command over a connection that is kept. Connects again after a failure. */
-  async call(...args: Argument[]): Promise<Reply> {
-    const { host, port } = this;
-    if (this.client?.closed !== false)
-      this.client = await RespClient.connect({ host, port, tls: this.place.tls });
-    const { client } = this;
-    try {
-      return await within(
-        client.call(...args),
-        CALL_TIMEOUT_MS,
-        `${args.join(" ")} at ${this.port}`,
-      );
-    } catch (reason) {
-      client.close();
-      this.client = undefined;
-      throw reason;
-    }
-  }
-
-  /** Does the same as `call`, but throws on an error reply. */
-  async must(...args: Argument[]): Promise<Reply> {
-    const reply = await this.call(...args);
-    if (reply instanceof ReplyError) {
-      throw new Error(`${args.join(" ")} at ${this.port}: ${reply.message}`);
-    }
-    return reply;
-  }
-
-  /** Sends a command that has no reply because it ends the process or the connection. */
-  async callWithoutReply(...args: Argument[]): Promise<void> {
-    await this.call(...args).catch(() => null);
-  }
-
-  /** Returns the `field:value` lines of CLUSTER INFO or of a section of INFO. */
-  async fields(section: "cluster" | "replication" | "server" | "clients" | "memory" | "stats") {
-    const text = await (section === "cluster"
-      ? this.must("CLUSTER", "INFO")
-      : this.must("INFO", section));
-    const lines = String(text).split("\r\n");
-    return new Map(lines.map((line) => line.split(":", 2) as [string, string]));
   }
 
   async clusterNodes(): Promise<NodeLine[]> {
@@ -158,31 +60,6 @@ export class ClusterMember {
 
   get nodesConf(): string {
     return readFileSync(join(this.directory, "nodes.conf"), "latin1");
-  }
-
-  /** Ends the process by SIGKILL, without an orderly shutdown, and waits for its end. */
-  async kill(): Promise<void> {
-    this.dropConnection();
-    if (this.isRunning) await this.running.signal("SIGKILL");
-  }
-
-  /** Waits until the process has ended for another reason. */
-  async untilEnded(timeoutMs = 10_000): Promise<void> {
-    this.dropConnection();
-    await within(this.running.process.exited, timeoutMs, `the end of ${this.port}`);
-  }
-
-  pause(): void {
-    this.running.process.kill("SIGSTOP");
-  }
-
-  resume(): void {
-    this.running.process.kill("SIGCONT");
-  }
-
-  private dropConnection(): void {
-    this.client?.close();
-    this.client = undefined;
   }
 }
 
