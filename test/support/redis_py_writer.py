@@ -1,16 +1,24 @@
 """Writes keys into a cluster through redis-py until standard input ends; a line per confirmed write.
 
 Usage: redis_py_writer.py <port> [<port> ...]
+
+With SENTINEL_GROUP and SENTINEL_GROUP_PASSWORD in the environment, the ports are those of sentinels.
 """
+import os
 import sys
 import threading
 import time
 
 from redis.cluster import ClusterNode, RedisCluster
 from redis.exceptions import RedisClusterException
+from redis.sentinel import Sentinel
 
 
 def connect():
+    if "SENTINEL_GROUP" in os.environ:
+        sentinel = Sentinel([("127.0.0.1", int(port)) for port in sys.argv[1:]], socket_timeout=1)
+        password = os.environ["SENTINEL_GROUP_PASSWORD"]
+        return sentinel.master_for(os.environ["SENTINEL_GROUP"], password=password)
     nodes = [ClusterNode("127.0.0.1", int(port)) for port in sys.argv[1:]]
     return RedisCluster(startup_nodes=nodes, socket_timeout=1, socket_connect_timeout=1)
 

@@ -41,7 +41,7 @@ interface Library {
   close(): Promise<void>;
 }
 
-class LibraryWriter implements Writer {
+export class LibraryWriter implements Writer {
   readonly confirmed: Confirmed[] = [];
   readonly errors = new Map<string, number>();
   private stopping = false;
@@ -221,9 +221,15 @@ export function pythonWithRedis(): string | undefined {
   return undefined;
 }
 
-export async function redisPyWriter(python: string, ports: readonly number[]): Promise<Writer> {
+/** With `group`, the ports are those of sentinels. */
+export async function redisPyWriter(
+  python: string,
+  ports: readonly number[],
+  group?: { readonly name: string; readonly password: string },
+): Promise<Writer> {
   const script = fileURLToPath(new URL("redis_py_writer.py", import.meta.url));
   const child = Bun.spawn([python, script, ...ports.map(String)], {
+    env: { ...process.env, SENTINEL_GROUP: group?.name, SENTINEL_GROUP_PASSWORD: group?.password },
     stdin: "pipe",
     stdout: "pipe",
     stderr: "pipe",
