@@ -40,6 +40,7 @@ import {
   verdict,
 } from "./report.ts";
 import { measureSaving } from "./saving.ts";
+import { measureSentinel } from "./sentinel.ts";
 import { BenchServer, type Mode } from "./server.ts";
 import { measureStops } from "./stops.ts";
 import { type BenchTest, TESTS } from "./tests.ts";
@@ -52,7 +53,7 @@ const HELP = `usage: npm run bench -- [options]
   --rounds N         rounds of each measurement, of which the median counts (default 5)
   --mode MODE        standalone, cluster or both (default both)
   --tests LIST       of memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
-                     and, only if named: turns, saving, arguments, failover, stops, migration
+                     and, only if named: turns, saving, arguments, failover, stops, migration, sentinel
   --pipelines LIST   depths of the pipeline (default 1,16,100)
   --keys N           keys for memory, saving and migration; members of the set for turns (default 5000000)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
@@ -87,6 +88,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["failover", measureFailover],
   ["stops", measureStops],
   ["migration", measureMigration],
+  ["sentinel", measureSentinel],
 ]);
 
 const SLICE_REQUESTS = 12_000;
