@@ -21,18 +21,20 @@ const mixes: readonly Readonly<Record<"servers" | "sentinels", NodeKind[]>>[] = 
 const kinds: readonly (readonly Fault[])[] = [["kill"], ["stop"], ["partition", "minority"]];
 
 describeWithRedis(`Sentinel, seed ${seed}`, () => {
-  for (const mix of mixes) {
-    // The groups mostly wait, so the three run side by side.
-    describe.concurrent(`sentinels ${mix.sentinels}`, () => {
-      for (const kind of kinds) {
-        const faults = Array.from({ length: rounds }, (_, at) => kind[at % kind.length] as Fault);
-        const run = async (): Promise<void> => {
-          const won = await runRounds({ ...mix, faults, seed });
-          console.log(`${kind}: Atoll has won ${won.atoll} elections, Redis ${won.redis}`);
-        };
-        const define = kind.includes("partition") ? testWithNetwork : testWithRedis;
-        define(`${kind}, ${rounds} rounds`, run, rounds * 120_000);
-      }
-    });
-  }
+  // A group mostly waits, so three run side by side.
+  describe.concurrent(`${mixes.length} mixes of ${rounds} rounds`, () => {
+    for (const kind of kinds) {
+      const faults = Array.from({ length: rounds }, (_, at) => kind[at % kind.length] as Fault);
+      const run = async (): Promise<void> => {
+        for (const mix of mixes) {
+          const { atoll, redis } = await runRounds({ ...mix, faults, seed, downAfterMs: 1000 });
+          console.log(
+            `${kind} with ${mix.sentinels}: Atoll has led ${atoll} times, Redis ${redis}`,
+          );
+        }
+      };
+      const define = kind.includes("partition") ? testWithNetwork : testWithRedis;
+      define(kind.join(" or "), run, mixes.length * rounds * 120_000);
+    }
+  });
 });

@@ -3,15 +3,13 @@ import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import type { Member, NodeKind } from "../../support/member.ts";
 import { TestNetwork } from "../../support/network.ts";
-import { type DataServer, TestGroup } from "../../support/sentinel/processes.ts";
+import { type DataServer, type GroupOptions, TestGroup } from "../../support/sentinel/processes.ts";
 import { randomMoment } from "../../support/time.ts";
 
 /** The last two need a `TestNetwork`. In a `minority`, one sentinel stays with the primary. */
 export type Fault = "kill" | "stop" | "partition" | "minority";
 
-export interface Rounds {
-  readonly servers: readonly NodeKind[];
-  readonly sentinels: readonly NodeKind[];
+export interface Rounds extends GroupOptions {
   readonly faults: readonly Fault[];
   readonly seed: number;
 }
@@ -23,7 +21,7 @@ export async function runRounds(rounds: Rounds): Promise<Record<NodeKind, number
   const isCut = faults.includes("partition") || faults.includes("minority");
   const network = isCut ? TestNetwork.create(servers.length + sentinels.length) : undefined;
   try {
-    return await TestGroup.run({ servers, sentinels, places: network?.places }, async (group) => {
+    return await TestGroup.run({ ...rounds, places: network?.places }, async (group) => {
       for (const [round, fault] of faults.entries()) {
         await group.store(`round:${round}`);
         await randomMoment(random, 200);

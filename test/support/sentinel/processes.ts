@@ -10,6 +10,7 @@ import { here, Member, type NodeKind, type Place } from "../member.ts";
 import { freePorts } from "../ports.ts";
 import type { Reply } from "../resp-client.ts";
 import { atollCommand, type ServerOptions, until } from "../server.ts";
+import { pace } from "../time.ts";
 
 export const GROUP = "group";
 export const PASSWORD = "secret";
@@ -192,6 +193,8 @@ export class TestGroup {
     const isSettled = async (): Promise<boolean> => {
       // A sentinel closes the connections of a server that it changes.
       found = await this.primaryOrObstacle(away).catch(String);
+      // So many questions without a pause would keep a core busy.
+      if (typeof found === "string") await pace(40);
       return typeof found !== "string";
     };
     await until(isSettled, SETTLE_MS, () => `the group to settle: ${found}`);
@@ -237,7 +240,7 @@ export class TestGroup {
   }
 
   private lastLogs(): string {
-    const tail = (member: Member): string => member.history.split("\n").slice(-40).join("\n");
+    const tail = (member: Member): string => member.history.split("\n").slice(-25).join("\n");
     return this.sentinels.map((member) => `\n--- sentinel ${member}\n${tail(member)}`).join("");
   }
 }
