@@ -24,7 +24,7 @@ export function checkRestart(context: Context, group: Group): void {
     ({ info: own }) => own?.replicationId === info.replicationId,
   );
   if (
-    !info.hasStartedEmpty ||
+    !(info.hasStartedEmpty || hasLoadedOldCopy(group)) ||
     isSettled ||
     context.nowMs - restart.atMs > group.settings.failoverTimeoutMs
   ) {
@@ -48,11 +48,19 @@ export function checkRestart(context: Context, group: Group): void {
   context.send(group, primary, ["CLIENT", "KILL", "TYPE", "slave"], { kind: "other" });
 }
 
+/** A server that never saves still has the file from its time as a replica, which is of an earlier history. */
+function hasLoadedOldCopy({ restart, primary: { info } }: Group): boolean {
+  const loaded = info?.formerReplicationId ?? "";
+  return /[^0]/.test(loaded) && loaded !== restart?.replicationId && !info?.hasStartedEmpty;
+}
+
 /** Returns the replicas that have keys from before the primary's restart. */
-export function holdersOf({ restart, primary }: Group): Server[] {
+export function holdersOf(group: Group): Server[] {
+  const { restart, primary } = group;
   return (restart?.replicas ?? []).filter(({ info }) => {
     if (!info?.hasKeys || info.replicationId === primary.info?.replicationId) return false;
     // A primary changes its ID for its first replica, and we may not know the new one yet.
-    return !info.isLinkUp || info.replicationId === restart?.replicationId;
+    const isCutOff = !info.isLinkUp && !hasLoadedOldCopy(group);
+    return isCutOff || info.replicationId === restart?.replicationId;
   });
 }

@@ -74,6 +74,23 @@ test("a primary that has loaded its file is left alone", () => {
 });
 
 test.each([
+  ["its time as a replica", "earlier", "first", 1],
+  ["its time as the primary", "first", "first", 0],
+  ["a history that may be later than the replicas'", "earlier", "earliest", 0],
+])("a primary restarts with a file from %s", (_, loaded, ofReplicas, failovers) => {
+  const { rig, primary } = restarted(({ rig }) => {
+    for (const replica of rig.replicas) replica.info.master_replid = ofReplicas;
+  });
+  Object.assign(primary.info, {
+    master_replid2: loaded,
+    rdb_last_load_keys_loaded: 5,
+    db0: "keys=5",
+  });
+  rig.pass(5000);
+  expect(rig.events(/switch-master/)).toHaveLength(failovers);
+});
+
+test.each([
   ["no replica has keys", { db0: undefined }, "well"],
   ["the replicas have its new history", { master_replid: "empty" }, "well"],
   ["no replica may be promoted", { slave_priority: 0 }, "well"],
