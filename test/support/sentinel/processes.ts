@@ -219,8 +219,9 @@ export class TestGroup {
       for (const other of [...servers, ...sentinels]) {
         if (other === primary || other === sentinel) continue;
         const view = seen.find((each) => `${each["ip"]}:${each["port"]}` === other.address);
-        const works = view?.["flags"] === "sentinel" || view?.["master-link-status"] === "ok";
-        if (!works || view?.["flags"]?.includes(","))
+        // Valkey keeps this flag of a sentinel after the failover.
+        const state = view?.["flags"]?.replace(",master_down", "");
+        if (state !== "sentinel" && (state !== "slave" || view?.["master-link-status"] !== "ok"))
           return `${sentinel} sees ${other} as ${JSON.stringify(view)}`;
       }
     }
