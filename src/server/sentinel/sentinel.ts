@@ -1,10 +1,13 @@
 /** The start and the end of a sentinel. A `BareNode` serves its clients; it has no data, no replicas and no cluster. */
+import { isOpen } from "../../acl/user.ts";
+import { isLoopback } from "../../base/ip.ts";
 import { Prng } from "../../base/prng.ts";
 import { parseCommandLine } from "../../config/command-line.ts";
 import { lineFailure } from "../../config/load.ts";
 import { startDaemon } from "../../io/process/daemon.ts";
 import { OomScore } from "../../io/process/oom-score.ts";
 import { isExecutable } from "../../io/process/programs.ts";
+import type { BareNode } from "../../node/bare-node.ts";
 import { addHandlers } from "../../node/commands/host-call.ts";
 import { SentinelCore } from "../../sentinel/core.ts";
 import { SentinelDriver } from "../../sentinel/driver.ts";
@@ -57,8 +60,9 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   }
   // The ports come first: a sentinel that is started twice must not write the file of the one that runs.
   if (!server.prepare() || server.listen() === undefined) return 1;
+  const routeModules = { node, context, certificateExpiryMs: server.tls.expiryMs };
   const loadRoutes = async () =>
-    (await import("../../http/sentinel.ts")).createSentinelApp(node, context);
+    (await import("../../http/sentinel.ts")).createSentinelApp(routeModules);
   if (!server.openHttp(loadRoutes)) return 1;
   const file = new SentinelFile(node, context, isPortAnOption);
   const failure = file.write();
@@ -76,6 +80,7 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   });
   logCrashes(node, sentinelSections(context));
   log.warning(`Sentinel ID is ${context.state.id}`);
+  if (isExposed(node)) log.warning(exposedWarning);
   for (const group of context.state.groups.values())
     context.report("warning", "+monitor", group, group.primary, `quorum ${group.settings.quorum}`);
   const oomScore = new OomScore({ configuration, log, replication: { isReplica: false } });
@@ -87,6 +92,23 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   server.reportReady();
   driver.start();
   return undefined;
+}
+
+const exposedWarning =
+  "WARNING: other machines can reach this sentinel without a password, and so redirect its clients and its servers. " +
+  "Set the same 'requirepass' on all sentinels and give it to their clients, or use a firewall. " +
+  "If all of them run on this machine, set 'bind 127.0.0.1'.";
+
+/** Protected mode is off by default, so nothing else tells the operator. */
+function isExposed({ access, configuration }: BareNode): boolean {
+  if (!isOpen(access.defaultUser) || configuration.get("protected-mode")) return false;
+  const hasOpenTls =
+    configuration.get("tls-port") !== 0 && configuration.get("tls-auth-clients") !== "yes";
+  const isLocal = (entry: string): boolean => entry === "localhost" || isLoopback(entry);
+  return (
+    (configuration.get("port") !== 0 || hasOpenTls) &&
+    !configuration.get("bind").every((entry) => isLocal(entry.replace(/^-/, "")))
+  );
 }
 
 function createCore({ node: { configuration, system, clock } }: ServerProcess): SentinelCore {
