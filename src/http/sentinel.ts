@@ -1,26 +1,26 @@
 /** The HTTP port of a sentinel. */
 import type { Hono } from "hono/tiny";
-import type { BareNode } from "../node/bare-node.ts";
-import type { Context } from "../sentinel/context.ts";
+import type { Group } from "../sentinel/state.ts";
 import { createRoutes } from "./app.ts";
-import type { HttpEnv } from "./context.ts";
-import { Exposition } from "./metrics/exposition.ts";
+import type { HttpEnv, SentinelHttpModules } from "./context.ts";
+import { sentinelMetricsText } from "./metrics/sentinel-metrics.ts";
 
-export function createSentinelApp(node: BareNode, context: Context): Hono<HttpEnv> {
-  // Also in TILT mode a sentinel tells clients where the primary is.
-  return createRoutes(node, {
-    whyNotReady: () => undefined,
-    metricsText: () => metricsText(context),
+export function createSentinelApp(modules: SentinelHttpModules): Hono<HttpEnv> {
+  return createRoutes(modules.node, {
+    whyNotReady: () => whyNotReady(modules),
+    metricsText: () => sentinelMetricsText(modules, whyNotReady(modules) === undefined),
   });
 }
 
-function metricsText({ state, isTilted }: Context): string {
-  const output = new Exposition();
-  output.gauge("redis_up", "Always 1: a server that is down sends no metrics.")(1);
-  output.gauge(
-    "redis_sentinel_masters",
-    "Primaries that this sentinel watches.",
-  )(state.groups.size);
-  output.gauge("redis_sentinel_tilt", "1 in TILT mode.")(Number(isTilted));
-  return output.text();
+/**
+ * The addresses in the file may be from before a failover. So a sentinel is not ready until it has checked them, for one
+ * period of INFO at most. Nothing else counts: in Kubernetes, servers and sentinels may find each other only once they
+ * are ready, and during a failure clients need the sentinels most.
+ */
+function whyNotReady({ node, context }: SentinelHttpModules): string | undefined {
+  const { groups, periods } = context.state;
+  if (node.clock.nowMs() - node.diagnostics.startedMs >= periods.info) return undefined;
+  const isChecked = ({ primary }: Group): boolean =>
+    primary.info?.role === "master" || primary.downSinceMs !== 0;
+  return [...groups.values()].every(isChecked) ? undefined : "checking the primaries";
 }

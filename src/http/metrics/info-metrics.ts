@@ -1,6 +1,6 @@
 /** Metrics from the fields of INFO, so that both always show the same numbers. */
 import { sections } from "../../node/info/sections.ts";
-import type { HttpModules } from "../context.ts";
+import type { Node } from "../../node/node.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf } from "./exposition.ts";
 
@@ -21,15 +21,17 @@ const instanceLabels = [
 ];
 const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 
-export function addInfoMetrics(output: Exposition, { node }: HttpModules): void {
+/** Returns the lines of a data server's INFO and CLUSTER INFO that become metrics. */
+export function serverLines(node: Node): string[] {
   const nowMs = node.clock.nowMs();
   const lines = sections.flatMap(({ name, lines }) =>
     tableSections.includes(name) ? [] : lines(node, nowMs),
   );
-  const fields = parsePairs(
-    [...lines, ...(node.cluster?.core.queries.info().split("\r\n") ?? [])],
-    ":",
-  );
+  return [...lines, ...(node.cluster?.core.queries.info().split("\r\n") ?? [])];
+}
+
+export function addInfoMetrics(output: Exposition, lines: readonly string[]): void {
+  const fields = parsePairs(lines, ":");
   for (const [field, text] of fields) {
     const counter = counterNames[field];
     const name =

@@ -2,13 +2,13 @@
 import type { ReplyValue } from "../../base/reply.ts";
 import { atollVersion } from "../../base/version.ts";
 import { commandRows } from "../../node/info/commands.ts";
-import type { Node } from "../../node/node.ts";
+import type { AnyNode, Node } from "../../node/node.ts";
 import type { Diagnostics } from "../../node/stats/diagnostics.ts";
 import { diskUses } from "../../node/stats/disk-writes.ts";
 import type { HttpModules } from "../context.ts";
 import { whyNotReady } from "../readiness.ts";
 import { Exposition, labelsOf } from "./exposition.ts";
-import { addInfoMetrics } from "./info-metrics.ts";
+import { addInfoMetrics, serverLines } from "./info-metrics.ts";
 
 /** Databases below this number are listed even if they are empty. `databases` may be very large. */
 const listedDatabases = 16;
@@ -16,11 +16,7 @@ const listedDatabases = 16;
 export function metricsText(modules: HttpModules): string {
   const { node } = modules;
   const output = new Exposition();
-  output.gauge("redis_up", "Always 1: a server that is down sends no metrics.")(1);
-  output.gauge(
-    "redis_start_time_seconds",
-    "When the server started.",
-  )(Math.floor(node.diagnostics.startedMs / 1000));
+  addProcess(output, modules, whyNotReady(modules) === undefined);
   for (const name of ["maxclients", "maxmemory"] as const) {
     output.gauge(
       `redis_config_${name}`,
@@ -28,11 +24,15 @@ export function metricsText(modules: HttpModules): string {
     )(Number(node.configuration.text(name)));
   }
   output.gauge("redis_config_io_threads", "Always 1: one thread serves all clients.")(1);
-  addInfoMetrics(output, modules);
+  addInfoMetrics(output, serverLines(node));
   addDatabases(output, node);
   addCommands(output, node);
   addDelays(output, node.diagnostics);
-  addOwn(output, modules);
+  const written = output.counter(
+    "atoll_disk_written_bytes_total",
+    "Bytes written to each kind of file.",
+  );
+  for (const file of diskUses) written(node.diagnostics.diskWrites.total(file), labelsOf({ file }));
   return output.text();
 }
 
@@ -103,15 +103,19 @@ function addDelays(output: Exposition, { slowlog, latencyMonitor }: Diagnostics)
   }
 }
 
-function addOwn(output: Exposition, modules: HttpModules): void {
+/** Adds what a sentinel has, too. */
+export function addProcess(
+  output: Exposition,
+  modules: HttpModules<AnyNode>,
+  isReady: boolean,
+): void {
+  output.gauge("redis_up", "Always 1: a server that is down sends no metrics.")(1);
+  output.gauge(
+    "redis_start_time_seconds",
+    "When the server started.",
+  )(Math.floor(modules.node.diagnostics.startedMs / 1000));
   output.gauge("atoll_build_info", "The version of Atoll.")(1, labelsOf({ version: atollVersion }));
-  output.gauge("atoll_ready", "1 if /readyz succeeds.")(whyNotReady(modules) === undefined ? 1 : 0);
-  const written = output.counter(
-    "atoll_disk_written_bytes_total",
-    "Bytes written to each kind of file.",
-  );
-  for (const file of diskUses)
-    written(modules.node.diagnostics.diskWrites.total(file), labelsOf({ file }));
+  output.gauge("atoll_ready", "1 if /readyz succeeds.")(Number(isReady));
   const expiry = output.gauge(
     "atoll_tls_certificate_expiry_timestamp_seconds",
     "When a loaded certificate expires.",

@@ -160,7 +160,7 @@ function failover(context: Context, group: Group, [option]: readonly string[]): 
   return saved(context, group);
 }
 
-function checkQuorum(_context: Context, { peers, settings }: Group): ReplyValue {
+export function checkQuorum(_context: Context, { peers, settings }: Group): ReplyValue {
   const usable = 1 + peers.filter(({ downSinceMs }) => downSinceMs === 0).length;
   const missed = [
     usable < settings.quorum && "the specified quorum for this master",

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { freePorts } from "../../support/ports.ts";
 import type { Argument, RespClient } from "../../support/resp-client.ts";
-import { startServer, type TestServer, until } from "../../support/server.ts";
+import { type ServerOptions, startServer, type TestServer, until } from "../../support/server.ts";
 
 export class HttpNode {
   private static readonly running: TestServer[] = [];
@@ -17,9 +17,18 @@ export class HttpNode {
     this.httpPort = server.port + 1;
   }
 
-  static async start(...args: string[]): Promise<HttpNode> {
+  static start(...args: string[]): Promise<HttpNode> {
+    return HttpNode.startWith({}, args);
+  }
+
+  static startSentinel(config: string): Promise<HttpNode> {
+    return HttpNode.startWith({ config }, ["--sentinel"]);
+  }
+
+  private static async startWith(options: ServerOptions, args: string[]): Promise<HttpNode> {
     const port = freePorts(2);
     const server = await startServer({
+      ...options,
       port,
       args: ["--save", "", "--http-port", String(port + 1), ...args],
     });

@@ -27,7 +27,10 @@ async function differences(node: HttpNode, exporterPort: number): Promise<string
   const series = Object.entries(parseMetrics(theirs))
     .filter(([name, value]) => (changing.test(name) ? !(name in values) : values[name] !== value))
     .map(([name, value]) => `${name} ${value}, not ${values[name]}`);
-  return [...types, ...series].filter((line) => !aboutExporter.test(line));
+  // The exporter makes up empty databases for a sentinel, and sends it commands that it lacks.
+  const isMadeUp = (line: string) =>
+    ours.includes('mode="sentinel"') && /redis_db_keys|total_error_replies/.test(line);
+  return [...types, ...series].filter((line) => !aboutExporter.test(line) && !isMadeUp(line));
 }
 
 test.skipIf(exporter === "")(
@@ -53,6 +56,13 @@ test.skipIf(exporter === "")(
       ["DEBUG", "SLEEP", 0.02],
     ]);
     await primary.set("latency-monitor-threshold", 0);
+    const [dead, id] = [`127.0.0.1 ${freePort()}`, "a".repeat(40)];
+    const sentinel = await HttpNode.startSentinel(`sentinel monitor up 127.0.0.1 ${primary.port} 1
+      sentinel monitor down ${dead} 2
+      sentinel down-after-milliseconds down 50
+      sentinel known-replica down 127.0.0.1 ${freePort()}
+      sentinel known-sentinel down 127.0.0.1 ${freePort()} ${id}\n`);
+    await until(async () => /ok_sentinels.*"down"} 1\n/.test(await sentinel.page()));
     const port = freePort();
     const options = [
       "-web.listen-address",
@@ -61,8 +71,8 @@ test.skipIf(exporter === "")(
       "-include-system-metrics",
     ];
     await using _exporter = Bun.spawn([exporter, ...options], { stderr: "ignore" });
-    for (const node of [primary, replica, member]) {
-      await node.set("slowlog-log-slower-than", -1);
+    for (const node of [sentinel, primary, replica, member]) {
+      if (node !== sentinel) await node.set("slowlog-log-slower-than", -1);
       let found: string[] = [];
       // It is repeated because offsets may move between the two requests.
       const isEqual = async (): Promise<boolean> => {

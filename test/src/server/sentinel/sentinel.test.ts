@@ -119,13 +119,7 @@ test("the file keeps its comments, its mode and its users, and redis-sentinel st
   const directory = newDirectory();
   writeFileSync(join(directory, "redis.conf"), "", { mode: 0o600 });
   const config = `# first\nsentinel down-after-milliseconds m 7000\n# second\n${monitorLine()}`;
-  const httpPort = freePort();
-  const { server, client } = await startSentinel(config, {
-    directory,
-    args: ["--http-port", String(httpPort)],
-  });
-  for (const route of ["healthz", "readyz", "metrics"])
-    expect((await fetch(`http://127.0.0.1:${httpPort}/${route}`)).status).toBe(200);
+  const { server, client } = await startSentinel(config, { directory });
   const id = await client.call("SENTINEL", "MYID");
   expect(textOf(server)).toContain(`sentinel myid ${id}\n`);
   await client.call("ACL", "SETUSER", "app", "on", ">pw", "+sentinel|myid");
