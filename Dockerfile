@@ -17,10 +17,10 @@ COPY --from=build /atoll/build/out/atoll /atoll/build/docker/*.sh /usr/local/lib
 RUN sh /usr/local/lib/atoll/install.sh
 WORKDIR /data
 VOLUME /data
-# Client port and cluster bus.
-EXPOSE 6379 16379
+# Client port, cluster bus and sentinel.
+EXPOSE 6379 16379 26379
 STOPSIGNAL SIGTERM
-# Asks the port in ATOLL_PORT, or 6379; a password is taken from REDISCLI_AUTH.
+# Asks the port in ATOLL_PORT, or else 6379 or 26379; a password is taken from REDISCLI_AUTH.
 HEALTHCHECK --interval=10s --timeout=4s --start-period=10s --retries=3 \
   CMD ["/usr/local/bin/atoll", "ping"]
 # There is no USER: build/docker/start.sh changes from root to the user that fits /data.

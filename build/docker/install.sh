@@ -14,7 +14,7 @@ install -d -o nonroot -g nonroot /data
 
 # Every name leads through start.sh, so a command that replaces the entry point gives up root, too.
 for name in atoll atoll-entrypoint; do ln -s ../lib/atoll/start.sh "/usr/local/bin/$name"; done
-for program in server cli benchmark check-aof check-rdb; do
+for program in server sentinel cli benchmark check-aof check-rdb; do
   for name in "redis-$program" "valkey-$program"; do
     ln -s atoll "/usr/local/lib/atoll/$name"
     ln -s ../lib/atoll/start.sh "/usr/local/bin/$name"

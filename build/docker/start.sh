@@ -31,6 +31,15 @@ else
   esac
 fi
 
+listens_on() {
+  grep -qs ":$(printf %04X "$1") 0*:0000 0A " /proc/net/tcp /proc/net/tcp6
+}
+
+# The health check of a container that has only a sentinel.
+if [ "$*" = "$programs/atoll ping" ] && listens_on 26379 && ! listens_on 6379; then
+  export ATOLL_PORT="${ATOLL_PORT-26379}"
+fi
+
 if [ "$(id -u)" != 0 ] || [ "${ATOLL_KEEP_ROOT-}" = yes ]; then exec "$@"; fi
 
 # Prints the server's files that pass the tests of `find` in the arguments. Other files are never
@@ -60,9 +69,12 @@ default_user_fits() {
     data_files ! -user $default_id -print0 | as_default_user xargs -0 -r -I{} test -r {} -a -w {}
 }
 
+has_only_settings() {
+  [ -z "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name '*.conf' ! -name '*.acl')" ]
+}
+
 looks_like_volume() {
-  [ -n "$(data_files -print)" ] ||
-    [ -z "$(find /data/ -mindepth 1 -maxdepth 1 ! -name lost+found ! -name '*.conf' ! -name '*.acl')" ]
+  [ -n "$(data_files -print)" ] || has_only_settings /data
 }
 
 uid=$default_id gid=$default_id
@@ -76,6 +88,38 @@ if ! default_user_fits; then
   if [ $may_change_owners = yes ]; then
     if [ "$owner" = 0 ] && looks_like_volume; then chown "$uid:$gid" /data || true; fi
     data_files ! -user "$uid" -execdir chown -h "$uid:$gid" {} +
+  fi
+fi
+
+# A sentinel replaces its file, so it must be able to write that and the directory.
+case "${1##*/} ${2-} $* " in
+  *-sentinel" ${2-} $* ") file=${2-} ;;
+  "atoll sentinel "*) file=${3-} ;;
+  "atoll server "*" --sentinel "*) file=${3-} ;;
+  *" --sentinel "*) file=${2-} ;;
+  *) file= ;;
+esac
+can_write() {
+  setpriv --reuid="$uid" --regid="$gid" "$groups" test -w "$1"
+}
+if [ "$file" != "${file%.conf}" ] && [ -f "$file" ] && [ ! -L "$file" ]; then
+  directory=$(dirname "$(realpath -- "$file")")
+  if ! can_write "$file" || ! can_write "$directory"; then
+    owner=$(stat -c %u "$file")
+    if [ "$owner" = 0 ]; then
+      chown -h "$uid:$gid" "$file" || true
+    else
+      uid=$owner gid=$(stat -c %g "$file")
+      [ "$gid" != 0 ] || gid=$uid
+    fi
+    # Only a directory that Docker or the image has made, never one like /etc.
+    case "$(stat -c %u "$directory")" in
+      0 | "$default_id")
+        if has_only_settings "$directory" && ! can_write "$directory"; then
+          chown "$uid:$gid" "$directory" || true
+        fi
+        ;;
+    esac
   fi
 fi
 

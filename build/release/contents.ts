@@ -14,7 +14,7 @@ export function writeContents(
 ): void {
   const blanks = {
     PREFIX: prefix,
-    SUBCOMMANDS: ["server", ...toolNames].join(" "),
+    SUBCOMMANDS: ["server", "sentinel", ...toolNames].join(" "),
     DIRECTIVES: directiveNames.join(" "),
     SERVICE: filledIn("system/service-settings", {}),
   };
@@ -26,7 +26,9 @@ export function writeContents(
   writeFiles(directory, 0o644, {
     "lib/systemd/system/atoll-server.service": fill("system/atoll-server.service"),
     "lib/systemd/system/atoll-server@.service": fill("system/atoll-server@.service"),
+    "lib/systemd/system/atoll-sentinel.service": fill("system/atoll-sentinel.service"),
     "share/atoll/atoll.conf": fill("system/atoll.conf"),
+    "share/atoll/sentinel.conf": fill("system/sentinel.conf"),
     "share/man/man1/atoll.1.gz": gzip(fill("system/atoll.1")),
     "share/bash-completion/completions/atoll": fill("completion/atoll.bash"),
     "share/fish/vendor_completions.d/atoll.fish": fill("completion/atoll.fish"),

@@ -122,6 +122,29 @@ describeWith(
       expect(await system.sh(`find /data -mindepth 1 ! -user ${id}`)).toBe("");
     });
 
+    test.each([
+      ["redis-sentinel /etc/mount/s.conf", "/etc/mount", 0, 65532],
+      ["valkey-sentinel /etc/mount/s.conf", "/etc/mount", 1000, 1000],
+      ["redis-server /etc/mount/s.conf --sentinel", "/etc/mount", 0, 65532],
+      ["sentinel s.conf", "/data", 1000, 1000],
+    ])("%s is healthy and writes its mounted file", async (command, directory, owner, id) => {
+      await system.sh(`rm -rf /etc/mount /tmp/s.conf; mkdir /etc/mount
+        touch /tmp/s.conf ${directory}/s.conf; chown ${owner} /tmp/s.conf
+        mount --bind /tmp/s.conf ${directory}/s.conf`);
+      const sentinel = await container(command);
+      const facts = await system.sh(`awk '/^Uid/ { print $2 }' /proc/${sentinel.pid}/status
+        redis-cli -p 26379 sentinel flushconfig; grep -c '^sentinel myid' /tmp/s.conf`);
+      expect((await sentinel.stop()).code).toBe(0);
+      await system.sh(`umount ${directory}/s.conf`);
+      expect(facts).toBe(`${id}\nOK\n1`);
+    });
+
+    test("gives a sentinel no directory that has other files", async () => {
+      const run = await system.run(`touch /etc/s.conf; ${entryPoint} redis-sentinel /etc/s.conf`);
+      expect(run.errors).toContain("cannot save its state in /etc/s.conf: Permission denied");
+      expect(await ownersOf("/etc")).toBe("0");
+    });
+
     test("takes the empty directory that Docker makes for a mount", async () => {
       await system.sh("chown 0:0 /data");
       await expectServesAs(await container(), 65532);

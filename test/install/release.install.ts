@@ -58,6 +58,9 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     ["up --det", "--detach"],
     ["up -- --maxmemory-po", "--maxmemory-policy"],
     ["server --appendon", "--appendonly"],
+    ["sen", "sentinel"],
+    ["sentinel ch", "check"],
+    ["sentinel s.conf --requirep", "--requirepass"],
     ["cluster resh", "reshard"],
     ["cli --bigk", "--bigkeys"],
   ])("bash completes 'atoll %s'", async (typed, word) => {
@@ -108,8 +111,8 @@ function lifeOfPackage(): void {
   const calls = () => system.sh("cat /run/calls; : > /run/calls");
 
   /** Does what systemd does for a unit, except for the sandbox. */
-  async function startUnit(instance: string, port: number) {
-    const file = `/usr/lib/systemd/system/atoll-server${instance === "" ? "" : "@"}.service`;
+  async function startUnit(instance: string, port: number, name = "atoll-server") {
+    const file = `/usr/lib/systemd/system/${name}${instance === "" ? "" : "@"}.service`;
     const unit = (await system.sh(`cat ${file}`))
       .replaceAll("%i", instance)
       .replaceAll("$$", () => "$");
@@ -125,9 +128,9 @@ function lifeOfPackage(): void {
   beforeAll(async () => {
     system = await ScratchRoot.create();
     system.copyIn(fileEndingWith(`_${ownPackage}.deb`), "/tmp/atoll.deb");
-    // A stand-in for systemd, with two running units.
+    // A stand-in for systemd, with three running units.
     await system.sh(`mkdir -p /run/systemd/system; cd /usr/local/sbin; : > /run/calls
-      printf '#!/bin/sh\\n[ $1 != list-units ] || printf "%%s loaded\\\\n" atoll-server.service atoll-server@7000.service\\n' > systemctl
+      printf '#!/bin/sh\\n[ $1 != list-units ] || printf "%%s loaded\\\\n" "$@" | grep ^atoll | sed "s/[*]/7000/"\\n' > systemctl
       printf '#!/bin/sh\\necho "$*" >> /run/calls\\n' > deb-systemd-invoke
       chmod +x systemctl deb-systemd-invoke`);
   });
@@ -151,7 +154,7 @@ function lifeOfPackage(): void {
 
   test("systemd accepts the units", async () => {
     const run = await system.run(
-      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service",
+      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service",
     );
     expect(run.code).toBe(0);
     expect(run.errors).not.toContain("atoll");
@@ -170,15 +173,29 @@ function lifeOfPackage(): void {
     for (const server of servers) expect((await server.stop()).code).toBe(0);
   });
 
-  test("every directive in the comments of the sample works", async () => {
-    const sample = await system.sh("cat /usr/share/atoll/atoll.conf");
+  test("the sentinel's unit listens only locally, and writes its ID into its file", async () => {
+    const sentinel = await startUnit("", 26379, "atoll-sentinel");
+    const id = await system.sh("atoll cli -p 26379 sentinel myid");
+    expect(await system.sh(`grep -rl ${id} /etc/atoll /usr/share/atoll`)).toBe(
+      "/etc/atoll/sentinel.conf",
+    );
+    const { code, output } = await sentinel.stop();
+    expect(code).toBe(0);
+    expect(output).not.toContain("other machines can reach");
+  });
+
+  test.each([
+    ["atoll.conf", "server", 6379, "appendonly yes"],
+    ["sentinel.conf", "sentinel", 26379, "sentinel monitor mymaster 192.168.1.10 6379 2"],
+  ])("every directive in the comments of %s works", async (name, subcommand, port, example) => {
+    const sample = await system.sh(`cat /usr/share/atoll/${name}`);
     const lines = [...sample.matchAll(/^# ((?:[a-z-]+)(?: [\w/.-]+){1,6})$/gm)].map(
       ([, line]) => line,
     );
-    expect(lines).toContain("appendonly yes");
+    expect(lines).toContain(example);
     const server = await system.serve(
-      "atoll ping -a choose-a-long-password",
-      `mkdir -p /run/atoll/main; cd /run/atoll; echo "$1" > all.conf; exec atoll server all.conf`,
+      `atoll ping -p ${port} -a choose-a-long-password`,
+      `mkdir -p /run/atoll/main; cd /run/atoll; echo "$1" > all.conf; exec atoll ${subcommand} all.conf`,
       lines.join("\n"),
     );
     expect((await server.stop()).code).toBe(0);
@@ -189,8 +206,9 @@ function lifeOfPackage(): void {
     async () => {
       await calls();
       await system.sh("dpkg -i /tmp/atoll.deb; grep ^maxmemory /etc/atoll/atoll.conf");
+      await system.sh("grep '^sentinel myid' /etc/atoll/sentinel.conf");
       expect(await calls()).toBe(
-        "try-restart atoll-server.service\ntry-restart atoll-server@7000.service",
+        "try-restart atoll-server.service\ntry-restart atoll-server@7000.service\ntry-restart atoll-sentinel.service",
       );
     },
     SLOW_MS,
@@ -200,14 +218,17 @@ function lifeOfPackage(): void {
     await system.sh(
       "dpkg -r atoll; test ! -e /usr/bin/atoll; grep ^maxmemory /etc/atoll/atoll.conf",
     );
-    expect(await calls()).toBe("stop atoll-server.service\nstop atoll-server@7000.service");
+    expect(await calls()).toBe(
+      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service",
+    );
   });
 
   test(
     "purging keeps data and keys, and a new installation loads the data",
     async () => {
       await system.sh(`touch /etc/atoll/node.key /etc/atoll/7000-more.conf
-      ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-server@7000.service`);
+      ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-server@7000.service
+      ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-sentinel.service`);
       expect(await system.sh("dpkg -P atoll")).toContain("Your files in /var/lib/atoll are kept");
       expect(await system.sh("ls /etc/atoll; find /etc/systemd -name 'atoll*'")).toBe(
         "7000-more.conf\nnode.key",

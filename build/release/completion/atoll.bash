@@ -9,9 +9,13 @@ _atoll() {
     words=$subcommands
   elif [[ $subcommand == cluster ]] && ((COMP_CWORD == 2)); then
     words=$("$program" cluster help 2>/dev/null | grep -oE '^  [a-z][a-z-]+')
+  elif [[ $subcommand == sentinel && $current == ch* ]] && ((COMP_CWORD == 2)); then
+    words=check
   elif [[ $current != -* ]]; then
     words=
-  elif [[ $subcommand == server || " ${COMP_WORDS[*]:1:COMP_CWORD-1} " == " up"*" -- "* ]]; then
+  elif [[ $subcommand == sentinel && ${COMP_WORDS[2]} == check ]]; then
+    words=$("$program" sentinel check --help 2>&1 | grep -oE -- '--[a-z][a-z0-9-]*')
+  elif [[ $subcommand == server || $subcommand == sentinel || " ${COMP_WORDS[*]:1:COMP_CWORD-1} " == " up"*" -- "* ]]; then
     words="--${directives// / --}"
   elif [[ " $subcommands " == *" $subcommand "* ]]; then
     words=$("$program" "$subcommand" --help 2>&1 | grep -oE -- '--[a-z][a-z0-9-]*')
