@@ -135,7 +135,7 @@ export function helpReply(row: CommandRow): ReplyValue | undefined {
 function namesWhere(table: CommandTable, wanted: (row: CommandRow) => boolean): ReplyValue {
   return bulks(
     flatten(table.rows)
-      .filter(wanted)
+      .filter((row) => row.source.isAlias !== true && wanted(row))
       .map((row) => row.fullName),
   );
 }

@@ -29,6 +29,8 @@ export interface RowSource {
   readonly deprecated?: readonly [since: string, replacedBy: string];
   /** An internal command that clients do not need. */
   readonly system?: boolean;
+  /** Another spelling of a subcommand, which COMMAND LIST names only once. */
+  readonly isAlias?: boolean;
   /** Entries of the form `version: what changed`. */
   readonly history?: readonly string[];
   /** The format is described in `syntax.ts`. */
@@ -74,10 +76,13 @@ export class CommandRow {
       source.subcommands?.map((child) => new CommandRow(defaults, child, source.name)) ?? [];
   }
 
-  /** Returns this top-level row, less one subcommand. */
-  without(subcommand: string): CommandRow {
-    const subcommands = this.source.subcommands?.filter(({ name }) => name !== subcommand);
-    return subcommands ? new CommandRow(this.defaults, { ...this.source, subcommands }) : this;
+  /** Returns this top-level row, less these subcommands. */
+  without(...names: string[]): CommandRow {
+    const subcommands = this.source.subcommands?.filter(({ name }) => !names.includes(name));
+    if (subcommands === undefined) return this;
+    const entries = new RegExp(`^(?:${names.join("|")}) .*\\n(?: .*\\n)*`, "gim");
+    const help = this.source.help?.replace(entries, "") ?? "";
+    return new CommandRow(this.defaults, { ...this.source, subcommands, help });
   }
 
   get categories(): readonly Category[] {

@@ -17,6 +17,11 @@ function row(
   return { name, arity, flags: "admin", since, summary, ...(syntax === "" ? {} : { syntax }) };
 }
 
+/** Valkey's spelling, with PRIMARY. */
+function alias(name: string, arity: number, syntax: string, summary: string): RowSource {
+  return { ...row(name, arity, "8.0.0", syntax, summary), isAlias: true };
+}
+
 const question = "ip port:integer current-epoch:integer runid";
 
 export const sentinelCommands = family({ group: "sentinel", categories: "", host: true }, [
@@ -53,7 +58,7 @@ export const sentinelCommands = family({ group: "sentinel", categories: "", host
       ),
       row("flushconfig", 2, "2.8.4", "", "Writes the sentinel's state to its file"),
       row("get-master-addr-by-name", 3, "2.8.4", "name", "Returns the address of a primary"),
-      row("get-primary-addr-by-name", 3, "8.0.0", "name", "Returns the address of a primary"),
+      alias("get-primary-addr-by-name", 3, "name", "Returns the address of a primary"),
       helpRow("6.2.0"),
       row(
         "info-cache",
@@ -69,10 +74,9 @@ export const sentinelCommands = family({ group: "sentinel", categories: "", host
         question,
         "Asks whether a primary is down, and for a vote",
       ),
-      row(
+      alias(
         "is-primary-down-by-addr",
         6,
-        "8.0.0",
         question,
         "Asks whether a primary is down, and for a vote",
       ),
@@ -87,8 +91,8 @@ export const sentinelCommands = family({ group: "sentinel", categories: "", host
       ),
       row("myid", 2, "6.2.0", "", "Returns the ID of this sentinel"),
       row("pending-scripts", 2, "2.8.4", "", "Lists the scripts that run or wait"),
-      row("primaries", 2, "8.0.0", "", "Returns the state of all primaries"),
-      row("primary", 3, "8.0.0", "name", "Returns the state of a primary"),
+      alias("primaries", 2, "", "Returns the state of all primaries"),
+      alias("primary", 3, "name", "Returns the state of a primary"),
       row("remove", 3, "2.8.4", "name", "Stops watching a primary"),
       row("replicas", 3, "5.0.0", "name", "Returns the state of a primary's replicas"),
       row(

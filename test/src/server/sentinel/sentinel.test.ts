@@ -54,8 +54,9 @@ test("it has the commands, INFO and HELLO of redis-sentinel, and no data", async
   const { server, client } = await startSentinel(config);
   const real = (await startSentinel(monitorLine(), { real: true })).client;
   const names = async (of: RespClient) => ((await of.call("COMMAND", "LIST")) as string[]).sort();
-  const ofRedis = (await names(client)).filter((name) => !/primar|setinfo/.test(name));
-  expect(ofRedis).toEqual(await names(real));
+  expect(await names(client)).toEqual(await names(real));
+  expect(await client.call("SENTINEL", "PRIMARIES")).toHaveLength(1);
+  expect(String(await client.call("CLIENT", "HELP"))).not.toMatch(/SETINFO|LIB-NAME|NO-TOUCH/);
   const fields = async (of: RespClient) =>
     String(await of.call("INFO", "all"))
       .match(/^[^:\r\n]+/gm)!
