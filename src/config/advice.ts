@@ -72,7 +72,9 @@ export function redacted(line: string): string | undefined {
     const end = line.toLowerCase().indexOf(written) + written.length;
     return end === line.length ? undefined : `${line.slice(0, end)} (redacted)`;
   }
-  const secret = /^sentinel\s+"?(?:auth-pass"?\s+\S+|sentinel-pass"?)(?=\s)/i.exec(line);
+  // The first value of `auth-pass` is the password if the name was forgotten.
+  const secret =
+    /^\S+\s+"?(?:auth.?pass\w*"?(?:\s+\S+)?|(?:sentinel.?|require)pass\w*"?)(?=\s)/i.exec(line);
   if (secret !== null) return `${secret[0]} (redacted)`;
   // The end of a password is not known in a line with a mistake.
   const password = name === "user" ? line.search(/[<>]/) : -1;

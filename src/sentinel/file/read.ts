@@ -1,6 +1,7 @@
 /** Reads the `sentinel` lines of the configuration file into the state. */
 import { isIpAddress } from "../../base/identifiers.ts";
 import { normalIp, PORT_MAX } from "../../base/ip.ts";
+import { didYouMean } from "../../base/spelling.ts";
 import type { Address } from "../address.ts";
 import type { Context } from "../context.ts";
 import { addGroup, addPeer, addReplica } from "../groups.ts";
@@ -35,12 +36,24 @@ export function loadLines(
     for (const [index, [name = "", ...values]] of lines.entries()) {
       const directive = directives.get(usualName(name));
       if (!directive?.counts.includes(values.length))
-        return { index, reason: "Unrecognized sentinel configuration statement." };
+        return { index, reason: unrecognized(name, values.length) };
       const reason = directive.round === round ? directive.read(context, values) : undefined;
       if (reason !== undefined) return { index, reason };
     }
   }
   return undefined;
+}
+
+/** Redis's error, and its likely cause. */
+function unrecognized(word: string, count: number): string {
+  const error = "Unrecognized sentinel configuration statement.";
+  const name = usualName(word);
+  const counts = directives.get(name)?.counts;
+  if (counts === undefined) return error + didYouMean(name, directives.keys());
+  const wanted = Math.max(...counts);
+  const cause = `${error} '${name}' takes ${wanted} ${wanted === 1 ? "value" : "values"}, not ${count}.`;
+  // Redis 7.0 itself writes a password without them.
+  return count > wanted ? `${cause} A value with spaces needs quotes.` : cause;
 }
 
 function own(read: (context: Context, value: string) => string | undefined): Directive {
@@ -123,10 +136,12 @@ function readLeaderEpoch(
 function readAddress({ state }: Context, host: string, portText: string): Address | string {
   const port = integerIn(portText, 1, PORT_MAX);
   if (port === undefined) return "Invalid port number.";
-  const isValid = isIpAddress(host)
-    ? normalIp(host) !== null
-    : state.settings.resolveHostnames && /^[\w.-]{1,255}$/.test(host);
-  return isValid ? { host, port } : "Can't resolve instance hostname.";
+  const isValid = isIpAddress(host) ? normalIp(host) !== null : /^[\w.-]{1,255}$/.test(host);
+  const error = "Can't resolve instance hostname.";
+  if (!isValid) return error;
+  return isIpAddress(host) || state.settings.resolveHostnames
+    ? { host, port }
+    : `${error} A name needs the line 'sentinel resolve-hostnames yes'.`;
 }
 
 function readMonitor(

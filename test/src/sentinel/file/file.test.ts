@@ -74,10 +74,24 @@ test("each directive sets its own field", () => {
 
 test.each([
   ["foo", "Unrecognized sentinel configuration statement."],
-  ["monitor a 127.0.0.1 7000", "Unrecognized sentinel configuration statement."],
+  [
+    "monitor a 127.0.0.1 7000",
+    "Unrecognized sentinel configuration statement. 'monitor' takes 4 values, not 3.",
+  ],
+  [
+    "auth-pass m p w",
+    "Unrecognized sentinel configuration statement. 'auth-pass' takes 2 values, not 3. A value with spaces needs quotes.",
+  ],
+  [
+    "parallel-sync m 1",
+    "Unrecognized sentinel configuration statement. Did you mean 'parallel-syncs'?",
+  ],
   ["monitor a 127.0.0.1 7000 0", "Quorum must be 1 or greater."],
   ["monitor a 127.0.0.1 70000 1", "Invalid port number."],
-  ["monitor a localhost 7000 1", "Can't resolve instance hostname."],
+  [
+    "monitor a localhost 7000 1",
+    "Can't resolve instance hostname. A name needs the line 'sentinel resolve-hostnames yes'.",
+  ],
   [
     "monitor a,b 127.0.0.1 7000 1",
     "A master name must not be empty, or contain commas, spaces or control characters.",
@@ -93,7 +107,10 @@ test.each([
     "Client reconfiguration script seems non existing or non executable.",
   ],
   ["myid abc", "Malformed Sentinel id in myid option."],
-  ["known-replica m localhost 7001", "Can't resolve instance hostname."],
+  [
+    "known-replica m localhost 7001",
+    "Can't resolve instance hostname. A name needs the line 'sentinel resolve-hostnames yes'.",
+  ],
   ["rename-command m A c", "Same command renamed multiple times with rename-command."],
   ["deny-scripts-reconfig x", "Please specify yes or no for the deny-scripts-reconfig options."],
   ["resolve-hostnames x", "Please specify yes or no for the resolve-hostnames option."],
