@@ -217,6 +217,8 @@ export interface ScriptJob {
 
 export class State {
   currentEpoch = 0;
+  /** The directive `loglevel`, for SENTINEL CONFIG. The process applies and saves it. */
+  logLevel = "notice";
   /** In the order in which they were added. */
   readonly groups = new Map<string, Group>();
   readonly settings: Settings = {

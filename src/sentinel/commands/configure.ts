@@ -9,12 +9,14 @@ import {
   countMax,
   groupSettings,
   integerIn,
+  logLevelSetting,
   ownSettings,
   renameCommand,
+  type Setting,
   usualName,
 } from "../file/settings.ts";
 import { addGroup, reconnect, serversOf } from "../groups.ts";
-import type { Group, GroupSettings } from "../state.ts";
+import type { Group, GroupSettings, Settings, State } from "../state.ts";
 import { type Outcome, saved } from "./answers.ts";
 import { fieldMap } from "./describe.ts";
 
@@ -96,7 +98,11 @@ function setOption(
 }
 
 /** A client that could change `deny-scripts-reconfig` could run any program. */
-const parameters = new Map([...ownSettings].filter(([name]) => name !== "deny-scripts-reconfig"));
+const changeable = [...ownSettings].filter(([name]) => name !== "deny-scripts-reconfig");
+const parameters = new Map<string, Setting<Settings & Pick<State, "logLevel">>>([
+  ...changeable,
+  ["loglevel", logLevelSetting],
+]);
 
 export function config(context: Context, [action = "", ...words]: readonly string[]): Outcome {
   if (action.toLowerCase() === "get" && words.length >= 1) return getConfig(context, words);
@@ -107,17 +113,18 @@ export function config(context: Context, [action = "", ...words]: readonly strin
 }
 
 function getConfig({ state }: Context, patterns: readonly string[]): ReplyValue {
+  const values = { ...state.settings, logLevel: state.logLevel };
   const fields: Record<string, string> = {};
   for (const pattern of patterns)
     for (const [name, { get }] of parameters)
-      if (globMatch(pattern, name, true)) fields[name] = get(state.settings);
+      if (globMatch(pattern, name, true)) fields[name] = get(values);
   return fieldMap(fields);
 }
 
 function setConfig(context: Context, words: readonly string[]): Outcome {
   const { settings } = context.state;
   const groups = [...context.state.groups.values()];
-  const draft = { ...settings };
+  const draft = { ...settings, logLevel: context.state.logLevel };
   const seen = new Set<string>();
   for (let at = 0; at < words.length; at += 2) {
     const [option = "", value] = words.slice(at, at + 2);
@@ -139,6 +146,8 @@ function setConfig(context: Context, words: readonly string[]): Outcome {
     );
   if (draft.user !== settings.user || draft.password !== settings.password)
     for (const { peers } of groups) reconnect(context, peers);
-  Object.assign(settings, draft);
+  const { logLevel, ...rest } = draft;
+  Object.assign(settings, rest);
+  context.state.logLevel = logLevel;
   return saved(context);
 }

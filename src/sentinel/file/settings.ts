@@ -3,7 +3,7 @@ import { parseInteger } from "../../base/integer.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import type { Context } from "../context.ts";
 import { defaultPeriods } from "../periods.ts";
-import type { GroupSettings, Settings } from "../state.ts";
+import type { GroupSettings, Settings, State } from "../state.ts";
 
 export interface Setting<Target> {
   /** The value for which the file needs no line. */
@@ -104,6 +104,17 @@ export const ownSettings = new Map<string, Setting<Settings>>([
   ["sentinel-user", textual("user")],
   ["sentinel-pass", textual("password")],
 ]);
+
+/** In the file it is no `sentinel` line. */
+export const logLevelSetting: Setting<Pick<State, "logLevel">> = {
+  initial: "notice",
+  get: ({ logLevel }) => logLevel,
+  set(target, text) {
+    if (!/^(?:debug|verbose|notice|warning|nothing)$/i.test(text)) return "Invalid log level.";
+    target.logLevel = text.toLowerCase();
+    return undefined;
+  },
+};
 
 const { defaultDownAfter, defaultFailoverTimeout } = defaultPeriods();
 const notPositive = "negative or zero time parameter.";

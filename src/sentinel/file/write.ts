@@ -14,10 +14,22 @@ export function sentinelLines(context: Context): { key: string; text: string }[]
     ...settingLines(ownSettings, settings),
     ...[...groups.values()].flatMap((group) => groupLines(context, group)),
     ["current-epoch", String(currentEpoch)],
-  ].map((words) => ({
-    key: keyOfLine(words),
-    text: `sentinel ${words.map(asArgument).join(" ")}`,
-  }));
+  ].map((words) => ({ key: keyOfLine(words), text: lineText(words) }));
+}
+
+/** Returns the line that sets the subject of this line back to its default. What a sentinel has learnt has none. */
+export function undoingLine([first = "", group = "", command = ""]: readonly string[]):
+  | string
+  | undefined {
+  const name = usualName(first);
+  const [own, ofGroup] = [ownSettings.get(name), groupSettings.get(name)];
+  if (own !== undefined) return lineText([name, own.initial]);
+  if (ofGroup !== undefined) return lineText([name, group, ofGroup.initial]);
+  return name === "rename-command" ? lineText([name, group, command, command]) : undefined;
+}
+
+function lineText(words: readonly string[]): string {
+  return `sentinel ${words.map(asArgument).join(" ")}`;
 }
 
 /** Says what a line is about, so that a new line can take its place. `words` are those after `sentinel`. */

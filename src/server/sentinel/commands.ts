@@ -1,8 +1,9 @@
 /** The handlers of a sentinel's commands. Most are those of a data server. */
 import { Command } from "../../../assembly/command-ids.ts";
-import { latin1Text } from "../../base/bytes.ts";
+import { latin1, latin1Text } from "../../base/bytes.ts";
 import { isIpAddress } from "../../base/identifiers.ts";
 import { error, integer, type ReplyValue } from "../../base/reply.ts";
+import { placeText } from "../../config/advice.ts";
 import { addressOf } from "../../io/net/addresses.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { connectionHandlers } from "../../node/commands/connection.ts";
@@ -16,10 +17,12 @@ import { infoLines, roleReply } from "../../sentinel/commands/report.ts";
 import type { Context } from "../../sentinel/context.ts";
 import type { SentinelDriver } from "../../sentinel/driver.ts";
 import { helloChannel } from "../../sentinel/watch/links.ts";
+import type { SentinelFile } from "./file.ts";
 
 /** The command table decides which of them clients can call. `stop` ends the process. */
 export function sentinelHandlers(
   driver: SentinelDriver,
+  file: SentinelFile,
   stop: () => never,
 ): ReadonlyMap<Command, Handler<BareNode>>[] {
   const { context } = driver.core;
@@ -29,7 +32,7 @@ export function sentinelHandlers(
     [Command.Info, (call) => info(call, sections)],
     [Command.Publish, (call) => publish(call, driver)],
     [Command.Role, () => roleReply(context)],
-    [Command.Sentinel, (call) => sentinel(call, driver)],
+    [Command.Sentinel, (call) => sentinel(call, driver, file)],
     [Command.Shutdown, (call) => shutdown(call, stop)],
   ]);
   return [connectionHandlers, pubSubHandlers, own];
@@ -42,12 +45,22 @@ export function sentinelSections(context: Context): Section<BareNode>[] {
   ];
 }
 
-function sentinel(call: BareCall, driver: SentinelDriver): HostReply {
+function sentinel(call: BareCall, driver: SentinelDriver, file: SentinelFile): HostReply {
   if (call.row.name === "help") return help(call);
   const words = call.argv.slice(1).map(latin1Text);
-  const [, , name = ""] = words;
-  const { resolveHostnames } = driver.core.context.state.settings;
-  if (call.row.name !== "monitor" || !resolveHostnames || isIpAddress(name))
+  const [, group = "", name = ""] = words;
+  const { state } = driver.core.context;
+  if (call.row.name === "config") {
+    const reply = driver.command(words);
+    call.node.configuration.set(["loglevel", state.logLevel]);
+    return reply;
+  }
+  const line = call.row.name === "remove" ? file.includedLineOf(group) : undefined;
+  if (line !== undefined) {
+    const text = `ERR This master is named in ${placeText(line)}, and a sentinel does not write included files. Remove its lines from all files, and restart the sentinel.`;
+    return error(latin1(text));
+  }
+  if (call.row.name !== "monitor" || !state.settings.resolveHostnames || isIpAddress(name))
     return driver.command(words);
   // The core cannot wait, so it must know the address before it gets the command.
   return {

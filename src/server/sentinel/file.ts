@@ -1,21 +1,23 @@
 /**
- * The configuration file of a sentinel, which is also its state. Only the `sentinel` and `user` lines are rewritten:
+ * The configuration file of a sentinel, which is also its state. Only `sentinel`, `user` and `loglevel` are rewritten:
  * a sentinel has no CONFIG SET, and a file without Atoll's directives stays one that Redis can read.
  *
  * Included files are never written. A line that one of them has is not repeated in the main file. A line that differs
  * from theirs goes to its end, where it wins.
  */
 import { accessSync, constants, statSync } from "node:fs";
+import { dirname } from "node:path";
 import type { SentinelLine } from "../../config/configuration.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { RewrittenFile } from "../../config/rewrite.ts";
 import { failureOf } from "../../io/files/disk.ts";
 import { pathBytes } from "../../io/files/path.ts";
+import { destinationOf } from "../../io/files/replace-file.ts";
 import { dropIgnoredPassword, userLines } from "../../node/access/stored-users.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { NodeModules } from "../../node/modules.ts";
 import type { Context } from "../../sentinel/context.ts";
-import { keyOfLine, sentinelLines } from "../../sentinel/file/write.ts";
+import { keyOfLine, sentinelLines, undoingLine } from "../../sentinel/file/write.ts";
 
 /** Returns why a sentinel cannot keep its state in this file. */
 export function fileFault(path: string): string | undefined {
@@ -23,7 +25,14 @@ export function fileFault(path: string): string | undefined {
     if (!statSync(pathBytes(path)).isFile()) throw new Error("Not a regular file");
     accessSync(pathBytes(path), constants.W_OK);
   });
-  return reason && `Sentinel config file ${path} is not writable: ${reason}.`;
+  if (reason !== undefined) return `Sentinel config file ${path} is not writable: ${reason}.`;
+  const directory = dirname(destinationOf(path));
+  const fault = failureOf(() => accessSync(pathBytes(directory), constants.W_OK));
+  return (
+    fault &&
+    `The directory of the Sentinel config file ${path} is not writable: ${fault}. A sentinel saves its state ` +
+      "in a new file beside the old one. In a container, mount a writable directory, not only the file."
+  );
 }
 
 /**
@@ -43,6 +52,8 @@ export function linesInForce({ configuration, system }: NodeModules): SentinelLi
 }
 
 const prefix = "sentinel ";
+/** No old line has this name, so a new line is appended. */
+const atEnd = "";
 
 /** Returns the name of a `sentinel` line for `RewrittenFile`. */
 function nameOf(line: string): string | undefined {
@@ -52,8 +63,10 @@ function nameOf(line: string): string | undefined {
 }
 
 export class SentinelFile {
-  /** The words of the lines in included files, by their keys. */
-  private readonly included = new Map<string, readonly string[]>();
+  /** The lines in included files, by their keys. */
+  private readonly included = new Map<string, SentinelLine>();
+  /** SENTINEL CONFIG SET has changed `loglevel`. */
+  private savesLogLevel = false;
   /** What was last written. A file that somebody has deleted is made again from it. */
   private text = "";
   /** The names of its `sentinel` lines, which need not be parsed again before each vote. */
@@ -67,10 +80,17 @@ export class SentinelFile {
     private readonly context: Context,
     private readonly savesPort: boolean,
   ) {
-    for (const { origin, file, words } of node.configuration.fileOnly.sentinel) {
-      if (origin === "file" && file !== node.system.configFile)
-        this.included.set(keyOfLine(words), words);
+    context.state.logLevel = node.configuration.get("loglevel");
+    for (const line of node.configuration.fileOnly.sentinel) {
+      if (line.origin === "file" && line.file !== node.system.configFile)
+        this.included.set(keyOfLine(line.words), line);
     }
+  }
+
+  /** Returns a line about this group in an included file. It would bring the group back, or stop the next start. */
+  includedLineOf(group: string): SentinelLine | undefined {
+    if (!this.context.state.groups.has(group)) return undefined;
+    return [...this.included.values()].find(({ words }) => words.length > 2 && words[1] === group);
   }
 
   /** Writes the file, and logs a failure once. Returns false if the state is not on disk. */
@@ -99,10 +119,20 @@ export class SentinelFile {
       (line) => this.names.get(line) ?? nameOf(line),
     );
     file.trimEnd();
+    this.writeLogLevel(file);
     this.writeDirectives(file);
     this.writeState(file);
     this.text = file.finish();
     return system.replaceFile(system.configFile, this.text);
+  }
+
+  private writeLogLevel(file: RewrittenFile): void {
+    const { logLevel } = this.context.state;
+    this.savesLogLevel ||= logLevel !== this.node.configuration.get("loglevel");
+    if (!this.savesLogLevel) return;
+    file.claim("loglevel");
+    const name = [...file.names].includes("include") ? atEnd : "loglevel";
+    file.write(name, `loglevel ${logLevel}`, true);
   }
 
   private writeDirectives(file: RewrittenFile): void {
@@ -124,14 +154,18 @@ export class SentinelFile {
   private writeState(file: RewrittenFile): void {
     for (const name of file.names) if (name.startsWith(prefix)) file.claim(name);
     this.names.clear();
-    for (const { key, text } of sentinelLines(this.context)) {
+    const lines = new Map(sentinelLines(this.context).map(({ key, text }) => [key, text]));
+    for (const [key, { words }] of this.included) {
+      const text = lines.get(key) ?? undoingLine(words);
+      if (text !== undefined) lines.set(key, text);
+    }
+    for (const [key, text] of lines) {
       const name = prefix + key;
       this.names.set(text, name);
       const included = this.included.get(key);
       if (included === undefined) file.write(name, text, true);
-      // No old line has the empty name, so the new one is appended.
-      else if (!Bun.deepEquals(included, splitArguments(text)?.slice(1)))
-        file.write("", text, true);
+      else if (!Bun.deepEquals(included.words, splitArguments(text)?.slice(1)))
+        file.write(atEnd, text, true);
     }
   }
 }

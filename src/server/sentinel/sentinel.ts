@@ -73,7 +73,7 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   const host = new ProcessHost(node, server.tls, file);
   const driver = new SentinelDriver(core, host);
   const stop = (): never => shutDown(server);
-  addHandlers(node, sentinelHandlers(driver, stop));
+  addHandlers(node, sentinelHandlers(driver, file, stop));
   server.announce((signal) => {
     log.warning(`Received ${signal} scheduling shutdown...`);
     stop();

@@ -264,7 +264,7 @@ describe("changes are saved and announced", () => {
     sentinel.run("config set sentinel-pass p");
     expect(sentinel.closedLinks).toEqual([9]);
     expect(sentinel.run("config get *")).toBe(
-      "%6 resolve-hostnames yes announce-hostnames no announce-ip  announce-port 5 sentinel-user  sentinel-pass p",
+      "%7 resolve-hostnames yes announce-hostnames no announce-ip  announce-port 5 sentinel-user  sentinel-pass p loglevel notice",
     );
     expect(sentinel.run("config get *-pass ANNOUNCE-P* sentinel-pass x")).toBe(
       "%2 sentinel-pass p announce-port 5",
