@@ -18,7 +18,7 @@ import {
 } from "./failover/election.ts";
 import { checkRestart } from "./failover/emptied.ts";
 import { advanceFailover, onFailoverReply } from "./failover/failover.ts";
-import { instancesOf, reconnect, serversOf } from "./groups.ts";
+import { dropTwins, instancesOf, reconnect, serversOf } from "./groups.ts";
 import { onScriptEnded, runScripts } from "./scripts.ts";
 import type { Group, State } from "./state.ts";
 import { checkDisputes } from "./watch/disputes.ts";
@@ -182,6 +182,10 @@ function onResolved(context: Context, name: string, ip: string): void {
   const { names, groups } = context.state;
   const isNew = context.ipOf(name) === "";
   names.set(name.toLowerCase(), { ip, askedMs: context.nowMs });
-  // A replica of this name was left out.
-  if (isNew) for (const { primary } of groups.values()) primary.infoWantedMs = context.nowMs;
+  if (!isNew) return;
+  for (const group of groups.values()) {
+    // A replica of this name was left out.
+    group.primary.infoWantedMs = context.nowMs;
+    if (group.failover === undefined) dropTwins(context, group);
+  }
 }

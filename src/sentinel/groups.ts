@@ -65,6 +65,16 @@ export function addReplica(context: Context, group: Group, address: Address): Se
   return replica;
 }
 
+/** A file may list one server under two names, which shows when they are resolved. */
+export function dropTwins(context: Context, group: Group): void {
+  for (const replica of group.replicas) {
+    if (findServer(context, group, replica.address) === replica) continue;
+    group.replicas = group.replicas.filter((other) => other !== replica);
+    release(context, replica);
+    context.save();
+  }
+}
+
 /** Returns undefined if the group is full. */
 export function addPeer(
   context: Context,

@@ -152,6 +152,10 @@ function readMonitor(
   if (quorum === undefined) return "Quorum must be 1 or greater.";
   const address = readAddress(context, host, port);
   if (typeof address === "string") return address;
+  // A script that appends the line at each start repeats it.
+  const known = context.state.groups.get(name);
+  if (known?.settings.quorum === quorum && context.isSame(known.primary.address, address))
+    return undefined;
   const reason = checkGroupName(context, name);
   if (reason === undefined) addGroup(context, name, address, quorum);
   return reason;

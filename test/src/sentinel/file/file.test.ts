@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import fc from "fast-check";
 import { splitArguments } from "../../../../src/config/quoting.ts";
+import { SentinelCore } from "../../../../src/sentinel/core.ts";
 import { keyOfLine, sentinelLines } from "../../../../src/sentinel/file/write.ts";
 import { addGroup, addPeer, addReplica } from "../../../../src/sentinel/groups.ts";
 import { between, forAll, listOf, textOf } from "../../../support/property.ts";
@@ -96,7 +97,8 @@ test.each([
     "monitor a,b 127.0.0.1 7000 1",
     "A master name must not be empty, or contain commas, spaces or control characters.",
   ],
-  [monitor, "Duplicate master name."],
+  ["monitor m 127.0.0.1 7001 2", "Duplicate master name."],
+  ["monitor m 127.0.0.1 7000 1", "Duplicate master name."],
   ["auth-pass x y", "No such master with specified name."],
   ["down-after-milliseconds m 0", "negative or zero time parameter."],
   ["down-after-milliseconds m 10s", "argument couldn't be parsed into an integer"],
@@ -117,6 +119,26 @@ test.each([
   ["current-epoch x", "Invalid epoch."],
 ])("%s is refused", (line, reason) => {
   expect(new Commanded().load("rename-command m a b", monitor, line)).toEqual({ index: 2, reason });
+});
+
+test("the same monitor line may come twice", () => {
+  expect(new Commanded(monitor, monitor).lines()).toEqual(new Commanded(monitor).lines());
+});
+
+test("a server that is listed under two names counts once when they are resolved", () => {
+  const { state, context } = new Commanded(
+    "resolve-hostnames yes",
+    monitor,
+    "known-replica m one 7000",
+    "known-replica m one 7001",
+    "known-replica m 127.0.0.1 7001",
+  );
+  const core = new SentinelCore(state, context.random, context.nowMs, () => true);
+  const effects = core.handle({ type: "resolved", name: "one", ip: "127.0.0.1" }, context.nowMs);
+  expect(effects).toEqual([{ type: "save" }]);
+  expect(state.groups.get("m")!.replicas.map(({ address }) => address)).toEqual([
+    { host: "one", port: 7001 },
+  ]);
 });
 
 test("stale and repeated lines do no harm", () => {
