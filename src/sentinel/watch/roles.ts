@@ -100,7 +100,9 @@ export function onReplicaOfReply(
   server: Server,
   reply: Reply,
 ): void {
-  if (reply.type !== "error") finishRoleChange(context, group, server);
+  // Where another sentinel was first, the clients have been closed once already.
+  const isChanged = !reply.text.startsWith("OK Already");
+  if (reply.type !== "error") finishRoleChange(context, group, server, isChanged);
   else {
     const label = context.label(server.address);
     context.warnOnce(
@@ -112,8 +114,13 @@ export function onReplicaOfReply(
 }
 
 /** Its clients are closed, so that they ask a sentinel again. */
-export function finishRoleChange(context: Context, group: Group, server: Server): void {
-  for (const type of ["normal", "pubsub"])
+export function finishRoleChange(
+  context: Context,
+  group: Group,
+  server: Server,
+  closesClients = true,
+): void {
+  for (const type of closesClients ? ["normal", "pubsub"] : [])
     context.send(group, server, ["CLIENT", "KILL", "TYPE", type], { kind: "other" });
   context.send(group, server, ["CONFIG", "REWRITE"], { kind: "other" });
   // Also if a question was sent in this very millisecond.

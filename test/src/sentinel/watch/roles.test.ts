@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { fresh, settled, slave } from "../../../support/sentinel/core.ts";
-import { FakeServer, failure, string } from "../../../support/sentinel/core-fakes.ts";
+import { FakeServer, failure, status, string } from "../../../support/sentinel/core-fakes.ts";
 
 const changes = /^(SLAVEOF|CLIENT KILL|CONFIG)/;
 
@@ -83,6 +83,15 @@ describe("corrections", () => {
     first.follow("10.0.0.3");
     expect(rig.until("+fix-slave-config")).toBeWithin(60_000, 70_200);
     expect(first.requests(changes)).toEqual(["SLAVEOF 10.0.0.1 6379"]);
+  });
+
+  test("if another sentinel was first, the clients are not closed again", () => {
+    const { rig, first } = settled();
+    first.promote();
+    first.replies.SLAVEOF = status("OK Already connected to specified master");
+    rig.until("+convert-to-slave");
+    rig.pass(50);
+    expect(first.requests(changes)).toEqual(["SLAVEOF 10.0.0.1 6379", "CONFIG REWRITE"]);
   });
 
   test("a refusal is logged once, and closes no client", () => {
