@@ -34,6 +34,8 @@ export interface SentinelHost extends LinkModules {
   crash(): void;
 }
 
+type Action = Exclude<Effect, { type: "save" }>;
+
 /** A connection that takes longer is tried anew: the kernel would wait ever longer between its own attempts. */
 const connectMsMax = 5000;
 const unsent: Reply = {
@@ -44,10 +46,16 @@ const unsent: Reply = {
 
 export class SentinelDriver {
   private readonly links = new Map<number, Link>();
+  /** When each link must be open. A timer for each attempt would leave thousands when many servers fail together. */
+  private readonly connecting = new Map<number, number>();
   private readonly scripts = new Map<number, { kill(): void }>();
   /** Events that come while effects are performed. */
   private readonly waiting: SentinelEvent[] = [];
   private isBusy = false;
+  /** The effects that wait for a save, in their order. Undefined while no save is due. */
+  private held: Action[] | undefined;
+  /** To the last command. */
+  private answer: ReplyValue | undefined;
 
   constructor(
     readonly core: SentinelCore,
@@ -55,44 +63,67 @@ export class SentinelDriver {
   ) {}
 
   start(): void {
+    const nowMs = this.host.clock.monotonicMs();
+    for (const [link, dueMs] of this.connecting) if (nowMs >= dueMs) this.abandon(link);
     this.dispatch({ type: "tick" });
     this.host.system.after(tickMs, () => this.start());
   }
 
-  /** Runs SENTINEL with these arguments. */
+  /** Runs SENTINEL with these arguments. What the answer says is on disk. */
   command(words: readonly string[]): ReplyValue {
-    return this.dispatch({ type: "command", words })!;
+    // The core must first know whether earlier changes could be saved.
+    this.saveAndRelease();
+    this.dispatch({ type: "command", words });
+    this.saveAndRelease();
+    return this.answer!;
   }
 
-  /** Returns the answer, if the event is a command. */
-  dispatch(event: SentinelEvent): ReplyValue | undefined {
+  dispatch(event: SentinelEvent): void {
     this.waiting.push(event);
-    if (this.isBusy) return undefined;
+    if (!this.isBusy) this.handleWaiting();
+  }
+
+  private handleWaiting(): void {
     this.isBusy = true;
-    let answer: ReplyValue | undefined;
     for (let next = this.waiting.shift(); next !== undefined; next = this.waiting.shift()) {
-      let isSaved = true;
       for (const effect of this.core.handle(next, this.host.clock.monotonicMs())) {
-        if (effect.type === "save") isSaved = this.host.save();
-        else if (effect.type === "answer")
-          answer = isSaved ? effect.reply : (effect.ifUnsaved ?? effect.reply);
-        else this.perform(effect, isSaved);
+        if (effect.type === "save") this.holdUntilSaved();
+        else if (this.held !== undefined) this.held.push(effect);
+        else this.perform(effect, true);
       }
-      if (!isSaved) this.waiting.unshift({ type: "saveFailed" });
     }
     this.isBusy = false;
-    return answer;
   }
 
-  private perform(effect: Exclude<Effect, { type: "save" | "answer" }>, isSaved: boolean): void {
+  /** All events of one turn share a save: when many groups change together, one for each would stall the sentinel. */
+  private holdUntilSaved(): void {
+    if (this.held !== undefined) return;
+    this.held = [];
+    this.host.system.after(0, () => this.saveAndRelease());
+  }
+
+  private saveAndRelease(): void {
+    for (let { held } = this; held !== undefined; { held } = this) {
+      this.held = undefined;
+      this.isBusy = true;
+      const isSaved = this.host.save();
+      if (!isSaved) this.waiting.push({ type: "saveFailed" });
+      for (const effect of held) this.perform(effect, isSaved);
+      this.handleWaiting();
+    }
+  }
+
+  private perform(effect: Action, isSaved: boolean): void {
     const { host, links } = this;
     switch (effect.type) {
+      case "answer":
+        this.answer = isSaved ? effect.reply : (effect.ifUnsaved ?? effect.reply);
+        break;
       case "connect":
         this.connect(effect.link, effect.address);
         break;
       case "close":
-        links.get(effect.link)?.close();
-        links.delete(effect.link);
+        this.close(effect.link);
         break;
       case "send": {
         const { link, purpose } = effect;
@@ -109,9 +140,7 @@ export class SentinelDriver {
         const { link, channel, command } = effect;
         // A refused subscription is a lost link: it shows as `disconnected`, and is tried again.
         const done = ({ type }: { type: string }): void => {
-          if (type !== "error") return;
-          this.perform({ type: "close", link }, true);
-          this.dispatch({ type: "lost", link });
+          if (type === "error") this.abandon(link);
         };
         links.get(link)?.subscribe("subscribe", channel, done, command);
         break;
@@ -144,24 +173,34 @@ export class SentinelDriver {
   private connect(link: number, { host, port }: Address): void {
     let socket: SentinelSocket;
     const options = {
-      connectMsMax,
       bytesMax: sentinelReplyBytesMax,
-      onOpen: () =>
-        this.dispatch({ type: "opened", link, localIp: socket.localIp, remoteIp: socket.remoteIp }),
+      onOpen: () => {
+        this.connecting.delete(link);
+        this.dispatch({ type: "opened", link, localIp: socket.localIp, remoteIp: socket.remoteIp });
+      },
       onMessage: ({ items: [kind, , message] }: Reply) => {
         if (kind?.text === "message" && message)
           this.dispatch({ type: "hello", link, text: message.text });
       },
-      onLoss: () => {
-        this.links.delete(link);
-        this.dispatch({ type: "lost", link });
-      },
+      onLoss: () => this.abandon(link),
     };
     const opened = new Link(options, this.host, (events) => {
       socket = this.host.connect(host, port, events);
       return socket;
     });
     this.links.set(link, opened);
+    this.connecting.set(link, this.host.clock.monotonicMs() + connectMsMax);
+  }
+
+  private close(link: number): void {
+    this.links.get(link)?.close();
+    this.links.delete(link);
+    this.connecting.delete(link);
+  }
+
+  private abandon(link: number): void {
+    this.close(link);
+    this.dispatch({ type: "lost", link });
   }
 
   private runScript(id: number, argv: readonly string[]): void {

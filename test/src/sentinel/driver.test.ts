@@ -10,6 +10,12 @@ import { type Layout, master, ownId, Rig } from "../../support/sentinel/core.ts"
 const peerId = "a".repeat(40);
 const voteRequest = ["is-master-down-by-addr", "10.0.0.1", "6379", "1", peerId];
 const bulkText = (text: string) => `$${text.length}\r\n${text}\r\n`;
+const helloWith = (epoch: number) =>
+  ({
+    type: "hello",
+    link: 0,
+    text: `10.0.1.1,26379,${peerId},${epoch},m,10.0.0.1,6379,0`,
+  }) as const;
 
 class Socket {
   readonly localIp = "10.0.1.9";
@@ -71,11 +77,11 @@ function setUp(layout?: Layout) {
   };
   const driver = new SentinelDriver(core, host);
   driver.start();
-  return { driver, group, state, world, seen, sockets, ends, lookups, pass };
+  return { driver, group, state, world, seen, sockets, ends, lookups, timers, pass };
 }
 
 test("requests are written when the socket opens, and replies reach the core by their purpose", () => {
-  const { sockets, seen, group } = setUp();
+  const { sockets, seen, group, pass } = setUp();
   const socket = sockets[0]!;
   expect(socket.sent).toBe("");
   socket.events.onOpen();
@@ -85,6 +91,7 @@ test("requests are written when the socket opens, and replies reach the core by 
   );
   const info = bulkText("#\r\nrole:master\r\nslave0:ip=10.0.0.2,port=1\r\n");
   for (const byte of `+OK\r\n+PONG\r\n:1\r\n${info}`) socket.receive(byte);
+  pass(0);
   expect(seen).toEqual(["save", "+slave slave 10.0.0.2:1 10.0.0.2 1 @ m 10.0.0.1 6379"]);
   expect(group.primary.contact).toMatchObject({ pending: 0, silentSinceMs: 0 });
 });
@@ -156,6 +163,47 @@ test.each([true, false])("a request for votes leaves only if ours is saved: %p",
   pass(1000);
   expect(group.vote.epoch).toBe(1);
   expect(socket.sent.includes(`6379 1 ${ownId}`)).toBe(canSave);
+});
+
+test("the changes of one turn share a save, and nothing shows before it", () => {
+  const { driver, seen, pass } = setUp();
+  for (const epoch of [1, 2, 3]) driver.dispatch(helloWith(epoch));
+  expect(seen).toEqual([]);
+  pass(0);
+  expect(seen.map((line) => line.replace(/ sentinel .*/, ""))).toEqual([
+    ...["save", "+sentinel"],
+    ...["+new-epoch 1", "+new-epoch 2", "+new-epoch 3"],
+  ]);
+});
+
+test("a command is answered after the save of earlier changes", () => {
+  const { driver, seen, pass } = setUp();
+  driver.dispatch(helloWith(1));
+  driver.command(["myid"]);
+  expect(seen[0]).toBe("save");
+  expect(seen.splice(0).at(-1)).toBe("+new-epoch 1");
+  pass(0);
+  expect(seen).toEqual([]);
+});
+
+test("our own vote is not told in the turn in which its save fails", () => {
+  const { driver, group, world } = setUp({ quorum: 1 });
+  world.canSave = false;
+  for (let ticks = 0; ticks < 100 && group.vote.epoch === 0; ticks++) {
+    world.nowMs += 100;
+    driver.dispatch({ type: "tick" });
+  }
+  expect(group.vote).toEqual({ leader: ownId, epoch: 1 });
+  expect(driver.command(voteRequest)).toEqual(array([integer(1), bulk("*"), integer(0)]));
+});
+
+test("attempts to connect leave no timers behind", () => {
+  const { sockets, timers, pass } = setUp();
+  for (let attempt = 0; attempt < 20; attempt++) {
+    sockets[attempt]!.events.onClose("Connection refused");
+    pass(100);
+  }
+  expect(timers).toHaveLength(1);
 });
 
 test("a name is looked up by the host", () => {
