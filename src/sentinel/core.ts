@@ -31,6 +31,7 @@ import {
   onOpened,
   onPong,
 } from "./watch/links.ts";
+import { isAtRest } from "./watch/rest.ts";
 import { correctReplica, onInfo, onReplicaOfReply } from "./watch/roles.ts";
 
 export class SentinelCore {
@@ -113,6 +114,7 @@ export class SentinelCore {
     if (context.isUnsaved && context.nowMs - this.saveFailedMs >= context.state.periods.ping)
       context.save();
     for (const group of context.state.groups.values()) {
+      if (isAtRest(context, group)) continue;
       for (const instance of instancesOf(group)) keepLinks(context, group, instance);
       act(context, group);
     }
