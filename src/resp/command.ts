@@ -1,9 +1,20 @@
 /** Encodes commands. A string has one character for each byte, so Unicode text must be passed as `utf8(text)`. */
 import { ByteSink } from "../base/byte-sink.ts";
+import { latin1 } from "../base/bytes.ts";
 import type { Text } from "../base/reply.ts";
 
+/** Commands of texts up to this length are joined as a text, which takes a fraction of the calls. */
+const joinedLengthMax = 256;
+
 export function encodeCommand(words: readonly Text[]): Uint8Array {
-  return encode(`*${words.length}\r\n`, words, "");
+  const start = `*${words.length}\r\n`;
+  let text = start;
+  for (const word of words) {
+    if (typeof word !== "string" || text.length + word.length > joinedLengthMax)
+      return encode(start, words, "");
+    text += `$${word.length}\r\n${word}\r\n`;
+  }
+  return latin1(text);
 }
 
 /** Returns the pieces of a command with one large argument, whose `parts` are not copied. */

@@ -168,7 +168,7 @@ export class Link {
   private onReply(reply: Reply): void {
     if (this.loss !== undefined) return;
     const { onMessage } = this.options;
-    const [request] = this.requests;
+    const request = this.requests[0];
     const word = reply.items[0]?.text;
     const confirms = word !== undefined && word === request?.confirmation;
     if (confirms) this.isSubscribed = reply.type === "array";
@@ -183,7 +183,7 @@ export class Link {
   private dueMs(): number {
     const { connectMsMax = Infinity, idleMsMax = Infinity } = this.options;
     const connectedMs = this.hasOpened ? Infinity : this.createdMs + connectMsMax;
-    const [request] = this.requests;
+    const request = this.requests[0];
     if (request === undefined) return connectedMs;
     return Math.min(connectedMs, request.dueMs, this.activeMs + idleMsMax);
   }

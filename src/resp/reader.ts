@@ -109,9 +109,9 @@ export class ReplyReader {
 
   /** Returns the offset after the next CR LF, or one beyond the bytes if there is none. */
   private lineEnd(bytes: Uint8Array, start: number): number {
-    let end = start + 1;
-    while (end <= bytes.length && !this.isLineEnd(bytes, end)) end++;
-    return end;
+    let end = bytes.indexOf(lineFeed, start) + 1;
+    while (end > 0 && !this.isLineEnd(bytes, end)) end = bytes.indexOf(lineFeed, end) + 1;
+    return end || bytes.length + 1;
   }
 
   private isLineEnd(bytes: Uint8Array, end: number): boolean {
