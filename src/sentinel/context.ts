@@ -60,8 +60,8 @@ export class Context {
     purpose: Purpose,
     needsSave = false,
   ): void {
-    const [name = "", ...rest] = words;
-    const renamed = to.kind === "server" ? [this.commandName(group, name), ...rest] : words;
+    const mayRename = to.kind === "server" && group.settings.renames.size > 0;
+    const renamed = mayRename ? words.with(0, this.commandName(group, words[0]!)) : words;
     this.request(to.contact, renamed, purpose, needsSave);
   }
 

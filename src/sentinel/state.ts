@@ -81,6 +81,8 @@ export class Peer {
   downSinceMs = 0;
   helloSentMs = 0;
   lastHelloMs: number;
+  /** Its last hello, if that has had its whole effect. */
+  lastHello = "";
   /** The primary of its last hello. */
   claim: { readonly address: Address; readonly epoch: number } | undefined;
   seesPrimaryDown = false;

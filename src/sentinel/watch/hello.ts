@@ -16,8 +16,8 @@ export function sendHelloIfDue(context: Context, group: Group, to: Instance): vo
   to.helloSentMs = nowMs;
   const { host, port } = context.ownAddress(to.contact.localIp);
   const { address } = group.primary;
-  const fields = [host, port, state.id, state.currentEpoch, group.name];
-  const text = [...fields, context.hostOf(address), address.port, group.configEpoch].join(",");
+  const own = `${host},${port},${state.id},${state.currentEpoch}`;
+  const text = `${own},${group.name},${context.hostOf(address)},${address.port},${group.configEpoch}`;
   context.send(group, to, ["PUBLISH", helloChannel, text], { kind: "hello" });
 }
 
@@ -28,10 +28,16 @@ export function parseEpoch(text: string | undefined): number | undefined {
 
 /** Returns the group that the message is about. */
 export function onHello(context: Context, text: string): Group | undefined {
-  const [host, port, id = "", current, name = "", primaryHost, primaryPort, configured, extra] =
-    text.split(",", 9);
-  const group = context.state.groups.get(name);
-  if (group === undefined || id === context.state.id || extra !== undefined) return undefined;
+  const fields = text.split(",", 9);
+  const group = context.state.groups.get(fields[4] ?? "");
+  if (group === undefined || fields[2] === context.state.id || fields.length > 8) return undefined;
+  // Nearly every hello repeats the last one of its sender.
+  const repeater = group.peers.find(({ lastHello }) => lastHello === text);
+  if (repeater !== undefined) {
+    repeater.lastHelloMs = context.nowMs;
+    return group;
+  }
+  const [host, port, id = "", current, , primaryHost, primaryPort, configured] = fields;
   const [sender, primary] = [addressOf(host, port), addressOf(primaryHost, primaryPort)];
   const [currentEpoch, epoch] = [parseEpoch(current), parseEpoch(configured)];
   if (!sender || !primary || currentEpoch === undefined || epoch === undefined) return undefined;
@@ -40,7 +46,10 @@ export function onHello(context: Context, text: string): Group | undefined {
   context.raiseEpoch(group, Math.max(currentEpoch, epoch));
   if (peer !== undefined) peer.lastHelloMs = context.nowMs;
   if (!context.isUsable(primary.host)) return group;
-  if (peer !== undefined) peer.claim = { address: primary, epoch };
+  if (peer !== undefined) {
+    peer.claim = { address: primary, epoch };
+    peer.lastHello = context.isSame(peer.address, sender) ? text : "";
+  }
   if (epoch > group.configEpoch) adopt(context, group, peer, primary, epoch);
   return group;
 }

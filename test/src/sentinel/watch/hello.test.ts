@@ -147,3 +147,12 @@ test("the number of sentinels is bounded", () => {
     rig.hello(helloWith({ 1: port, 2: `id${port}` }));
   expect(group.peers).toHaveLength(sentinelMembersMax);
 });
+
+test("a repeated hello counts as a sign of life, and an earlier one is read anew", () => {
+  const { rig, group } = settled();
+  for (const host of ["10.0.0.1", "10.0.0.2", "10.0.0.1", "10.0.0.1"]) {
+    rig.nowMs++;
+    rig.hello(helloWith({ 5: host }));
+    expect(group.peers[2]).toMatchObject({ lastHelloMs: rig.nowMs, claim: { address: { host } } });
+  }
+});
