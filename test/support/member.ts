@@ -6,7 +6,7 @@ import { within } from "./time.ts";
 export type NodeKind = "atoll" | "redis";
 
 /** A stopped node must not block the test that sends it a command. */
-const CALL_TIMEOUT_MS = 5000;
+export const CALL_TIMEOUT_MS = 5000;
 
 /** Where a node runs. */
 export interface Place {

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../build/executable.ts";
 import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster/node-lines.ts";
-import { here, Member, type NodeKind, type Place } from "../member.ts";
+import { CALL_TIMEOUT_MS, here, Member, type NodeKind, type Place } from "../member.ts";
 import { freePorts } from "../ports.ts";
 import { type Argument, type Reply, ReplyError } from "../resp-client.ts";
 import { type ServerOptions, until } from "../server.ts";
