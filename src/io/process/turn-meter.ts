@@ -15,6 +15,8 @@ const periodMs = 1;
  */
 export class LoopTurnMeter implements TurnMeter {
   private running = false;
+  /** Counts the measurements, so that the last timer of one does not continue in the next. */
+  private runs = 0;
   private turns = 0;
   private longestMs = 0;
   /** The turn with the most processor time. */
@@ -34,13 +36,14 @@ export class LoopTurnMeter implements TurnMeter {
     this.parts.clear();
     if (this.running) return;
     this.running = true;
+    const run = ++this.runs;
     this.usage ??= loadThreadUsage();
     const { usage } = this;
     let wall = performance.now();
     let cpu = usage.cpuMs();
     let faults = usage.pageFaults();
     const look = (): void => {
-      if (!this.running) return;
+      if (!this.running || run !== this.runs) return;
       const nextFaults = usage.pageFaults();
       this.add(performance.now() - wall, usage.cpuMs() - cpu, nextFaults - faults);
       // The meter's own work is not measured.
