@@ -141,7 +141,7 @@ describeWith(
 
     test("gives a sentinel no directory that has other files", async () => {
       const run = await system.run(`touch /etc/s.conf; ${entryPoint} redis-sentinel /etc/s.conf`);
-      expect(run.errors).toContain("cannot save its state in /etc/s.conf: Permission denied");
+      expect(run.errors).toContain("file /etc/s.conf is not writable: Permission denied");
       expect(await ownersOf("/etc")).toBe("0");
     });
 
