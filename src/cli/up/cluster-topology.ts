@@ -94,7 +94,9 @@ export class ClusterTopology implements Topology {
 
   private async connectAll(): Promise<Map<ManagedNode, RespClient>> {
     const entries = this.places.map(async ({ host, port, tls }) => {
-      const client = await RespClient.connect({ host, port, tls, password: this.password });
+      // On a slow machine, nodes that have just started need seconds for their first replies.
+      const access = { host, port, tls, password: this.password, timeoutMs: OK_WITHIN_MS };
+      const client = await RespClient.connect(access);
       return [new ManagedNode(host, port), client] as const;
     });
     return new Map(await Promise.all(entries));

@@ -137,7 +137,11 @@ export class SentinelTopology implements Topology {
     for (const place of this.servers) {
       let client: RespClient | undefined;
       try {
-        client = await RespClient.connect({ ...place, password: this.password });
+        client = await RespClient.connect({
+          ...place,
+          password: this.password,
+          timeoutMs: OK_WITHIN_MS,
+        });
         await client.call("CONFIG", "REWRITE");
       } catch (error) {
         this.context.print(`[WARNING] The server options are not stored: ${messageOf(error)}\n`);
