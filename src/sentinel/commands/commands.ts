@@ -16,7 +16,7 @@ import { stand, voteFor } from "../failover/election.ts";
 import { selectReplica } from "../failover/selection.ts";
 import { isReachable, removeGroup, resetGroup } from "../groups.ts";
 import type { Group } from "../state.ts";
-import { parseEpoch } from "../watch/hello.ts";
+import { isSentinelId, parseEpoch } from "../watch/hello.ts";
 import { type Outcome, saved } from "./answers.ts";
 import { config, monitor, setOptions } from "./configure.ts";
 import { debug, simulateFailure } from "./debug.ts";
@@ -117,7 +117,7 @@ function isPrimaryDown(
   const epoch = parseEpoch(epochText);
   if (parseInteger(port) === undefined || epoch === undefined)
     return error("ERR value is not an integer or out of range");
-  if (!/^[!-~]{1,40}$/.test(candidate)) return error("ERR Invalid Sentinel id");
+  if (!isSentinelId(candidate)) return error("ERR Invalid Sentinel id");
   const address = { host, port: Number(port) };
   const group = [...context.state.groups.values()].find(({ primary }) =>
     context.isSame(primary.address, address),

@@ -5,7 +5,7 @@ import { canElect, isReachable, votesNeeded } from "../groups.ts";
 import { desyncMs, rankDelayMs, tickMs, urgentMs } from "../periods.ts";
 import type { Cause, Failover, Group, Peer, Vote } from "../state.ts";
 import { needsConfirmation } from "../watch/disputes.ts";
-import { parseEpoch } from "../watch/hello.ts";
+import { isSentinelId, parseEpoch } from "../watch/hello.ts";
 import { hasRoom } from "../watch/links.ts";
 import { selectReplica } from "./selection.ts";
 
@@ -77,7 +77,7 @@ export function onAnswer(context: Context, peer: Peer, askedEpoch: number, { ite
   const [down, leader, epochText] = items;
   const epoch = parseEpoch(epochText?.text);
   if (down?.type !== "integer" || leader?.type !== "string" || epoch === undefined) return;
-  if (!/^[!-~]{1,40}$/.test(leader.text)) return;
+  if (!isSentinelId(leader.text)) return;
   peer.answeredMs = context.nowMs;
   peer.seesPrimaryDown = down.text === "1";
   peer.answeredEpoch = Math.max(peer.answeredEpoch, askedEpoch);

@@ -21,6 +21,11 @@ export function sendHelloIfDue(context: Context, group: Group, to: Instance): vo
   context.send(group, to, ["PUBLISH", helloChannel, text], { kind: "hello" });
 }
 
+/** Returns true for an ID that is one word in the log and in the file. */
+export function isSentinelId(text: string): boolean {
+  return /^[!-~]{1,40}$/.test(text);
+}
+
 /** Returns undefined for what is no epoch, or leaves no room for later ones. */
 export function parseEpoch(text: string | undefined): number | undefined {
   return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
@@ -41,7 +46,7 @@ export function onHello(context: Context, text: string): Group | undefined {
   const [sender, primary] = [addressOf(host, port), addressOf(primaryHost, primaryPort)];
   const [currentEpoch, epoch] = [parseEpoch(current), parseEpoch(configured)];
   if (!sender || !primary || currentEpoch === undefined || epoch === undefined) return undefined;
-  if (!/^[!-~]{1,40}$/.test(id)) return undefined;
+  if (!isSentinelId(id)) return undefined;
   const peer = learnPeer(context, group, id, sender);
   context.raiseEpoch(group, Math.max(currentEpoch, epoch));
   if (peer !== undefined) peer.lastHelloMs = context.nowMs;
