@@ -100,7 +100,8 @@ export function describeWithRedis(name: string, body: () => void): void {
   describeWithTools(["redis-server", "redis-cli"], name, body);
 }
 
-function standIn(name: string, reason: string): void {
+/** Takes the place of a test or group that cannot run here: as a skip, or as a failure if the programs are required. */
+export function standIn(name: string, reason: string): void {
   if (toolsAreRequired()) {
     test(name, () => {
       expect.unreachable(`${reason}, and ATOLL_REQUIRE_REDIS asks for it`);

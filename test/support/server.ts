@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Subprocess } from "bun";
 import { buildStale, serverModules } from "../../build/wasm.ts";
+import { type LaterServer, laterProgram } from "./later-servers.ts";
 import { freePort } from "./ports.ts";
 import { type Address, RespClient } from "./resp-client.ts";
 import { pace, within } from "./time.ts";
@@ -38,8 +39,8 @@ export interface ServerOptions {
   readonly cluster?: boolean;
   /** A module to load before the program, which then runs from source. */
   readonly preload?: string | undefined;
-  /** Starts redis-server instead of Atoll. */
-  readonly real?: boolean;
+  /** Starts another server instead of Atoll: redis-server 7.0 if true, or a later one. */
+  readonly real?: boolean | LaterServer;
   /** The whole command line. The port and the directory must be set by it, or by its configuration file. */
   readonly command?: readonly string[];
   readonly env?: Record<string, string>;
@@ -161,7 +162,7 @@ async function commandLine(
   port: number,
   directory: string,
 ): Promise<string[]> {
-  const command = options.real ? ["redis-server"] : atollCommand(options.preload);
+  const command = options.real ? [realProgram(options.real)] : atollCommand(options.preload);
   if (options.config !== undefined) {
     const file = join(directory, "redis.conf");
     await Bun.write(file, options.config);
@@ -175,6 +176,10 @@ async function commandLine(
   if (options.cluster) command.push("--cluster-enabled", "yes");
   command.push(...(options.args ?? []));
   return command;
+}
+
+function realProgram(real: true | LaterServer): string {
+  return real === true ? "redis-server" : laterProgram(real);
 }
 
 async function collect(stream: ReadableStream<Uint8Array>, into: { text: string }): Promise<void> {
