@@ -26,6 +26,8 @@ import {
   stopPair,
   warmUpOf,
 } from "./pair.ts";
+import { measureCost } from "./peers/cost.ts";
+import { measureEveryCommand } from "./peers/every-command.ts";
 import { measureRdbFiles } from "./rdb-files.ts";
 import {
   BYTES_PER_KEY_MAX,
@@ -52,8 +54,10 @@ const HELP = `usage: npm run bench -- [options]
   --quick            fewer requests, rounds and keys: a first impression
   --rounds N         rounds of each measurement, of which the median counts (default 5)
   --mode MODE        standalone, cluster or both (default both)
-  --tests LIST       of memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
-                     and, only if named: turns, saving, arguments, failover, stops, migration, sentinel
+  --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items;
+                     beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
+                     and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel
+  --only PATTERN     for cost and commands: the rows whose names match this regular expression
   --pipelines LIST   depths of the pipeline (default 1,16,100)
   --keys N           keys for memory, saving and migration; members of the set for turns (default 5000000)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
@@ -71,6 +75,7 @@ interface Plan {
   readonly withAppendOnly: boolean;
   readonly withRdb: boolean;
   readonly withTls: boolean;
+  readonly only: RegExp;
   readonly named: readonly Benchmark[];
   readonly nodeTimeoutsMs: readonly number[];
   readonly keys: number;
@@ -80,8 +85,10 @@ interface Plan {
 
 type Benchmark = (plan: Plan, programs: Programs) => Promise<void>;
 
-/** These measure delays. They take long, so they run only if `--tests` names them. */
+/** Those that `parsePlan` does not list take long, so they run only if `--tests` names them. */
 const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
+  ["cost", measureCost],
+  ["commands", measureEveryCommand],
   ["turns", measureTurns],
   ["saving", measureSaving],
   ["arguments", measureLongArguments],
@@ -270,6 +277,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       rounds: { type: "string" },
       mode: { type: "string", default: "both" },
       tests: { type: "string" },
+      only: { type: "string", default: "" },
       pipelines: { type: "string", default: "1,16,100" },
       keys: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
@@ -290,6 +298,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     "aof",
     "rdb",
     "tls",
+    "cost",
   ];
   const tests = values.tests?.toLowerCase().split(",") ?? all;
   for (const test of tests) {
@@ -307,6 +316,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     withAppendOnly: tests.includes("aof"),
     withRdb: tests.includes("rdb"),
     withTls: tests.includes("tls"),
+    only: new RegExp(values.only, "i"),
     named: tests.flatMap((name) => NAMED.get(name) ?? []),
     nodeTimeoutsMs: values["node-timeouts"]
       .split(",")
