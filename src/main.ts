@@ -8,7 +8,7 @@ import "./io/wasm/engine-module.ts";
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
 import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
-import { atollVersion, gitDirty, gitSha, redisVersion } from "./base/version.ts";
+import { atollVersion, defaultReportedVersion, gitDirty, gitSha } from "./base/version.ts";
 import { testMemory } from "./cli/test-memory.ts";
 import { engineModule } from "./io/wasm/engine-module.ts";
 import { serve } from "./server/server.ts";
@@ -114,10 +114,10 @@ function print(text: string): number {
   return 0;
 }
 
-/** Tools read the version after `v=`. It is the same as the one reported to clients. */
+/** Tools read the version after `v=`. It is the one that clients see by default. */
 function versionLine(): string {
   return (
-    `Redis server v=${redisVersion} sha=${gitSha}:${gitDirty} malloc=atoll bits=64 build=0 ` +
+    `Redis server v=${defaultReportedVersion} sha=${gitSha}:${gitDirty} malloc=atoll bits=64 build=0 ` +
     `(Atoll ${atollVersion})\n`
   );
 }

@@ -10,6 +10,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "http-port",
   "http-token",
   "rdb-load-unknown",
+  "reported-redis-version",
 ]);
 
 /** Our own, and the names and aliases of later versions. */

@@ -1,5 +1,19 @@
-/** The Redis version whose behaviour this server follows. Clients and tools see this version. */
+/** The Redis version whose replies and file formats Atoll follows. Its tools, sentinels and RDB files name this one. */
 export const redisVersion = "7.0.15";
+
+/** The version that clients of a data server see, unless `reported-redis-version` sets another. */
+export const defaultReportedVersion = "7.4.0";
+
+/** Returns `major.minor.patch` as one number with a byte for each part, as in Lua's `redis.REDIS_VERSION_NUM`. */
+export function versionNumber(version: string): number {
+  return version.split(".").reduce((number, part) => number * 256 + Number(part), 0);
+}
+
+/** Returns true for three numbers up to 255, with dots between them. */
+export function isVersion(text: string): boolean {
+  const parts = text.split(".");
+  return parts.length === 3 && parts.every((part) => /^(?:0|[1-9]\d*)$/.test(part) && +part < 256);
+}
 
 /** Atoll's own version. A test checks that package.json has the same. */
 export const atollVersion = "0.1.0";

@@ -41,6 +41,7 @@ const plainTexts = {
   "peer-names":
     "tls-expected-peer-name needs at least one name in ASCII, and no whitespace but spaces",
   "zone-characters": "availability-zone can't contain control characters",
+  "version-form": "the version must be three numbers from 0 to 255, such as 7.0.15",
   "dbfilename-path": "dbfilename can't be a path, just a filename",
   "dbfilename-length": "dbfilename can't be longer than 255 bytes",
   "appendfilename-empty": "appendfilename can't be empty",

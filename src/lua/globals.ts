@@ -21,7 +21,7 @@ import {
   repeatString,
 } from "./guards.ts";
 import { pushJson } from "./json.ts";
-import { type LuaLibrary, pushLibrary } from "./library.ts";
+import { type LuaLibrary, pushLibrary, setConstants } from "./library.ts";
 import { loadFunctions } from "./load.ts";
 import { longFormat, longToNumber } from "./long-integers.ts";
 import { messagePackLibrary } from "./message-pack.ts";
@@ -212,6 +212,18 @@ export class LuaGlobals {
     else api.lua_rawgeti(main, registryIndex, reference);
     vm.setField(main, "__index");
     api.lua_settop(main, -2);
+  }
+
+  /** Sets constants of a library, in a set of `createSet` or in the usual one. */
+  changeConstants(library: string, constants: LuaLibrary["constants"], set?: number): void {
+    const { vm } = this;
+    const { api, main } = vm;
+    if (set === undefined) api.lua_pushvalue(main, 1);
+    else api.lua_rawgeti(main, registryIndex, set);
+    vm.getField(main, -1, library);
+    this.unwrap(main, api.lua_gettop(main));
+    setConstants(vm, main, constants);
+    api.lua_settop(main, -3);
   }
 
   isProtected(state: LuaState, index: number): boolean {

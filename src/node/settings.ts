@@ -166,5 +166,9 @@ export function applySettings(node: BareNode): void {
     node.publisher.notifyEvents = wanted;
     engine.setSetting(Setting.NotifyEvents, wanted);
   });
+  listen(["reported-redis-version"], () => {
+    node.scripts.renewRuntime();
+    node.libraries.refreshConstants();
+  });
   listen(["requirepass"], () => node.access.setDefaultPassword(configuration.get("requirepass")));
 }

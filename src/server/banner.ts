@@ -1,5 +1,6 @@
 import type { Logger } from "../base/log.ts";
-import { atollCommit, atollVersion, gitDirty, gitSha, redisVersion } from "../base/version.ts";
+import { atollCommit, atollVersion, gitDirty, gitSha } from "../base/version.ts";
+import { reportedVersion } from "../config/reported-version.ts";
 import type { NodeModules } from "../node/modules.ts";
 import { missingFeatureWarnings } from "../node/unsupported-settings.ts";
 import type { StartConfiguration } from "./start-configuration.ts";
@@ -12,7 +13,7 @@ export function logStart(
 ): void {
   log.warning("oO0OoO0OoO0Oo Redis is starting oO0OoO0OoO0Oo");
   log.warning(
-    `Redis version=${redisVersion}, bits=64, commit=${gitSha}, modified=${gitDirty}, pid=${process.pid}, ` +
+    `Redis version=${reportedVersion(configuration)}, bits=64, commit=${gitSha}, modified=${gitDirty}, pid=${process.pid}, ` +
       "just started",
   );
   if (given) log.warning("Configuration loaded");
@@ -31,7 +32,7 @@ export function logBanner({ configuration, log }: NodeModules, printsToTerminal:
   const port = configuration.clientPort;
   const terminal = configuration.get("logfile") === "" && printsToTerminal;
   if (terminal || configuration.get("always-show-logo")) {
-    log.raw(banner({ mode, port, pid: process.pid }));
+    log.raw(banner({ mode, port, pid: process.pid, version: reportedVersion(configuration) }));
   } else {
     log.notice(`Running mode=${mode}, port=${port}.`);
   }
@@ -42,9 +43,10 @@ function banner(facts: {
   readonly mode: string;
   readonly port: number;
   readonly pid: number;
+  readonly version: string;
 }): string {
   const right = [
-    `Atoll ${atollVersion} (${atollCommit}), speaks Redis ${redisVersion}, 64 bit`,
+    `Atoll ${atollVersion} (${atollCommit}), speaks Redis ${facts.version}, 64 bit`,
     "",
     `Running in ${facts.mode} mode`,
     `Port: ${facts.port}`,

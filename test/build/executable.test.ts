@@ -41,7 +41,7 @@ test("--version, INFO and the log name the commit, in the forms of Redis", async
   const commit = findCommit();
   const [sha, dirty] = [commit?.id.slice(0, 8) ?? "00000000", commit?.isDirty ? 1 : 0];
   expect(await outputOf([atoll, "--version"])).toStartWith(
-    `Redis server v=7.0.15 sha=${sha}:${dirty} malloc=`,
+    `Redis server v=7.4.0 sha=${sha}:${dirty} malloc=`,
   );
   const log = await withServer({}, async (port) => {
     expect(await outputOf([atoll, "cli", "-p", port, "info", "server"])).toContain(

@@ -1,3 +1,4 @@
+import { defaultReportedVersion, isVersion } from "../../base/version.ts";
 import {
   enumeration,
   integer,
@@ -57,6 +58,9 @@ export const generalDirectives = {
     schema: textWhere([(zone) => /^[ -~\x80-\xff]*$/.test(zone), "zone-characters"]),
   }),
   "extended-redis-compatibility": yesOrNo(false),
+  "reported-redis-version": text(defaultReportedVersion, {
+    schema: textWhere([isVersion, "version-form"]),
+  }),
 };
 
 /** Scripts, slow log, latency monitoring and related directives. */

@@ -11,7 +11,7 @@ import {
   type ReplyValue,
   simple,
 } from "../../base/reply.ts";
-import { redisVersion } from "../../base/version.ts";
+import { reportedVersion } from "../../config/reported-version.ts";
 import type { AnyNode } from "../node.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
@@ -94,7 +94,7 @@ function greeting(call: HostCall<AnyNode>): ReplyValue {
   const zone = node.configuration.get("availability-zone");
   return bulkMap([
     ["server", bulk("redis")],
-    ["version", bulk(redisVersion)],
+    ["version", bulk(reportedVersion(node.configuration))],
     ["proto", integer(call.protocol)],
     ["id", integer(client.id)],
     ["mode", bulk(node.configuration.mode)],

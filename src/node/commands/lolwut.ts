@@ -1,5 +1,6 @@
 import { type ReplyValue, verbatim } from "../../base/reply.ts";
-import { atollVersion, redisVersion } from "../../base/version.ts";
+import { atollVersion } from "../../base/version.ts";
+import { reportedVersion } from "../../config/reported-version.ts";
 import { type HostCall, notAnInteger } from "./host-call.ts";
 
 const columns = 64;
@@ -14,7 +15,8 @@ export function lolwut(call: HostCall): ReplyValue {
     return notAnInteger;
   }
   const seed = Number.parseInt(call.node.system.randomHex(8), 16);
-  return verbatim(`${drawAtoll(seed)}\nRedis ver. ${redisVersion} (Atoll ${atollVersion})\n`);
+  const version = reportedVersion(call.node.configuration);
+  return verbatim(`${drawAtoll(seed)}\nRedis ver. ${version} (Atoll ${atollVersion})\n`);
 }
 
 /** Draws a ring of sand around a lagoon, in a sea with a few waves. The same seed gives the same island. */

@@ -1,7 +1,8 @@
 /** The sections of INFO. Titles, names and order of the fields are those of redis-server 7.0.15. */
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { atollVersion, gitDirty, gitSha, redisVersion } from "../../base/version.ts";
+import { atollVersion, gitDirty, gitSha } from "../../base/version.ts";
+import { reportedVersion } from "../../config/reported-version.ts";
 import type { AnyNode, Node } from "../node.ts";
 import type { AppendOnlyFacts } from "../persistence/facts.ts";
 import type { LoadProgress } from "../persistence/loader.ts";
@@ -73,7 +74,7 @@ function server(node: AnyNode, nowMs: number): string[] {
   const zone = configuration.get("availability-zone");
   const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
   return [
-    `redis_version:${redisVersion}`,
+    `redis_version:${reportedVersion(node.configuration)}`,
     `redis_git_sha1:${gitSha}`,
     `redis_git_dirty:${gitDirty}`,
     "redis_build_id:0",

@@ -63,11 +63,20 @@ export class FunctionLibraries {
           register_function: (state) => this.register(state),
           ...logFunction(runtime, runtime.vm, host),
         },
-        constants: commonConstants,
+        constants: commonConstants(host),
       };
       this.loadingGlobals = runtime.globals.createSet({ redis: library, server: library });
     }
     return this.runtimeNow;
+  }
+
+  /** Shows loaded functions the version that is reported now. They keep their variables. */
+  refreshConstants(): void {
+    for (const set of [undefined, this.loadingGlobals]) {
+      for (const name of ["redis", "server"]) {
+        this.runtimeNow?.globals.changeConstants(name, commonConstants(this.host), set);
+      }
+    }
   }
 
   find(name: string): LibraryFunction | undefined {

@@ -2,7 +2,7 @@
 
 import { JournalTarget } from "../../../assembly/abi.ts";
 import { LuaWord } from "../../../assembly/lua-abi.ts";
-import { redisVersion } from "../../base/version.ts";
+import { versionNumber } from "../../base/version.ts";
 import { type LuaState, LuaType } from "../../lua/api.ts";
 import type { LuaLibrary } from "../../lua/library.ts";
 import type { LuaVm } from "../../lua/vm.ts";
@@ -118,7 +118,7 @@ export function redisLibrary(runtime: ScriptCommands, vm: LuaVm, host: ScriptHos
       },
     },
     constants: {
-      ...commonConstants,
+      ...commonConstants(host),
       REPL_NONE: 0,
       REPL_AOF: JournalTarget.File,
       REPL_SLAVE: JournalTarget.Replicas,
@@ -138,16 +138,16 @@ export function osLibrary(vm: LuaVm, host: ScriptHost): LuaLibrary {
 }
 
 /** What scripts have also while a function library is loaded. */
-export const commonConstants = {
-  LOG_DEBUG: 0,
-  LOG_VERBOSE: 1,
-  LOG_NOTICE: 2,
-  LOG_WARNING: 3,
-  REDIS_VERSION: redisVersion,
-  REDIS_VERSION_NUM: redisVersion
-    .split(".")
-    .reduce((number, part) => number * 256 + Number(part), 0),
-};
+export function commonConstants({ reportedVersion }: ScriptHost): Record<string, string | number> {
+  return {
+    LOG_DEBUG: 0,
+    LOG_VERBOSE: 1,
+    LOG_NOTICE: 2,
+    LOG_WARNING: 3,
+    REDIS_VERSION: reportedVersion,
+    REDIS_VERSION_NUM: versionNumber(reportedVersion),
+  };
+}
 
 export function logFunction(
   runtime: ScriptCommands,

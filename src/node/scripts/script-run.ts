@@ -84,6 +84,7 @@ export interface ScriptHost {
   readonly engine: Engine;
   /** True while clients are in MONITOR mode. */
   readonly isMonitored: boolean;
+  readonly reportedVersion: string;
   /** Compiled once, when the first script comes. */
   luaModule(): WebAssembly.Module;
   /** Returns the pages of an instance of Lua to the system, without waiting for the garbage collector. */

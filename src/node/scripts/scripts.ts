@@ -6,6 +6,7 @@ import { unlessRefused } from "../../base/allocation.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { slowlogArgumentsMax } from "../../base/limits.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
+import { reportedVersion } from "../../config/reported-version.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { AccessControl } from "../access/access.ts";
 import type { Client } from "../clients/client.ts";
@@ -51,6 +52,10 @@ export class Scripts implements ScriptHost {
 
   get isMonitored(): boolean {
     return this.node.monitors.isActive;
+  }
+
+  get reportedVersion(): string {
+    return reportedVersion(this.node.configuration);
   }
 
   luaModule(): WebAssembly.Module {
@@ -176,7 +181,7 @@ export class Scripts implements ScriptHost {
   }
 
   /** Scripts are compiled again when they are used. */
-  private renewRuntime(): void {
+  renewRuntime(): void {
     this.runtime?.free();
     this.runtime = undefined;
     for (const script of this.cache.all()) script.reference = undefined;

@@ -175,8 +175,8 @@ return 2^63
 return '5'
 return ''
 return {}
-return redis.REDIS_VERSION
-return redis.REDIS_VERSION_NUM
+return type(redis.REDIS_VERSION)
+return type(redis.REDIS_VERSION_NUM)
 return redis.LOG_WARNING
 return unpack({1,2,3})
 return math.pi

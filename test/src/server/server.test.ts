@@ -295,7 +295,7 @@ describe("the process", () => {
 
   test("--version and --help", async () => {
     const version = Bun.spawnSync([...atollCommand(), "server", "--version"]);
-    expect(version.stdout.toString()).toMatch(/^Redis server v=7\.0\.15 .*bits=64 /);
+    expect(version.stdout.toString()).toMatch(/^Redis server v=7\.4\.0 .*bits=64 /);
     expect(version.exitCode).toBe(0);
     const help = Bun.spawnSync([...atollCommand(), "server", "--help"]);
     expect(help.stdout.toString()).toStartWith("Usage: ");

@@ -47,7 +47,7 @@ describe("PING, ECHO, HELLO, RESET, QUIT", () => {
       "modules",
     ]);
     expect(greeting.get("server")).toBe("redis");
-    expect(greeting.get("version")).toBe("7.0.15");
+    expect(greeting.get("version")).toBe("7.4.0");
     expect(greeting.get("proto")).toBe(3);
     expect(greeting.get("mode")).toBe("standalone");
     expect(greeting.get("role")).toBe("master");

@@ -119,7 +119,7 @@ describe("DEBUG and others", () => {
     for (const words of [[], ["VERSION", "5"], ["VERSION", "99", "1"]]) {
       const picture = String(await shared.call("LOLWUT", ...words));
       expect(picture).toContain("#");
-      expect(picture).toMatch(/\nRedis ver\. 7\.0\.15 .*\n$/);
+      expect(picture).toMatch(/\nRedis ver\. 7\.4\.0 .*\n$/);
     }
   });
 
