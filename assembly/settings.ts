@@ -83,6 +83,9 @@ export enum MaxMemoryPolicy {
   VolatileLfu = 5,
   VolatileRandom = 6,
   VolatileTtl = 7,
+  /** Least recently modified: the clock of a key is that of its last change. */
+  AllKeysLrm = 8,
+  VolatileLrm = 9,
 }
 
 /** Rare conditions of the whole node. While any bit is set, every command passes the slow checks. */

@@ -145,7 +145,7 @@ function isRandom(policy: u32): bool {
 }
 
 function isVolatile(policy: u32): bool {
-  return policy >= <u32>MaxMemoryPolicy.VolatileLru;
+  return policy >= <u32>MaxMemoryPolicy.VolatileLru && policy != <u32>MaxMemoryPolicy.AllKeysLrm;
 }
 
 /** Evicts one key. Returns false when there is none, or when the journal has no space for the deletion. */

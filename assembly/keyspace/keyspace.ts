@@ -43,27 +43,38 @@ export function lfuPolicy(): bool {
   return policy == MaxMemoryPolicy.AllKeysLfu || policy == MaxMemoryPolicy.VolatileLfu;
 }
 
+function lrmPolicy(): bool {
+  const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
+  return policy == MaxMemoryPolicy.AllKeysLrm || policy == MaxMemoryPolicy.VolatileLrm;
+}
+
 /** Returns whether the policy uses the access clock (MAXMEMORY_FLAG_NO_SHARED_INTEGERS). */
 export function policyUsesClock(): bool {
   const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
   return (
-    lfuPolicy() || policy == MaxMemoryPolicy.AllKeysLru || policy == MaxMemoryPolicy.VolatileLru
+    lfuPolicy() ||
+    lrmPolicy() ||
+    policy == MaxMemoryPolicy.AllKeysLru ||
+    policy == MaxMemoryPolicy.VolatileLru
   );
 }
 
 let lruSeconds: u32 = 0;
 let lfuOn: bool = false;
+/** Changes update the access clock, and lookups do not. */
+let lrmOn: bool = false;
 
 /** Updates the clock that lookups store in entries. Called once per call of the host. */
 export function refreshClock(): void {
   lruSeconds = <u32>(now / 1000) & 0xffffff;
   lfuOn = lfuPolicy();
+  lrmOn = lrmPolicy();
 }
 
 class Access {
   /** Updates the entry's access clock. */
   @inline static stamp(e: usize): void {
-    Entry.setClock(e, lfuOn ? lfuTouched(Entry.clock(e)) : lruSeconds);
+    if (!lrmOn) Entry.setClock(e, lfuOn ? lfuTouched(Entry.clock(e)) : lruSeconds);
   }
 }
 
@@ -200,6 +211,7 @@ export function deleteExpired(database: Database, slot: u32, e: usize): void {
 /** Must be called before the entry that was just found changes in place. */
 export function willChange(database: Database, slot: u32, e: usize): void {
   if (database.table(slot).interest != 0) beforeChange(database, slot, e);
+  if (lrmOn) Entry.setClock(e, lruSeconds);
 }
 
 /** Adds an entry for a key that was just looked up and not found. The caller then writes the value. */

@@ -1,11 +1,10 @@
 /** Writes the RDB record of an entry: its attributes, type, key and value. The file of each type writes its values. */
 import { Encoding, ValueType } from "../abi";
-import { now, Settings } from "../base/frame";
+import { now } from "../base/frame";
 import { RAW_HEADER } from "../base/pending-input";
 import { Entry } from "../keyspace/entry";
-import { lfuDecayed, lfuPolicy } from "../keyspace/keyspace";
+import { lfuDecayed, lfuPolicy, policyUsesClock } from "../keyspace/keyspace";
 import { writeInt64 } from "../protocol/number";
-import { MaxMemoryPolicy, Setting } from "../settings";
 import { Opcode, RdbType } from "./format";
 import { hashRdbType, saveHash } from "./hash";
 import { listRdbType, saveList } from "./list";
@@ -31,8 +30,7 @@ export function writeHeader(e: usize): void {
     RdbWriter.byte(Opcode.ExpireTimeMs);
     RdbWriter.u64(<u64>Entry.expireAt(e));
   }
-  const policy = <u32>Settings.value(Setting.MaxMemoryPolicy);
-  if (policy == MaxMemoryPolicy.AllKeysLru || policy == MaxMemoryPolicy.VolatileLru) {
+  if (policyUsesClock() && !lfuPolicy()) {
     RdbWriter.byte(Opcode.Idle);
     RdbWriter.length(((<u32>(now / 1000) & 0xffffff) - Entry.clock(e)) & 0xffffff);
   } else if (lfuPolicy()) {

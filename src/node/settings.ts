@@ -44,15 +44,14 @@ const commandLogs = [
   ["largeReplies", "commandlog-reply-larger-than", "commandlog-large-reply-max-len"],
 ] as const;
 
-/** The engine does not record when a key was last changed, so "least recently modified" uses the last access. */
 const policies: Readonly<Record<ReadOf<"maxmemory-policy">, MaxMemoryPolicy>> = {
   noeviction: MaxMemoryPolicy.NoEviction,
   "allkeys-lru": MaxMemoryPolicy.AllKeysLru,
-  "allkeys-lrm": MaxMemoryPolicy.AllKeysLru,
+  "allkeys-lrm": MaxMemoryPolicy.AllKeysLrm,
   "allkeys-lfu": MaxMemoryPolicy.AllKeysLfu,
   "allkeys-random": MaxMemoryPolicy.AllKeysRandom,
   "volatile-lru": MaxMemoryPolicy.VolatileLru,
-  "volatile-lrm": MaxMemoryPolicy.VolatileLru,
+  "volatile-lrm": MaxMemoryPolicy.VolatileLrm,
   "volatile-lfu": MaxMemoryPolicy.VolatileLfu,
   "volatile-random": MaxMemoryPolicy.VolatileRandom,
   "volatile-ttl": MaxMemoryPolicy.VolatileTtl,

@@ -38,14 +38,6 @@ const warnings: readonly Check[] = [
     },
   },
   {
-    names: ["maxmemory-policy"],
-    text(configuration) {
-      const policy = configuration.get("maxmemory-policy");
-      if (!policy.endsWith("-lrm")) return undefined;
-      return `maxmemory-policy ${policy} works as ${policy.replace("lrm", "lru")}: reading a key also counts as using it.`;
-    },
-  },
-  {
     names: ["repl-diskless-load"],
     text(configuration) {
       const given = configuration.text("repl-diskless-load");

@@ -57,7 +57,6 @@ test("the protection of the bus can be given up in one command, and a single ser
 
 test.each([
   ["locale-collate", "de_DE.UTF-8", "by their bytes", "C.UTF-8"],
-  ["maxmemory-policy", "volatile-lrm", "works as volatile-lru", "allkeys-lru"],
   ["repl-diskless-load", "flush-before-load", "works as swapdb", "swapdb"],
   ["notify-keyspace-events", "KEAoS", "classes o, S.", "KEAan"],
   ["cluster-slot-stats-enabled", "cpu mem", "(mem)", "yes"],
