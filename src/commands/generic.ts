@@ -371,7 +371,6 @@ REFCOUNT <key>
   {
     name: "wait",
     arity: 3,
-    flags: "noscript",
     categories: "connection",
     tips: "request_policy:all_shards response_policy:agg_min",
     host: true,
@@ -383,7 +382,6 @@ REFCOUNT <key>
   {
     name: "waitaof",
     arity: 4,
-    flags: "noscript",
     categories: "connection",
     tips: "request_policy:all_shards response_policy:agg_min",
     host: true,

@@ -11,7 +11,7 @@ export const listCommands = family({ group: "list", categories: "list", host: fa
   {
     name: "blmove",
     arity: 6,
-    flags: "write denyoom noscript blocking",
+    flags: "write denyoom blocking",
     keys: [key(1, taken), key(2, "RW insert")],
     since: "6.2.0",
     complexity: "O(1)",
@@ -31,7 +31,7 @@ export const listCommands = family({ group: "list", categories: "list", host: fa
   {
     name: "blpop",
     arity: -3,
-    flags: "write noscript blocking",
+    flags: "write blocking",
     keys: [range(1, -2, 1, taken)],
     since: "2.0.0",
     complexity: "O(N) for N keys",
@@ -42,7 +42,7 @@ export const listCommands = family({ group: "list", categories: "list", host: fa
   {
     name: "brpop",
     arity: -3,
-    flags: "write noscript blocking",
+    flags: "write blocking",
     keys: [range(1, -2, 1, taken)],
     since: "2.0.0",
     complexity: "O(N) for N keys",
@@ -53,7 +53,7 @@ export const listCommands = family({ group: "list", categories: "list", host: fa
   {
     name: "brpoplpush",
     arity: 4,
-    flags: "write denyoom noscript blocking",
+    flags: "write denyoom blocking",
     keys: [key(1, taken), key(2, "RW insert")],
     since: "2.2.0",
     complexity: "O(1)",

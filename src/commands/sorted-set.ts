@@ -19,7 +19,7 @@ export const sortedSetCommands = family(
     {
       name: "bzpopmax",
       arity: -3,
-      flags: "write noscript blocking fast",
+      flags: "write blocking fast",
       keys: [range(1, -2, 1, "RW access delete")],
       since: "5.0.0",
       complexity: "O(log(N)) for N members",
@@ -31,7 +31,7 @@ export const sortedSetCommands = family(
     {
       name: "bzpopmin",
       arity: -3,
-      flags: "write noscript blocking fast",
+      flags: "write blocking fast",
       keys: [range(1, -2, 1, "RW access delete")],
       since: "5.0.0",
       complexity: "O(log(N)) for N members",

@@ -5,7 +5,6 @@ import {
   argc,
   closeReplyGap,
   commandId,
-  isScripting,
   now,
   openReplyGap,
   replyBase,
@@ -34,10 +33,6 @@ import {
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
 import {
-  beginError,
-  endError,
-  errorBytes,
-  errorText,
   replyArray,
   replyBulk,
   replyError,
@@ -81,15 +76,6 @@ let noAck: bool = false;
 let firstKey: u32 = 0;
 let keyCount: u32 = 0;
 
-function refuseInScript(): bool {
-  beginError();
-  errorText("ERR ");
-  errorBytes(Arg.ptr(0), Arg.length(0));
-  errorText(" command is not allowed with BLOCK option from scripts");
-  endError();
-  return false;
-}
-
 /** Parses the options and finds the keys. Returns false after an error reply. */
 function parseOptions(): bool {
   ofGroup = commandId == <u32>Command.XReadGroup;
@@ -101,7 +87,6 @@ function parseOptions(): bool {
   for (let i: u32 = 1; i < argc && firstKey == 0; i++) {
     const more = argc - i - 1;
     if (more >= 1 && Arg.is(i, "block")) {
-      if (isScripting) return refuseInScript();
       timeoutMs = parseMillisecondsTimeout(++i);
       if (timeoutMs < 0) return false;
     } else if (more >= 1 && Arg.is(i, "count")) {

@@ -18,6 +18,7 @@ import {
 } from "../../../src/commands/introspect.ts";
 import type { CommandRow } from "../../../src/commands/row.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
+import { extendedLater } from "../../support/extended-later.ts";
 import { describeWithTools } from "../../support/oracle.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
@@ -28,6 +29,7 @@ const everyRow = table.rows.flatMap((row) => [row, ...row.subcommands]);
 const later = ["client|setinfo", "client|no-touch", "zrank", "zrevrank"];
 const known = (rows: readonly CommandRow[]): CommandRow[] =>
   rows.filter(({ fullName, source }) => {
+    if (extendedLater.includes(fullName)) return false;
     return !later.includes(fullName) && Bun.semver.satisfies(source.since, "<7.1.0");
   });
 const comparable = known(everyRow);

@@ -48,7 +48,6 @@ return string.gfind('a b', '%a')()
 return coroutine.wrap(function() return redis.call('PING') end)()
 return redis.call('WAIT', 0, 0)
 return redis.call('EVAL', 'return 1', 0)
-return redis.call('XREAD', 'BLOCK', 0, 'STREAMS', 'nothing', '$')
 redis.call('SELECT', 3) redis.call('SET', 'in3', 'x') return redis.call('MEMORY', 'USAGE', 'in3') > 0
 local t = {} for i = 1, 500 do t[i] = i * 7919 % 503 end table.sort(t) return t[250]
 local t = {} for i = 1, 500 do t[i] = {} end table.sort(t)
