@@ -19,8 +19,8 @@ import { now } from "../base/frame";
 import { canAllocate, free } from "../base/memory";
 import { treeInsert } from "../structures/id-tree/change";
 import { treeCount, treeFind } from "../structures/id-tree/id-tree";
-import { lpCopy } from "../structures/listpack";
 import { entriesUpTo } from "../structures/stream/group-lag";
+import { entriesOf } from "../structures/stream/node";
 import {
   addConsumer,
   addGroup,
@@ -33,11 +33,11 @@ import {
   newStream,
   Stream,
 } from "../structures/stream/stream";
-import { validNode } from "../structures/stream/validate";
 import { StreamWalk } from "../structures/stream/walk";
 import { RdbType } from "./format";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
+import { readStreamNode } from "./stream-node";
 
 const ID_BYTES: u32 = 16;
 /** The most bytes that a record takes in addition to its name, including the nodes that two trees may need for it. */
@@ -166,15 +166,13 @@ function readNode(stream: Stream): bool {
   return setStep(nodesLeft > 0 ? Step.Node : Step.Facts);
 }
 
-/** Adds a copy of the listpack in `RdbString` to the stream. */
+/** Adds the entries of the listpack in `RdbString` to the stream. */
 function keepNode(stream: Stream): bool {
-  if (!hasMemory(<usize>RdbString.length + RECORD_BYTES)) return false;
-  const entries = validNode(RdbString.ptr, RdbString.length);
-  if (entries < 0) return RdbReader.corrupt();
-  entryCount += <u64>entries;
-  const lp = lpCopy(RdbString.ptr, RdbString.length);
-  if (treeInsert(stream.nodes, ms, seq, lp)) return true;
-  free(lp);
+  const node = readStreamNode(ms, seq, RECORD_BYTES);
+  if (node == 0) return false;
+  entryCount += <u64>entriesOf(node);
+  if (treeInsert(stream.nodes, ms, seq, node)) return true;
+  free(node);
   return RdbReader.corrupt();
 }
 

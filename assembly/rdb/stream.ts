@@ -4,12 +4,12 @@
 import { writeUint64 } from "../protocol/number";
 import { mix } from "../snapshot/digest-sum";
 import { TreeCursor, treeFirst, treeNext } from "../structures/id-tree/id-tree";
-import { lpBytes } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
 import { Consumer, Group, Nack, Names, Stream } from "../structures/stream/stream";
 import { StreamWalk } from "../structures/stream/walk";
 import { RdbType } from "./format";
 import { SaveCursor, StepLimits } from "./save-cursor";
+import { saveStreamNode } from "./stream-node";
 import { RdbWriter } from "./writer";
 
 const ID_BYTES: u32 = 16;
@@ -61,7 +61,7 @@ export function saveStream(cursor: SaveCursor): bool {
         TreeCursor.index = cursor.index;
         packId(TreeCursor.high, TreeCursor.low);
         RdbWriter.string(idBytes, ID_BYTES);
-        RdbWriter.string(TreeCursor.value, <u32>lpBytes(TreeCursor.value));
+        saveStreamNode(TreeCursor.value, TreeCursor.high, TreeCursor.low);
         stepInTree(cursor, Part.Facts);
         break;
       case Part.Facts:

@@ -300,7 +300,8 @@ export function writeIntegerElement(at: usize, bytes: u32, value: i64): void {
   store<u8>(at + bytes, <u8>bytes);
 }
 
-function writeInteger(at: usize, bytes: u32, value: i64): void {
+/** Writes an integer in its encoding of `bytes` bytes, without a backlen. */
+export function writeInteger(at: usize, bytes: u32, value: i64): void {
   switch (bytes) {
     case 1:
       store<u8>(at, <u8>value);

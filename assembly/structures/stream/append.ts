@@ -5,39 +5,12 @@ import { alloc, free, resize, roundedSize, usableSize } from "../../base/memory"
 import { Setting } from "../../settings";
 import { treeInsert } from "../id-tree/change";
 import { TreeCursor, treeFind, treeLast } from "../id-tree/id-tree";
-import { LP_EMPTY, LP_HEADER, lpBytes, lpFirst, lpNext, lpReplaceInteger } from "../listpack";
-import {
-  integerBytes,
-  lpEntryBytes,
-  lpEquals,
-  writeIntegerElement,
-  writePlanned,
-} from "../listpack-element";
+import { bareBytes, encodedSize, lpEquals, writeBare } from "../listpack-element";
 import { idBelow } from "./id";
-import { EntryFlag, entriesOf, integerAt, NODE_BYTES_MAX } from "./node";
+import { ENTRY_FRAME_MAX, EntryFlag, NODE_BYTES_MAX, StreamNode } from "./node";
 import { Stream } from "./stream";
 
-const LP_COUNT_UNKNOWN: u32 = 0xffff;
-
-/** Returns the size of an integer as an element, with its backlen. */
-function integerElementBytes(value: i64): u32 {
-  return integerBytes(value) + 1;
-}
-
-function writeInteger(at: usize, value: i64): usize {
-  const bytes = integerElementBytes(value);
-  writeIntegerElement(at, bytes - 1, value);
-  return at + bytes;
-}
-
-/** Writes a text as an element and returns its size. There must be enough space. */
-function writeText(at: usize, ptr: usize, length: u32): u32 {
-  const bytes = lpEntryBytes(ptr, length);
-  writePlanned(at, ptr, length);
-  return bytes;
-}
-
-/** Finds the last listpack if it is not known. */
+/** Finds the last node if it is not known. */
 function findTail(stream: Stream): usize {
   if (stream.tail == 0 && treeLast(stream.nodes)) {
     stream.tail = TreeCursor.value;
@@ -47,20 +20,18 @@ function findTail(stream: Stream): usize {
   return stream.tail;
 }
 
-/** Returns the size of the last listpack: adding an entry may have to copy it. */
+/** Returns the size of the last node: adding an entry may have to copy it. */
 export function tailBytes(stream: Stream): usize {
   const tail = findTail(stream);
-  return tail == 0 ? 0 : lpBytes(tail);
+  return tail == 0 ? 0 : StreamNode.at(tail).bytes;
 }
 
-function tailIsFull(tail: usize, argumentBytes: u64): bool {
+function tailIsFull(tail: StreamNode, argumentBytes: u64): bool {
   const setting = Settings.value(Setting.StreamNodeMaxBytes);
   const bytesMax = setting == 0 || setting > <f64>NODE_BYTES_MAX ? NODE_BYTES_MAX : <u64>setting;
-  if (<u64>lpBytes(tail) + argumentBytes >= bytesMax) return true;
+  if (<u64>tail.listpackBytes + argumentBytes >= bytesMax) return true;
   const entriesMax = <i64>Settings.value(Setting.StreamNodeMaxEntries);
-  if (entriesMax == 0) return false;
-  const first = lpFirst(tail);
-  return integerAt(first) + integerAt(lpNext(tail, first)) >= entriesMax;
+  return entriesMax != 0 && <i64>(tail.entries + tail.deleted) >= entriesMax;
 }
 
 /**
@@ -75,35 +46,27 @@ export function appendEntry(
   pairs: u32,
   argumentBytes: u64,
 ): void {
-  let lp = findTail(stream);
+  let node = findTail(stream);
   let isLast = true;
-  if (lp != 0 && tailIsFull(lp, argumentBytes)) {
-    const bytes = lpBytes(lp);
-    if (roundedSize(bytes) < usableSize(lp)) {
-      treeFind(stream.nodes, stream.tailMs, stream.tailSeq);
-      TreeCursor.setValue(resize(lp, bytes, bytes));
-    }
-    lp = 0;
+  if (node != 0 && tailIsFull(StreamNode.at(node), argumentBytes)) {
+    const bytes = <usize>StreamNode.at(node).bytes;
+    if (roundedSize(bytes) < usableSize(node)) moveTail(stream, resize(node, bytes, bytes));
+    node = 0;
   }
-  if (lp == 0) {
-    lp = newNode(first, pairs, argumentBytes);
-    if (!treeInsert(stream.nodes, ms, seq, lp)) {
+  if (node == 0) {
+    node = newNode(ms, seq, first, pairs);
+    if (!treeInsert(stream.nodes, ms, seq, node)) {
       // Happens only after XSETID has set the last identifier below that of deleted entries.
-      stream.length -= <u64>entriesOf(TreeCursor.value);
+      stream.length -= StreamNode.at(TreeCursor.value).entries;
       free(TreeCursor.value);
-      TreeCursor.setValue(lp);
+      TreeCursor.setValue(node);
     }
     isLast = stream.nodesCount == 1 || idBelow(stream.tailMs, stream.tailSeq, ms, seq);
-    stream.tail = lp;
+    stream.tail = node;
     stream.tailMs = ms;
     stream.tailSeq = seq;
-  } else {
-    const p = lpFirst(lp);
-    const target = lpReplaceInteger(lp, p, integerAt(p) + 1);
-    if (target != lp) moveTail(stream, target);
-    lp = target;
   }
-  writeTail(stream, lp, ms - stream.tailMs, seq - stream.tailSeq, first, pairs);
+  writeTail(stream, ms, seq, first, pairs);
   if (!isLast) stream.tail = 0;
   stream.length++;
   stream.entriesAdded++;
@@ -115,84 +78,64 @@ export function appendEntry(
   }
 }
 
-function moveTail(stream: Stream, lp: usize): void {
-  stream.tail = lp;
+function moveTail(stream: Stream, node: usize): void {
+  stream.tail = node;
   treeFind(stream.nodes, stream.tailMs, stream.tailSeq);
-  TreeCursor.setValue(lp);
+  TreeCursor.setValue(node);
 }
 
-/** Creates a listpack with the master entry for an entry with these fields. The entry itself is not written yet. */
-function newNode(first: u32, pairs: u32, argumentBytes: u64): usize {
-  let bytes: usize = LP_EMPTY + 6 + integerElementBytes(pairs);
-  for (let i: u32 = 0; i < pairs; i++) {
-    bytes += lpEntryBytes(Arg.ptr(first + (i << 1)), Arg.length(first + (i << 1)));
-  }
-  const lp = alloc(bytes + <usize>argumentBytes + 16);
-  let at = writeInteger(lp + LP_HEADER, 1);
-  at = writeInteger(at, 0);
-  at = writeInteger(at, pairs);
-  for (let i: u32 = 0; i < pairs; i++) {
-    at += writeText(at, Arg.ptr(first + (i << 1)), Arg.length(first + (i << 1)));
-  }
-  at = writeInteger(at, 0);
-  store<u8>(at, 0xff);
-  store<u32>(lp, <u32>bytes);
-  const elements = <u64>pairs + 4;
-  store<u16>(lp, <u16>min<u64>(elements, LP_COUNT_UNKNOWN), 4);
-  return lp;
+/** Returns the most bytes that each `step`th argument from `first` to before `end` needs in a node. */
+function argumentBytesMax(first: u32, end: u32, step: u32): usize {
+  let bytes: usize = 0;
+  for (let i = first; i < end; i += step) bytes += Arg.length(i) + (Arg.length(i) < 64 ? 1 : 5);
+  return bytes;
 }
 
-/** Returns whether the entry has the fields of the master entry, in the same order. */
-function sameFields(lp: usize, first: u32, pairs: u32): bool {
-  let p = lpFirst(lp);
-  p = lpNext(lp, p);
-  p = lpNext(lp, p);
-  if (integerAt(p) != <i64>pairs) return false;
+/** Writes these arguments to the node. Returns the address after them. */
+function writeArguments(node: StreamNode, at: usize, first: u32, end: u32, step: u32): usize {
+  for (let i = first; i < end; i += step) {
+    const bytes = bareBytes(Arg.ptr(i), Arg.length(i));
+    writeBare(at, Arg.ptr(i), Arg.length(i));
+    node.countElement(bytes);
+    at += bytes;
+  }
+  return at;
+}
+
+/** Creates a node with the fields of an entry, and with space for the entry itself. */
+function newNode(ms: u64, seq: u64, first: u32, pairs: u32): usize {
+  const end = first + (pairs << 1);
+  const ptr = alloc(offsetof<StreamNode>() + argumentBytesMax(first, end, 1) + ENTRY_FRAME_MAX);
+  const node = StreamNode.at(ptr);
+  node.begin(ms, seq, pairs);
+  node.endMaster(writeArguments(node, node.master, first, end, 2));
+  return ptr;
+}
+
+/** Returns whether the entry has the master fields, in the same order. */
+function sameFields(node: StreamNode, first: u32, pairs: u32): bool {
+  if (node.masterFields != pairs) return false;
+  let p = node.master;
   for (let i: u32 = 0; i < pairs; i++) {
-    p = lpNext(lp, p);
     if (!lpEquals(p, Arg.ptr(first + (i << 1)), Arg.length(first + (i << 1)))) return false;
+    p += encodedSize(p);
   }
   return true;
 }
 
-/** Writes an entry at the end of the last listpack. */
-function writeTail(
-  stream: Stream,
-  lp: usize,
-  msDelta: u64,
-  seqDelta: u64,
-  first: u32,
-  pairs: u32,
-): void {
-  const same = sameFields(lp, first, pairs);
-  const step: u32 = same ? 2 : 1;
+/** Writes an entry at the end of the last node. */
+function writeTail(stream: Stream, ms: u64, seq: u64, first: u32, pairs: u32): void {
+  const same = sameFields(StreamNode.at(stream.tail), first, pairs);
+  const from = same ? first + 1 : first;
   const end = first + (pairs << 1);
-  const elements = <u64>(same ? pairs + 3 : (pairs << 1) + 4);
-  let added: usize =
-    2 +
-    integerElementBytes(msDelta) +
-    integerElementBytes(seqDelta) +
-    integerElementBytes(elements);
-  if (!same) added += integerElementBytes(pairs);
-  for (let i = same ? first + 1 : first; i < end; i += step) {
-    added += lpEntryBytes(Arg.ptr(i), Arg.length(i));
+  const step: u32 = same ? 2 : 1;
+  const bytes = <usize>StreamNode.at(stream.tail).bytes;
+  const wanted = bytes + argumentBytesMax(from, end, step) + ENTRY_FRAME_MAX;
+  if (wanted > usableSize(stream.tail)) {
+    moveTail(stream, resize(stream.tail, bytes, wanted + (bytes >> 2)));
   }
-  const bytes = lpBytes(lp);
-  if (bytes + added > usableSize(lp)) {
-    lp = resize(lp, bytes, bytes + added + (bytes >> 2));
-    moveTail(stream, lp);
-  }
-  let at = lp + bytes - 1;
-  at = writeInteger(at, same ? EntryFlag.SameFields : 0);
-  at = writeInteger(at, msDelta);
-  at = writeInteger(at, seqDelta);
-  if (!same) at = writeInteger(at, pairs);
-  for (let i = same ? first + 1 : first; i < end; i += step) {
-    at += writeText(at, Arg.ptr(i), Arg.length(i));
-  }
-  at = writeInteger(at, elements);
-  store<u8>(at, 0xff);
-  store<u32>(lp, <u32>(bytes + added));
-  const known = <u64>load<u16>(lp, 4);
-  store<u16>(lp, <u16>min<u64>(known + elements + 1, LP_COUNT_UNKNOWN), 4);
+  const node = StreamNode.at(stream.tail);
+  const flags: u32 = same ? EntryFlag.SameFields : 0;
+  const at = node.beginEntry(stream.tailMs, stream.tailSeq, ms, seq, flags, pairs);
+  node.endEntry(writeArguments(node, at, from, end, step));
 }

@@ -10,8 +10,8 @@ import {
   treeFirst,
   treeNext,
 } from "../id-tree/id-tree";
-import { checkListpack, lpBytes, lpCopy } from "../listpack";
-import { entriesOf } from "./node";
+import { copyNode, entriesOf } from "./node";
+import { checkStreamNode } from "./redis-listpack";
 import {
   addConsumer,
   addGroup,
@@ -110,12 +110,7 @@ export function streamCopy(encoding: u32, ptr: usize): usize {
   for (let more = treeFirst(source.nodes); more; ) {
     const leaf = TreeCursor.leaf;
     const index = TreeCursor.index;
-    treeInsert(
-      target.nodes,
-      TreeCursor.high,
-      TreeCursor.low,
-      lpCopy(TreeCursor.value, lpBytes(TreeCursor.value)),
-    );
+    treeInsert(target.nodes, TreeCursor.high, TreeCursor.low, copyNode(TreeCursor.value));
     TreeCursor.leaf = leaf;
     TreeCursor.index = index;
     more = treeNext();
@@ -161,7 +156,7 @@ export function checkStream(ptr: usize): bool {
   if (!checkTree(stream.nodes)) return false;
   let entries: u64 = 0;
   for (let more = treeFirst(stream.nodes); more; more = treeNext()) {
-    if (!checkListpack(TreeCursor.value)) return false;
+    if (!checkStreamNode(TreeCursor.value, TreeCursor.high, TreeCursor.low)) return false;
     entries += <u64>entriesOf(TreeCursor.value);
     if (stream.tail != 0 && stream.tailMs == TreeCursor.high && stream.tailSeq == TreeCursor.low) {
       if (stream.tail != TreeCursor.value) return false;

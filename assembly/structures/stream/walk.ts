@@ -1,10 +1,9 @@
 /** Walks over the entries of a stream, in either direction. `stream/node.ts` describes their layout. */
 import { replyArray } from "../../protocol/reply";
 import { TreeCursor, treeFirst, treeNext, treePrevious, treeSeekBack } from "../id-tree/id-tree";
-import { lpFirst, lpLast, lpNext, lpPrev } from "../listpack";
-import { replyElement } from "../listpack-element";
+import { encodedSize, entryBefore, replyElement } from "../listpack-element";
 import { replyId } from "./id";
-import { EntryFlag, integerAt } from "./node";
+import { EntryFlag, StoredEntry, StreamNode } from "./node";
 import { Stream } from "./stream";
 
 /** The current entry of the walk, and the state of the walk. */
@@ -13,21 +12,18 @@ export class StreamWalk {
   static seq: u64 = 0;
   static fields: u32 = 0;
   static flags: u32 = 0;
-  static lp: usize = 0;
-  /** The entry's first element: the flags. */
+  static node: usize = 0;
+  /** The entry's first byte. */
   static start: usize = 0;
-  /** The entry's first field, or its first value when it has the fields of the master entry. */
+  /** The entry's first field, or its first value when it has the master fields. */
   static body: usize = 0;
-  /** Key of the listpack. */
+  /** Key of the node. */
   static masterMs: u64 = 0;
   static masterSeq: u64 = 0;
-  static masterFields: u32 = 0;
-  /** First field of the master entry, or the element that follows when it has no fields. */
-  static masterBody: usize = 0;
-  /**
-   * Forwards: the next entry. Backwards: the last element of the previous entry. 0: the listpack has no more entries.
-   */
+  /** The boundary between two entries that the walk has reached, and the identifier of the entry before it. */
   static next: usize = 0;
+  static beforeMs: u64 = 0;
+  static beforeSeq: u64 = 0;
   static leaf: usize = 0;
   static index: u32 = 0;
   static reverse: bool = false;
@@ -55,7 +51,6 @@ export class StreamWalk {
     StreamWalk.fromSeq = fromSeq;
     StreamWalk.toMs = toMs;
     StreamWalk.toSeq = toSeq;
-    StreamWalk.next = 0;
     const nodes = stream.nodes;
     const found = reverse
       ? treeSeekBack(nodes, toMs, toSeq)
@@ -64,25 +59,18 @@ export class StreamWalk {
     else StreamWalk.leaf = 0;
   }
 
-  /** Enters the listpack that `TreeCursor` points to. */
+  /** Enters the node that `TreeCursor` points to. */
   static enter(): void {
     StreamWalk.leaf = TreeCursor.leaf;
     StreamWalk.index = TreeCursor.index;
     StreamWalk.masterMs = TreeCursor.high;
     StreamWalk.masterSeq = TreeCursor.low;
-    const lp = TreeCursor.value;
-    StreamWalk.lp = lp;
-    let p = lpNext(lp, lpNext(lp, lpFirst(lp)));
-    const fields = <u32>integerAt(p);
-    StreamWalk.masterFields = fields;
-    p = lpNext(lp, p);
-    StreamWalk.masterBody = p;
-    if (StreamWalk.reverse) {
-      StreamWalk.next = lpLast(lp);
-      return;
-    }
-    for (let i: u32 = 0; i < fields; i++) p = lpNext(lp, p);
-    StreamWalk.next = lpNext(lp, p);
+    StreamWalk.node = TreeCursor.value;
+    const node = StreamNode.at(TreeCursor.value);
+    const reverse = StreamWalk.reverse;
+    StreamWalk.next = reverse ? node.end : node.first;
+    StreamWalk.beforeMs = reverse ? node.lastMs : TreeCursor.high;
+    StreamWalk.beforeSeq = reverse ? node.lastSeq : TreeCursor.low;
   }
 
   static nextNode(): bool {
@@ -118,37 +106,22 @@ export class StreamWalk {
     return false;
   }
 
-  /** Reads the entry at `next` and advances `next`. Returns false when the listpack has no more entries. */
+  /** Reads the entry next to `next` and moves past it. Returns false when the node has no more entries. */
   static decode(): bool {
-    const lp = StreamWalk.lp;
-    let p = StreamWalk.next;
-    if (p == 0) return false;
-    if (StreamWalk.reverse) {
-      // `p` is the element count after an entry, or the zero after the fields of the master entry.
-      let elements = integerAt(p);
-      if (elements == 0) return false;
-      while (elements-- > 0) p = lpPrev(lp, p);
-      StreamWalk.next = lpPrev(lp, p);
-    }
-    StreamWalk.start = p;
-    const flags = <u32>integerAt(p);
-    p = lpNext(lp, p);
-    StreamWalk.flags = flags;
-    StreamWalk.ms = StreamWalk.masterMs + <u64>integerAt(p);
-    p = lpNext(lp, p);
-    StreamWalk.seq = StreamWalk.masterSeq + <u64>integerAt(p);
-    p = lpNext(lp, p);
-    let elements = StreamWalk.masterFields;
-    if ((flags & EntryFlag.SameFields) == 0) {
-      elements = <u32>integerAt(p);
-      p = lpNext(lp, p);
-      StreamWalk.fields = elements;
-      elements <<= 1;
-    } else StreamWalk.fields = elements;
-    StreamWalk.body = p;
-    if (StreamWalk.reverse) return true;
-    for (; elements > 0; elements--) p = lpNext(lp, p);
-    StreamWalk.next = lpNext(lp, p);
+    const node = StreamNode.at(StreamWalk.node);
+    const reverse = StreamWalk.reverse;
+    if (StreamWalk.next == (reverse ? node.first : node.end)) return false;
+    const start = reverse ? entryBefore(StreamWalk.next) : StreamWalk.next;
+    StoredEntry.read(node, start, StreamWalk.beforeMs, StreamWalk.beforeSeq, reverse);
+    StreamWalk.ms = reverse ? StreamWalk.beforeMs : StoredEntry.ms;
+    StreamWalk.seq = reverse ? StreamWalk.beforeSeq : StoredEntry.seq;
+    StreamWalk.beforeMs = StoredEntry.ms;
+    StreamWalk.beforeSeq = StoredEntry.seq;
+    StreamWalk.start = start;
+    StreamWalk.flags = StoredEntry.flags;
+    StreamWalk.fields = StoredEntry.fields;
+    StreamWalk.body = StoredEntry.body;
+    StreamWalk.next = reverse ? start : StoredEntry.after(start);
     return true;
   }
 
@@ -158,20 +131,20 @@ export class StreamWalk {
 
   static fieldsBegin(): void {
     const same = (StreamWalk.flags & EntryFlag.SameFields) != 0;
-    StreamWalk.field = same ? StreamWalk.masterBody : StreamWalk.body;
-    StreamWalk.value =
-      same || StreamWalk.fields == 0 ? StreamWalk.body : lpNext(StreamWalk.lp, StreamWalk.body);
+    const body = StreamWalk.body;
+    StreamWalk.field = same ? StreamNode.at(StreamWalk.node).master : body;
+    StreamWalk.value = same ? body : body + encodedSize(body);
   }
 
+  /** After the last value this reads the entry's backlen, whose first byte counts as an element of one byte. */
   static fieldsNext(): void {
-    const lp = StreamWalk.lp;
-    const next = lpNext(lp, StreamWalk.value);
+    const next = StreamWalk.value + encodedSize(StreamWalk.value);
     if ((StreamWalk.flags & EntryFlag.SameFields) != 0) {
-      StreamWalk.field = lpNext(lp, StreamWalk.field);
+      StreamWalk.field += encodedSize(StreamWalk.field);
       StreamWalk.value = next;
     } else {
       StreamWalk.field = next;
-      StreamWalk.value = lpNext(lp, next);
+      StreamWalk.value = next + encodedSize(next);
     }
   }
 
