@@ -7,14 +7,18 @@ import { withoutLong } from "./blocking.ts";
 import type { Source, Weighted } from "./source.ts";
 
 /** Returns up to `most` random options with their values. An option may occur twice. */
-function optional(source: Source, choices: readonly (() => string[])[], most: number): string[] {
+export function optional(
+  source: Source,
+  choices: readonly (() => string[])[],
+  most: number,
+): string[] {
   const { prng } = source;
   const chosen: string[] = [];
   for (let count = prng.below(most + 1); count > 0; count--) chosen.push(...prng.pick(choices)());
   return chosen;
 }
 
-function expiryOptions({ values }: Source): (() => string[])[] {
+export function expiryOptions({ values }: Source): (() => string[])[] {
   return [
     () => [values.word("ex"), values.seconds()],
     () => [values.word("px"), values.milliseconds()],
@@ -43,10 +47,13 @@ export function withoutSoon(given: readonly string[]): string[] {
   const args = withoutLong(given);
   const name = (args[0] ?? "").toLowerCase();
   const least = soonest[name];
+  // A field with a time in the past is deleted at once.
+  const isPast = (at: number): boolean =>
+    /^h[gs]etex$/.test(name) && /^[ep]xat$/i.test(args[at - 1] ?? "");
   return args.map((arg, at) => {
     const limit =
       at === 2 && least !== undefined ? least : soonest[(args[at - 1] ?? "").toLowerCase()];
-    if (at < 2 || limit === undefined || !/^[1-9][0-9]*$/.test(arg)) return arg;
+    if (at < 2 || limit === undefined || isPast(at) || !/^[1-9][0-9]*$/.test(arg)) return arg;
     return BigInt(arg) < limit ? String(limit + BigInt(arg)) : arg;
   });
 }
@@ -57,6 +64,8 @@ const soonest: Readonly<Record<string, bigint>> = {
   expire: 10_000n,
   psetex: 10_000_000n,
   pexpire: 10_000_000n,
+  hexpire: 10_000n,
+  hpexpire: 10_000_000n,
   restore: 10_000_000n,
   "restore-asking": 10_000_000n,
   ex: 10_000n,

@@ -3,6 +3,7 @@ import { samePayload } from "./dump.ts";
 import { distancesKey } from "./geo.ts";
 import { nameOf } from "./step.ts";
 import { withoutMoments } from "./streams.ts";
+import type { Tolerance } from "./tolerance.ts";
 import { bulkOf, itemsOf } from "./wire.ts";
 
 /** Commands that are queued in a transaction. Their replies are part of EXEC's reply. */
@@ -14,6 +15,8 @@ type Queue = (readonly string[])[];
 export class Comparer {
   private queue: Queue = [];
 
+  constructor(private readonly tolerance: Tolerance) {}
+
   /** Returns whether the replies differ. */
   differ(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     const name = nameOf(args);
@@ -23,8 +26,19 @@ export class Comparer {
     else if (endsTransaction(name, real)) this.queue = [];
     if (real.equals(atoll)) return false;
     if (queued) return true;
-    if (name === "exec") return !sameExec(queue, real, atoll);
-    return !same(args, real, atoll);
+    if (name === "exec") return !this.sameExec(queue, real, atoll);
+    return !this.tolerance.accepts(args, real, atoll, same);
+  }
+
+  private sameExec(queue: Queue, real: Buffer, atoll: Buffer): boolean {
+    const [left, right] = [itemsOf(real), itemsOf(atoll)];
+    if (left === undefined || right === undefined)
+      return this.tolerance.accepts(["exec"], real, atoll, same);
+    if (left.length !== queue.length || right.length !== queue.length) return false;
+    return queue.every((args, at) => {
+      const [one, other] = [left[at] as Buffer, right[at] as Buffer];
+      return this.tolerance.accepts(args, one, other, same) || sameButReferences(args, one, other);
+    });
   }
 }
 
@@ -33,16 +47,6 @@ function endsTransaction(name: string, reply: Buffer): boolean {
   return (
     ["exec", "discard", "reset", "quit"].includes(name) || (name === "multi" && reply[0] !== MINUS)
   );
-}
-
-function sameExec(queue: Queue, real: Buffer, atoll: Buffer): boolean {
-  const [left, right] = [itemsOf(real), itemsOf(atoll)];
-  if (left === undefined || right === undefined) return false;
-  if (left.length !== queue.length || right.length !== queue.length) return false;
-  return queue.every((args, at) => {
-    const [one, other] = [left[at] as Buffer, right[at] as Buffer];
-    return one.equals(other) || same(args, one, other) || sameButReferences(args, one, other);
-  });
 }
 
 /** Returns whether replies with different bytes are equivalent for this command. */
@@ -58,6 +62,16 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     case "pexpiretime":
       // On a busy machine, the commands before this one in a transaction may take seconds.
       return near(real, atoll, 20_000);
+    case "httl":
+    case "hexpiretime":
+      return allNear(real, atoll, 20);
+    case "hpttl":
+    case "hpexpiretime":
+      return allNear(real, atoll, 20_000);
+    case "xreadgroup":
+      return (
+        args.some((arg) => /^claim$/i.test(arg)) && claimed(args, real) === claimed(args, atoll)
+      );
     case "keys":
     case "smembers":
     case "sinter":
@@ -172,6 +186,29 @@ function near(real: Buffer, atoll: Buffer, tolerance: number): boolean {
   // Negative numbers have a special meaning.
   if (one < 0 || other < 0) return false;
   return Math.abs(one - other) <= tolerance;
+}
+
+function allNear(real: Buffer, atoll: Buffer, tolerance: number): boolean {
+  const [left, right] = [itemsOf(real), itemsOf(atoll)];
+  if (left === undefined || right === undefined || left.length !== right.length) return false;
+  return left.every((one, at) => {
+    const other = right[at] as Buffer;
+    return one.equals(other) || near(one, other, tolerance);
+  });
+}
+
+/** Returns the reply to XREADGROUP CLAIM with rough idle times. The order of recent deliveries depends on the clock. */
+function claimed(args: readonly string[], reply: Buffer): string {
+  const text = reply.toString("latin1").replace(/:(\d+)(\r\n:\d+\r\n)/g, (_, idle, rest) => {
+    return `:${Number(idle) < 100_000 ? 0 : Number(idle).toPrecision(2)}${rest}`;
+  });
+  const takesAll = args.some((arg, at) => arg === "0" && /^claim$/i.test(args[at - 1] ?? ""));
+  return takesAll
+    ? text
+        .split(/(?=\*[24]\r\n)/)
+        .sort()
+        .join("")
+    : text;
 }
 
 function sameItems(real: Buffer, atoll: Buffer): boolean {
@@ -293,13 +330,12 @@ function sameButReferences(args: readonly string[], real: Buffer, atoll: Buffer)
   return counted === plain(atoll).replace(COPIED, "refcount:1 ");
 }
 
-/** Returns the field names of CLIENT LIST for each line. `lib-name` and `lib-ver` exist since Redis 7.2. */
+/** Returns the field names of CLIENT LIST for each line. */
 function fields(reply: Buffer): string {
   return reply
     .toString("latin1")
     .replace(/^[$=]\d+\r\n/, "")
-    .replace(/=[^ \n\r]*/g, "=")
-    .replaceAll(" lib-name= lib-ver=", "");
+    .replace(/=[^ \n\r]*/g, "=");
 }
 
 /** Removes addresses, times and identifiers, which always differ between servers. */

@@ -1,5 +1,7 @@
 /** Records which commands a differential run has sent successfully, and lists those that are missing. */
 import { CommandTable } from "../../../src/commands/table.ts";
+import type { LaterServer } from "../../support/later-servers.ts";
+import { type Form, forms, formsIn } from "./later/forms.ts";
 import type { Step } from "./step.ts";
 
 /** Commands of Redis 7.0 that no run sends, with the reason. */
@@ -54,12 +56,14 @@ const stepCommands: Readonly<Record<string, readonly string[]>> = {
 export class Coverage {
   private readonly table = new CommandTable();
   private readonly met = new Set<string>();
+  private readonly metForms = new Set<Form>();
 
   /** Records the command of a step that was generated or has succeeded. */
   note(step: Step): void {
     if (step.kind === "command" || step.kind === "inline") {
       const row = this.table.lookupLine(step.args.map((arg) => Buffer.from(arg, "latin1")));
       if (row !== undefined) this.met.add(row.fullName);
+      for (const form of formsIn(step.args)) this.metForms.add(form);
     } else for (const name of stepCommands[step.kind] ?? []) this.met.add(name);
   }
 
@@ -73,6 +77,13 @@ export class Coverage {
       .filter(({ host, group }) => of === "all" || (!host && group !== "cluster"))
       .map(({ fullName }) => fullName)
       .filter((name) => leftOut[name] === undefined && !this.met.has(name));
+  }
+
+  /** Returns the names of the server's later commands and options that are missing. */
+  missingLater(server: LaterServer): string[] {
+    return forms
+      .filter((form) => form.servers.includes(server) && !this.metForms.has(form))
+      .map(({ name }) => name);
   }
 
   /** Returns the names in `leftOut` that are not needed any more. */

@@ -1,14 +1,16 @@
 /**
- * The differential run: sends random commands from a seed to redis-server 7.0.15 and to Atoll, and compares the replies
+ * The differential run: sends random commands from a seed to a real server and to Atoll, and compares the replies
  * byte by byte. Reduces the commands before a mismatch to the shortest list that causes it.
  *
  *   bun test/compat/differential/differential.ts [--seed N] [--commands N] [--protocol 2|3] [--cluster] [--replicas]
- *     [--scripts] [--keep-going] [--without name,name] [--config "--directive value"]
+ *     [--oracle redis7|redis8|valkey9] [--scripts] [--keep-going] [--without name,name] [--config "--directive value"]
  *   bun test/compat/differential/differential.ts --replay FILE
  */
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { generateSteps } from "./generate.ts";
+import { spokenBy } from "./later/dialects.ts";
+import { type Oracle, oracleTitles } from "./oracles.ts";
 import { type Mismatch, Pair } from "./pair.ts";
 import { throughScripts } from "./scripts.ts";
 import { shrink } from "./shrink.ts";
@@ -38,20 +40,27 @@ export async function runDifferential(
   pair: Pair,
   options: RunOptions,
 ): Promise<Failure | undefined> {
-  const { protocol, cluster } = options;
+  const { protocol } = options;
   for (let done = 0, seed = options.seed; done < options.commands; seed++) {
     const count = Math.min(EPISODE_COMMANDS, options.commands - done);
-    const without = options.without ?? [];
-    const plain = generateSteps(seed, { count, protocol, cluster }).filter(
-      (step) => !without.includes(nameOfStep(step)),
-    );
-    const steps = options.scripts ? throughScripts(seed, plain) : plain;
+    const steps = episode(pair, { ...options, seed, commands: count });
     await pair.reset(protocol);
     const mismatch = await pair.run(steps);
     if (mismatch !== undefined) return failure(pair, { ...options, seed }, steps, mismatch);
     done += count;
   }
   return undefined;
+}
+
+export function episode(pair: Pair, options: RunOptions): Step[] {
+  const { seed, commands: count, protocol, cluster, without = [] } = options;
+  const plain = generateSteps(seed, {
+    count,
+    protocol,
+    cluster,
+    later: spokenBy(pair.oracle),
+  }).filter((step) => !without.includes(nameOfStep(step)));
+  return pair.tolerance.comparable(options.scripts ? throughScripts(seed, plain) : plain);
 }
 
 async function failure(
@@ -66,17 +75,21 @@ async function failure(
     steps: steps.slice(0, first.at + 1),
     mismatch: first,
   };
-  const file = join(tmpdir(), `atoll-differential-${seed}-resp${protocol}.json`);
+  const { oracle } = pair;
+  const file = join(tmpdir(), `atoll-differential-${oracle}-${seed}-resp${protocol}.json`);
   const { args, replicas } = pair.options;
-  await Bun.write(file, JSON.stringify({ protocol, cluster, replicas, args, steps: shortest }));
+  await Bun.write(
+    file,
+    JSON.stringify({ oracle, protocol, cluster, replicas, args, steps: shortest }),
+  );
   const shown = shrunk === undefined ? shortest.slice(-10) : shortest;
   const lines = [
     `seed ${seed}, RESP${protocol}${cluster ? ", cluster mode" : ""}:`,
     ...(shrunk === undefined ? ["it did not show again; the last steps were"] : []),
     ...shown.map((step) => `  ${showStep(step)}`),
-    `redis-server: ${showText(mismatch.real, 600)}`,
-    `atoll:        ${showText(mismatch.atoll, 600)}`,
-    `again: ATOLL_SEED=${seed} bun test/compat/differential/differential.ts --protocol ${protocol}${cluster ? " --cluster" : ""}${options.scripts ? " --scripts" : ""}`,
+    `${`${oracleTitles[oracle]}:`.padEnd(14)}${showText(mismatch.real, 600)}`,
+    `Atoll:        ${showText(mismatch.atoll, 600)}`,
+    `again: ATOLL_SEED=${seed} bun test/compat/differential/differential.ts --oracle ${oracle} --protocol ${protocol}${cluster ? " --cluster" : ""}${options.scripts ? " --scripts" : ""}`,
     `the shortest only: bun test/compat/differential/differential.ts --replay ${file}`,
   ];
   return { report: lines.join("\n") };
@@ -105,15 +118,18 @@ async function main(): Promise<number> {
   const without = (option("without") ?? "").split(",");
   const protocols = option("protocol") === undefined ? [2, 3] : [Number(option("protocol"))];
   const replicas = process.argv.includes("--replicas");
-  const pair = await Pair.start({ cluster, replicas, args: configuration() });
+  const oracle = (option("oracle") ?? "redis7") as Oracle;
+  if (!(oracle in oracleTitles))
+    throw new Error(`--oracle must be one of ${Object.keys(oracleTitles)}`);
+  const pair = await Pair.start({ oracle, cluster, replicas, args: configuration() });
   let failures = 0;
   try {
     for (const protocol of protocols as (2 | 3)[]) {
-      const episode = keepGoing ? EPISODE_COMMANDS : commands;
-      for (let done = 0, next = seed; done < commands; done += episode, next++) {
+      const length = keepGoing ? EPISODE_COMMANDS : commands;
+      for (let done = 0, next = seed; done < commands; done += length, next++) {
         const failed = await runDifferential(pair, {
           seed: next,
-          commands: episode,
+          commands: length,
           protocol,
           cluster,
           without,
@@ -128,7 +144,11 @@ async function main(): Promise<number> {
         `RESP${protocol}: ${commands} steps from seed ${seed}, ${failures} mismatches, ${pair.sent} commands so far`,
       );
     }
-    console.log(`without a reply that is no error: ${pair.coverage.missing("data").join(" ")}`);
+    const later = oracle === "redis7" ? [] : pair.coverage.missingLater(oracle);
+    console.log(
+      `without a reply that is no error: ${[...pair.coverage.missing("data"), ...later].join(", ")}`,
+    );
+    for (const [{ title }, count] of pair.tolerance.uses) console.log(`${count} times: ${title}`);
   } finally {
     await pair.stop();
   }
@@ -136,8 +156,8 @@ async function main(): Promise<number> {
 }
 
 async function replayFile(file: string): Promise<number> {
-  const { protocol, cluster, replicas, args = [], steps } = await Bun.file(file).json();
-  const pair = await Pair.start({ cluster, replicas, args: [...args, ...configuration()] });
+  const { oracle, protocol, cluster, replicas, args = [], steps } = await Bun.file(file).json();
+  const pair = await Pair.start({ oracle, cluster, replicas, args: [...args, ...configuration()] });
   try {
     await pair.reset(protocol);
     const mismatch = await pair.run(steps);

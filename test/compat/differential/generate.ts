@@ -12,8 +12,13 @@ import {
   wholeAgain,
 } from "./cluster.ts";
 import { genericCommands, stringCommands, withoutSoon } from "./commands.ts";
+import { onExpired } from "./expired.ts";
 import { distancesKey, onDistances, storesDistances } from "./geo.ts";
 import { helpCommands, hostCommands, inlineLines } from "./host.ts";
+import type { Dialect } from "./later/dialects.ts";
+import { isUnknownTo } from "./later/forms.ts";
+import { expiredField } from "./later/hash.ts";
+import { beforeAutomaticId, withoutRecentClaims } from "./later/streams.ts";
 import { scriptCall } from "./scripts.ts";
 import { withoutChance } from "./set.ts";
 import { memoryPolicies, packedThreshold, tinyEncodings, usualEncodings } from "./settings.ts";
@@ -28,6 +33,8 @@ export interface GenerateOptions {
   readonly count: number;
   readonly protocol: 2 | 3;
   readonly cluster: boolean;
+  /** Adds commands of later servers. */
+  readonly later?: Dialect | undefined;
 }
 
 export function generateSteps(seed: number, options: GenerateOptions): Step[] {
@@ -78,6 +85,11 @@ class Generator implements Source {
     // A client usually sends several commands in a row, which form a pipeline. Clients change often enough to test
     // WATCH.
     if (prng.chance(0.08)) this.client = prng.below(2);
+    const { later } = this.options;
+    if (later !== undefined && prng.chance(0.3)) {
+      this.laterStep(later);
+      return;
+    }
     const kind = prng.below(1000);
     if (kind < 170) this.add(withoutSoon(this.mutated(choose(stringCommands, this))));
     else if (kind < 640) this.add(withoutSoon(this.mutated(choose(this.typed(), this))));
@@ -89,6 +101,26 @@ class Generator implements Source {
     else if (kind < 975) this.inline();
     else if (kind < 985) this.add(scriptCall(prng, this.values.key()));
     else this.special();
+  }
+
+  private laterStep(later: Dialect): void {
+    const { prng } = this;
+    const kind = prng.below(1000);
+    if (kind < 3 && later.hasExpiringFields) this.steps.push(...expiredField(this));
+    else if (kind < 80) this.add(choose(later.host, this));
+    else if (kind < 110 && this.options.cluster) this.add(choose(later.cluster, this));
+    else this.add(withoutSoon(this.mutated(choose(later.data, this))));
+  }
+
+  /** Returns the rows, or in some cases those of the later commands. */
+  private orLater(rows: readonly Weighted[], part: "data" | "streams"): readonly Weighted[] {
+    const later = this.options.later?.[part];
+    if (later === undefined) return rows;
+    return this.prng.chance(later.length > 1 ? 0.4 : 0.05) ? later : rows;
+  }
+
+  private omits(args: readonly string[]): boolean {
+    return this.options.later?.omits(args) ?? isUnknownTo("redis7", args);
   }
 
   private typed(): readonly Weighted[] {
@@ -113,8 +145,10 @@ class Generator implements Source {
   private add(given: string[]): void {
     // While the cluster is down, a blocked client receives an error or nothing, depending on the time:
     // docs/differences.md.
-    const args = this.moved.size > 0 ? withoutBlock(given) : given;
-    if (args.length === 0 || isLater(args)) return;
+    const args = withoutRecentClaims(this.moved.size > 0 ? withoutBlock(given) : given);
+    if (args.length === 0 || this.omits(args)) return;
+    const before = beforeAutomaticId(args);
+    if (before !== undefined) this.steps.push(command(this.client, ...before));
     // In Redis, SORT fails while errno still has the error of an earlier number that was too large for a double. This
     // command resets errno.
     if (/^sort(_ro)?$/i.test(args[0] ?? "")) {
@@ -158,8 +192,10 @@ class Generator implements Source {
   private keysOf(): string[] {
     const { prng } = this;
     const rows = prng.pick([stringCommands, genericCommands, this.typed(), this.typed()]);
-    const asked = this.mutated(choose(rows, this));
-    return isLater(asked) ? [] : ["COMMAND", prng.pick(["GETKEYS", "GETKEYSANDFLAGS"]), ...asked];
+    const asked = this.mutated(choose(this.orLater(rows, "data"), this));
+    return this.omits(asked)
+      ? []
+      : ["COMMAND", prng.pick(["GETKEYS", "GETKEYSANDFLAGS"]), ...asked];
   }
 
   private transaction(): void {
@@ -251,13 +287,13 @@ class Generator implements Source {
   }
 
   private streamCommand(): string[] {
-    return withoutSoon(choose(streamRows, this));
+    return withoutSoon(choose(this.orLater(streamRows, "streams"), this));
   }
 
   private dataCommand(): string[] {
     const typed = [this.typed(), this.typed(), this.typed()];
     const rows = this.prng.pick([stringCommands, genericCommands, ...typed]);
-    return withoutSoon(choose(rows, this));
+    return withoutSoon(choose(this.orLater(rows, "data"), this));
   }
 
   private inline(): void {
@@ -339,56 +375,6 @@ class Generator implements Source {
       this.add(["HELLO", String(this.options.protocol)]);
     }
   }
-}
-
-/** Commands for a key that has expired but was not deleted yet. */
-const onExpired: readonly (readonly string[])[] = [
-  ["GET", "KEY"],
-  ["DEL", "KEY"],
-  ["UNLINK", "KEY", "KEY"],
-  ["EXISTS", "KEY"],
-  ["TOUCH", "KEY"],
-  ["TYPE", "KEY"],
-  ["RENAME", "KEY", "a"],
-  ["RENAME", "a", "KEY"],
-  ["RENAMENX", "a", "KEY"],
-  ["COPY", "KEY", "a"],
-  ["COPY", "a", "KEY"],
-  ["MOVE", "KEY", "2"],
-  ["PERSIST", "KEY"],
-  ["EXPIRE", "KEY", "100000", "XX"],
-  ["TTL", "KEY"],
-  ["PEXPIRETIME", "KEY"],
-  ["OBJECT", "ENCODING", "KEY"],
-  ["OBJECT", "IDLETIME", "KEY"],
-  ["DUMP", "KEY"],
-  ["SET", "KEY", "v", "NX"],
-  ["SET", "KEY", "v", "XX", "GET"],
-  ["SET", "KEY", "v", "KEEPTTL"],
-  ["SETNX", "KEY", "v"],
-  ["MSETNX", "KEY", "v", "a", "w"],
-  ["MSET", "KEY", "v"],
-  ["MGET", "KEY", "a"],
-  ["INCR", "KEY"],
-  ["INCRBYFLOAT", "KEY", "1.5"],
-  ["APPEND", "KEY", "v"],
-  ["SETRANGE", "KEY", "2", "v"],
-  ["SETRANGE", "KEY", "2", ""],
-  ["GETRANGE", "KEY", "0", "-1"],
-  ["STRLEN", "KEY"],
-  ["GETEX", "KEY", "PERSIST"],
-  ["GETDEL", "KEY"],
-  ["GETSET", "KEY", "v"],
-  ["KEYS", "*"],
-  ["DBSIZE"],
-  ["DEBUG", "DIGEST-VALUE", "KEY"],
-  ["DEBUG", "OBJECT", "KEY"],
-  ["RESTORE", "KEY", "0", "\x00\xc0\n\n\x00n\x9fWE\x0e\xaec\xbb"],
-];
-
-/** Since Redis 7.2, ZRANK and ZREVRANK have another option. */
-function isLater(args: readonly string[]): boolean {
-  return args.length > 3 && /^z(rev)?rank$/i.test(args[0] ?? "");
 }
 
 function scansByType(step: Step): boolean {

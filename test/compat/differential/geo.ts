@@ -15,7 +15,7 @@ const cities: readonly (readonly [longitude: string, latitude: string])[] = [
   ["12.6", "-79"],
 ];
 
-function place({ prng, values: v }: Source): string[] {
+export function place({ prng, values: v }: Source): string[] {
   const kind = prng.below(20);
   if (kind < 10) {
     const [longitude, latitude] = prng.pick(cities);
@@ -35,7 +35,7 @@ function member({ prng }: Source): string {
   return `p${prng.below(20)}`;
 }
 
-function geoKey({ prng, values: v }: Source): string {
+export function geoKey({ prng, values: v }: Source): string {
   return prng.chance(0.85) ? prng.pick(["{t}geo1", "{t}geo2"]) : v.key();
 }
 
@@ -65,13 +65,13 @@ function geoaddCommand(source: Source): string[] {
   return [v.word("geoadd"), geoKey(source), ...options, ...places];
 }
 
-function answers({ values: v, prng }: Source): string[] {
+export function answers({ values: v, prng }: Source): string[] {
   const words = ["withdist", "withcoord", "withhash"].filter(() => prng.chance(0.4));
   return words.map((word) => v.word(word));
 }
 
 /** Returns random options for order and count. */
-function selection({ values: v, prng }: Source): string[] {
+export function selection({ values: v, prng }: Source): string[] {
   const order = prng.chance(0.5) ? [v.word(prng.pick(["asc", "desc"]))] : [];
   if (prng.chance(0.6)) return order;
   const any = prng.chance(0.3) ? [v.word("any")] : [];

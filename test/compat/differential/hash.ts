@@ -1,11 +1,11 @@
-/** Random hash commands. Field expiry is not included, because redis-server 7.0 does not have it. */
+/** Random hash commands of Redis 7.0. Those for expiring fields are in `later/hash.ts`. */
 import type { Source, Weighted } from "./source.ts";
 
 /**
  * Returns one of a few fields, so that commands often use the same ones. Some are integers in a listpack, some too long
  * for it.
  */
-function field({ prng, values }: Source): string {
+export function field({ prng, values }: Source): string {
   const few = [
     "f",
     "g",
@@ -20,7 +20,7 @@ function field({ prng, values }: Source): string {
   return prng.chance(0.9) ? prng.pick(few) : values.value();
 }
 
-function fields(source: Source, most: number): string[] {
+export function fields(source: Source, most: number): string[] {
   return Array.from({ length: 1 + source.prng.below(most) }, () => field(source));
 }
 
@@ -28,7 +28,7 @@ function value({ prng, values }: Source): string {
   return prng.chance(0.5) ? prng.pick(["1", "5", "-3", "0.5", "word", ""]) : values.value();
 }
 
-function pairs(source: Source, most: number): string[] {
+export function pairs(source: Source, most: number): string[] {
   return fields(source, most).flatMap((name) => [name, value(source)]);
 }
 
@@ -38,7 +38,7 @@ function manyPairs({ prng }: Source): string[] {
   return Array.from({ length: count }, (_, at) => [`field${at}`, String(at)]).flat();
 }
 
-function scan(source: Source): string[] {
+export function scan(source: Source): string[] {
   const { values: v, prng } = source;
   const words = [v.word("hscan"), v.key(), prng.chance(0.7) ? "0" : v.integer()];
   for (let count = prng.below(3); count > 0; count--) {

@@ -1,14 +1,17 @@
-/** Sends the same steps to redis-server and to Atoll, and finds the first reply that differs. */
+/** Sends the same steps to a real server and to Atoll, and finds the first reply that differs. */
 import { type ServerOptions, startServer, type TestServer } from "../../support/server.ts";
 import { elapse, pace } from "../../support/time.ts";
 import { movingSlots } from "./cluster.ts";
 import { Comparer } from "./compare.ts";
+import { type Content, contentDifference, readContent } from "./content.ts";
 import { Coverage } from "./coverage.ts";
 import { samePayload } from "./dump.ts";
+import { type Oracle, realOf } from "./oracles.ts";
 import { Peers } from "./peers.ts";
 import { Replicas } from "./replicas.ts";
 import { changedDirectives, packedThreshold } from "./settings.ts";
 import { clientCount, command, encodeStep, nameOf, observer, type Step } from "./step.ts";
+import { Tolerance } from "./tolerance.ts";
 import { bulkOf, itemsOf, Wire } from "./wire.ts";
 
 export interface Mismatch {
@@ -19,6 +22,8 @@ export interface Mismatch {
 }
 
 export interface PairOptions {
+  /** Default: Redis 7.0. */
+  readonly oracle?: Oracle;
   readonly args?: readonly string[];
   readonly cluster?: boolean;
   /** Adds a replica of the other kind to each server, and compares their data too. */
@@ -33,6 +38,8 @@ export class Pair {
   sent = 0;
   /** Commands to which redis-server has replied without an error. */
   readonly coverage = new Coverage();
+  readonly oracle: Oracle;
+  readonly tolerance: Tolerance;
   private wires: [Wire, Wire][] = [];
   private comparers: Comparer[] = [];
   private observerDatabase = 0;
@@ -47,14 +54,17 @@ export class Pair {
     private atoll: TestServer,
     private readonly starts: readonly [ServerOptions, ServerOptions],
     readonly options: PairOptions,
-  ) {}
+  ) {
+    this.oracle = options.oracle ?? "redis7";
+    this.tolerance = new Tolerance(this.oracle);
+  }
 
   static async start(options: PairOptions = {}): Promise<Pair> {
     const cluster = options.cluster === true;
     const args = ["--enable-debug-command", "yes", "--proto-max-bulk-len", "1mb", "--save", ""];
     args.push("--enable-module-command", "yes", ...(options.args ?? []));
     const starts: [ServerOptions, ServerOptions] = [
-      { real: true, args, cluster },
+      { real: realOf(options.oracle ?? "redis7"), args, cluster },
       { args, cluster },
     ];
     const real = await startServer(starts[0]);
@@ -62,7 +72,7 @@ export class Pair {
       const pair = new Pair(real, await startServer(starts[1]), starts, options);
       pair.settings = await pair.currentSettings();
       if (options.replicas) pair.replicas = await Replicas.start([pair.real, pair.atoll]);
-      if (cluster) pair.peers = await Peers.start([pair.real, pair.atoll]);
+      if (cluster) pair.peers = await Peers.start([pair.real, pair.atoll], pair.oracle);
       return pair;
     } catch (reason) {
       await real.stop();
@@ -97,6 +107,7 @@ export class Pair {
   async reset(protocol: 2 | 3): Promise<void> {
     this.hangUp();
     this.observerDatabase = 0;
+    this.tolerance.reset();
     // A server that is just ending may not be detected at once.
     for (let attempt = 0; !(await this.connectAll()); attempt++) {
       if (attempt === 20) throw new Error("a server does not answer");
@@ -215,7 +226,7 @@ export class Pair {
         await elapse(step.ms);
         return undefined;
       case "digest":
-        return this.digests();
+        return this.oracle === "redis7" ? this.digests() : this.contents();
       case "counters":
         return this.counters(step.hits);
       case "scan":
@@ -267,6 +278,17 @@ export class Pair {
     return texts[0] === texts[1] ? undefined : (texts as [string, string]);
   }
 
+  private async contents(): Promise<[string, string] | undefined> {
+    const wires = this.wires[observer] as [Wire, Wire];
+    const contents = await Promise.all(
+      wires.map((wire) => readContent(wire, this.observerDatabase)),
+    );
+    // Each server has added the relative times to its own clock.
+    return contentDifference(contents as [Content, Content], 20_000, (fact) =>
+      this.tolerance.leavesOut(fact),
+    );
+  }
+
   private async counters(hits: boolean): Promise<[string, string] | undefined> {
     const ask = ["INFO", "keyspace", "stats", "errorstats", "commandstats"];
     const texts = await Promise.all(
@@ -274,7 +296,9 @@ export class Pair {
     );
     const [real = [], atoll = []] = texts;
     const onlyIn = (lines: string[], others: string[]): string =>
-      lines.filter((line) => !others.includes(line)).join("\n");
+      lines
+        .filter((line) => !others.includes(line) && !this.tolerance.leavesOutCounter(line))
+        .join("\n");
     const differing: [string, string] = [onlyIn(real, atoll), onlyIn(atoll, real)];
     return differing[0] === "" && differing[1] === "" ? undefined : differing;
   }
@@ -309,6 +333,11 @@ export class Pair {
       this.one(0, restore(ofAtoll)),
       this.one(1, restore(ofReal)),
     ]);
+    if (this.oracle !== "redis7") {
+      const different = await this.contents();
+      await this.both(observer, [["DEL", copy]]);
+      return different ?? (restored.map(String) as [string, string]);
+    }
     const look = ["DEBUG", "DIGEST-VALUE", copy];
     const values = await Promise.all([0, 1].map((side) => this.one(side, look)));
     await this.both(observer, [["DEL", copy]]);
@@ -347,7 +376,7 @@ export class Pair {
 
   private async connect(client: number): Promise<void> {
     this.wires[client] = [await Wire.open(this.real.port), await Wire.open(this.atoll.port)];
-    this.comparers[client] = new Comparer();
+    this.comparers[client] = new Comparer(this.tolerance);
   }
 
   private hangUp(): void {
@@ -369,13 +398,18 @@ async function settingsOf(server: TestServer): Promise<string[]> {
 /** Returns the lines of INFO with counters that must be equal. Times and the number of SCAN calls are left out. */
 function counterLines(info: Buffer, hits: boolean): string[] {
   const wanted =
-    /^(?:db\d+|keyspace_(?:hits|misses)|expired_keys|total_error_replies|errorstat_|cmdstat_)/;
+    /^(?:db\d+|keyspace_(?:hits|misses)|expired_keys:|total_error_replies|errorstat_|cmdstat_)/;
   return info
     .toString("latin1")
     .split("\r\n")
     .filter((line) => wanted.test(line) && !/^cmdstat_(?:scan|info|psync|replconf|ping)/.test(line))
     .filter((line) => hits || !/^keyspace_(?:hits|misses)/.test(line))
-    .map((line) => line.replace(/,avg_ttl=\d+|usec=\d+,|usec_per_call=[\d.]+,/g, ""));
+    .map((line) =>
+      line.replace(
+        /,(?:avg_ttl|subexpiry|keys_with_volatile_items|slowlog_\w+)=[\d.]+|usec=\d+,|usec_per_call=[\d.]+,/g,
+        "",
+      ),
+    );
 }
 
 function hasEnded(server: TestServer): boolean {
@@ -386,7 +420,7 @@ const MINUS = 0x2d;
 const silence = Buffer.from("(no reply)");
 
 /** Returns the end of a sequence of commands from one client. QUIT ends it too. */
-function segmentEnd(steps: readonly Step[], from: number): number {
+export function segmentEnd(steps: readonly Step[], from: number): number {
   const first = steps[from];
   if (first?.kind !== "command" && first?.kind !== "inline") return from + 1;
   let end = from;

@@ -1,5 +1,6 @@
-/** Adds a real Redis node to the cluster of each server, so that slots can be moved, imported and migrated. */
+/** Adds a node of the oracle's kind to the cluster of each server, so that slots can be moved, imported and migrated. */
 import { startServer, type TestServer, until } from "../../support/server.ts";
+import { type Oracle, realOf } from "./oracles.ts";
 
 export class Peers {
   private constructor(
@@ -8,9 +9,9 @@ export class Peers {
     private readonly names: readonly (readonly [name: string, text: string][])[],
   ) {}
 
-  static async start(mains: readonly TestServer[]): Promise<Peers> {
+  static async start(mains: readonly TestServer[], oracle: Oracle): Promise<Peers> {
     const servers = await Promise.all(
-      mains.map(() => startServer({ real: true, cluster: true, args: ["--save", ""] })),
+      mains.map(() => startServer({ real: realOf(oracle), cluster: true, args: ["--save", ""] })),
     );
     const names = await Promise.all(
       mains.map((main, side) => join(main, servers[side] as TestServer)),

@@ -71,7 +71,9 @@ const exact = new Set(
   lpop lpos lpush lrange lrem lset ltrim mget move mset msetnx persist pexpire pfadd pfcount pfmerge rename renamenx rpop
   rpoplpush rpush sadd scard sdiffstore set setbit setex setnx setrange sinterstore sismember smismember smove srem strlen
   sunionstore touch type unlink xack xadd xdel xlen xrange xrevrange xtrim zcard zcount zrank zrem zremrangebyscore
-  zunionstore`.split(/\s+/),
+  zunionstore delex delifeq digest hgetdel hgetex hpersist hsetex msetex xackdel xcfgset xdelex xnack`.split(
+    /\s+/,
+  ),
 );
 
 const wrappers = [
@@ -83,6 +85,11 @@ const wrappers = [
   "local text = cjson.encode({redis.call(unpack(ARGV))}) return {text, cjson.decode(text)}",
   "local bytes = cmsgpack.pack(redis.call(unpack(ARGV))) return {bytes, cmsgpack.unpack(bytes)}",
 ];
+
+/** Returns the command that a script of this file calls with its arguments, or else the arguments. */
+export function calledBy(args: readonly string[]): readonly string[] {
+  return args[0] === "EVAL" && wrappers.includes(args[1] ?? "") ? args.slice(3) : args;
+}
 
 /** Replaces most of these commands by scripts that call them. */
 export function throughScripts(seed: number, steps: readonly Step[]): Step[] {

@@ -39,7 +39,7 @@ function score({ prng }: Source): string {
   return prng.pick(scores);
 }
 
-function member({ prng, values: v }: Source): string {
+export function member({ prng, values: v }: Source): string {
   const kind = prng.below(20);
   if (kind < 14) return `m${prng.below(12)}`;
   if (kind < 18) return String(prng.below(8) - 2);
@@ -159,7 +159,7 @@ function countedKeys({ values: v, prng }: Source): string[] {
   return [String(keys.length), ...keys];
 }
 
-function combineCommand(source: Source, name: string, stores: boolean): string[] {
+export function combineCommand(source: Source, name: string, stores: boolean): string[] {
   const { values: v, prng } = source;
   const keys = countedKeys(source);
   const weights = (): string[] => [v.word("weights"), ...keys.slice(1).map(() => score(source))];
@@ -262,7 +262,7 @@ function randmemberCommand(source: Source): string[] {
   ];
 }
 
-function zscanCommand({ values: v, prng }: Source): string[] {
+export function zscanCommand({ values: v, prng }: Source): string[] {
   const match = prng.chance(0.3) ? [v.word("match"), v.pattern()] : [];
   return [v.word("zscan"), v.key(), "0", ...match, v.word("count"), "100000"];
 }

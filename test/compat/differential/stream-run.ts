@@ -36,9 +36,11 @@ export async function compareStream(
   ].join("\n");
 }
 
-/** Removes the connection's ID from the reply to HELLO. */
+/** Removes the connection's ID and the version from the reply to HELLO. */
 function withoutId(bytes: Buffer): string {
-  return bytes.toString("latin1").replace(/(\$2\r\nid\r\n):\d+/g, "$1");
+  return bytes
+    .toString("latin1")
+    .replace(/(\$2\r\nid\r\n):\d+|(\$7\r\nversion\r\n)\$\d\r\n7\.\d\.\d+/g, "$1$2");
 }
 
 async function play(port: number, stream: Stream): Promise<Outcome> {

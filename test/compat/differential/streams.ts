@@ -6,7 +6,7 @@ import { block } from "./blocking.ts";
 import type { Source, Weighted } from "./source.ts";
 
 /** Returns an identifier from one of a few small ranges, so that commands find entries. Some are unusual or invalid. */
-function id({ prng }: Source): string {
+export function id({ prng }: Source): string {
   const kind = prng.below(20);
   if (kind < 8) return `${1 + prng.below(30)}-${prng.below(4)}`;
   if (kind < 15) return String(prng.below(prng.chance(0.5) ? 40 : filledMost));
@@ -37,7 +37,7 @@ const oddIds: readonly string[] = [
   "1".repeat(128),
 ];
 
-function newId(source: Source): string {
+export function newId(source: Source): string {
   const { prng } = source;
   const kind = prng.below(20);
   if (kind < 8) return `${20 + prng.below(60)}-${prng.below(3)}`;
@@ -51,7 +51,7 @@ function bound(source: Source, end: string): string {
   return (prng.chance(0.3) ? "(" : "") + id(source);
 }
 
-function fields({ prng, values: v }: Source): string[] {
+export function fields({ prng, values: v }: Source): string[] {
   const names = prng.pick([["a"], ["a", "b"], ["a", "b"], ["b", "a"], ["1", "x"]]);
   const made = names.flatMap((name) => [
     name,
@@ -60,11 +60,11 @@ function fields({ prng, values: v }: Source): string[] {
   return prng.chance(0.03) ? made.slice(1) : made;
 }
 
-function small(source: Source): string {
+export function small(source: Source): string {
   return source.prng.chance(0.9) ? String(source.prng.below(8)) : source.values.integer();
 }
 
-function trim(source: Source): string[] {
+export function trim(source: Source): string[] {
   const { prng, values: v } = source;
   const operator = prng.pick([[], ["="], ["~"], ["~"]]);
   const limit = prng.chance(0.15) ? [v.word("limit"), small(source)] : [];
@@ -73,14 +73,14 @@ function trim(source: Source): string[] {
     : [v.word("minid"), ...operator, id(source), ...limit];
 }
 
-const group = ({ prng }: Source): string =>
+export const group = ({ prng }: Source): string =>
   prng.chance(0.8) ? "g1" : prng.pick(["g2", "", "g\x00\xff"]);
-const consumer = ({ prng }: Source): string => prng.pick(["alice", "bob", "bob", ""]);
+export const consumer = ({ prng }: Source): string => prng.pick(["alice", "bob", "bob", ""]);
 
 /** Returns an idle time that is so short or so long that a few milliseconds make no difference. */
 const idle = ({ prng }: Source): string => prng.pick(["0", "0", "0", "1000000", "-1", "x"]);
 
-function ids(source: Source, most: number): string[] {
+export function ids(source: Source, most: number): string[] {
   return Array.from({ length: 1 + source.prng.below(most) }, () => id(source));
 }
 
@@ -93,7 +93,7 @@ function xAdd(source: Source): string[] {
   return [v.word("xadd"), v.key(), ...options, newId(source), ...fields(source)];
 }
 
-function count(source: Source): string[] {
+export function count(source: Source): string[] {
   return source.prng.chance(0.4) ? [source.values.word("count"), small(source)] : [];
 }
 
@@ -113,7 +113,7 @@ function xRead(source: Source): string[] {
   return [v.word("xread"), ...options, v.word("streams"), ...keys, ...from];
 }
 
-function xReadGroup(source: Source): string[] {
+export function xReadGroup(source: Source): string[] {
   const { values: v, prng } = source;
   const keys = prng.chance(0.8) ? [v.key()] : v.keyList(2);
   const from = keys.map(() => (prng.chance(0.65) ? ">" : prng.chance(0.5) ? "0" : id(source)));
@@ -235,16 +235,15 @@ export const streamCommands: readonly Weighted[] = [
   [3, xSetId],
 ];
 
-/**
- * Returns the reply with rounded times. Leaves out how many entries a group has read and has yet to read, because there
- * Atoll follows later versions of Redis.
- */
+/** Returns the reply with rounded times. */
 export function withoutMoments(args: readonly string[], reply: Buffer): string {
   const rounded = (digits: string): string => String(Math.round(Number(digits) / 100_000));
   const text = reply
     .toString("latin1")
-    .replace(/\r\n(entries-read|lag)\r\n(:-?\d+|\$-1|_)/g, "\r\n$1")
-    .replace(/(\r\nidle\r\n):(\d+)/g, (_, name: string, digits: string) => name + rounded(digits))
+    .replace(
+      /(\r\n(?:idle|inactive)\r\n):(\d+)/g,
+      (_, name: string, digits: string) => name + rounded(digits),
+    )
     .replace(/:(\d{13})\r\n/g, (_, digits: string) => `:${rounded(digits)}\r\n`);
   if ((args[0] ?? "").toLowerCase() !== "xpending") return text;
   return text.replace(/:(\d+)\r\n:(\d+)\r\n/g, (_, since: string, deliveries: string) => {

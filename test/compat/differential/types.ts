@@ -14,7 +14,7 @@ import { streamCommands } from "./streams.ts";
 import { type Kind, ownKeys } from "./values.ts";
 
 /** Returns the rows with keys that mostly belong to this type. */
-function owned(kind: Kind, rows: readonly Weighted[]): Weighted[] {
+export function owned(kind: Kind, rows: readonly Weighted[]): Weighted[] {
   return rows.map(([weight, make]) => [
     weight,
     ({ prng, values }) => make({ prng, values: values.of(kind) }),

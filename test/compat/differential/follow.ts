@@ -1,0 +1,196 @@
+/**
+ * Sends random commands to one server, and compares its data with that of its replicas, or with what Atoll loads from
+ * its append-only files. Replies are not compared.
+ */
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { rewrite, withDirectory } from "../../support/append-only.ts";
+import { startServer, type TestServer, until } from "../../support/server.ts";
+import { infoFields } from "../../support/shared-server.ts";
+import { elapse } from "../../support/time.ts";
+import { type Content, contentDifference, readContent } from "./content.ts";
+import { generateSteps } from "./generate.ts";
+import { type Dialect, followedBy, spokenBy } from "./later/dialects.ts";
+import { type Oracle, realOf } from "./oracles.ts";
+import { segmentEnd } from "./pair.ts";
+import { ask, offset } from "./replicas.ts";
+import { throughScripts } from "./scripts.ts";
+import { clientCount, encodeStep, type Step } from "./step.ts";
+import { Tolerance } from "./tolerance.ts";
+import { Wire } from "./wire.ts";
+
+type Kind = Oracle | "atoll";
+
+/** Steps between two comparisons. Later commands would overwrite a difference. */
+const ROUND_STEPS = 250;
+const EPISODE_STEPS = 2000;
+
+/** These would end a connection or a replica's history, or forget the number of synchronizations. */
+const unwanted = /^(?:quit|debug change-repl-id|client kill|config resetstat)\b/i;
+
+function start(kind: Kind, args: readonly string[], directory?: string): Promise<TestServer> {
+  return startServer({
+    real: realOf(kind),
+    args: [
+      "--enable-debug-command",
+      "yes",
+      "--save",
+      "",
+      "--proto-max-bulk-len",
+      "1mb",
+      "--repl-diskless-sync-delay",
+      "0",
+      ...args,
+    ],
+    ...(directory === undefined ? {} : { directory }),
+  });
+}
+
+export class Followed {
+  private readonly wires: Wire[] = [];
+  private readonly replicas: { server: TestServer; wire: Wire }[] = [];
+  private readonly dialect: Dialect | undefined;
+  private readonly tolerance: Tolerance;
+
+  private constructor(
+    private readonly primary: TestServer,
+    private readonly reader: Wire,
+    private readonly kinds: readonly [primary: Kind, follower: Kind],
+  ) {
+    const [kind, follower] = kinds;
+    const oracle = kind === "atoll" ? follower : kind;
+    if (oracle === "atoll") throw new Error("one of the servers must be a real one");
+    this.dialect = kind === "atoll" ? followedBy(oracle) : spokenBy(oracle);
+    this.tolerance = new Tolerance(oracle);
+  }
+
+  static async start(kind: Kind, follower: Kind, args: readonly string[] = []): Promise<Followed> {
+    const primary = await start(kind, args);
+    return new Followed(primary, await Wire.open(primary.port), [kind, follower]);
+  }
+
+  /** Starts a replica, and waits for its full synchronization. */
+  async addReplica(): Promise<void> {
+    const server = await start(this.kinds[1], [
+      "--replicaof",
+      "127.0.0.1",
+      `${this.primary.port}`,
+      "--propagation-error-behavior",
+      "panic",
+    ]);
+    const wire = await Wire.open(server.port);
+    this.replicas.push({ server, wire });
+    await until(
+      async () => (await offset(wire, "slave_repl_offset")) !== "not linked",
+      20_000,
+      () => server.log,
+    );
+  }
+
+  async fullSynchronizations(): Promise<number> {
+    return Number(infoFields(String(await ask(this.reader, "INFO", "stats"))).get("sync_full"));
+  }
+
+  /** Returns the steps of a seed. Scripts call many commands of every second one. */
+  stepsOf(seed: number, count: number): Step[] {
+    const all = generateSteps(seed, { count, protocol: 2, cluster: false, later: this.dialect });
+    const steps = all.filter((step) => !("args" in step && unwanted.test(step.args.join(" "))));
+    return this.tolerance.comparable(seed % 2 === 0 ? steps : throughScripts(seed, steps));
+  }
+
+  /** Runs episodes with consecutive seeds. Returns the first difference of a replica. */
+  async run(firstSeed: number, count: number): Promise<string | undefined> {
+    for (let done = 0, seed = firstSeed; done < count; done += EPISODE_STEPS, seed++) {
+      const steps = this.stepsOf(seed, Math.min(EPISODE_STEPS, count - done));
+      await this.reconnect();
+      for (let at = 0; at < steps.length; at += ROUND_STEPS) {
+        await this.send(steps.slice(at, at + ROUND_STEPS));
+        const difference = await this.replicasDifference();
+        if (difference !== undefined) return `seed ${seed}, after step ${at}: ${difference}`;
+      }
+    }
+    return undefined;
+  }
+
+  async send(steps: readonly Step[]): Promise<void> {
+    for (let at = 0; at < steps.length; at = segmentEnd(steps, at)) {
+      const step = steps[at] as Step;
+      if (step.kind === "sleep") await elapse(step.ms);
+      if (!("client" in step)) continue;
+      const batch = steps
+        .slice(at, segmentEnd(steps, at))
+        .filter((each) => each.kind === "command");
+      const wire = this.wires[step.client] as Wire;
+      wire.send(Buffer.concat(batch.map(({ args }) => encodeStep(args))));
+      const replies = await wire.replies(batch.length);
+      if (replies.length < batch.length) throw new Error(`no reply:\n${this.primary.log}`);
+    }
+  }
+
+  async replicasDifference(): Promise<string | undefined> {
+    if (this.replicas.length === 0) return undefined;
+    const content = await readContent(this.reader);
+    for (const { server, wire } of this.replicas) {
+      const hasEnded = async (): Promise<boolean> =>
+        wire.closed ||
+        (await offset(this.reader, "master_repl_offset")) ===
+          (await offset(wire, "slave_repl_offset"));
+      await until(hasEnded, 20_000, () => `the replica:\n${server.log}`);
+      if (wire.closed) return `the replica has ended:\n${server.log.slice(0, 6000)}`;
+      const difference = this.difference(content, await readContent(wire));
+      if (difference !== undefined) return difference;
+    }
+    return undefined;
+  }
+
+  async rewrite(): Promise<void> {
+    const client = await this.primary.connect();
+    await rewrite(client);
+    client.close();
+  }
+
+  /** Starts the follower on a copy of the append-only folder. Returns how its data differs. */
+  async filesDifference(): Promise<string | undefined> {
+    const content = await readContent(this.reader);
+    let difference: string | undefined;
+    await withDirectory(async (directory) => {
+      const [from, to] = [this.primary.directory, directory].map((path) =>
+        join(path, "appendonlydir"),
+      );
+      cpSync(from as string, to as string, { recursive: true });
+      const server = await start(this.kinds[1], ["--appendonly", "yes"], directory);
+      const wire = await Wire.open(server.port);
+      try {
+        difference = this.difference(content, await readContent(wire));
+      } finally {
+        wire.close();
+        await server.stop();
+      }
+    });
+    return difference;
+  }
+
+  async stop(): Promise<void> {
+    for (const wire of [this.reader, ...this.wires, ...this.replicas.map(({ wire }) => wire)])
+      wire.close();
+    await Promise.all(this.replicas.map(({ server }) => server.stop()));
+    await this.primary.stop();
+  }
+
+  private difference(primary: Content, follower: Content): string | undefined {
+    const texts = contentDifference([primary, follower], 0, (fact) =>
+      this.tolerance.leavesOut(fact),
+    );
+    return (
+      texts &&
+      `\n${this.kinds[0]}: ${texts[0].slice(0, 2000)}\n${this.kinds[1]}: ${texts[1].slice(0, 2000)}`
+    );
+  }
+
+  async reconnect(): Promise<void> {
+    for (let client = 0; client < clientCount; client++) {
+      this.wires[client]?.close();
+      this.wires[client] = await Wire.open(this.primary.port);
+    }
+  }
+}
