@@ -18,6 +18,8 @@ export interface Difference {
   readonly unsent?: RegExp;
   /** The same, but only inside MULTI. */
   readonly unqueued?: RegExp;
+  /** The same, but only when a script would call them. */
+  readonly unscripted?: RegExp;
   /** Facts of `readContent`, and counters of INFO, that are not compared. */
   readonly fact?: RegExp;
 }
@@ -54,6 +56,11 @@ export const differences: readonly Difference[] = [
     from: ["redis7"],
     on: /^xinfo /,
     rewrite: withoutFields("inactive|active-time"),
+  },
+  {
+    title: "Scripts may call blocking commands",
+    from: ["redis7"],
+    unscripted: /^b(?:lmove|lpop|rpop)\b/,
   },
   {
     title: "CLIENT LIST has the fields that both later servers have added",

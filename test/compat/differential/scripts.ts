@@ -66,7 +66,7 @@ export function scriptCall(prng: Prng, key: string): string[] {
 
 /** Commands whose replies are the same to the byte: without times, doubles, or an order that is left open. */
 const exact = new Set(
-  `append bitcount bitfield bitop bitpos copy decr decrby del exists expire get getbit getdel getex
+  `append bitcount bitfield bitop bitpos blmove blpop brpop copy decr decrby del exists expire get getbit getdel getex
   getrange getset hdel hexists hget hincrby hlen hmget hset hsetnx hstrlen incr incrby lcs lindex linsert llen lmove lmpop
   lpop lpos lpush lrange lrem lset ltrim mget move mset msetnx persist pexpire pfadd pfcount pfmerge rename renamenx rpop
   rpoplpush rpush sadd scard sdiffstore set setbit setex setnx setrange sinterstore sismember smismember smove srem strlen

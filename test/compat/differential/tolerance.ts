@@ -22,14 +22,13 @@ export class Tolerance {
     return steps.filter((step) => {
       if (step.kind !== "command" && step.kind !== "inline") return true;
       const line = step.kind === "inline" ? `inline ${step.line}` : lineOf(step.args);
+      const isScripted = calledBy(step.args) !== step.args;
       const isQueued = inMulti.has(step.client);
-      if (
-        this.anyEntry(
-          ({ unsent, unqueued }) => unsent?.test(line) || (isQueued && unqueued?.test(line)),
-        )
-      ) {
-        return false;
-      }
+      const forbids = ({ unsent, unqueued, unscripted }: Difference): boolean | undefined =>
+        unsent?.test(line) ||
+        (isQueued && unqueued?.test(line)) ||
+        (isScripted && unscripted?.test(line));
+      if (this.anyEntry(forbids)) return false;
       if (line === "multi") inMulti.add(step.client);
       else if (/^(?:discard$|reset$|exec|quit)/.test(line)) inMulti.delete(step.client);
       return true;
