@@ -472,6 +472,14 @@ export enum SnapshotForm {
   Commands = 1,
 }
 
+/** Whose formats are written where Redis and Valkey differ. */
+export enum Family {
+  /** The oldest format of Redis that holds the whole value. */
+  Redis = 0,
+  /** What Valkey 9 reads. */
+  Valkey = 1,
+}
+
 /** Sizes of fixed regions, and limits related to them. */
 export enum Region {
   /** Bytes that one call may pass at most (Bun's receive buffer has 512 KiB). */

@@ -71,6 +71,8 @@ export enum Setting {
   ScriptsCallAll = 42,
   /** 1: each command with keys is reported for CLUSTER SLOT-STATS (cluster-slot-stats-enabled). */
   SlotStats = 43,
+  /** The `Family` of DUMP payloads (file-family). */
+  FileFamily = 62,
   Size = 64,
 }
 

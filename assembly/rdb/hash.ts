@@ -1,8 +1,8 @@
 /**
  * Writes hash values to RDB files, and computes their digests (debug.c). The formats are described in read-hash.ts. A
- * format of Redis 7.4 is used only if a field expires, so that Redis 7.0 can read all other hashes.
+ * format of Redis 7.4 or Valkey 9 is used only if a field expires, so that Redis 7.0 can read all other hashes.
  */
-import { Encoding } from "../abi";
+import { Encoding, Family } from "../abi";
 import { writeText } from "../base/bytes";
 import { canAllocate, free } from "../base/memory";
 import { mix, xor } from "../snapshot/digest-sum";
@@ -10,7 +10,7 @@ import { ExpiringTable } from "../structures/hash/expiring-fields";
 import { CurrentHash, HashText } from "../structures/hash/fields";
 import { FieldRecord } from "../structures/hash/record";
 import { hasNames, plainBytesMax, plainListpack } from "../structures/hash/small-hash";
-import { dictOf, hashCount, hashNextExpiry } from "../structures/hash/value";
+import { dictOf, hashCount, hashExpires, hashNextExpiry } from "../structures/hash/value";
 import { lpBytes, lpFirst, lpNext } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
 import { RdbType } from "./format";
@@ -22,6 +22,7 @@ import { RdbWriter } from "./writer";
 
 /** Returns the RDB type of the value. */
 export function hashRdbType(encoding: u32, ptr: usize): u32 {
+  if (needsValkeyHash(encoding, ptr)) return RdbType.ValkeyHash;
   switch (encoding) {
     case Encoding.Listpack:
       return RdbType.HashListpack;
@@ -32,6 +33,10 @@ export function hashRdbType(encoding: u32, ptr: usize): u32 {
     default:
       return RdbType.Hash;
   }
+}
+
+function needsValkeyHash(encoding: u32, ptr: usize): bool {
+  return RdbWriter.family == Family.Valkey && hashExpires(encoding) && anyExpires(encoding, ptr);
 }
 
 /** Returns whether a field of the value expires. The encoding must allow expiry times. */
@@ -50,6 +55,7 @@ enum Saving {
 
 /** Continues writing the value with `RdbWriter`. Returns whether all of it is written; see `SaveCursor`. */
 export function saveHash(cursor: SaveCursor): bool {
+  if (needsValkeyHash(cursor.encoding, cursor.ptr)) return saveValkeyHash(cursor);
   if (cursor.encoding == <u32>Encoding.Listpack) {
     saveListpack(cursor.ptr, 2);
     return true;
@@ -104,7 +110,7 @@ function saveFields(cursor: SaveCursor, dict: usize): bool {
 }
 
 /** Does the same as `saveHash` for a hash with expiring fields, as `RdbType.ValkeyHash`. */
-export function saveValkeyHash(cursor: SaveCursor): bool {
+function saveValkeyHash(cursor: SaveCursor): bool {
   const ptr = cursor.ptr;
   if (cursor.encoding == <u32>Encoding.ListpackEx) {
     RdbWriter.length(hashCount(Encoding.ListpackEx, ptr));

@@ -2,7 +2,7 @@
  * What MIGRATE needs from the engine: it marks a key as moving, gets its DUMP payload, and deletes it when the other node
  * has it. The payload of a large value is written in steps, and the value does not change meanwhile (`moving-keys.ts`).
  */
-import { MoveStatus, Notify, Stat } from "../abi";
+import { Family, MoveStatus, Notify, Stat } from "../abi";
 import { publishFrame, Streams, setNow } from "../base/frame";
 import { canAllocate } from "../base/memory";
 import { Stats } from "../base/stats";
@@ -14,11 +14,10 @@ import { MovingKey, MovingKeys } from "../keyspace/moving-keys";
 import { notify } from "../keyspace/notify";
 import { isBig } from "../keyspace/snapshot-progress";
 import { crc64 } from "./crc64";
-import { RDB_VERSION, RdbType, VALKEY_TYPES, VALKEY_VERSION } from "./format";
-import { saveValkeyHash } from "./hash";
+import { isLaterValue } from "./later-values";
 import { beginPayloadPart, endPayload, writePayload } from "./payload";
 import { SAVE_CURSOR_BYTES, SaveCursor, StepLimits } from "./save-cursor";
-import { rdbType, writeSome } from "./write-entry";
+import { writeSome, writeType } from "./write-entry";
 import { RdbWriter } from "./writer";
 
 if (SAVE_CURSOR_BYTES > 64) ERROR("a MovingKey must hold a SaveCursor");
@@ -45,12 +44,10 @@ export function moveExpiry(ptr: usize): f64 {
   return e != 0 && Entry.expires(e) ? <f64>Entry.expireAt(e) : -1;
 }
 
-/** Returns whether Valkey has another format for the value than Redis: it is a hash with expiring fields. */
+/** Returns whether Valkey has another format for the value than Redis. */
 export function moveHasValkeyForm(ptr: usize): bool {
   const e = entryOf(MovingKey.at(ptr));
-  if (e == 0) return false;
-  const type = rdbType(e);
-  return type == <u32>RdbType.HashMetadata || type == <u32>RdbType.HashListpackEx;
+  return e != 0 && isLaterValue(e);
 }
 
 /** Writes the payload, or about the next `budget` bytes of a large one, to the output region. */
@@ -65,9 +62,9 @@ export function moveNext(ptr: usize, budget: u32, nowMs: f64, forValkey: i32): M
     return MoveStatus.Changed;
   }
   let done = true;
-  const isValkey = forValkey != 0 && moveHasValkeyForm(ptr);
-  if (moving.begun == 0 && !isBig(e) && !isValkey) writePayload(e);
-  else done = writePart(moving, e, budget, isValkey);
+  const family = forValkey != 0 ? Family.Valkey : Family.Redis;
+  if (moving.begun == 0 && !isBig(e)) writePayload(e, family);
+  else done = writePart(moving, e, budget, family);
   publishFrame();
   if (RdbWriter.failed) {
     Streams.output.clear();
@@ -76,19 +73,19 @@ export function moveNext(ptr: usize, budget: u32, nowMs: f64, forValkey: i32): M
   return done ? MoveStatus.Done : MoveStatus.More;
 }
 
-function writePart(moving: MovingKey, e: usize, budget: u32, isValkey: bool): bool {
+function writePart(moving: MovingKey, e: usize, budget: u32, family: Family): bool {
   const cursor = SaveCursor.at(moving.cursor);
-  beginPayloadPart();
+  beginPayloadPart(family);
   if (moving.begun == 0) {
     moving.begun = 1;
     moving.checksum = 0;
-    RdbWriter.byte(isValkey ? <u32>RdbType.ValkeyHash - VALKEY_TYPES : rdbType(e));
+    writeType(e);
     cursor.begin(Entry.type(e), Entry.encoding(e), Entry.pointer(e));
   }
   StepLimits.set(max<u32>(budget >> 3, 1), budget);
-  const done = isValkey ? saveValkeyHash(cursor) : writeSome(cursor);
+  const done = writeSome(cursor);
   if (done) {
-    endPayload(moving.checksum, isValkey ? VALKEY_VERSION : RDB_VERSION);
+    endPayload(e, moving.checksum);
     // If it must be sent again, it begins again.
     moving.begun = 0;
   } else {

@@ -5,7 +5,7 @@ import { RAW_HEADER } from "../base/pending-input";
 import { Entry } from "../keyspace/entry";
 import { lfuDecayed, lfuPolicy, policyUsesClock } from "../keyspace/keyspace";
 import { writeInt64 } from "../protocol/number";
-import { Opcode, RdbType } from "./format";
+import { Opcode, RdbType, VALKEY_TYPES } from "./format";
 import { hashRdbType, saveHash } from "./hash";
 import { listRdbType, saveList } from "./list";
 import { SaveCursor, StepLimits } from "./save-cursor";
@@ -37,8 +37,12 @@ export function writeHeader(e: usize): void {
     RdbWriter.byte(Opcode.Freq);
     RdbWriter.byte(lfuDecayed(Entry.clock(e)));
   }
-  RdbWriter.byte(rdbType(e));
+  writeType(e);
   RdbWriter.string(Entry.keyPtr(e), Entry.keyLength(e));
+}
+
+export function writeType(e: usize): void {
+  RdbWriter.byte(rdbType(e) % VALKEY_TYPES);
 }
 
 const wholeCursor: usize = memory.data(64, 16);
@@ -84,7 +88,7 @@ function writeStringSome(cursor: SaveCursor): bool {
   return cursor.writeStringPieces();
 }
 
-/** Returns the RDB type of an entry's value. */
+/** Returns the RDB type of an entry's value, for `RdbWriter.family`. */
 export function rdbType(e: usize): u32 {
   switch (Entry.type(e)) {
     case ValueType.String:

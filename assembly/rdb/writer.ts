@@ -5,6 +5,7 @@
  * A snapshot may write in the middle of a command (`beforeWrite`). So this file uses no state that commands use: not
  * `StringView`, not the last parsed integer, not the last search.
  */
+import { Family } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ByteStream, Settings } from "../base/frame";
 import { Setting } from "../settings";
@@ -38,6 +39,8 @@ export class RdbWriter {
   static stream: usize = 0;
   /** Memory was short: the data is incomplete and must not be used. */
   static failed: bool = false;
+  /** Who will read the data. */
+  static family: Family = Family.Redis;
 
   static begin(stream: ByteStream): void {
     RdbWriter.stream = changetype<usize>(stream);

@@ -1,6 +1,7 @@
 /** The two forms of a snapshot: an RDB file, or the commands that create the data set. */
-import { SnapshotForm } from "../abi";
+import { Family, SnapshotForm } from "../abi";
 import { Entry } from "../keyspace/entry";
+import { LaterValues } from "../rdb/later-values";
 import { SaveCursor } from "../rdb/save-cursor";
 import { writeHeader, writeRecord, writeSome } from "../rdb/write-entry";
 import { CommandWriter } from "../rewrite/command-writer";
@@ -9,6 +10,7 @@ import { SavedDatabase, writeSelect } from "./saved-databases";
 
 export class RecordForm {
   static current: SnapshotForm = SnapshotForm.Rdb;
+  static family: Family = Family.Redis;
 
   @inline private static get isRdb(): bool {
     return RecordForm.current == SnapshotForm.Rdb;
@@ -27,12 +29,14 @@ export class RecordForm {
 
   /** Writes a whole entry. */
   static write(e: usize): void {
+    LaterValues.count(e);
     if (RecordForm.isRdb) writeRecord(e);
     else rewriteEntry(e);
   }
 
   /** Begins an entry that `continueWriting` writes in steps. */
   static begin(e: usize, cursor: SaveCursor): void {
+    LaterValues.count(e);
     if (RecordForm.isRdb) writeHeader(e);
     cursor.begin(Entry.type(e), Entry.encoding(e), Entry.pointer(e));
   }

@@ -12,6 +12,7 @@ import { alloc, canAllocate, free } from "../base/memory";
 import { Database } from "../keyspace/database";
 import { freeEntry, valueBytes } from "../keyspace/entry";
 import { SnapshotMarks } from "../keyspace/snapshot-marks";
+import { LaterValues } from "../rdb/later-values";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
 import { RdbWriter } from "../rdb/writer";
 import { RecordForm } from "./form";
@@ -56,6 +57,7 @@ export class SnapshotRecords {
 
   static begin(): void {
     SnapshotRecords.count = 0;
+    LaterValues.forget();
     selected = -1;
     sideSelected = -1;
   }
@@ -91,6 +93,7 @@ export class SnapshotRecords {
   /** Must be called before records are written with `add`. */
   static open(aside: bool): void {
     RdbWriter.begin(aside ? SnapshotOutput.side : SnapshotOutput.main);
+    RdbWriter.family = RecordForm.family;
   }
 
   /** Writes the whole record of an entry. */

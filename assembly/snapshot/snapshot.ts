@@ -15,7 +15,7 @@
  * memory, and the current command continues.
  */
 
-import { Frame, Interest, SnapshotForm, ValueType } from "../abi";
+import { Family, Frame, Interest, SnapshotForm, ValueType } from "../abi";
 import { Arg, argc, publishFrame, Settings, setFrame, setNow, setOwnGate } from "../base/frame";
 import { canAllocate } from "../base/memory";
 import { TimeSlice } from "../base/time-slices";
@@ -83,6 +83,7 @@ export function snapshotBegin(
   nowMs: f64,
   form: SnapshotForm,
   slots: usize,
+  family: Family,
 ): i32 {
   if (running) return 0;
   if (!canAllocate(SavedDatabases.bytes() + <usize>headerLength)) return 0;
@@ -101,6 +102,7 @@ export function snapshotBegin(
   SnapshotMarks.marked = false;
   SnapshotMarks.database = 0;
   RecordForm.current = form;
+  RecordForm.family = family;
   SnapshotRecords.begin();
   SnapshotOutput.begin();
   RdbWriter.begin(SnapshotOutput.main);

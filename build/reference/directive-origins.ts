@@ -5,6 +5,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-failover-on-shutdown",
   "cluster-internal-networks",
   "cluster-witness",
+  "file-family",
   "http-auth",
   "http-bind",
   "http-port",

@@ -1,4 +1,4 @@
-import type { MoveStatus, SnapshotForm } from "../../assembly/abi.ts";
+import type { Family, MoveStatus, SnapshotForm, ValueType } from "../../assembly/abi.ts";
 /**
  * The functions that `assembly/index.ts` exports. Addresses are u32 but arrive signed: this folder converts them with
  * `>>> 0`.
@@ -178,7 +178,10 @@ export interface EngineExports {
     nowMs: number,
     form: SnapshotForm,
     slotsPtr: number,
+    family: Family,
   ): number;
+  holdsExpiringFields(): number;
+  snapshotLaterValues(type: ValueType): number;
   hideSlots(slotsPtr: number, hides: number): void;
   /** See `Engine.journalOfSlots`. */
   journalOfSlots(slotsPtr: number): number;

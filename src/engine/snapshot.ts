@@ -1,4 +1,4 @@
-import { SnapshotForm } from "../../assembly/abi.ts";
+import { Family, SnapshotForm, ValueType } from "../../assembly/abi.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
 import type { OutputRegion } from "./output.ts";
@@ -27,6 +27,7 @@ export class Snapshot {
     nowMs: number,
     form = SnapshotForm.Rdb,
     slots: Uint8Array = new Uint8Array(0),
+    family = Family.Redis,
   ): boolean {
     const { wasm, memory } = this.modules;
     const length = slots.length + header.length;
@@ -36,7 +37,7 @@ export class Snapshot {
     memory.bytes.set(header, target + slots.length);
     const slotsPtr = slots.length === 0 ? 0 : target;
     const headerPtr = target + slots.length;
-    const begun = wasm.snapshotBegin(headerPtr, header.length, nowMs, form, slotsPtr) === 1;
+    const begun = wasm.snapshotBegin(headerPtr, header.length, nowMs, form, slotsPtr, family) === 1;
     wasm.replyTrim(length);
     return begun;
   }
@@ -79,6 +80,20 @@ export class Snapshot {
   /** Keys that the snapshot saves in total; 0 without a snapshot. */
   get totalKeys(): number {
     return this.modules.wasm.snapshotTotalKeys();
+  }
+
+  /** True if a snapshot that begins now has a hash with expiring fields. */
+  get holdsExpiringFields(): boolean {
+    return this.modules.wasm.holdsExpiringFields() !== 0;
+  }
+
+  /** How many values of the last snapshot Redis 7.0 has no type for. */
+  get laterValues(): { readonly hashes: number; readonly streams: number } {
+    const { wasm } = this.modules;
+    return {
+      hashes: wasm.snapshotLaterValues(ValueType.Hash) >>> 0,
+      streams: wasm.snapshotLaterValues(ValueType.Stream) >>> 0,
+    };
   }
 
   /** Returns the next bytes to take, including those that writes have added since `next`. Valid until the next call. */

@@ -3,6 +3,7 @@ import { Notify } from "../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import type { DirectiveName, ReadOf } from "../config/directives.ts";
 import type { BareNode } from "./bare-node.ts";
+import { fileFamily } from "./persistence/family.ts";
 import { refuseUnsafeSettings } from "./unsupported-settings.ts";
 
 /** Engine settings that have the value of a directive; yes and no become 1 and 0. */
@@ -112,6 +113,8 @@ export function applySettings(node: BareNode): void {
     const skips = configuration.get("rdb-load-unknown") === "skip";
     engine.setSetting(Setting.RdbLoadUnknown, skips ? 1 : 0);
   });
+
+  listen(["file-family"], () => engine.setSetting(Setting.FileFamily, fileFamily(configuration)));
 
   listen(["latency-monitor-threshold"], () => {
     node.diagnostics.latencyMonitor.thresholdMs = configuration.get("latency-monitor-threshold");

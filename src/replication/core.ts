@@ -29,6 +29,8 @@ export interface ReplicationStart {
   readonly restored: ReplicationHistory | null;
   /** Where the stream for slow replicas goes when there is too much for memory. */
   readonly spill?: StreamSpill;
+  /** Returns true if a field of any hash has an expiry time. */
+  readonly holdsExpiringFields?: () => boolean;
 }
 
 import { PORT_MAX } from "../base/ip.ts";
@@ -74,7 +76,11 @@ export class ReplicationCore {
       isReplica: () => this.replicaSide.isReplica,
       linkUp: () => this.replicaSide.linkUp,
     };
-    this.primarySide = new PrimarySide(this.context, upstream);
+    this.primarySide = new PrimarySide(
+      this.context,
+      upstream,
+      start.holdsExpiringFields ?? (() => false),
+    );
     this.primarySide.noReplicasSinceMs = start.nowMs;
     this.replicaSide = new ReplicaSide(this.context, this.primarySide);
     this.failover = new Failover(this.context, this.primarySide, this.replicaSide);
@@ -82,6 +88,11 @@ export class ReplicationCore {
     if (primary !== null)
       this.replicaSide.startAsReplicaOf(primary.host, primary.port, primary.nodeId);
     if (restored !== null) this.endLoading(restored);
+  }
+
+  /** Returns the names of the snapshot's replicas that have not told their version. */
+  unknownReaders(snapshotId: number): string[] {
+    return this.primarySide.snapshots.unknownReaders(snapshotId);
   }
 
   /**

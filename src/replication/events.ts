@@ -50,7 +50,12 @@ export interface ReplicationOptions {
   readonly replicaReadOnly: boolean;
   /** `replica-announced`, shown by INFO. */
   readonly replicaAnnounced: boolean;
+  /** `file-family`, for tools that fetch a file. */
+  readonly fileFamily: SnapshotFamily;
 }
+
+/** Whose formats a snapshot has, where those of Redis and Valkey differ. */
+export type SnapshotFamily = "redis" | "valkey";
 
 /** A replication history: its ID, and how many bytes of its stream the data contains. */
 export interface ReplicationHistory {
@@ -219,6 +224,7 @@ export type ReplicationEffect =
       readonly form: "streamed" | "spooled";
       readonly clientIds: readonly number[];
       readonly filter: SnapshotFilter;
+      readonly family: SnapshotFamily;
       readonly history: ReplicationHistory;
     }
   /** Stop this snapshot, which no replica needs any more. No event about it is expected. */

@@ -146,7 +146,7 @@ export class Handshake {
       this.request("ip-address", ["REPLCONF", "ip-address", options.announceIp]);
     }
     if (this.sendsVersion) this.request("version", ["REPLCONF", "version", valkeyVersion]);
-    this.request("capa", ["REPLCONF", "capa", "eof", "capa", "psync2"]);
+    this.request("capa", ["REPLCONF", "capa", "eof", "capa", "psync2", "capa", "atoll"]);
     return more;
   }
 

@@ -4,6 +4,7 @@ import { unreachable } from "../base/assert.ts";
 import { encodeCommand } from "../resp/command.ts";
 import { integerOf, type ReplicationContext, secondsSince } from "./context.ts";
 import type { ReplicationEvent } from "./events.ts";
+import { expiringFieldsText, lacksExpiringFields } from "./readers.ts";
 import { applyReplconf } from "./replconf.ts";
 import {
   isFiltered,
@@ -50,6 +51,7 @@ export class PrimarySide implements SnapshotReplicas {
   constructor(
     private readonly context: ReplicationContext,
     private readonly upstream: Upstream,
+    private readonly holdsExpiringFields: () => boolean,
   ) {
     this.snapshots = new SnapshotSync(context, this);
   }
@@ -115,6 +117,13 @@ export class PrimarySide implements SnapshotReplicas {
         return;
       }
       if (!request.replid.startsWith("?")) this.counters.partialError += 1;
+    }
+    // It would delete its data, and then fail to load ours.
+    if (lacksExpiringFields(link) && this.holdsExpiringFields()) {
+      this.context.log("warning", expiringFieldsText(link));
+      // With this code it tries PSYNC again, and not SYNC.
+      refuse(`NOMASTERLINK ${expiringFieldsText(link)}`);
+      return;
     }
     this.counters.full += 1;
     this.attach(link);
@@ -257,6 +266,7 @@ export class PrimarySide implements SnapshotReplicas {
     }
     this.snapshots.keepAlive();
     for (const link of [...this.links.values()]) this.dropIfTimedOut(link);
+    for (const link of this.links.values()) this.warnIfItLacksData(link);
     this.freeIdleBacklog(nowMs);
     this.snapshots.startIfDue();
     this.refreshGoodReplicas();
@@ -304,6 +314,7 @@ export class PrimarySide implements SnapshotReplicas {
       ackTimeMs: this.context.nowMs,
       streamOnAck: false,
       stalledSinceMs: null,
+      isWarnedOf: false,
     };
   }
 
@@ -400,6 +411,16 @@ export class PrimarySide implements SnapshotReplicas {
     this.snapshots.onReplicaClosed(link);
     this.context.history.backlog?.shrink();
     this.refreshGoodReplicas();
+  }
+
+  /** Such a replica skips the commands that it does not know, and acknowledges them. */
+  private warnIfItLacksData(link: ReplicaLink): void {
+    if (link.isWarnedOf || !lacksExpiringFields(link) || !this.holdsExpiringFields()) return;
+    link.isWarnedOf = true;
+    this.context.log(
+      "warning",
+      `${expiringFieldsText(link)}. Its data differs until it is synchronized anew`,
+    );
   }
 
   private dropIfTimedOut(link: ReplicaLink): void {

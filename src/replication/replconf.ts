@@ -61,8 +61,12 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
       traits.announcedIp = value;
       return ok;
     case "capa":
-      if (value.toLowerCase() === "eof") traits.capaEof = true;
-      else if (value.toLowerCase() === "psync2") traits.capaPsync2 = true;
+      applyCapability(traits, value.toLowerCase());
+      return ok;
+    case "version":
+      if (!/^\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(value))
+        return failed("ERR Unrecognized version format");
+      traits.version = value;
       return ok;
     case "getack":
       return { kind: "getack" };
@@ -73,6 +77,12 @@ function applyOption(traits: ReplicaTraits, option: string, value: string): Repl
     default:
       return failed(`ERR Unrecognized REPLCONF option: ${option}`);
   }
+}
+
+function applyCapability(traits: ReplicaTraits, name: string): void {
+  if (name === "eof") traits.capaEof = true;
+  else if (name === "psync2") traits.capaPsync2 = true;
+  else if (name === "atoll" || name === "rdb-channel-repl") traits.isLaterRedis = true;
 }
 
 function applyRdbOnly(traits: ReplicaTraits, value: string): ReplconfOutcome {

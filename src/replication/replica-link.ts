@@ -14,6 +14,10 @@ export interface ReplicaTraits {
   announcedIp: string;
   capaEof: boolean;
   capaPsync2: boolean;
+  /** It is an Atoll or a Redis 8. */
+  isLaterRedis: boolean;
+  /** What Valkey announces since 8.0; empty: nothing. */
+  version: string;
   rdbOnly: boolean;
   filter: SnapshotFilter;
 }
@@ -40,6 +44,8 @@ export interface ReplicaLink {
   streamOnAck: boolean;
   /** Since when its socket has taken no bytes during a streamed snapshot. Null: it takes bytes. */
   stalledSinceMs: number | null;
+  /** The log has said that it lacks the expiry of fields. */
+  isWarnedOf: boolean;
 }
 
 export function newTraits(): ReplicaTraits {
@@ -48,6 +54,8 @@ export function newTraits(): ReplicaTraits {
     announcedIp: "",
     capaEof: false,
     capaPsync2: false,
+    isLaterRedis: false,
+    version: "",
     rdbOnly: false,
     filter: { withData: true, withFunctions: true },
   };

@@ -1,7 +1,8 @@
 /** Full synchronizations on the primary. Used by `PrimarySide`. */
 import type { ReplicationContext } from "./context.ts";
-import type { SnapshotFilter } from "./events.ts";
+import type { SnapshotFamily, SnapshotFilter } from "./events.ts";
 import { REPLID_LENGTH } from "./limits.ts";
+import { familyOf, isUnknownReader } from "./readers.ts";
 import { linkName, type ReplicaLink, sameFilter } from "./replica-link.ts";
 
 /** The methods that `SnapshotSync` needs of the object that manages the replicas. */
@@ -15,6 +16,7 @@ interface Snapshot {
   readonly id: number;
   readonly form: "streamed" | "spooled";
   readonly filter: SnapshotFilter;
+  readonly family: SnapshotFamily;
   /** The snapshot's position in the stream, sent in +FULLRESYNC. */
   readonly offset: number;
   /** Ends a streamed RDB file. */
@@ -26,7 +28,7 @@ interface Snapshot {
 /**
  * Full synchronization: which replica gets which snapshot.
  *
- * One snapshot is made at a time. Replicas that wait when it starts share it, if they requested the same content. If
+ * One snapshot is made at a time. Replicas that wait when it starts share it, if they need the same content and formats. If
  * all of them understand `$EOF:` and `repl-diskless-sync` is on, the RDB file is streamed while it is made. Otherwise it
  * is spooled and its length is sent first. Replicas that arrive while a file is being spooled may still join, because the
  * stream from its position on is kept.
@@ -161,6 +163,11 @@ export class SnapshotSync {
     }
   }
 
+  /** Returns the names of the snapshot's replicas that have not told their version. */
+  unknownReaders(snapshotId: number): string[] {
+    return this.replicasOf(snapshotId).filter(isUnknownReader).map(linkName);
+  }
+
   /** Returns the snapshot being made, or null when spooled ones are at most being sent. */
   private running(): Snapshot | null {
     for (const snapshot of this.snapshots.values()) if (!snapshot.done) return snapshot;
@@ -175,6 +182,15 @@ export class SnapshotSync {
     return [...this.replicas.links.values()].filter((link) => link.snapshotId === snapshotId);
   }
 
+  private suits(
+    link: ReplicaLink,
+    { filter, family }: Pick<Snapshot, "filter" | "family">,
+  ): boolean {
+    return (
+      sameFilter(link.traits.filter, filter) && familyOf(link, this.context.options) === family
+    );
+  }
+
   private tryJoin(link: ReplicaLink, running: Snapshot): boolean {
     if (running.form === "streamed") {
       this.context.log(
@@ -183,7 +199,7 @@ export class SnapshotSync {
       );
       return false;
     }
-    if (!sameFilter(link.traits.filter, running.filter)) {
+    if (!this.suits(link, running)) {
       this.context.log(
         "notice",
         "Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE for SYNC",
@@ -200,8 +216,9 @@ export class SnapshotSync {
     const first = waiting[0];
     if (first === undefined) return;
     const { filter } = first.traits;
-    const sharing = waiting.filter((link) => sameFilter(link.traits.filter, filter));
     const { history, random, options } = this.context;
+    const family = familyOf(first, options);
+    const sharing = waiting.filter((link) => this.suits(link, { filter, family }));
     const isStreamed = options.disklessSync && sharing.every((link) => link.traits.capaEof);
     const form = isStreamed ? "streamed" : "spooled";
     this.lastId += 1;
@@ -209,6 +226,7 @@ export class SnapshotSync {
       id: this.lastId,
       form,
       filter,
+      family,
       offset: history.offset,
       eofMark: random.hex(REPLID_LENGTH),
       done: false,
@@ -228,6 +246,7 @@ export class SnapshotSync {
       form,
       clientIds: sharing.map((link) => link.clientId),
       filter,
+      family,
       history: { replid: history.replid, offset: snapshot.offset },
     });
   }

@@ -9,6 +9,7 @@ import type { DataNode } from "../node/data-node.ts";
 import { AofReplay } from "../node/persistence/aof-replay.ts";
 import { AppendOnly } from "../node/persistence/append-only.ts";
 import type { DataFiles } from "../node/persistence/data-files.ts";
+import { warnOfOmissions } from "../node/persistence/family.ts";
 import { DatasetLoader } from "../node/persistence/loader.ts";
 import { Pace } from "../node/persistence/pace.ts";
 import { Persistence } from "../node/persistence/persistence.ts";
@@ -49,6 +50,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls): DataServices 
     clock,
     soon,
     onSaved,
+    onValkeyEnd: () => warnOfOmissions(node),
     pace,
     onSlice: (tookMs) => node.diagnostics.latencyMonitor.add("snapshot", tookMs),
   });

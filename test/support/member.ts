@@ -1,9 +1,10 @@
 /** A process of a test's cluster or Sentinel group, which the test may stop, kill and start again. */
+import type { LaterServer } from "./later-servers.ts";
 import { type Argument, type Reply, ReplyError, RespClient } from "./resp-client.ts";
 import { type ServerOptions, startServer, type TestServer } from "./server.ts";
 import { within } from "./time.ts";
 
-export type NodeKind = "atoll" | "redis";
+export type NodeKind = "atoll" | "redis" | LaterServer;
 
 /** A stopped node must not block the test that sends it a command. */
 export const CALL_TIMEOUT_MS = 5000;

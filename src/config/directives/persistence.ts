@@ -36,6 +36,8 @@ export const persistenceDirectives = {
   "rdb-del-sync-files": yesOrNo(false),
   /** Only in Atoll: what to do with data in an RDB file that Atoll cannot store. */
   "rdb-load-unknown": enumeration("stop", ["stop", "skip"]),
+  /** Only in Atoll: whose formats files and DUMP have, where Redis and Valkey differ. */
+  "file-family": enumeration("redis", ["redis", "valkey"]),
   "rdb-key-save-delay": integer(0, range(int32Min, int32Max), "microseconds", { hidden: true }),
   "loading-process-events-interval-bytes": integer(
     2 * 1024 * 1024,

@@ -199,7 +199,7 @@ export class AofRewriter {
       return;
     }
     rewrite.file = file;
-    const { header, form } = baseStart(node, rewrite.format);
+    const start = baseStart(node, rewrite.format);
     const sink: SnapshotSink = {
       ready: true,
       write: (bytes) => file.write(bytes),
@@ -209,7 +209,7 @@ export class AofRewriter {
         this.end(reason);
       },
     };
-    if (modules.snapshots.start(header, sink, { form })) return;
+    if (modules.snapshots.start(start.header, sink, start)) return;
     file.discard();
     this.end("a snapshot is being taken already");
   }

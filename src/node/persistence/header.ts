@@ -11,8 +11,9 @@ export interface SavedHistory {
   readonly database: number;
 }
 
-/** RDB_VERSION of Redis 7.0. */
-const rdbVersion = "0010";
+/** With the RDB_VERSION of Redis 7.0, and of Valkey 9.0. Later versions of Redis read their types under this one, too. */
+const redisSignature = "REDIS0010";
+const valkeySignature = "VALKEY080";
 const auxOpcode = 0xfa;
 const endOpcode = 0xff;
 
@@ -28,9 +29,11 @@ export function snapshotHeader(facts: {
   readonly functions: Uint8Array;
   /** True for the base file of an append-only file. */
   readonly isAppendOnlyBase?: boolean;
+  /** True if the file has types that only Valkey knows. */
+  readonly isValkey?: boolean;
 }): Uint8Array {
   const { history } = facts;
-  const parts: Uint8Array[] = [latin1(`REDIS${rdbVersion}`)];
+  const parts: Uint8Array[] = [latin1(facts.isValkey === true ? valkeySignature : redisSignature)];
   const add = (name: string, value: string | number): void => {
     const text = String(value);
     parts.push(

@@ -11,10 +11,11 @@ import type { Commons } from "../commons.ts";
 import type { AppendOnly } from "./append-only.ts";
 import type { DataFiles } from "./data-files.ts";
 import type { PersistenceFacts } from "./facts.ts";
+import { fileFamily, needsValkeySignature } from "./family.ts";
 import type { SnapshotFile, SnapshotFiles } from "./files.ts";
 import { type SavedHistory, snapshotHeader } from "./header.ts";
 import { type DatasetLoader, historyOf, type LoadOutcome } from "./loader.ts";
-import type { SnapshotSink, Snapshots } from "./snapshots.ts";
+import type { SnapshotSink, SnapshotStart, Snapshots } from "./snapshots.ts";
 
 /** The options of DEBUG RELOAD. */
 export interface ReloadRequest {
@@ -170,7 +171,8 @@ export class Persistence {
       return undefined;
     }
     this.dirtyAtStart = this.dirty;
-    if (!modules.snapshots.start(this.header(), this.sinkOf(file))) {
+    const start = this.fileStart();
+    if (!modules.snapshots.start(start.header, this.sinkOf(file), start)) {
       file.discard();
       this.onSaveFailed("Can't save in background: out of memory");
       return "failed";
@@ -236,13 +238,16 @@ export class Persistence {
     }
   }
 
-  private header(): Uint8Array {
-    return snapshotHeader({
+  private fileStart(): SnapshotStart {
+    const family = fileFamily(this.node.configuration);
+    const header = snapshotHeader({
       nowMs: this.node.clock.nowMs(),
       usedMemory: this.node.engine.usedMemory,
       history: this.modules.historyToSave(),
       functions: this.modules.loader.functions,
+      isValkey: needsValkeySignature(this.node, family),
     });
+    return { form: SnapshotForm.Rdb, family, header };
   }
 
   get path(): string {
@@ -258,8 +263,7 @@ export class Persistence {
     const file = this.modules.files.create("save", this.path);
     if (typeof file === "string") return this.openFailure(file);
     this.dirtyAtStart = this.dirty;
-    const start = { header: this.header(), form: SnapshotForm.Rdb };
-    const failure = this.modules.snapshots.saveNow(file, this.path, start);
+    const failure = this.modules.snapshots.saveNow(file, this.path, this.fileStart());
     if (failure === undefined) this.onSaved();
     return failure;
   }

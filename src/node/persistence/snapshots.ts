@@ -1,4 +1,4 @@
-import { SnapshotForm } from "../../../assembly/abi.ts";
+import { Family, SnapshotForm } from "../../../assembly/abi.ts";
 import {
   snapshotSliceMs,
   snapshotStepBytesMax,
@@ -15,6 +15,13 @@ export interface SnapshotContent {
   readonly form: SnapshotForm;
   /** One bit for each slot that is saved; all of them if this is missing. */
   readonly slots?: Uint8Array;
+  /** Redis if this is missing. */
+  readonly family?: Family;
+}
+
+/** The beginning of a file, and what follows it. */
+export interface SnapshotStart extends SnapshotContent {
+  readonly header: Uint8Array;
 }
 
 /** The destination of a snapshot's bytes. */
@@ -38,6 +45,7 @@ export class Snapshots {
   /** When the last snapshot was started. */
   startedMs = 0;
   private sink: SnapshotSink | undefined;
+  private family: Family | undefined;
   private scheduled = false;
   /** True if a client may be waiting for the snapshot. */
   private clientsWaiting = false;
@@ -53,6 +61,8 @@ export class Snapshots {
       readonly soon: (action: () => void) => void;
       /** Called when clients that waited for a value to be saved may continue. */
       readonly onSaved: () => void;
+      /** Called when a snapshot for Valkey is complete. */
+      readonly onValkeyEnd?: () => void;
       readonly pace?: Pace;
       /** Called with the time of each slice, in milliseconds. */
       readonly onSlice?: (tookMs: number) => void;
@@ -67,26 +77,23 @@ export class Snapshots {
   start(
     header: Uint8Array,
     sink: SnapshotSink,
-    { form, slots }: SnapshotContent = { form: SnapshotForm.Rdb },
+    { form, slots, family }: SnapshotContent = { form: SnapshotForm.Rdb },
   ): boolean {
     const { engine, clock } = this.modules;
     const nowMs = clock.nowMs();
-    if (this.sink !== undefined || !engine.snapshot.begin(header, nowMs, form, slots)) {
+    if (this.sink !== undefined || !engine.snapshot.begin(header, nowMs, form, slots, family)) {
       return false;
     }
     this.startedMs = nowMs;
     this.sink = sink;
+    this.family = family;
     this.delay = undefined;
     this.schedule();
     return true;
   }
 
   /** Writes a whole snapshot to the file, and commits that as `path`. Blocks. Returns the reason if that fails. */
-  saveNow(
-    file: SnapshotFile,
-    path: string,
-    { header, form }: { readonly header: Uint8Array; readonly form: SnapshotForm },
-  ): string | undefined {
+  saveNow(file: SnapshotFile, path: string, start: SnapshotStart): string | undefined {
     let failure: string | undefined;
     const sink: SnapshotSink = {
       ready: true,
@@ -99,7 +106,7 @@ export class Snapshots {
         failure = reason;
       },
     };
-    if (this.start(header, sink, { form })) this.completeNow();
+    if (this.start(start.header, sink, start)) this.completeNow();
     else sink.failed("a snapshot is being taken already");
     return failure;
   }
@@ -186,6 +193,7 @@ export class Snapshots {
     }
     this.sink = undefined;
     engine.snapshot.end();
+    if (failure === undefined && this.family === Family.Valkey) this.modules.onValkeyEnd?.();
     if (failure === undefined) sink.end();
     else sink.failed(failure);
     this.releaseClients();

@@ -1,11 +1,13 @@
+import { Family, SnapshotForm } from "../../../assembly/abi.ts";
 import { unreachable } from "../../base/assert.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import { type HostCommand, type HostReply, noReply } from "../host-command.ts";
+import { families, needsValkeySignature, warnOfLaterTypes } from "../persistence/family.ts";
 import { rdbWithoutData, snapshotHeader } from "../persistence/header.ts";
-import type { Snapshots } from "../persistence/snapshots.ts";
+import type { SnapshotSink, Snapshots } from "../persistence/snapshots.ts";
 import type { ReplicaOutputs } from "./outputs.ts";
 
 type EffectOf<Kind extends ReplicationEffect["kind"]> = Extract<ReplicationEffect, { kind: Kind }>;
@@ -38,6 +40,7 @@ export class Downstream {
       readonly dispatch: (event: ReplicationEvent) => void;
       /** Called when a replica can take more of the stream. */
       readonly onDrained: () => void;
+      readonly unknownReaders: (snapshotId: number) => readonly string[];
       readonly streamDatabase: () => number;
     },
   ) {
@@ -136,11 +139,13 @@ export class Downstream {
       effect.form === "streamed"
         ? outputs.streamSink(snapshotId, effect.clientIds)
         : outputs.spoolSink(snapshotId);
+    const family = families[effect.family];
     const header = snapshotHeader({
       nowMs: node.clock.nowMs(),
       usedMemory: node.engine.usedMemory,
       history: { ...history, database: this.modules.streamDatabase() },
       functions: effect.filter.withFunctions ? node.libraries.records : new Uint8Array(),
+      isValkey: effect.filter.withData && needsValkeySignature(node, family),
     });
     let reason = "a snapshot is being taken already";
     if (typeof sink === "string") reason = sink;
@@ -151,11 +156,33 @@ export class Downstream {
         else sink.failed(fault);
       });
       return;
-    } else if (this.modules.snapshots.start(header, sink)) {
+    } else if (
+      this.modules.snapshots.start(header, this.watched(sink, snapshotId, family), {
+        form: SnapshotForm.Rdb,
+        family,
+      })
+    ) {
       this.snapshotId = snapshotId;
       return;
     }
     this.modules.dispatch({ kind: "snapshotFailed", snapshotId, reason });
+  }
+
+  /** Returns the sink, with a warning at its end for the replicas that may be too old for the data. */
+  private watched(sink: SnapshotSink, snapshotId: number, family: Family): SnapshotSink {
+    if (family !== Family.Redis) return sink;
+    return {
+      get ready() {
+        return sink.ready;
+      },
+      write: (bytes) => sink.write(bytes),
+      end: () => {
+        for (const name of this.modules.unknownReaders(snapshotId))
+          warnOfLaterTypes(this.node, name);
+        sink.end();
+      },
+      failed: (reason) => sink.failed(reason),
+    };
   }
 }
 

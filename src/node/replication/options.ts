@@ -24,6 +24,7 @@ export const replicationDirectives = [
   "replica-priority",
   "replica-read-only",
   "replica-announced",
+  "file-family",
 ] as const;
 
 /** Directives that only open or close a gate. */
@@ -67,5 +68,6 @@ export function replicationOptions(configuration: Configuration): ReplicationOpt
     replicaPriority: configuration.get("replica-priority"),
     replicaReadOnly: configuration.get("replica-read-only"),
     replicaAnnounced: configuration.get("replica-announced"),
+    fileFamily: configuration.get("file-family"),
   };
 }

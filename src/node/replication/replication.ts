@@ -95,6 +95,7 @@ export class NodeReplication implements ReplicationStream {
       ...modules,
       dispatch,
       onDrained: () => this.flushSoon(),
+      unknownReaders: (snapshotId) => this.core.unknownReaders(snapshotId),
       streamDatabase: () => this.streamDatabase,
     });
     this.upstream = new Upstream(node, {
@@ -146,6 +147,7 @@ export class NodeReplication implements ReplicationStream {
       primary: this.primaryAtStart,
       restored: null,
       spill: new StreamFiles(this.modules.files, node.log),
+      holdsExpiringFields: () => node.engine.snapshot.holdsExpiringFields,
     });
     core.beginLoading();
     return core;

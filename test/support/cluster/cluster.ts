@@ -41,7 +41,8 @@ export class ClusterMember extends Member {
   }
 
   protected startOptions(): ServerOptions {
-    return { args: this.args, cluster: true, real: this.kind === "redis" };
+    const { args, kind } = this;
+    return { args, cluster: true, real: kind !== "atoll" && (kind === "redis" || kind) };
   }
 
   override async start(): Promise<void> {

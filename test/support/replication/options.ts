@@ -20,4 +20,5 @@ export const defaultReplicationOptions: ReplicationOptions = {
   replicaPriority: 100,
   replicaReadOnly: true,
   replicaAnnounced: true,
+  fileFamily: "redis",
 };

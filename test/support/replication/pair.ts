@@ -1,10 +1,11 @@
 /** Helpers of the replication tests with whole servers: starting them, creating load and comparing their data. */
 import { expect } from "bun:test";
+import type { LaterServer } from "../later-servers.ts";
 import type { RespClient } from "../resp-client.ts";
 import { startServer, type TestServer, until } from "../server.ts";
 import { pace } from "../time.ts";
 
-export type Kind = "atoll" | "redis";
+export type Kind = "atoll" | "redis" | LaterServer;
 
 /** A server with one connection to it. */
 export interface Peer {
@@ -25,7 +26,7 @@ export class Peers {
     config?: string,
   ): Promise<Peer> {
     const server = await startServer({
-      real: kind === "redis",
+      real: kind !== "atoll" && (kind === "redis" || kind),
       args: ["--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", ...args],
       ...(directory === undefined ? {} : { directory }),
       ...(port === undefined ? {} : { port }),

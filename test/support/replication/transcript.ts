@@ -14,6 +14,7 @@ export interface TranscriptOptions {
   readonly seed?: number;
   readonly primary?: ReplicationStart["primary"];
   readonly restored?: ReplicationStart["restored"];
+  readonly holdsExpiringFields?: () => boolean;
 }
 
 export class Transcript {
@@ -31,6 +32,7 @@ export class Transcript {
       nowMs: this.nowMs,
       primary: options.primary ?? null,
       restored: options.restored ?? null,
+      holdsExpiringFields: options.holdsExpiringFields ?? (() => false),
     });
   }
 
@@ -124,7 +126,7 @@ function bytesText(bytes: Uint8Array): string {
 export function effectText(effect: ReplicationEffect): string {
   const parts: string[] = [effect.kind];
   for (const [name, value] of Object.entries(effect)) {
-    if (name === "kind") continue;
+    if (name === "kind" || (name === "family" && value === "redis")) continue;
     if (value instanceof Uint8Array) parts.push(bytesText(value));
     else if (Array.isArray(value)) parts.push(`[${value.join(",")}]`);
     else if (name === "history") parts.push(`at ${value.offset}`);

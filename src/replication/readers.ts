@@ -1,0 +1,42 @@
+/**
+ * Which formats a replica can read, from what it has sent by REPLCONF:
+ *
+ *   Valkey 8 and later                     version 9.1.0
+ *   Redis 8                                capa rdb-channel-repl, unless `repl-rdb-channel` is off
+ *   Atoll                                  capa atoll
+ *   Redis 7, Valkey 7.2, earlier Atolls    nothing
+ *   `--rdb` of each family's cli           rdb-only 1
+ */
+import type { ReplicationOptions, SnapshotFamily } from "./events.ts";
+import { linkName, type ReplicaLink } from "./replica-link.ts";
+
+/** The first version of Valkey whose hash fields can expire. */
+const valkeyWithExpiringFields = 9;
+
+function isValkey({ traits }: ReplicaLink): boolean {
+  // An Atoll may announce a version, too (`handshake.ts`).
+  return traits.version !== "" && !traits.isLaterRedis;
+}
+
+/** A server that tells nothing is no Valkey 9. A tool fetches a file, so the directive for files decides. */
+export function familyOf(link: ReplicaLink, options: ReplicationOptions): SnapshotFamily {
+  if (isValkey(link)) return "valkey";
+  const isTool = link.traits.rdbOnly || link.beforePsync;
+  return isTool && !link.traits.isLaterRedis ? options.fileFamily : "redis";
+}
+
+export function isUnknownReader({ traits }: ReplicaLink): boolean {
+  return traits.version === "" && !traits.isLaterRedis;
+}
+
+export function lacksExpiringFields(link: ReplicaLink): boolean {
+  return isValkey(link) && Number.parseInt(link.traits.version, 10) < valkeyWithExpiringFields;
+}
+
+/** Says why a replica that `lacksExpiringFields` cannot hold the data. */
+export function expiringFieldsText(link: ReplicaLink): string {
+  return (
+    `Replica ${linkName(link)} is Valkey ${link.traits.version}, which cannot hold hashes with expiring fields. ` +
+    `Upgrade it to Valkey ${valkeyWithExpiringFields}, or remove these expiry times with HPERSIST`
+  );
+}
