@@ -48,6 +48,7 @@ export enum Command {
   Restore,
   RestoreAsking,
   Migrate,
+  TrimSlots,
   Scan,
   Touch,
   Ttl,

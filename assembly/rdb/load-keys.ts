@@ -170,7 +170,9 @@ export function endValue(): bool {
  */
 function putEntry(key: usize, length: u32, e: usize): bool {
   let stored = true;
-  if (ImportingSlots.any && ImportingSlots.has(keySlot(key, <i32>length))) {
+  // A stream of commands follows the file.
+  const isContinued = isReplica || (mode & LoadMode.KeepExpired) != 0;
+  if (ImportingSlots.any && !isContinued && ImportingSlots.has(keySlot(key, <i32>length))) {
     LeftOut.importing++;
     freeEntry(e);
     forgetKeyFacts();
@@ -181,8 +183,7 @@ function putEntry(key: usize, length: u32, e: usize): bool {
     return true;
   }
   const expired = NextKey.hasExpiry && NextKey.expireAt < loadNow;
-  const kept = isReplica || (mode & LoadMode.KeepExpired) != 0;
-  if (expired && !kept && Journal.reserve(length)) {
+  if (expired && !isContinued && Journal.reserve(length)) {
     // When merging, an existing key stays.
     if ((mode & LoadMode.Merge) == 0) journalExpired(changetype<Database>(database), key, length);
     freeEntry(e);

@@ -11,7 +11,7 @@ const ofBoth = "delex hgetdel hgetex increx msetex xackdel xdelex";
 
 const ofRedis =
   "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset " +
-  "arnext arop arring arscan arseek arset digest hotkeys|start hotkeys|stop trimslots xcfgset " +
+  "arnext arop arring arscan arseek arset digest hotkeys|start hotkeys|stop xcfgset " +
   "xidmprecord xnack vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem " +
   "vsetattr vsim " +
   // Since 8.10.

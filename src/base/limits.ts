@@ -213,6 +213,8 @@ export const leftoversRetryMs = 3000;
 /** How often a primary tells its replicas which slots hold only copies, and how long they believe it. */
 export const copiesRepeatMs = 1000;
 export const copiesValidMs = 3 * copiesRepeatMs;
+/** How many slot migrations of a Valkey primary a replica keeps track of. It does not hide the keys of further ones. */
+export const followedMovesMax = 256;
 
 /** Unsent replies to a client that has not logged in. Anybody could fill the memory otherwise (CVE-2025-21605 of Redis). */
 export const unauthenticatedOutputBytesMax = 1024;

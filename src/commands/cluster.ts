@@ -13,6 +13,16 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
     summary: "Lets the next command use a slot that is being imported",
   },
   {
+    name: "trimslots",
+    arity: -5,
+    flags: "write",
+    categories: "keyspace dangerous",
+    since: "8.4.0",
+    complexity: "O(N) where N is the number of keys in these slots",
+    summary: "Deletes the keys of slots that this node does not serve",
+    syntax: "RANGES ranges(numranges:integer slots(startslot:integer endslot:integer)...)",
+  },
+  {
     name: "cluster",
     arity: -2,
     since: "3.0.0",

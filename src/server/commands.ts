@@ -9,6 +9,7 @@ import { pubSubHandlers } from "../node/commands/pubsub.ts";
 import { replicationHandlers } from "../node/commands/replication.ts";
 import { scriptingHandlers } from "../node/commands/scripting.ts";
 import { serverHandlers } from "../node/commands/server.ts";
+import { trimSlotsHandlers } from "../node/commands/slot-notices.ts";
 import { waitHandlers } from "../node/commands/wait.ts";
 import { Targets } from "../node/migration/target.ts";
 import type { Node } from "../node/node.ts";
@@ -27,6 +28,7 @@ export function addCommands(node: Node, connect: Connect): void {
     functionHandlers,
     waitHandlers,
     memoryHandlers,
+    trimSlotsHandlers,
     pubSubHandlers,
     migrateHandlers(new Targets({ system, clock, connect, onCount })),
     replicationHandlers(node.replication),

@@ -101,6 +101,7 @@ export class ClusterRuntime implements BusEvents {
       return undefined;
     });
     node.execution.routeWith(this.router);
+    node.persistence.fileLoaded.add((aux) => this.migrations.primaryMoves.onFileLoaded(aux));
     node.replication.synchronized.add(() => this.report.send());
     this.dispatch({ kind: "start" });
   }
@@ -123,7 +124,11 @@ export class ClusterRuntime implements BusEvents {
   onDataLoaded(): void {
     const slotsWithKeys: number[] = [];
     const { engine } = this.node;
-    const { copies, leftovers } = this.migrations;
+    const { copies, leftovers, primaryMoves } = this.migrations;
+    if (this.core.queries.isPrimary) {
+      primaryMoves.takeOver("start");
+      this.slotDeletions.finishAll();
+    }
     copies.add(this.saved.copiedSlots);
     // The loop would take a tenth of an empty node's start.
     const hasKeys = !engine.isEmpty;
@@ -250,6 +255,7 @@ export class ClusterRuntime implements BusEvents {
         this.report.onNewPrimary();
         this.migrations.failAll("This node has become a replica");
         this.migrations.copies.clear();
+        this.migrations.primaryMoves.clear();
         // The remaining deletions belong to the replication history that ends here.
         this.slotDeletions.finishAll();
         node.replication.startReplicating({
@@ -261,6 +267,7 @@ export class ClusterRuntime implements BusEvents {
       case "becomePrimary":
         node.replication.becomePrimary();
         this.migrations.leftovers.deleteSoon();
+        this.migrations.primaryMoves.takeOver("failover");
         return;
       case "pauseWrites":
         node.replication.pausePings(true);

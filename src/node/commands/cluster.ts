@@ -39,6 +39,7 @@ import { LayoutReplies } from "./layout-replies.ts";
 import { setSlot } from "./set-slot.ts";
 import { slotImportTasks } from "./slot-import-tasks.ts";
 import { slotMigrationHandlers } from "./slot-migrations.ts";
+import { clusterDisabled, isSlotNotice } from "./slot-notices.ts";
 import { slotStats } from "./slot-stats.ts";
 
 /** A subcommand of CLUSTER: converts the arguments, calls the core, and converts the result to a reply. */
@@ -48,7 +49,7 @@ type ClusterHandler = (cluster: ClusterRuntime, call: HostCall, layout: LayoutRe
 export function clusterHandlers(
   cluster: ClusterRuntime | undefined,
 ): ReadonlyMap<Command, Handler> {
-  if (cluster === undefined) return new Map([[Command.Cluster, () => disabled]]);
+  if (cluster === undefined) return new Map([[Command.Cluster, withoutCluster]]);
   const layout = new LayoutReplies(cluster.core);
   const subcommands: Record<string, Handler> = {};
   for (const [name, handler] of Object.entries(handlers)) {
@@ -57,7 +58,8 @@ export function clusterHandlers(
   return new Map([[Command.Cluster, container(subcommands)]]);
 }
 
-const disabled = error("ERR This instance has cluster support disabled");
+/** A single server may follow a node of a cluster, or load its files. */
+const withoutCluster: Handler = (call) => (isSlotNotice(call) ? simple("OK") : clusterDisabled);
 
 const handlers: Readonly<Record<string, ClusterHandler>> = {
   // Queries.

@@ -5,12 +5,15 @@ import { error, type ReplyValue, simple } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { HostReply } from "../host-command.ts";
 import type { HostCall } from "./host-call.ts";
+import { isSlotNotice } from "./slot-notices.ts";
 
 /**
  * CLUSTER SETSLOT slot action [node-id] [TIMEOUT milliseconds]. With TIMEOUT (Valkey 8.0), the reply waits until our
  * replicas know who owns the slot. If this node fails after that, the replica that replaces it serves the slot.
  */
 export function setSlot(cluster: ClusterRuntime, call: HostCall): HostReply {
+  // Valkey passes the command on to its replicas. Ours learn of owners by the bus.
+  if (isSlotNotice(call)) return simple("OK");
   const words = call.argv.slice(3).map(latin1Text);
   const at = words.findIndex((word) => word.toLowerCase() === "timeout");
   const timeoutMs = at < 0 ? undefined : parseTimeout(words[at + 1]);

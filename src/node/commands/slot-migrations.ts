@@ -10,6 +10,7 @@ import { keepsLibraries } from "../migration/libraries.ts";
 import { jobReply, parseRanges } from "../migration/slot-job.ts";
 import type { SlotMove } from "../migration/slot-migrations.ts";
 import { type HostCall, syntaxError } from "./host-call.ts";
+import { followNotice, isSlotNotice } from "./slot-notices.ts";
 
 export const slotMigrationHandlers: Readonly<
   Record<string, (cluster: ClusterRuntime, call: HostCall) => HostReply>
@@ -27,6 +28,7 @@ export const slotMigrationHandlers: Readonly<
       : error("ERR No migrations ongoing"),
   syncslots: (cluster, call) => {
     const { migrations } = cluster;
+    if (isSlotNotice(call)) return followNotice(migrations.primaryMoves, call);
     const current = migrations.importOf(call.client);
     switch (call.word(2)) {
       case "begin":

@@ -11,6 +11,7 @@ import { Copies } from "./copies.ts";
 import { KeyByKeyMigration } from "./key-by-key.ts";
 import { Leftovers } from "./leftovers.ts";
 import { callPeer, lacksSubcommand } from "./peer.ts";
+import { PrimaryMoves } from "./primary-moves.ts";
 import { SlotExport } from "./slot-export.ts";
 import { SlotImport } from "./slot-import.ts";
 import {
@@ -39,6 +40,7 @@ export class SlotMigrations {
   readonly jobs: SlotJob[] = [];
   readonly copies: Copies;
   readonly leftovers: Leftovers;
+  readonly primaryMoves: PrimaryMoves;
   private current: SlotExport | KeyByKeyMigration | undefined;
   private readonly queue: SlotJob[] = [];
   /** The first job in the queue waits until this node serves clients. */
@@ -53,11 +55,13 @@ export class SlotMigrations {
   ) {
     this.copies = new Copies(cluster, this.jobs, modules.connect);
     this.leftovers = new Leftovers(cluster, this.jobs, this.copies, modules.connect);
+    this.primaryMoves = new PrimaryMoves(cluster);
   }
 
   onSlotsChanged(ranges: readonly SlotStateRange[]): void {
     this.copies.onSlotsChanged(ranges);
     this.leftovers.onSlotsChanged(ranges);
+    this.primaryMoves.hideForeignSlots();
   }
 
   /** Returns the messages that the core may handle now. A manual failover times out while slots are handed over. */
@@ -332,6 +336,7 @@ export class SlotMigrations {
       else each.checkMemory();
     }
     this.copies.cron(replication);
+    this.primaryMoves.cron();
   }
 
   importOf(client: Client): SlotImport | undefined {

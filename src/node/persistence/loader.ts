@@ -7,6 +7,7 @@ import { type LoadFailure, loadFailure } from "../../engine/load-failure.ts";
 import type { RdbReadOptions } from "../../engine/rdb-file-reader.ts";
 import { OFFSET_START_MAX } from "../../replication/limits.ts";
 import type { Clock } from "../clock.ts";
+import { Observers } from "../observers.ts";
 import type { SnapshotSource } from "./files.ts";
 import { forLog } from "./hidden-keys.ts";
 import { leftOutNotices, leftOutWarnings } from "./left-out.ts";
@@ -64,6 +65,8 @@ export interface LoadProgress {
  * the event loop (`load`), or chunks are passed in as they arrive (`begin`, `push`, `finish`).
  */
 export class DatasetLoader {
+  /** Gets the auxiliary fields of each file whose keys were stored. */
+  readonly loaded = new Observers<ReadonlyMap<string, string>>();
   private startedMs = 0;
   private totalBytes = 0;
   private loadedBytes = 0;
@@ -185,6 +188,7 @@ export class DatasetLoader {
     for (const line of leftOutWarnings(leftOut)) log.warning(line);
     const empty = leftOut.emptyKeys > 0 ? `, empty keys skipped: ${leftOut.emptyKeys}` : "";
     log.notice(`Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}${empty}.`);
+    this.loaded.notify(aux);
     return outcome;
   }
 

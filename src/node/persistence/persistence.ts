@@ -250,6 +250,10 @@ export class Persistence {
     return { form: SnapshotForm.Rdb, family, header };
   }
 
+  get fileLoaded(): DatasetLoader["loaded"] {
+    return this.modules.loader.loaded;
+  }
+
   get path(): string {
     return this.node.configuration.get("dbfilename");
   }

@@ -1,8 +1,17 @@
-/** A running cluster of redis-server moves to Atoll and back, node by node, while clients write. */
-import { expect } from "bun:test";
+/** A running cluster of Redis or Valkey moves to Atoll and back, while clients write. */
+import { expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
+import { FieldWriter, tagsBelow } from "../../support/cluster/field-writer.ts";
+import { effort } from "../../support/effort.ts";
+import {
+  describeWithLater,
+  type LaterServer,
+  laterProgram,
+  laterServers,
+} from "../../support/later-servers.ts";
 import { testWithRedis } from "../../support/oracle.ts";
-import { until } from "../../support/server.ts";
+import { contentsOf } from "../../support/replication/contents.ts";
+import { atollCommand, until } from "../../support/server.ts";
 import {
   ioredisWriter,
   nodeRedisWriter,
@@ -73,3 +82,95 @@ testWithRedis(
   },
   TIMEOUT_MS,
 );
+
+async function moveByFailovers(kind: LaterServer): Promise<void> {
+  const shards = effort(1, 3);
+  const kinds = [kind, "atoll" as const].flatMap((each) => Array(shards).fill(each));
+  const cluster = await TestCluster.start({ kinds });
+  let writer: FieldWriter | undefined;
+  try {
+    // The replicas come when fields expire already.
+    await cluster.form(shards, () => null);
+    const { members } = cluster;
+    const pairs = members.slice(0, shards).map((old, at) => [old, members[at + shards]!] as const);
+    writer = new FieldWriter(
+      members.map(({ port }) => port),
+      tagsBelow(16_384, 12),
+    );
+    await writer.untilMore(30);
+    for (const [old, atoll] of pairs) await atoll.must("CLUSTER", "REPLICATE", old.id);
+    for (const [old, atoll] of pairs) await replace(old, atoll);
+    await writer.untilMore(30);
+    for (const [old, atoll] of pairs) {
+      await old.start();
+      await replace(atoll, old);
+      expect(atoll.log.match(/Starting BGSAVE for SYNC/g)).toHaveLength(1);
+    }
+    await writer.untilMore(30);
+    await writer.stop();
+    await writer.expectNoLoss();
+  } finally {
+    await writer?.stop();
+    await cluster.stop();
+  }
+}
+
+/** Each primary has a replica of the other family. The old one has one of its own, too: so Valkey passes SETSLOT on. */
+async function moveBySlots(kind: LaterServer): Promise<void> {
+  const kinds = [kind, "atoll", "atoll", kind, kind] as const;
+  const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: 5000 });
+  const [old, atoll] = [cluster.member(0), cluster.member(1)];
+  const slotCount = effort(3, 50);
+  const reshard = async (tool: string[], from: ClusterMember, to: ClusterMember): Promise<void> => {
+    const options = { from: from.id, to: to.id, slots: slotCount };
+    const args = Object.entries(options).flatMap(([name, value]) => [
+      `--cluster-${name}`,
+      `${value}`,
+    ]);
+    const child = Bun.spawn([...tool, ...args, "--cluster-yes"], { stderr: "pipe" });
+    const output =
+      (await new Response(child.stdout).text()) + (await new Response(child.stderr).text());
+    expect(await child.exited, output).toBe(0);
+    await cluster.untilAgreed();
+    await until(
+      async () => (await from.must("DBSIZE")) === 0,
+      5000,
+      () => output,
+    );
+    await writer?.untilMore();
+  };
+  let writer: FieldWriter | undefined;
+  try {
+    await cluster.form(2);
+    writer = new FieldWriter([old.port, atoll.port], tagsBelow(slotCount, 4));
+    await writer.untilMore(20);
+    const cli = [laterProgram(kind, "cli"), "--cluster", "reshard", old.address];
+    for (const tool of [cli, [...atollCommand(), "cluster", "reshard", old.address]]) {
+      await reshard(tool, old, atoll);
+      await reshard(tool, atoll, old);
+    }
+    if (kind === "valkey9") {
+      await reshard(cli, old, atoll);
+      await reshard([...cli, "--cluster-use-atomic-slot-migration"], atoll, old);
+    }
+    await writer.stop();
+    await writer.expectNoLoss();
+    const expected = await contentsOf(old);
+    await cluster.member(2).must("READONLY");
+    await until(async () => Bun.deepEquals(await contentsOf(cluster.member(2)), expected));
+    await until(async () => (await cluster.member(3).must("DBSIZE")) === 0);
+    expect((await old.fields("stats")).get("sync_full")).toBe("2");
+    expect((await atoll.fields("stats")).get("sync_full")).toBe("1");
+    expect(cluster.member(3).log).not.toContain("CRITICAL");
+  } finally {
+    await writer?.stop();
+    await cluster.stop();
+  }
+}
+
+describeWithLater(laterServers, "no expiring field is lost", () => {
+  for (const kind of laterServers) {
+    test.concurrent(`${kind}, by failovers`, () => moveByFailovers(kind), TIMEOUT_MS);
+    test.concurrent(`${kind}, by moving slots`, () => moveBySlots(kind), TIMEOUT_MS);
+  }
+});

@@ -1,0 +1,67 @@
+/** A client of a cluster that writes hashes with expiring fields, and later checks each confirmed write. */
+import { expect } from "bun:test";
+import { hashSlot } from "../hash-slot.ts";
+import { until } from "../server.ts";
+import { LibraryWriter, PATIENT_MS, PlainPool } from "../writers.ts";
+
+/** 2100-01-01. */
+const farMs = 4_102_444_800_000;
+
+/** Returns hash tags whose slots are below `slotEnd`. */
+export function tagsBelow(slotEnd: number, count: number): string[] {
+  const tags: string[] = [];
+  for (let number = 0; tags.length < count; number++) {
+    if (hashSlot(String(number)) < slotEnd) tags.push(`{${number}}`);
+  }
+  return tags;
+}
+
+/** Write number n sets the field n to n, in one of the hashes, with an expiry time of its own. */
+export class FieldWriter {
+  private readonly writer: LibraryWriter;
+
+  constructor(
+    private readonly ports: readonly number[],
+    private readonly tags: readonly string[],
+  ) {
+    const pool = new PlainPool(ports, PATIENT_MS);
+    this.writer = new LibraryWriter("fields", PATIENT_MS, {
+      set: (_name, number) => {
+        const [key, atMs] = [this.keyOf(number), String(farMs + Number(number))];
+        return pool.call(key, "HSETEX", key, "PXAT", atMs, "FIELDS", "1", number, number);
+      },
+      close: () => pool.close(),
+    });
+  }
+
+  /** Every other write goes to a new key, so that keys are created in slots that are moving, too. */
+  private keyOf(text: string): string {
+    const number = Number(text);
+    return `${this.tags[(number >> 1) % this.tags.length]}${number % 2 === 0 ? "" : number}`;
+  }
+
+  untilMore(count = 10): Promise<void> {
+    const { confirmed, errors } = this.writer;
+    const wanted = confirmed.length + count;
+    return until(
+      () => confirmed.length >= wanted,
+      20_000,
+      () => `writes; errors: ${[...errors]}`,
+    );
+  }
+
+  stop(): Promise<void> {
+    return this.writer.stop();
+  }
+
+  async expectNoLoss(): Promise<void> {
+    const pool = new PlainPool(this.ports, PATIENT_MS);
+    for (const { value } of this.writer.confirmed) {
+      const key = this.keyOf(value);
+      const found = await pool.call(key, "HGET", key, value);
+      const times = await pool.call(key, "HPEXPIRETIME", key, "FIELDS", "1", value);
+      expect([key, found, times]).toEqual([key, value, [farMs + Number(value)]]);
+    }
+    await pool.close();
+  }
+}
