@@ -21,6 +21,12 @@ function readCount(): u32 {
   return value;
 }
 
+/** Returns the end of the command that the engine has written at `start`. */
+export function commandEnd(start: usize): usize {
+  at = start;
+  return skip(readCount());
+}
+
 function readArgument(): void {
   argumentLength = readCount();
   argument = at;

@@ -9,6 +9,9 @@ import { RDB_VERSION, VALKEY_TYPES, VALKEY_VERSION } from "./format";
 import { rdbType, writeType, writeValue } from "./write-entry";
 import { RdbWriter } from "./writer";
 
+/** Version and checksum, in bytes. */
+export const FOOTER_BYTES: u32 = 10;
+
 /** Writes the payload of an entry. `RdbWriter.failed` is true when memory is short. */
 export function writePayload(e: usize, family: Family): void {
   beginPayloadPart(family);

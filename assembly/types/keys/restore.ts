@@ -18,6 +18,7 @@ import { replyError, replyOk, replyOutOfMemory, replySyntaxError } from "../../p
 import { crc64 } from "../../rdb/crc64";
 import { RdbType, VALKEY_TYPES, VALKEY_TYPES_FIRST, VALKEY_VERSION } from "../../rdb/format";
 import { loadsFile } from "../../rdb/load";
+import { FOOTER_BYTES } from "../../rdb/payload";
 import { loadedEntry, readStringEntry, restoredClock } from "../../rdb/read-entry";
 import { beginValue, continueValue, dropLoading, loadedEmpty } from "../../rdb/read-value";
 import { Loading } from "../../rdb/read-value-state";
@@ -25,9 +26,8 @@ import { RdbReader } from "../../rdb/reader";
 import { Restoring } from "../../rdb/restoring";
 import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
+import { journalRestore, prepareRestoreJournal } from "./restore-journal";
 
-/** Version and checksum, in bytes. */
-const FOOTER_BYTES: u32 = 10;
 /**
  * How much of a payload one slice checks, and how much it reads: about a millisecond each. An element of a list is a node
  * with many of them.
@@ -143,6 +143,8 @@ function continueChecksum(payload: usize, length: u32): bool {
 }
 
 function matchesChecksum(wanted: u64): bool {
+  // Redis leaves it out when it moves slots, and passes these commands on.
+  if (wanted == 0 && (clientFlags & ClientFlag.Primary) != 0) return true;
   return Restoring.checksum == wanted || Settings.isOn(Setting.SkipChecksums);
 }
 
@@ -212,10 +214,16 @@ function readElements(): bool {
 function put(database: Database, e: usize, expires: bool, expireAt: i64): void {
   const key = Entry.keyPtr(e);
   const length = Entry.keyLength(e);
+  const obeys = isReplica || (clientFlags & ClientFlag.Internal) != 0;
+  const hasExpired = expires && expireAt <= now && !obeys;
+  if (!hasExpired && !prepareRestoreJournal(e)) {
+    freeEntry(e);
+    replyOutOfMemory();
+    return;
+  }
   const old = replace ? find(database, slot, key, length) : 0;
   if (old != 0) deleteFound(database, slot, old);
-  const obeys = isReplica || (clientFlags & ClientFlag.Internal) != 0;
-  if (expires && expireAt <= now && !obeys) {
+  if (hasExpired) {
     if (old != 0) {
       notify(Notify.Generic, "del", database.index, key, length);
       DirtyCount.increment();
@@ -229,20 +237,6 @@ function put(database: Database, e: usize, expires: bool, expireAt: i64): void {
   insertEntry(database, slot, e);
   notify(Notify.Generic, "restore", database.index, key, length);
   DirtyCount.increment();
-  journalRestore(database, expires && !absolute, expireAt);
+  journalRestore(database.index, expires && !absolute, expireAt);
   replyOk();
-}
-
-/** Journals the command with an absolute time instead of a relative one. */
-function journalRestore(database: Database, relative: bool, expireAt: i64): void {
-  if (!relative) {
-    Journal.verbatim(database.index);
-    return;
-  }
-  if (!Journal.begin(database.index, argc + 1)) return;
-  for (let i: u32 = 0; i < argc; i++) {
-    if (i == 2) Journal.int(expireAt);
-    else Journal.bytes(Arg.ptr(i), Arg.length(i));
-  }
-  Journal.word("ABSTTL");
 }

@@ -93,7 +93,9 @@ export class PrimaryMoves {
     for (const [name, { kind, slots }] of this.moves) {
       if (kind === "Redis export" && reason === "start") continue;
       for (const slot of slots) {
-        if (core.queries.ownerOf(slot) !== core.queries.myId) foreign.add(slot);
+        // An append-only file names the move at each start, also when MIGRATE has brought other keys since.
+        const { owner, importingFrom } = core.queries.slot(slot);
+        if (owner !== "mine" && importingFrom === null) foreign.add(slot);
       }
       if (kind !== "Valkey import" || reason === "start") continue;
       // Valkey replicas would hide these slots for good.

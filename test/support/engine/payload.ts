@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { between, listOf, weighted } from "../property.ts";
 
 /** Returns a payload with `body` as its type and value (bytes, or a text with one character per byte). */
-export function signed(body: string | Uint8Array): Buffer {
+export function signed(body: string | Uint8Array, version = 10): Buffer {
   const bytes = typeof body === "string" ? Buffer.from(body, "latin1") : body;
-  const content = Buffer.concat([bytes, Buffer.from([10, 0])]);
+  const content = Buffer.concat([bytes, Buffer.from([version, 0])]);
   const footer = Buffer.alloc(8);
   footer.writeBigUInt64LE(crc64(content));
   return Buffer.concat([content, footer]);

@@ -132,7 +132,7 @@ async function run(kind: LaterServer): Promise<void> {
     await writer.untilMore();
     await move.cancel();
     await until(async () => (await heldKeys(ofTarget)) === 0);
-    expect(await syncCounts()).toEqual(["1", "1"]);
+    expect(await syncCounts(), ofTarget.log).toEqual(["1", "1"]);
 
     // Successful, with a full synchronization and a rewrite of the append-only file in the middle.
     await beginHeld(0, 99);

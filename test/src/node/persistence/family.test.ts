@@ -48,8 +48,16 @@ for (const diskless of ["yes", "no"]) {
       ]) {
         await atoll.client.must(...command.split(" "));
       }
+      const binary = await atoll.server.connect({ binary: true });
+      await binary.must(
+        "RESTORE",
+        "copy",
+        9_000_000,
+        (await binary.must("DUMP", "h600")) as Uint8Array,
+      );
+      binary.close();
       for (const replica of replicas) {
-        await atoll.client.must("WAIT", 2, 0);
+        await settled(atoll, replica);
         expect(await contentsOf(replica.client)).toEqual(await contentsOf(atoll.client));
         expect(replica.server.log).not.toContain("CRITICAL");
       }

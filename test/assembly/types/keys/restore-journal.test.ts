@@ -1,0 +1,55 @@
+/** What replicas get for a RESTORE whose payload not all of them could read. */
+import { describe, expect, test } from "bun:test";
+import { Family } from "../../../../assembly/abi.ts";
+import { Setting } from "../../../../assembly/settings.ts";
+import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import { signed } from "../../../support/engine/payload.ts";
+import { NOW } from "../../../support/engine/rdb.ts";
+import { encodeCommand } from "../../../support/resp-client.ts";
+
+const text = (...commands: (string | number | Uint8Array)[][]): string =>
+  Buffer.concat(commands.map(encodeCommand)).toString("latin1");
+
+for (const instance of await startEngines()) {
+  const { engine, name } = instance;
+  const session = new Session(instance, { nowMs: NOW });
+  engine.setSetting(Setting.Journal, 1);
+  session.call("SET", "first", "selects the database");
+  const journalOf = (...rest: (string | number | Uint8Array)[]): string => {
+    session.journalText();
+    expect(session.call("RESTORE", ...rest)).toBe("OK");
+    return session.journalText();
+  };
+
+  describe(`the journal of RESTORE (${name})`, () => {
+    test.each([11, 14, 80])("a payload of version %d gets that of Redis 7.0", (version) => {
+      expect(journalOf("k", 5, signed("\x00\x01v", version), "REPLACE")).toBe(
+        text(["RESTORE", "k", NOW + 5, signed("\x00\x01v"), "REPLACE", "ABSTTL"]),
+      );
+    });
+
+    test.each([Family.Redis, Family.Valkey])("expiring fields become commands (%d)", (family) => {
+      engine.setSetting(Setting.FileFamily, family);
+      session.call("HSETEX", "h", "PXAT", NOW + 7, "FIELDS", 1, "f", "v");
+      const payload = Buffer.from(session.call("DUMP", "h") as string, "latin1");
+      expect(payload[0]).toBe(family === Family.Redis ? 24 : 22);
+      expect(journalOf("k", 9, payload, "REPLACE")).toBe(
+        text(
+          ["MULTI"],
+          ["DEL", "k"],
+          ["HMSET", "k", "f", "v"],
+          ["HPEXPIREAT", "k", NOW + 7, "FIELDS", 1, "f"],
+          ["PEXPIREAT", "k", NOW + 9],
+          ["EXEC"],
+        ),
+      );
+      sound(instance);
+    });
+
+    test("only a primary may leave the checksum out", () => {
+      expect(session.call("RESTORE", "n", 0, signed("\x00\x01v").fill(0, 5))).toEqual({
+        error: "ERR DUMP payload version or checksum are wrong",
+      });
+    });
+  });
+}
