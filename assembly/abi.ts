@@ -58,7 +58,9 @@ export enum Frame {
   BlockedType = 17,
   /** f64, milliseconds from now; 0: no timeout. */
   BlockedTimeout = 18,
-  Size = 20,
+  /** f64: the command must run again in so many milliseconds, even if no key is ready; infinity: never. */
+  BlockedRetry = 20,
+  Size = 22,
 }
 
 export enum RedirectKind {

@@ -27,11 +27,14 @@ import { expireReplicaKeys, expireSlice, expiringExamined } from "./keyspace/exp
 import { expireFields } from "./keyspace/field-expiry";
 import { endUnit, Journal } from "./keyspace/journal";
 import { deleteFound, refreshClock } from "./keyspace/keyspace";
+import { MovingKeys } from "./keyspace/moving-keys";
 import { continueMoves } from "./keyspace/slot-table";
+import { SnapshotMarks } from "./keyspace/snapshot-marks";
 import { SlotWalk } from "./keyspace/walk";
 import { unwatchAll } from "./keyspace/watch";
 import { forgetReplicaKeys } from "./keyspace/writable-replica-keys";
 import { Restoring } from "./rdb/restoring";
+import { expireMessages } from "./structures/stream/producers";
 
 /** Prepares the instance. Returns 0 when its memory is too small. */
 export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
@@ -199,11 +202,13 @@ export function expireCycle(nowMs: f64, budget: u32): u32 {
     ? expireReplicaKeys(budget)
     : expireSlice(countDatabases(), databaseExists, budget);
   const fields = expireFields(countDatabases(), databaseExists, budget);
+  // A value must not change while it is written in steps.
+  const messages = SnapshotMarks.mark != 0 || MovingKeys.any ? 0 : expireMessages(budget);
   Stats.add(Stat.ExpireCycles, 1);
   refreshStats();
   publishFrame();
-  expireExamined = expiringExamined + fields;
-  return deleted + fields;
+  expireExamined = expiringExamined + fields + messages;
+  return deleted + fields + messages;
 }
 
 let expireExamined: u32 = 0;

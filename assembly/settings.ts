@@ -34,6 +34,8 @@ export enum Setting {
   ZsetMaxListpackValue = 21,
   StreamNodeMaxBytes = 22,
   StreamNodeMaxEntries = 23,
+  StreamIdmpDuration = 56,
+  StreamIdmpMaxSize = 57,
   HllSparseMaxBytes = 24,
   /** Sum of `Notify` bits; 0: no notifications. */
   NotifyEvents = 25,

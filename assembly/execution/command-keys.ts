@@ -117,7 +117,7 @@ export class Keys {
   static streams(): void {
     Keys.range(0, 0);
     for (let i: u32 = 1; i < argc; i++) {
-      if (Arg.is(i, "block") || Arg.is(i, "count")) i++;
+      if (Arg.is(i, "block") || Arg.is(i, "count") || Arg.is(i, "claim")) i++;
       else if (Arg.is(i, "group")) i += 2;
       else if (Arg.is(i, "streams")) {
         const after = argc - i - 1;

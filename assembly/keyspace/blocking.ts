@@ -191,6 +191,12 @@ export function blockOn(type: ValueType, first: u32, count: u32, timeoutMs: f64)
   setFrame(Frame.BlockedCount, count);
   setFrame(Frame.BlockedType, type);
   setFrameNumber(Frame.BlockedTimeout, timeoutMs);
+  setFrameNumber(Frame.BlockedRetry, Infinity);
+}
+
+/** After `blockOn`: lets the command run again after a time, as if its keys were ready. */
+export function retryBlockedIn(delayMs: f64): void {
+  setFrameNumber(Frame.BlockedRetry, delayMs);
 }
 
 /**

@@ -4,44 +4,41 @@
  *   count { 16-byte key, listpack }  length  last id  [first id  largest deleted id  entries added]  groups  [producers]
  *   group: name  last id  [entries read]  count { id, i64 time, deliveries }  count { consumer }  [count { id }]
  *   consumer: name  i64 seen  [i64 active]  count { id }
- *   producers: seconds  limit  count { name  count { name, id } }  added  duplicates
  *
  * The parts in brackets exist since the type StreamListpacks2, except for "active" (StreamListpacks3), producers
  * (StreamListpacks4, Redis 8.6) and the list at the end of a group (StreamListpacks5, Redis 8.8). Identifiers are pairs
  * of lengths; only keys of listpacks and the lists of deliveries have them as 16 big-endian bytes.
  *
- * Producers are what Redis needs to recognize entries that are added twice (XADD IDMP). Atoll does not have that and
- * leaves them out. The list at the end of a group has deliveries that consumers have given back (XNACK). They have no
- * consumer, as which Redis shows an empty name; Atoll gives them to a consumer with that name.
+ * The list at the end of a group has the deliveries that XNACK has released, in that order. They have no consumer.
+ * Producers: see stream-producers.ts.
  */
 import { Encoding } from "../abi";
-import { now } from "../base/frame";
 import { canAllocate, free } from "../base/memory";
 import { treeInsert } from "../structures/id-tree/change";
 import { treeCount, treeFind } from "../structures/id-tree/id-tree";
-import { entriesUpTo } from "../structures/stream/group-lag";
-import { entriesOf } from "../structures/stream/node";
+import { addNack, assignNack, DELIVERY_BYTES } from "../structures/stream/deliveries";
 import {
   addConsumer,
   addGroup,
-  addNack,
   Consumer,
   findConsumer,
   findGroup,
   Group,
   Nack,
-  newStream,
-  Stream,
-} from "../structures/stream/stream";
+} from "../structures/stream/group";
+import { entriesUpTo } from "../structures/stream/group-lag";
+import { entriesOf } from "../structures/stream/node";
+import { newStream, Stream } from "../structures/stream/stream";
 import { StreamWalk } from "../structures/stream/walk";
 import { RdbType } from "./format";
 import { Loading } from "./read-value-state";
 import { RdbReader, RdbString } from "./reader";
 import { readStreamNode } from "./stream-node";
+import { readProducer, readProducersBegin, readProducersEnd } from "./stream-producers";
 
 const ID_BYTES: u32 = 16;
-/** The most bytes that a record takes in addition to its name, including the nodes that two trees may need for it. */
-const RECORD_BYTES: usize = 8192;
+/** The most bytes that a record takes in addition to its name, including the nodes that three trees may need for it. */
+const RECORD_BYTES: usize = DELIVERY_BYTES;
 
 /** What is read next: a listpack, a delivery, or the beginning of a list. */
 enum Step {
@@ -53,12 +50,10 @@ enum Step {
   Consumer = 5,
   Owned = 6,
   /** Deliveries without a consumer. */
-  Returned = 7,
+  Released = 7,
   Producers = 8,
   Producer = 9,
-  /** An entry of a producer. */
-  Produced = 10,
-  ProducersEnd = 11,
+  ProducersEnd = 10,
 }
 
 /** How many elements of each surrounding list are not read yet. */
@@ -67,12 +62,11 @@ let groupsLeft: u64 = 0;
 let pendingLeft: u64 = 0;
 let consumersLeft: u64 = 0;
 let ownedLeft: u64 = 0;
-let returnedLeft: u64 = 0;
+let releasedLeft: u64 = 0;
 let producersLeft: u64 = 0;
-let producedLeft: u64 = 0;
 let group: usize = 0;
 let consumer: usize = 0;
-/** How many deliveries of the group have a consumer. */
+/** How many deliveries of the group have a consumer, or are released. */
 let ownedCount: u32 = 0;
 /** Entries in the listpacks so far. */
 let entryCount: u64 = 0;
@@ -112,10 +106,10 @@ export function continueStream(): bool {
       return readConsumer();
     case Step.Owned:
       return readOwned();
-    case Step.Returned:
-      return readReturned();
+    case Step.Released:
+      return readReleased();
     default:
-      return skipProducers();
+      return readProducers(stream);
   }
 }
 
@@ -253,7 +247,7 @@ function readPending(): bool {
   const time = load<i64>(at);
   if (!RdbReader.length() || !hasMemory(RECORD_BYTES)) return false;
   if (treeFind(Group.at(group).pending, ms, seq) != 0) return RdbReader.corrupt();
-  addNack(Group.at(group), 0, ms, seq, time, RdbReader.value);
+  addNack(Group.at(group), ms, seq, time, RdbReader.value);
   pendingLeft--;
   return setStep(pendingLeft > 0 ? Step.Pending : Step.Consumers);
 }
@@ -261,15 +255,15 @@ function readPending(): bool {
 function readConsumers(): bool {
   if (!RdbReader.length()) return false;
   consumersLeft = RdbReader.value;
-  returnedLeft = 0;
+  releasedLeft = 0;
   return consumersLeft > 0 ? setStep(Step.Consumer) : endConsumers();
 }
 
 function endConsumers(): bool {
-  return Loading.rdbType < <u32>RdbType.StreamListpacks5 ? endGroup() : setStep(Step.Returned);
+  return Loading.rdbType < <u32>RdbType.StreamListpacks5 ? endGroup() : setStep(Step.Released);
 }
 
-/** Ends a group: every delivery must have a consumer. */
+/** Ends a group: every delivery must have a consumer or be released. */
 function endGroup(): bool {
   if (ownedCount != treeCount(Group.at(group).pending)) return RdbReader.corrupt();
   groupsLeft--;
@@ -294,6 +288,8 @@ function readConsumerFacts(ptr: usize, length: u32): bool {
   if (findConsumer(Group.at(group), ptr, length) != 0) return RdbReader.corrupt();
   ownedLeft = RdbReader.value;
   consumer = changetype<usize>(addConsumer(Group.at(group), ptr, length, load<i64>(at)));
+  // Older types have only one time, which Redis takes for both.
+  Consumer.at(consumer).activeTime = load<i64>(at + bytes - 8);
   return ownedLeft > 0 ? setStep(Step.Owned) : endConsumer();
 }
 
@@ -308,53 +304,46 @@ function readOwned(): bool {
   return ownedLeft > 0 ? setStep(Step.Owned) : endConsumer();
 }
 
-/** Reads the identifier of a delivery and gives it to the current consumer. */
+/** Reads the identifier of a delivery and gives it to the current consumer, or releases it if there is none. */
 function giveDelivery(): bool {
   if (!readPacked() || !hasMemory(RECORD_BYTES)) return false;
   const nack = treeFind(Group.at(group).pending, ms, seq);
-  if (nack == 0 || Nack.at(nack).consumer != 0) return RdbReader.corrupt();
-  Nack.at(nack).consumer = consumer;
-  treeInsert(Consumer.at(consumer).pending, ms, seq, nack);
+  if (nack == 0 || Nack.at(nack).turn != 0) return RdbReader.corrupt();
+  assignNack(
+    Group.at(group),
+    Nack.at(nack),
+    consumer,
+    ms,
+    seq,
+    consumer == 0 ? 0 : Nack.at(nack).deliveredAt,
+  );
   ownedCount++;
   return true;
 }
 
 /** Reads how many deliveries have no consumer, or one of them. */
-function readReturned(): bool {
-  if (returnedLeft > 0) {
+function readReleased(): bool {
+  if (releasedLeft > 0) {
     if (!giveDelivery()) return false;
-    returnedLeft--;
-    return returnedLeft > 0 ? setStep(Step.Returned) : endGroup();
+    releasedLeft--;
+    return releasedLeft > 0 ? setStep(Step.Released) : endGroup();
   }
   if (!RdbReader.length() || !hasMemory(RECORD_BYTES)) return false;
-  returnedLeft = RdbReader.value;
-  if (returnedLeft == 0) return endGroup();
-  consumer = findConsumer(Group.at(group), 0, 0);
-  if (consumer == 0) consumer = changetype<usize>(addConsumer(Group.at(group), 0, 0, now));
-  return setStep(Step.Returned);
+  releasedLeft = RdbReader.value;
+  if (releasedLeft == 0) return endGroup();
+  consumer = 0;
+  return setStep(Step.Released);
 }
 
-/** Skips the next part of the producers. */
-function skipProducers(): bool {
-  switch (<u32>Loading.state) {
-    case Step.Producers:
-      if (!RdbReader.length() || !RdbReader.length() || !RdbReader.length()) return false;
-      producersLeft = RdbReader.value;
-      return nextProducer();
-    case Step.Producer:
-      if (!RdbReader.skipString() || !RdbReader.length()) return false;
-      producersLeft--;
-      producedLeft = RdbReader.value;
-      return producedLeft > 0 ? setStep(Step.Produced) : nextProducer();
-    case Step.Produced:
-      if (!RdbReader.skipString() || !readId()) return false;
-      producedLeft--;
-      return producedLeft > 0 ? setStep(Step.Produced) : nextProducer();
-    default:
-      return RdbReader.length() && RdbReader.length();
+/** Reads the next part of the producers. */
+function readProducers(stream: Stream): bool {
+  if (Loading.state == Step.ProducersEnd) return readProducersEnd(stream);
+  if (Loading.state == Step.Producers) {
+    if (!readProducersBegin(stream)) return false;
+    producersLeft = RdbReader.value;
+  } else {
+    if (!readProducer(stream)) return false;
+    producersLeft--;
   }
-}
-
-function nextProducer(): bool {
   return setStep(producersLeft > 0 ? Step.Producer : Step.ProducersEnd);
 }

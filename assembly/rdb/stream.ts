@@ -1,15 +1,20 @@
 /**
  * Writes stream values to RDB files, and computes their digests (debug.c). The format is described in read-stream.ts.
  */
+import { Family } from "../abi";
 import { writeUint64 } from "../protocol/number";
 import { mix } from "../snapshot/digest-sum";
 import { TreeCursor, treeFirst, treeNext } from "../structures/id-tree/id-tree";
 import { LpElement, lpRead } from "../structures/listpack-element";
-import { Consumer, Group, Nack, Names, Stream } from "../structures/stream/stream";
+import { QueuedId } from "../structures/stream/deliveries";
+import { Consumer, Group, Nack } from "../structures/stream/group";
+import { Names } from "../structures/stream/names";
+import { Stream } from "../structures/stream/stream";
 import { StreamWalk } from "../structures/stream/walk";
 import { RdbType } from "./format";
 import { SaveCursor, StepLimits } from "./save-cursor";
 import { saveStreamNode } from "./stream-node";
+import { saveProducersPart } from "./stream-producers";
 import { RdbWriter } from "./writer";
 
 const ID_BYTES: u32 = 16;
@@ -17,9 +22,23 @@ const ID_BYTES: u32 = 16;
 const idBytes: usize = memory.data(16, 16);
 const scratch: usize = memory.data(48, 16);
 
-/** Returns the RDB type of the value. */
-export function streamRdbType(_encoding: u32, _ptr: usize): u32 {
-  return RdbType.StreamListpacks2;
+/**
+ * Returns the oldest RDB type that holds the value. The times when consumers were active do not count. Valkey has no
+ * type with producers or released entries: it gets these entries as those of a consumer with the empty name.
+ */
+export function streamRdbType(_encoding: u32, ptr: usize): u32 {
+  if (RdbWriter.family == Family.Valkey) return RdbType.StreamListpacks2;
+  const stream = Stream.at(ptr);
+  const groups = Names.at(stream.names);
+  for (let i: u32 = 0; i < groups.count; i++) {
+    if (Group.at(groups.item(i)).releasedCount != 0) return RdbType.StreamListpacks5;
+  }
+  return stream.producers != 0 ? RdbType.StreamListpacks4 : RdbType.StreamListpacks2;
+}
+
+/** `saveStream` keeps the RDB type in this field of the cursor. */
+function typeOf(cursor: SaveCursor): u32 {
+  return <u32>cursor.soonest;
 }
 
 // Writing.
@@ -44,6 +63,9 @@ enum Part {
   Consumers = 5,
   Consumer = 6,
   Owned = 7,
+  Released = 8,
+  GroupEnd = 9,
+  Producers = 10,
 }
 
 /** Continues writing the value with `RdbWriter`. Returns whether all of it is written; see `SaveCursor`. */
@@ -53,6 +75,7 @@ export function saveStream(cursor: SaveCursor): bool {
   while (true) {
     switch (cursor.step) {
       case Part.Begin:
+        cursor.soonest = streamRdbType(cursor.encoding, cursor.ptr);
         RdbWriter.length(stream.nodesCount);
         enterTree(cursor, stream.nodes, Part.Nodes, Part.Facts);
         break;
@@ -69,8 +92,15 @@ export function saveStream(cursor: SaveCursor): bool {
         cursor.step = Part.Group;
         break;
       case Part.Group:
-        if (cursor.group == groups.count) return true;
-        saveGroup(cursor, Group.at(groups.item(cursor.group)));
+        if (cursor.group < groups.count) saveGroup(cursor, Group.at(groups.item(cursor.group)));
+        else if (typeOf(cursor) == <u32>RdbType.StreamListpacks2) return true;
+        else {
+          cursor.index = 0;
+          cursor.step = Part.Producers;
+        }
+        break;
+      case Part.Producers:
+        if (saveProducersPart(stream, cursor.index++)) return true;
         break;
       default:
         saveOfGroup(cursor, Group.at(groups.item(cursor.group)));
@@ -132,29 +162,78 @@ function saveOfGroup(cursor: SaveCursor, group: Group): void {
       return;
     }
     case Part.Consumers:
-      RdbWriter.length(consumers.count);
-      cursor.consumer = 0;
-      cursor.step = Part.Consumer;
+      beginConsumers(cursor, group);
       return;
     case Part.Consumer:
-      if (cursor.consumer == consumers.count) {
-        cursor.group++;
-        cursor.step = Part.Group;
-      } else saveConsumer(cursor, Consumer.at(consumers.item(cursor.consumer++)));
+      if (cursor.consumer < consumers.count) {
+        saveConsumer(cursor, Consumer.at(consumers.item(cursor.consumer++)));
+      } else endConsumers(cursor, group);
       return;
     case Part.Owned:
       packId(TreeCursor.high, TreeCursor.low);
       RdbWriter.bytes(idBytes, ID_BYTES);
       stepInTree(cursor, Part.Consumer);
       return;
+    case Part.Released:
+      packId(QueuedId.at(TreeCursor.value).ms, QueuedId.at(TreeCursor.value).seq);
+      RdbWriter.bytes(idBytes, ID_BYTES);
+      stepInTree(cursor, Part.GroupEnd);
+      return;
+    case Part.GroupEnd:
+      if (lendsReleased(cursor, group)) saveOwnOfNameless(group);
+      cursor.group++;
+      cursor.step = Part.Group;
+      return;
     default:
       unreachable();
+  }
+}
+
+/** Returns whether the RDB type has no place for the group's released entries. */
+function lendsReleased(cursor: SaveCursor, group: Group): bool {
+  return group.releasedCount != 0 && typeOf(cursor) != <u32>RdbType.StreamListpacks5;
+}
+
+/** Returns the consumer with the empty name, which is the first if it exists, or 0. */
+function namelessOf(group: Group): usize {
+  if (group.consumersCount == 0) return 0;
+  const first = Names.at(group.names).item(0);
+  return Consumer.at(first).nameLength == 0 ? first : 0;
+}
+
+/** The consumer that takes the released entries is written last. */
+function beginConsumers(cursor: SaveCursor, group: Group): void {
+  const lends = lendsReleased(cursor, group);
+  cursor.consumer = lends && namelessOf(group) != 0 ? 1 : 0;
+  RdbWriter.length(group.consumersCount - cursor.consumer + (lends ? 1 : 0));
+  cursor.step = Part.Consumer;
+}
+
+function endConsumers(cursor: SaveCursor, group: Group): void {
+  if (lendsReleased(cursor, group)) {
+    const nameless = namelessOf(group);
+    RdbWriter.length(0);
+    RdbWriter.u64(nameless != 0 ? <u64>Consumer.at(nameless).seenTime : 0);
+    RdbWriter.length(
+      group.releasedCount + (nameless != 0 ? Consumer.at(nameless).pendingCount : 0),
+    );
+  } else if (typeOf(cursor) == <u32>RdbType.StreamListpacks5) RdbWriter.length(group.releasedCount);
+  enterTree(cursor, group.released, Part.Released, Part.GroupEnd);
+}
+
+function saveOwnOfNameless(group: Group): void {
+  const nameless = namelessOf(group);
+  if (nameless == 0) return;
+  for (let more = treeFirst(Consumer.at(nameless).pending); more; more = treeNext()) {
+    packId(TreeCursor.high, TreeCursor.low);
+    RdbWriter.bytes(idBytes, ID_BYTES);
   }
 }
 
 function saveConsumer(cursor: SaveCursor, consumer: Consumer): void {
   RdbWriter.string(consumer.name, consumer.nameLength);
   RdbWriter.u64(<u64>consumer.seenTime);
+  if (typeOf(cursor) != <u32>RdbType.StreamListpacks2) RdbWriter.u64(<u64>consumer.activeTime);
   RdbWriter.length(consumer.pendingCount);
   enterTree(cursor, consumer.pending, Part.Owned, Part.Consumer);
 }

@@ -1,7 +1,16 @@
-/** Writes streams as the commands that create them: entries, facts, then groups (rewriteStreamObject in Redis's aof.c). */
+/**
+ * Writes streams as the commands that create them: entries, facts, groups, then producers (rewriteStreamObject in
+ * Redis's aof.c). For Valkey, released entries belong to a consumer with the empty name, and producers are left out.
+ */
+import { Family } from "../abi";
 import { SaveCursor, StepLimits } from "../rdb/save-cursor";
-import { TreeCursor, treeFirst, treeNext } from "../structures/id-tree/id-tree";
-import { Consumer, Group, Nack, Names, Stream } from "../structures/stream/stream";
+import { RdbWriter } from "../rdb/writer";
+import { TreeCursor, treeFind, treeFirst, treeNext } from "../structures/id-tree/id-tree";
+import { QueuedId } from "../structures/stream/deliveries";
+import { Consumer, Group, Nack } from "../structures/stream/group";
+import { Names } from "../structures/stream/names";
+import { Message, Producer, Producers } from "../structures/stream/producers";
+import { Stream } from "../structures/stream/stream";
 import { StreamWalk } from "../structures/stream/walk";
 import { CommandWriter } from "./command-writer";
 
@@ -12,6 +21,8 @@ enum Part {
   Group = 2,
   Consumer = 3,
   Pending = 4,
+  Released = 5,
+  Producer = 6,
 }
 
 export function rewriteStream(cursor: SaveCursor): bool {
@@ -28,13 +39,26 @@ export function rewriteStream(cursor: SaveCursor): bool {
         cursor.step = Part.Group;
         break;
       case Part.Group:
-        if (cursor.group == groups.count) return true;
+        if (cursor.group == groups.count) {
+          if (stream.producers == 0 || RdbWriter.family == Family.Valkey) return true;
+          writeSettings(Producers.at(stream.producers));
+          cursor.index = 0;
+          cursor.step = Part.Producer;
+          break;
+        }
         writeGroup(Group.at(groups.item(cursor.group)));
         cursor.consumer = 0;
         cursor.step = Part.Consumer;
         break;
       case Part.Consumer:
         writeConsumer(cursor, Group.at(groups.item(cursor.group)));
+        break;
+      case Part.Producer:
+        if (cursor.index == Producers.at(stream.producers).count) return true;
+        writeProducer(Producers.at(stream.producers).item(cursor.index++));
+        break;
+      case Part.Released:
+        writeReleased(cursor, Group.at(groups.item(cursor.group)));
         break;
       default:
         writePending(cursor, Group.at(groups.item(cursor.group)));
@@ -112,8 +136,7 @@ function beginGroupCommand(subcommand: string, group: Group): void {
 function writeConsumer(cursor: SaveCursor, group: Group): void {
   const consumers = Names.at(group.names);
   if (cursor.consumer == consumers.count) {
-    cursor.group++;
-    cursor.step = Part.Group;
+    continueReleased(cursor, treeFirst(group.released));
     return;
   }
   const consumer = Consumer.at(consumers.item(cursor.consumer));
@@ -133,10 +156,20 @@ function writePending(cursor: SaveCursor, group: Group): void {
   const consumer = Consumer.at(Names.at(group.names).item(cursor.consumer));
   TreeCursor.leaf = cursor.node;
   TreeCursor.index = cursor.index;
-  const nack = Nack.at(TreeCursor.value);
+  writeClaim(group, consumer.name, consumer.nameLength, Nack.at(TreeCursor.value));
+  const more = treeNext();
+  cursor.node = TreeCursor.leaf;
+  cursor.index = TreeCursor.index;
+  if (more) return;
+  cursor.consumer++;
+  cursor.step = Part.Consumer;
+}
+
+/** Writes the delivery whose identifier is at `TreeCursor`. */
+function writeClaim(group: Group, consumer: usize, length: u32, nack: Nack): void {
   CommandWriter.keyed("XCLAIM");
   CommandWriter.bytes(group.name, group.nameLength);
-  CommandWriter.bytes(consumer.name, consumer.nameLength);
+  CommandWriter.bytes(consumer, length);
   CommandWriter.int(0);
   CommandWriter.id(TreeCursor.high, TreeCursor.low);
   CommandWriter.word("TIME");
@@ -146,10 +179,55 @@ function writePending(cursor: SaveCursor, group: Group): void {
   CommandWriter.word("JUSTID");
   CommandWriter.word("FORCE");
   CommandWriter.end();
-  const more = treeNext();
+}
+
+/** Continues with the released entry at `TreeCursor` if there is one, or with the next group. */
+function continueReleased(cursor: SaveCursor, more: bool): void {
   cursor.node = TreeCursor.leaf;
   cursor.index = TreeCursor.index;
-  if (more) return;
-  cursor.consumer++;
-  cursor.step = Part.Consumer;
+  cursor.step = more ? Part.Released : Part.Group;
+  if (!more) cursor.group++;
+}
+
+function writeReleased(cursor: SaveCursor, group: Group): void {
+  TreeCursor.leaf = cursor.node;
+  TreeCursor.index = cursor.index;
+  const id = QueuedId.at(TreeCursor.value);
+  const nack = Nack.at(treeFind(group.pending, id.ms, id.seq));
+  if (RdbWriter.family == Family.Valkey) writeClaim(group, 0, 0, nack);
+  else {
+    CommandWriter.keyed("XNACK");
+    CommandWriter.bytes(group.name, group.nameLength);
+    CommandWriter.word("FAIL");
+    CommandWriter.word("IDS");
+    CommandWriter.int(1);
+    CommandWriter.id(id.ms, id.seq);
+    CommandWriter.word("RETRYCOUNT");
+    CommandWriter.int(<i64>nack.deliveries);
+    CommandWriter.word("FORCE");
+    CommandWriter.end();
+  }
+  TreeCursor.leaf = cursor.node;
+  TreeCursor.index = cursor.index;
+  continueReleased(cursor, treeNext());
+}
+
+function writeSettings(producers: Producers): void {
+  CommandWriter.keyed("XCFGSET");
+  CommandWriter.word("IDMP-DURATION");
+  CommandWriter.int(producers.seconds);
+  CommandWriter.word("IDMP-MAXSIZE");
+  CommandWriter.int(producers.sizeMax);
+  CommandWriter.end();
+}
+
+function writeProducer(producer: Producer): void {
+  for (let at = producer.oldest; at != 0; at = Message.at(at).next) {
+    const message = Message.at(at);
+    CommandWriter.keyed("XIDMPRECORD");
+    CommandWriter.bytes(producer.name, producer.nameLength);
+    CommandWriter.bytes(message.key, message.keyLength);
+    CommandWriter.id(message.ms, message.seq);
+    CommandWriter.end();
+  }
 }

@@ -14,6 +14,11 @@ function streams(startFrom: number): KeySpec {
 const trimSyntax = `trim(strategy(MAXLEN | MINID@6.2.0) [operator(equal!= | approximately!~)]
   threshold [LIMIT count:integer@6.2.0])`;
 
+const referencesSyntax = "[condition(KEEPREF | DELREF | ACKED)]";
+const laterReferencesSyntax = "[condition(KEEPREF | DELREF | ACKED)@8.2.0]";
+const idsSyntax = "IDS ids(numids:integer id...)";
+
+const referencesHistory = "8.2.0: `KEEPREF`, `DELREF` and `ACKED`.";
 const trimHistory = "6.2.0: `MINID` and `LIMIT`.";
 const exclusiveHistory = ["6.2.0: Exclusive ranges."];
 
@@ -29,6 +34,16 @@ export const streamCommands = family({ group: "stream", categories: "stream", ho
     syntax: "key#0 group id...",
   },
   {
+    name: "xackdel",
+    arity: -6,
+    flags: "write fast",
+    keys: [key(1, "RW update delete")],
+    since: "8.2.0",
+    complexity: "O(1) per identifier; with DELREF or ACKED, per identifier and group",
+    summary: "Acknowledges pending entries and removes them from the stream",
+    syntax: `key#0 group ${referencesSyntax} ${idsSyntax}`,
+  },
+  {
     name: "xadd",
     arity: -5,
     flags: "write denyoom fast",
@@ -37,8 +52,14 @@ export const streamCommands = family({ group: "stream", categories: "stream", ho
     since: "5.0.0",
     complexity: "O(1) for the new entry, O(N) for N entries that are trimmed",
     summary: "Adds an entry to the end of a stream, which is created if missing",
-    history: ["6.2.0: `NOMKSTREAM`, `MINID` and `LIMIT`.", "7.0.0: Identifiers as `<ms>-*`."],
-    syntax: `key#0 [NOMKSTREAM@6.2.0] [${trimSyntax}] id_or_auto(auto_id!* | id)
+    history: [
+      "6.2.0: `NOMKSTREAM`, `MINID` and `LIMIT`.",
+      "7.0.0: Identifiers as `<ms>-*`.",
+      referencesHistory,
+      "8.6.0: `IDMP` and `IDMPAUTO`.",
+    ],
+    syntax: `key#0 [NOMKSTREAM@6.2.0] ${laterReferencesSyntax}
+      [idmp(IDMPAUTO pid | IDMP idmp(pid iid))@8.6.0] [${trimSyntax}] id_or_auto(auto_id!* | id)
       field_value(field value)...`,
   },
   {
@@ -52,6 +73,16 @@ export const streamCommands = family({ group: "stream", categories: "stream", ho
     summary: "Gives a consumer the entries that have been pending for too long",
     history: ["7.0.0: The reply lists entries that are gone and were taken off the list."],
     syntax: "key#0 group consumer min-idle-time start [COUNT count:integer] [JUSTID]",
+  },
+  {
+    name: "xcfgset",
+    arity: -2,
+    flags: "write fast",
+    keys: [key(1, "RW update")],
+    since: "8.6.0",
+    complexity: "O(N) where N is the number of messages that are forgotten",
+    summary: "Sets how long and how many messages of idempotent producers a stream remembers",
+    syntax: "key#0 [IDMP-DURATION idmp-duration:integer] [IDMP-MAXSIZE idmp-maxsize:integer]",
   },
   {
     name: "xclaim",
@@ -75,6 +106,16 @@ export const streamCommands = family({ group: "stream", categories: "stream", ho
     complexity: "O(1) per identifier, whatever the stream's length",
     summary: "Removes entries from a stream",
     syntax: "key#0 id...",
+  },
+  {
+    name: "xdelex",
+    arity: -5,
+    flags: "write fast",
+    keys: [key(1, "RW delete")],
+    since: "8.2.0",
+    complexity: "O(1) per identifier; with DELREF or ACKED, per identifier and group",
+    summary: "Removes entries from a stream, with regard to its consumer groups",
+    syntax: `key#0 ${referencesSyntax} ${idsSyntax}`,
   },
   {
     name: "xgroup",
@@ -161,6 +202,16 @@ SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]
     Set the current group ID and entries_read counter.`,
   },
   {
+    name: "xidmprecord",
+    arity: 5,
+    flags: "write denyoom fast",
+    keys: [key(1, "RW update")],
+    since: "8.6.2",
+    complexity: "O(1)",
+    summary: "Remembers an entry as the message of an idempotent producer, for replication",
+    syntax: "key#0 pid iid stream-id",
+  },
+  {
     name: "xinfo",
     arity: -2,
     categories: "",
@@ -178,6 +229,7 @@ SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]
         since: "5.0.0",
         complexity: "O(1)",
         summary: "Lists the consumers of a group",
+        history: ["7.2.0: `inactive`."],
         syntax: "key#0 groupname",
       },
       {
@@ -205,6 +257,9 @@ SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]
         history: [
           "6.0.0: `FULL`.",
           "7.0.0: The counters of entries, the largest identifier removed, and the lag of groups.",
+          "7.2.0: `active-time`.",
+          "8.6.0: The settings and counters of idempotent producers, if the stream has any.",
+          "8.8.0: `nacked-count`, if the group has released entries.",
         ],
         syntax: "key#0 [FULL full([COUNT count:integer])]",
       },
@@ -226,6 +281,16 @@ STREAM <key> [FULL [COUNT <count>]
     complexity: "O(1)",
     summary: "Counts the entries of a stream",
     syntax: "key#0",
+  },
+  {
+    name: "xnack",
+    arity: -7,
+    flags: "write fast",
+    keys: [key(1, "RW update")],
+    since: "8.8.0",
+    complexity: "O(1) per identifier",
+    summary: "Releases pending entries, so that any consumer can claim them at once",
+    syntax: `key#0 group mode(SILENT | FAIL | FATAL) ${idsSyntax} [RETRYCOUNT count:integer] [FORCE]`,
   },
   {
     name: "xpending",
@@ -259,6 +324,7 @@ STREAM <key> [FULL [COUNT <count>]
     since: "5.0.0",
     complexity: "O(N) per stream where N is the number of entries that are returned",
     summary: "Returns the entries of several streams after the given IDs, or waits for some",
+    history: ["7.4.0: The identifier `+`."],
     syntax: "[COUNT count:integer] [BLOCK milliseconds:integer] STREAMS streams(key#0... id...)",
   },
   {
@@ -269,8 +335,9 @@ STREAM <key> [FULL [COUNT <count>]
     since: "5.0.0",
     complexity: "O(M) per stream where M is the number of entries that are returned",
     summary: "Delivers entries to a consumer of a group, or returns its pending entries",
+    history: ["8.4.0: `CLAIM`."],
     syntax: `GROUP group_consumer(group consumer) [COUNT count:integer] [BLOCK milliseconds:integer]
-      [NOACK] STREAMS streams(key#0... id...)`,
+      [CLAIM min-idle-time:integer@8.4.0] [NOACK] STREAMS streams(key#0... id...)`,
   },
   {
     name: "xrevrange",
@@ -304,7 +371,7 @@ STREAM <key> [FULL [COUNT <count>]
     since: "5.0.0",
     complexity: "O(N) where N is the number of entries that go; they go many at a time",
     summary: "Removes entries from the beginning of a stream",
-    history: [trimHistory],
-    syntax: `key#0 ${trimSyntax}`,
+    history: [trimHistory, referencesHistory],
+    syntax: `key#0 ${trimSyntax} ${laterReferencesSyntax}`,
   },
 ]);

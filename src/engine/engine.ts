@@ -255,6 +255,11 @@ export class Engine {
     return this.memory.floats[(this.frame + Frame.BlockedTimeout) / 2] as number;
   }
 
+  /** After `Yield.Blocked`: when the command must run again although no key is ready; Infinity if never. */
+  get blockedRetryMs(): number {
+    return this.memory.floats[(this.frame + Frame.BlockedRetry) / 2] as number;
+  }
+
   /** Returns the type of a ready key's value; undefined if the key does not exist. */
   readyType(database: number, key: Uint8Array): ValueType | undefined {
     const type = lend(this.shared, key, (at) => this.wasm.readyType(database, at, key.length));

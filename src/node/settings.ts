@@ -33,6 +33,8 @@ const engineSettings = [
   ["zset-max-listpack-value", Setting.ZsetMaxListpackValue],
   ["stream-node-max-bytes", Setting.StreamNodeMaxBytes],
   ["stream-node-max-entries", Setting.StreamNodeMaxEntries],
+  ["stream-idmp-duration", Setting.StreamIdmpDuration],
+  ["stream-idmp-maxsize", Setting.StreamIdmpMaxSize],
   ["hll-sparse-max-bytes", Setting.HllSparseMaxBytes],
   ["commandlog-request-larger-than", Setting.LargeRequestBytes],
   ["commandlog-reply-larger-than", Setting.LargeReplyBytes],

@@ -26,7 +26,12 @@ const needless: Readonly<Record<string, readonly string[]>> = {
   // The callers of these functions have the other cases.
   "assembly/execution/run.ts: runGroup": ["CommandGroup.Other"],
   "assembly/lua/replies.ts: pushOther": ["Mark.Simple", "Mark.Integer", "Mark.Bulk", "Mark.Array"],
-  "assembly/rdb/stream.ts: saveOfGroup": ["Part.Begin", "Part.Nodes", "Part.Facts"],
+  "assembly/rdb/stream.ts: saveOfGroup": [
+    "Part.Begin",
+    "Part.Nodes",
+    "Part.Facts",
+    "Part.Producers",
+  ],
 };
 
 /** The code of each file without its comments, by path. */

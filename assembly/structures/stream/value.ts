@@ -1,5 +1,5 @@
 /** Stream values: the functions that every type of value has. A stream has only one encoding. */
-import { alloc, canAllocate, free, usableSize } from "../../base/memory";
+import { canAllocate, free, usableSize } from "../../base/memory";
 import { treeInsert, treePop } from "../id-tree/change";
 import { checkTree } from "../id-tree/check";
 import {
@@ -10,8 +10,7 @@ import {
   treeFirst,
   treeNext,
 } from "../id-tree/id-tree";
-import { copyNode, entriesOf } from "./node";
-import { checkStreamNode } from "./redis-listpack";
+import { addNack, assignNack, isQueued, QUEUED_BYTES, QueuedId } from "./deliveries";
 import {
   addConsumer,
   addGroup,
@@ -21,26 +20,29 @@ import {
   freeGroupSome,
   Group,
   Nack,
-  Names,
-  newStream,
-  Stream,
-} from "./stream";
+} from "./group";
+import { Names } from "./names";
+import { copyNode, entriesOf } from "./node";
+import { checkProducers, clearProducers, copyProducers, Producers } from "./producers";
+import { checkStreamNode } from "./redis-listpack";
+import { newStream, Stream } from "./stream";
 import { StreamWalk } from "./walk";
 
-const GROUP_BYTES: usize = 96;
-const CONSUMER_BYTES: usize = 56;
+const GROUP_BYTES: usize = 120;
+const CONSUMER_BYTES: usize = 64;
 const NACK_BYTES: usize = 24;
 /** One cell in the group's tree and one in the consumer's. */
 const NACK_CELLS: usize = 48;
 
 /**
- * Returns how many parts must be freed: listpacks, groups, consumers and pending entries. Counts the content of at
- * most 64 groups.
+ * Returns how many parts must be freed: listpacks, messages of producers, groups, consumers and pending entries. Counts
+ * the content of at most 64 groups.
  */
 export function streamCount(_encoding: u32, ptr: usize): u32 {
   const stream = Stream.at(ptr);
   const groups = Names.at(stream.names);
   let count = stream.nodesCount + groups.count;
+  if (stream.producers != 0) count += Producers.at(stream.producers).messages;
   for (let i: u32 = 0; i < groups.count && i < 64; i++) {
     const group = Group.at(groups.item(i));
     count += group.pendingCount + group.consumersCount;
@@ -62,11 +64,15 @@ export function streamBytes(_encoding: u32, ptr: usize, samples: u32): usize {
     if (++seen == samples) break;
   }
   if (seen != 0) bytes += <usize>((<u64>nodes * <u64>stream.nodesCount) / <u64>seen);
+  if (stream.producers != 0) {
+    bytes += usableSize(stream.producers) + Producers.at(stream.producers).bytes;
+  }
   const groups = Names.at(stream.names);
   for (let i: u32 = 0; i < groups.count; i++) {
     const group = Group.at(groups.item(i));
     bytes += GROUP_BYTES + group.nameLength;
     bytes += <usize>group.pendingCount * (NACK_BYTES + NACK_CELLS);
+    bytes += <usize>(group.releasedCount + group.byTimeCount) * QUEUED_BYTES;
     const consumers = Names.at(group.names);
     for (let j: u32 = 0; j < consumers.count; j++) {
       bytes += CONSUMER_BYTES + Consumer.at(consumers.item(j)).nameLength;
@@ -94,7 +100,11 @@ export function streamFreeSome(_encoding: u32, ptr: usize, budget: u32): u32 {
     groups.count--;
     freed++;
   }
+  if (stream.producers != 0 && freed < budget) {
+    freed += clearProducers(Producers.at(stream.producers), budget - freed);
+  }
   if (freed >= budget) return budget;
+  free(stream.producers);
   free(groups.ptr);
   free(ptr);
   return freed;
@@ -117,6 +127,7 @@ export function streamCopy(encoding: u32, ptr: usize): usize {
   }
   const groups = Names.at(source.names);
   for (let i: u32 = 0; i < groups.count; i++) copyGroup(target, Group.at(groups.item(i)));
+  if (source.producers != 0) target.producers = copyProducers(Producers.at(source.producers));
   return changetype<usize>(target);
 }
 
@@ -130,24 +141,26 @@ function copyGroup(stream: Stream, source: Group): void {
     const consumer = Consumer.at(consumers.item(i));
     findConsumer(target, consumer.name, consumer.nameLength);
     const copy = addConsumer(target, consumer.name, consumer.nameLength, consumer.seenTime);
-    for (let more = treeFirst(consumer.pending); more; ) {
-      const leaf = TreeCursor.leaf;
-      const index = TreeCursor.index;
-      copyNack(target, copy, Nack.at(TreeCursor.value), TreeCursor.high, TreeCursor.low);
-      TreeCursor.leaf = leaf;
-      TreeCursor.index = index;
-      more = treeNext();
-    }
+    copy.activeTime = consumer.activeTime;
   }
+  for (let more = treeFirst(source.pending); more; more = treeNext()) {
+    const leaf = TreeCursor.leaf;
+    const index = TreeCursor.index;
+    copyNack(target, Nack.at(TreeCursor.value), TreeCursor.high, TreeCursor.low);
+    TreeCursor.leaf = leaf;
+    TreeCursor.index = index;
+  }
+  target.turns = source.turns;
 }
 
-function copyNack(group: Group, consumer: Consumer, source: Nack, ms: u64, seq: u64): void {
-  const nack = Nack.at(alloc(offsetof<Nack>()));
-  nack.deliveredAt = source.deliveredAt;
-  nack.deliveries = source.deliveries;
-  nack.consumer = changetype<usize>(consumer);
-  treeInsert(group.pending, ms, seq, changetype<usize>(nack));
-  treeInsert(consumer.pending, ms, seq, changetype<usize>(nack));
+function copyNack(group: Group, source: Nack, ms: u64, seq: u64): void {
+  const owner = Consumer.at(source.consumer);
+  const consumer: usize =
+    source.consumer == 0 ? 0 : findConsumer(group, owner.name, owner.nameLength);
+  // The copy gets the same turn.
+  group.turns = source.turn - 1;
+  const nack = addNack(group, ms, seq, 0, source.deliveries);
+  assignNack(group, nack, consumer, ms, seq, source.deliveredAt);
 }
 
 /** Checks the invariants, for tests: trees, listpacks, order of identifiers, counts, and the owner of each delivery. */
@@ -171,7 +184,7 @@ export function checkStream(ptr: usize): bool {
   for (let i: u32 = 0; i < groups.count; i++) {
     if (!checkGroup(Group.at(groups.item(i)))) return false;
   }
-  return true;
+  return stream.producers == 0 || checkProducers(Producers.at(stream.producers));
 }
 
 function checkGroup(group: Group): bool {
@@ -193,5 +206,21 @@ function checkGroup(group: Group): bool {
       more = treeNext();
     }
   }
-  return owned == treeCount(group.pending);
+  if (!checkQueue(group, group.released, true) || !checkQueue(group, group.byTime, false))
+    return false;
+  return owned + group.releasedCount == group.pendingCount;
+}
+
+function checkQueue(group: Group, queue: usize, released: bool): bool {
+  if (!checkTree(queue)) return false;
+  for (let more = treeFirst(queue); more; more = treeNext()) {
+    const leaf = TreeCursor.leaf;
+    const index = TreeCursor.index;
+    const id = QueuedId.at(TreeCursor.value);
+    const nack = treeFind(group.pending, id.ms, id.seq);
+    if (nack == 0 || (Nack.at(nack).consumer == 0) != released) return false;
+    if (!isQueued(group, Nack.at(nack), id.ms, id.seq)) return false;
+    if (TreeCursor.leaf != leaf || TreeCursor.index != index) return false;
+  }
+  return true;
 }

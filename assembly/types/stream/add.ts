@@ -1,7 +1,6 @@
 /** XADD and XTRIM. Behaviour: Redis 7.0 t_stream.c. */
-import { ClientFlag, Encoding, Notify, ValueType } from "../../abi";
-import { equalsWord } from "../../base/bytes";
-import { Arg, argc, clientFlags, now, Settings, slot } from "../../base/frame";
+import { Encoding, Notify, ValueType } from "../../abi";
+import { Arg, argc, now, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { signalReady } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
@@ -16,16 +15,7 @@ import {
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { beforeQuietWrite } from "../../keyspace/watch";
-import { ParseArg } from "../../protocol/arguments";
-import { parsedInt64 } from "../../protocol/number";
-import {
-  replyError,
-  replyInt,
-  replyNull,
-  replyOutOfMemory,
-  replySyntaxError,
-} from "../../protocol/reply";
-import { Setting } from "../../settings";
+import { replyError, replyInt, replyNull, replyOutOfMemory } from "../../protocol/reply";
 import { appendEntry, tailBytes } from "../../structures/stream/append";
 import { idBelow, replyId } from "../../structures/stream/id";
 import { NODE_BYTES_MAX } from "../../structures/stream/node";
@@ -33,127 +23,28 @@ import { newStream, Stream } from "../../structures/stream/stream";
 import { TrimOptions, trimStream } from "../../structures/stream/trim";
 import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
-import { journalId } from "./effects";
-import { ID_MAX, isMark, ParsedId, parseId, parseNewId } from "./ids";
+import {
+  idGiven,
+  noMakeStream,
+  parseAddOptions,
+  producerArgument,
+  references,
+  trimArgument,
+  trims,
+} from "./add-options";
+import { beginEffect, journalId } from "./effects";
+import { isNewMessage, recordMessage } from "./idempotence";
+import { ID_MAX, ParsedId } from "./ids";
 import { streamOf } from "./lookup";
+import { References } from "./references";
 import { lookupRemoval, noteRemoval } from "./removal";
-
-const STAR: u32 = 42;
-const TILDE: u32 = 126;
-const EQUALS: u32 = 61;
+import { trimInSteps } from "./trim-references";
 
 /** Listpacks of up to this many bytes are covered by the memory that is reserved for every write. */
 const RESERVED_BYTES: usize = 4096;
 
-// The options, as parsed last.
-
-let noMakeStream: bool = false;
-let idGiven: bool = false;
-let trims: bool = false;
-/** Index of the argument with the threshold for trimming. */
-let trimArgument: u32 = 0;
-
-/**
- * Parses the options, beginning at argument 2. Returns the index of the identifier (XADD) or `argc` (XTRIM), and 0
- * after an error reply.
- */
-function parseOptions(adds: bool): u32 {
-  noMakeStream = false;
-  idGiven = false;
-  trims = false;
-  TrimOptions.approximate = false;
-  TrimOptions.limit = 0;
-  let limitGiven = false;
-  let i: u32 = 2;
-  for (; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    const more = i + 1 < argc;
-    if (adds && length == 1 && isMark(i, STAR)) break;
-    if (more && equalsWord(ptr, length, "maxlen")) {
-      i = parseThreshold(i, true);
-      if (i == 0) return 0;
-    } else if (more && equalsWord(ptr, length, "minid")) {
-      i = parseThreshold(i, false);
-      if (i == 0) return 0;
-    } else if (more && equalsWord(ptr, length, "limit")) {
-      if (!ParseArg.integer(++i)) return 0;
-      TrimOptions.limit = parsedInt64();
-      if (TrimOptions.limit < 0) return refuse("ERR The LIMIT argument must be >= 0.");
-      limitGiven = true;
-    } else if (adds && equalsWord(ptr, length, "nomkstream")) noMakeStream = true;
-    else if (adds) {
-      if (!parseNewId(i)) return 0;
-      idGiven = true;
-      break;
-    } else {
-      replySyntaxError();
-      return 0;
-    }
-  }
-  return isValidLimit(adds, limitGiven) ? i : 0;
-}
-
-function refuse(text: string): u32 {
-  replyError(text);
-  return 0;
-}
-
-/** Parses MAXLEN or MINID at argument `i`. Returns the index of its last argument, or 0 after an error reply. */
-function parseThreshold(i: u32, byLength: bool): u32 {
-  if (trims) {
-    return refuse("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
-  }
-  TrimOptions.approximate = false;
-  if (i + 2 < argc) {
-    if (isMark(i + 1, TILDE)) {
-      TrimOptions.approximate = true;
-      i++;
-    } else if (isMark(i + 1, EQUALS)) i++;
-  }
-  i++;
-  if (byLength) {
-    if (!ParseArg.integer(i)) return 0;
-    if (parsedInt64() < 0) return refuse("ERR The MAXLEN argument must be >= 0.");
-    TrimOptions.lengthMax = <u64>parsedInt64();
-  } else {
-    if (!parseId(i)) return 0;
-    TrimOptions.ms = ParsedId.ms;
-    TrimOptions.seq = ParsedId.seq;
-  }
-  trims = true;
-  TrimOptions.byLength = byLength;
-  trimArgument = i;
-  return i;
-}
-
-/** Checks LIMIT, and sets the default when it is missing. Returns false after an error reply. */
-function isValidLimit(adds: bool, given: bool): bool {
-  if (TrimOptions.limit != 0 && !trims) {
-    replyError("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
-    return false;
-  }
-  if (!adds && !trims) {
-    replyError("ERR syntax error, XTRIM must be called with at least one trimming strategy");
-    return false;
-  }
-  if ((clientFlags & ClientFlag.Primary) != 0) {
-    TrimOptions.limit = 0;
-    return true;
-  }
-  if (given) {
-    if (TrimOptions.approximate) return true;
-    replyError("ERR syntax error, LIMIT cannot be used without the special ~ option");
-    return false;
-  }
-  if (!TrimOptions.approximate) return true;
-  const perNode = <i64>Settings.value(Setting.StreamNodeMaxEntries);
-  TrimOptions.limit = perNode <= 0 ? 10000 : min<i64>(perNode * 100, 1000000);
-  return true;
-}
-
 export function xAdd(): void {
-  const idArgument = parseOptions(true);
+  const idArgument = parseAddOptions(true);
   if (idArgument == 0) return;
   const first = idArgument + 1;
   if (first + 2 > argc || ((argc - first) & 1) != 0) {
@@ -175,6 +66,7 @@ export function xAdd(): void {
   }
   let bytes: u64 = 0;
   for (let i = first; i < argc; i++) bytes += Arg.length(i);
+  if (producerArgument != 0 && !isNewMessage(database, e, first)) return;
   if (!chooseId(e) || !entryFits(e, bytes)) return;
   const stream = e != 0 ? streamOf(e) : createStream(database, key, keyLength);
   if (e != 0) willChange(database, slot, e);
@@ -182,12 +74,28 @@ export function xAdd(): void {
   replyId(ParsedId.ms, ParsedId.seq);
   notify(Notify.Stream, "xadd", database.index, key, keyLength);
   DirtyCount.increment();
-  if (trims && trimStream(stream) > 0) {
-    notify(Notify.Stream, "xtrim", database.index, key, keyLength);
-  }
-  const autoId = !idGiven || !ParsedId.seqGiven;
-  journalTrimming(database, stream, autoId ? idArgument : 0);
+  let trimmed: i64 = 0;
+  if (references == References.NotGiven && producerArgument == 0) {
+    if (trims) trimmed = trimStream(stream);
+    journalTrimming(database, stream, !idGiven || !ParsedId.seqGiven ? idArgument : 0);
+  } else trimmed = completeInSteps(database, stream, first);
+  if (trimmed > 0) notify(Notify.Stream, "xtrim", database.index, key, keyLength);
   signalReady(database.index, ValueType.Stream, key, keyLength);
+}
+
+/**
+ * Completes an XADD with options that Redis 7.0 lacks, and journals each step as a command of its own. The fields begin
+ * at argument `first`. Returns how many entries were trimmed.
+ */
+function completeInSteps(database: Database, stream: Stream, first: u32): i64 {
+  const ms = ParsedId.ms;
+  const seq = ParsedId.seq;
+  if (beginEffect(database, "XADD", 3 + argc - first)) {
+    journalId(ms, seq);
+    for (let i = first; i < argc; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
+  }
+  if (producerArgument != 0) recordMessage(database, stream, ms, seq);
+  return trims ? trimInSteps(database, stream) : 0;
 }
 
 /** Sets `ParsedId` to the identifier of the new entry. Returns false after an error reply. */
@@ -271,17 +179,18 @@ function journalTrimming(database: Database, stream: Stream, idArgument: u32): v
 }
 
 export function xTrim(): void {
-  if (parseOptions(false) == 0) return;
+  if (parseAddOptions(false) == 0) return;
   const e = lookupRemoval();
   if (e == 0) return;
   // WATCH counts only actual deletions, and whether there are any is known only after trimming.
   const database = currentDatabase();
   beforeQuietWrite(database, slot, e);
   const stream = streamOf(e);
-  const deleted = trimStream(stream);
+  const plain = references == References.NotGiven;
+  const deleted = plain ? trimStream(stream) : trimInSteps(database, stream);
   if (deleted > 0) {
     noteRemoval(e, <u32>deleted, "xtrim");
-    journalTrimming(database, stream, 0);
+    if (plain) journalTrimming(database, stream, 0);
   }
   replyInt(deleted);
 }

@@ -1,5 +1,4 @@
-/** XPENDING, XCLAIM and XAUTOCLAIM. Behaviour: Redis 7.0 t_stream.c. */
-import { ValueType } from "../../abi";
+/** XCLAIM and XAUTOCLAIM. Behaviour: Redis 7.0 t_stream.c. */
 import {
   Arg,
   argc,
@@ -16,7 +15,7 @@ import {
 } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database } from "../../keyspace/database";
-import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
+import { currentDatabase, lookupRead } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
@@ -25,169 +24,29 @@ import {
   endError,
   errorText,
   replyArray,
-  replyBulk,
-  replyBulkInt,
   replyError,
-  replyInt,
-  replyNull,
-  replyNullArray,
   replySyntaxError,
 } from "../../protocol/reply";
-import { treeInsert } from "../../structures/id-tree/change";
-import {
-  TreeCursor,
-  treeFind,
-  treeFirst,
-  treeLast,
-  treeNext,
-  treeSeek,
-} from "../../structures/id-tree/id-tree";
-import { idBelow, replyId } from "../../structures/stream/id";
+import { TreeCursor, treeFind, treeSeek } from "../../structures/id-tree/id-tree";
 import {
   addNack,
-  Consumer,
-  findConsumer,
-  findGroup,
-  Group,
-  moveNack,
-  Nack,
-  Names,
+  assignNack,
+  countDelivery,
+  DELIVERY_BYTES,
+  isIdle,
   removeNack,
-  Stream,
-} from "../../structures/stream/stream";
+} from "../../structures/stream/deliveries";
+import { Consumer, Group, Nack } from "../../structures/stream/group";
+import { idBelow, replyId } from "../../structures/stream/id";
+import { Stream } from "../../structures/stream/stream";
 import { findEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
-import { journalClaim, journalGroup, reserveEffect } from "./effects";
-import { ParsedId, parseEnd, parseId, parseStart, readId } from "./ids";
-import { consumerOf, errorArgument, parsedCount, replyNoKeyOrGroup, streamOf } from "./lookup";
-
-// XPENDING.
+import { signalClaimers } from "./claimable";
+import { journalAck, journalClaim, journalGroup, reserveEffect } from "./effects";
+import { ParsedId, parseId, parseStart, readId } from "./ids";
+import { consumerOf, errorArgument, findGroupOrReply, foundStream, groupOrReply } from "./lookup";
 
 let minIdle: i64 = 0;
-let wanted: i64 = 0;
-let fromMs: u64 = 0;
-let fromSeq: u64 = 0;
-let toMs: u64 = 0;
-let toSeq: u64 = 0;
-let consumerArgument: u32 = 0;
-
-/** Parses the range after the group. Returns false after an error reply. */
-function parseRange(): bool {
-  minIdle = 0;
-  let at: u32 = 3;
-  if (Arg.is(3, "idle")) {
-    if (!ParseArg.integer(4)) return false;
-    minIdle = parsedInt64();
-    if (argc < 8) {
-      replySyntaxError();
-      return false;
-    }
-    at = 5;
-  }
-  if (!ParseArg.integer(at + 2)) return false;
-  wanted = parsedCount();
-  if (!parseStart(at)) return false;
-  fromMs = ParsedId.ms;
-  fromSeq = ParsedId.seq;
-  if (!parseEnd(at + 1)) return false;
-  toMs = ParsedId.ms;
-  toSeq = ParsedId.seq;
-  consumerArgument = at + 3 < argc ? at + 3 : 0;
-  return true;
-}
-
-export function xPending(): void {
-  if (argc != 3 && (argc < 6 || argc > 9)) {
-    replySyntaxError();
-    return;
-  }
-  if (argc > 3 && !parseRange()) return;
-  const group = findGroupOrReply();
-  if (group == 0) return;
-  if (argc == 3) replySummary(Group.at(group));
-  else replyPending(Group.at(group));
-}
-
-/** Returns the group named by arguments 1 and 2, or 0 after an error reply. */
-function findGroupOrReply(): usize {
-  return groupOrReply(lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1)));
-}
-
-/** Returns the group named by argument 2 in the stream of the entry (0: no entry), or 0 after an error reply. */
-function groupOrReply(e: usize): usize {
-  if (rejectType(e, ValueType.Stream)) return 0;
-  const group: usize = e == 0 ? 0 : findGroup(streamOf(e), Arg.ptr(2), Arg.length(2));
-  if (group == 0) {
-    replyNoKeyOrGroup(1, 2, "");
-    return 0;
-  }
-  found = changetype<usize>(streamOf(e));
-  return group;
-}
-
-/** The stream of the group that `groupOrReply` has found. */
-let found: usize = 0;
-
-function replySummary(group: Group): void {
-  replyArray(4);
-  replyInt(group.pendingCount);
-  if (!treeFirst(group.pending)) {
-    replyNull();
-    replyNull();
-    replyNullArray();
-    return;
-  }
-  replyId(TreeCursor.high, TreeCursor.low);
-  treeLast(group.pending);
-  replyId(TreeCursor.high, TreeCursor.low);
-  const gap = openReplyGap();
-  let count: u32 = 0;
-  const consumers = Names.at(group.names);
-  for (let i: u32 = 0; i < consumers.count && !replyLost; i++) {
-    const consumer = Consumer.at(consumers.item(i));
-    if (consumer.pendingCount == 0) continue;
-    replyArray(2);
-    replyBulk(consumer.name, consumer.nameLength);
-    replyBulkInt(consumer.pendingCount);
-    count++;
-  }
-  closeReplyGap(gap, count);
-}
-
-function replyPending(group: Group): void {
-  let tree = group.pending;
-  if (consumerArgument != 0) {
-    const owner = findConsumer(group, Arg.ptr(consumerArgument), Arg.length(consumerArgument));
-    if (owner == 0) {
-      replyArray(0);
-      return;
-    }
-    tree = Consumer.at(owner).pending;
-  }
-  const gap = openReplyGap();
-  let count: u32 = 0;
-  let more = treeSeek(tree, fromMs, fromSeq);
-  while (
-    more &&
-    <i64>count < wanted &&
-    !replyLost &&
-    !idBelow(toMs, toSeq, TreeCursor.high, TreeCursor.low)
-  ) {
-    const nack = Nack.at(TreeCursor.value);
-    const idle = now - nack.deliveredAt;
-    if (minIdle == 0 || idle >= minIdle) {
-      const owner = Consumer.at(nack.consumer);
-      replyArray(4);
-      replyId(TreeCursor.high, TreeCursor.low);
-      replyBulk(owner.name, owner.nameLength);
-      replyInt(max<i64>(idle, 0));
-      replyInt(<i64>nack.deliveries);
-      count++;
-    }
-    more = treeNext();
-  }
-  closeReplyGap(gap, count);
-}
 
 // XCLAIM.
 
@@ -244,7 +103,7 @@ export function xClaim(): void {
   const ptr = findGroupOrReply();
   if (ptr == 0) return;
   const group = Group.at(ptr);
-  const stream = Stream.at(found);
+  const stream = Stream.at(foundStream);
   if (!ParseArg.integerOr(4, "ERR Invalid min-idle-time argument for XCLAIM")) return;
   minIdle = max<i64>(parsedInt64(), 0);
   let end: u32 = 5;
@@ -305,32 +164,27 @@ function claim(
   const idPtr: usize = index != 0 ? Arg.ptr(index) : 0;
   const idLength: u32 = index != 0 ? Arg.length(index) : 0;
   let known = treeFind(group.pending, ms, seq);
-  const owner: u32 = known != 0 ? Consumer.at(Nack.at(known).consumer).nameLength : 0;
-  const names = max(owner, Arg.length(3)) + idLength;
+  const owner: usize = known != 0 ? Nack.at(known).consumer : 0;
+  const names = max(owner != 0 ? Consumer.at(owner).nameLength : 0, Arg.length(3)) + idLength;
   if (!reserveEffect(length, group, names) || !canAllocate(DELIVERY_BYTES)) return Claim.Skipped;
   if (!findEntry(stream, ms, seq)) {
     if (known == 0) return Claim.Skipped;
-    journalClaim(database, key, length, group, Nack.at(known), ms, seq, idPtr, idLength);
+    if (owner == 0) journalAck(database, group, ms, seq);
+    else journalClaim(database, key, length, group, Nack.at(known), ms, seq, idPtr, idLength);
     DirtyCount.increment();
     removeNack(group, ms, seq);
     return Claim.Dropped;
   }
   if (known == 0 && !force) return Claim.Skipped;
-  if (known != 0 && minIdle != 0 && now - Nack.at(known).deliveredAt < minIdle) {
-    return Claim.Skipped;
-  }
+  if (known != 0 && !isIdle(Nack.at(known), minIdle)) return Claim.Skipped;
   if (claimingConsumer == 0)
     claimingConsumer = changetype<usize>(consumerOf(database, group, 3, key, length));
-  const consumer = Consumer.at(claimingConsumer);
-  if (known == 0) {
-    known = changetype<usize>(addNack(group, claimingConsumer, ms, seq, now, 1));
-    treeInsert(consumer.pending, ms, seq, known);
-  }
-  const nack = Nack.at(known);
-  moveNack(nack, consumer, ms, seq);
-  nack.deliveredAt = deliveredAt;
+  Consumer.at(claimingConsumer).activeTime = now;
+  const nack = known != 0 ? Nack.at(known) : addNack(group, ms, seq, now, 1);
+  assignNack(group, nack, claimingConsumer, ms, seq, deliveredAt);
+  signalClaimers(database, group, nack, key, length);
   if (retryCount >= 0) nack.deliveries = <u64>retryCount;
-  else if (!justId) nack.deliveries++;
+  else if (!justId) countDelivery(nack);
   if (justId) replyId(ms, seq);
   else StreamWalk.reply();
   journalClaim(database, key, length, group, nack, ms, seq, idPtr, idLength);
@@ -338,10 +192,11 @@ function claim(
   return Claim.Moved;
 }
 
-/** Memory for a delivery in bytes: the record, and a node in each of two trees. */
-const DELIVERY_BYTES: usize = 8192;
-
 // XAUTOCLAIM.
+
+let wanted: i64 = 0;
+let fromMs: u64 = 0;
+let fromSeq: u64 = 0;
 
 /** LONG_MAX / 16. */
 const COUNT_MAX: i64 = 576460752303423487;
@@ -397,7 +252,7 @@ export function xAutoClaim(): void {
   const start = replyAt - replyBase;
   const dropped = changetype<ByteStream>(droppedPointer);
   dropped.length = 0;
-  const count = claimFrom(database, Stream.at(found), Group.at(ptr), dropped);
+  const count = claimFrom(database, Stream.at(foundStream), Group.at(ptr), dropped);
   prependCursor(start, count);
   replyArray(<i64>(dropped.length >> 4));
   for (let at: usize = 0; at < dropped.length && !replyLost; at += 16) {

@@ -1,9 +1,9 @@
 /** Journals changes in consumer groups, as streamPropagateXCLAIM and similar functions in Redis 7.0's t_stream.c do. */
-
+import { Arg } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
+import { Consumer, Group, Nack } from "../../structures/stream/group";
 import { ID_TEXT_MAX, writeId } from "../../structures/stream/id";
-import { Consumer, Group, Nack } from "../../structures/stream/stream";
 
 /** Space in the journal for one command without its names, in bytes. */
 const AROUND_BYTES: usize = 512;
@@ -79,4 +79,34 @@ export function journalConsumer(
   Journal.bytes(key, keyLength);
   Journal.bytes(group.name, group.nameLength);
   Journal.bytes(consumer.name, consumer.nameLength);
+}
+
+// The functions below are for commands whose key is argument 1.
+
+/** Returns the space in the journal for one of the commands below, in bytes. XDEL has no group. */
+export function removalBytes(groupLength: u32): u64 {
+  return <u64>Arg.length(1) + groupLength + 128;
+}
+
+/** Reserves space in the journal. Returns false when memory is short. */
+export function reserveRemovals(bytes: u64): bool {
+  return bytes < 0x7fffffff && Journal.reserve(<usize>bytes);
+}
+
+/** Begins a command of `count` arguments with its name and the key. Returns false when the journal is off. */
+export function beginEffect(database: Database, name: string, count: u32): bool {
+  if (!Journal.begin(database.index, count)) return false;
+  Journal.word(name);
+  Journal.bytes(Arg.ptr(1), Arg.length(1));
+  return true;
+}
+
+export function journalAck(database: Database, group: Group, ms: u64, seq: u64): void {
+  if (!beginEffect(database, "XACK", 4)) return;
+  Journal.bytes(group.name, group.nameLength);
+  journalId(ms, seq);
+}
+
+export function journalDelete(database: Database, ms: u64, seq: u64): void {
+  if (beginEffect(database, "XDEL", 3)) journalId(ms, seq);
 }

@@ -15,14 +15,15 @@ import {
   replyOk,
   replySyntaxError,
 } from "../../protocol/reply";
+import { Group } from "../../structures/stream/group";
 import { idBelow } from "../../structures/stream/id";
+import { Names } from "../../structures/stream/names";
 import { Stream } from "../../structures/stream/stream";
-import { removeCurrentEntry, updateFirstId } from "../../structures/stream/trim";
-import { edgeEntry, findEntry, StreamWalk } from "../../structures/stream/walk";
+import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
 import { ID_MAX, ParsedId, parseEnd, parseId, parseStart } from "./ids";
 import { parsedCount, streamOf } from "./lookup";
-import { lookupRemoval, noteRemoval } from "./removal";
+import { deleteEntry, lookupRemoval, noteRemoval } from "./removal";
 
 export function xLen(): void {
   const e = lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1));
@@ -91,21 +92,10 @@ export function xDel(): void {
 /** Deletes the entries named by the arguments from 2 on, which are valid. Returns how many existed. */
 function deleteEntries(stream: Stream): u32 {
   let deleted: u32 = 0;
-  let first = false;
   for (let i: u32 = 2; i < argc; i++) {
     parseId(i);
-    const ms = ParsedId.ms;
-    const seq = ParsedId.seq;
-    if (!findEntry(stream, ms, seq)) continue;
-    removeCurrentEntry(stream);
-    if (ms == stream.firstMs && seq == stream.firstSeq) first = true;
-    if (idBelow(stream.maxDeletedMs, stream.maxDeletedSeq, ms, seq)) {
-      stream.maxDeletedMs = ms;
-      stream.maxDeletedSeq = seq;
-    }
-    deleted++;
+    if (deleteEntry(stream, ParsedId.ms, ParsedId.seq)) deleted++;
   }
-  if (deleted > 0 && (first || stream.length == 0)) updateFirstId(stream);
   return deleted;
 }
 
@@ -114,12 +104,15 @@ function deleteEntries(stream: Stream): u32 {
 let entriesAdded: i64 = -1;
 let deletedMs: u64 = 0;
 let deletedSeq: u64 = 0;
+/** MAXDELETEDID 0-0 changes nothing, unless it follows another MAXDELETEDID: see `journalDeletedMark`. */
+let setsDeleted: bool = false;
 
 /** Parses the options after the identifier, which is `ms` and `seq`. Returns false after an error reply. */
 function parseCounters(ms: u64, seq: u64): bool {
   entriesAdded = -1;
   deletedMs = 0;
   deletedSeq = 0;
+  setsDeleted = false;
   for (let i: u32 = 3; i < argc; i += 2) {
     const more = i + 1 < argc;
     if (more && Arg.is(i, "entriesadded")) {
@@ -133,6 +126,7 @@ function parseCounters(ms: u64, seq: u64): bool {
       if (!parseId(i + 1)) return false;
       deletedMs = ParsedId.ms;
       deletedSeq = ParsedId.seq;
+      if (deletedMs != 0 || deletedSeq != 0) setsDeleted = true;
       if (idBelow(ms, seq, deletedMs, deletedSeq)) {
         replyError(
           "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id",
@@ -164,10 +158,11 @@ export function xSetId(): void {
   const stream = streamOf(e);
   if (!maySetId(stream, ms, seq)) return;
   beforeQuietWrite(database, slot, e);
+  if (idBelow(ms, seq, stream.lastMs, stream.lastSeq)) forgetTimeOrder(stream);
   stream.lastMs = ms;
   stream.lastSeq = seq;
   if (entriesAdded != -1) stream.entriesAdded = <u64>entriesAdded;
-  if (deletedMs != 0 || deletedSeq != 0) {
+  if (setsDeleted) {
     stream.maxDeletedMs = deletedMs;
     stream.maxDeletedSeq = deletedSeq;
   }
@@ -175,6 +170,12 @@ export function xSetId(): void {
   DirtyCount.increment();
   notify(Notify.Stream, "xsetid", database.index, key, length);
   Journal.verbatim(database.index);
+}
+
+/** Identifiers of deleted entries may be used again, so the queues of the groups must get their deliveries back. */
+function forgetTimeOrder(stream: Stream): void {
+  const groups = Names.at(stream.names);
+  for (let i: u32 = 0; i < groups.count; i++) Group.at(groups.item(i)).timed = false;
 }
 
 function maySetId(stream: Stream, ms: u64, seq: u64): bool {

@@ -10,6 +10,7 @@ import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { replyArray, replyError, replyInt, replyOk, replySimple } from "../../protocol/reply";
+import { removeNack, removeNacksOf } from "../../structures/stream/deliveries";
 import {
   addConsumer,
   addGroup,
@@ -20,9 +21,8 @@ import {
   Group,
   removeConsumer,
   removeGroup,
-  removeNack,
-  Stream,
-} from "../../structures/stream/stream";
+} from "../../structures/stream/group";
+import { Stream } from "../../structures/stream/stream";
 import { DirtyCount } from "../dirty";
 import { createStream } from "./add";
 import { isMark, ParsedId, parseAnyId, parseId } from "./ids";
@@ -183,6 +183,7 @@ function deleteConsumer(database: Database, group: Group): void {
     return;
   }
   replyInt(Consumer.at(found).pendingCount);
+  removeNacksOf(group, Consumer.at(found));
   removeConsumer(group, Consumer.at(found));
   done(database, "xgroup-delconsumer");
 }

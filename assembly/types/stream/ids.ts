@@ -1,5 +1,6 @@
 /** Parses identifiers of stream entries. Behaviour: streamGenericParseIDOrReply in Redis 7.0's t_stream.c. */
-import { Arg } from "../../base/frame";
+import { Arg, argc } from "../../base/frame";
+import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import { cTextLength, replyError } from "../../protocol/reply";
 
@@ -101,24 +102,29 @@ export function readId(ptr: usize, length: u32, missingSeq: u64, strict: bool, a
   return true;
 }
 
-function refuse(): bool {
-  replyError("ERR Invalid stream ID specified as stream command argument");
+/** Replies the error, and returns false. */
+export function refuse(text: string): bool {
+  replyError(text);
   return false;
+}
+
+function refuseId(): bool {
+  return refuse("ERR Invalid stream ID specified as stream command argument");
 }
 
 /** Parses the argument as an identifier. Returns false after an error reply. */
 export function parseId(index: u32): bool {
-  return readId(Arg.ptr(index), Arg.length(index), 0, true, false) || refuse();
+  return readId(Arg.ptr(index), Arg.length(index), 0, true, false) || refuseId();
 }
 
 /** As `parseId`, but `-` and `+` mean the smallest and the largest identifier. */
 export function parseAnyId(index: u32): bool {
-  return readId(Arg.ptr(index), Arg.length(index), 0, false, false) || refuse();
+  return readId(Arg.ptr(index), Arg.length(index), 0, false, false) || refuseId();
 }
 
 /** As `parseId`, for XADD: the sequence may be `*`. */
 export function parseNewId(index: u32): bool {
-  return readId(Arg.ptr(index), Arg.length(index), 0, true, true) || refuse();
+  return readId(Arg.ptr(index), Arg.length(index), 0, true, true) || refuseId();
 }
 
 function parseBound(index: u32, missingSeq: u64): bool {
@@ -128,7 +134,7 @@ function parseBound(index: u32, missingSeq: u64): bool {
   const read = exclusive
     ? readId(ptr + 1, length - 1, missingSeq, true, false)
     : readId(ptr, length, missingSeq, false, false);
-  return read || refuse();
+  return read || refuseId();
 }
 
 let exclusive: bool = false;
@@ -152,4 +158,21 @@ export function parseEnd(index: u32): bool {
 /** Returns whether the argument consists of this one character. */
 export function isMark(index: u32, mark: u32): bool {
   return Arg.length(index) == 1 && Arg.byte(index, 0) == mark;
+}
+
+/** The arguments of `IDS numids id ...`, as parsed last. */
+export class IdList {
+  static first: u32 = 0;
+  static end: u32 = 0;
+
+  /** Parses the count after IDS, which is argument `index`. Returns false after one of the two errors. */
+  static parse(index: u32, countMax: i64, badCount: string, tooFew: string): bool {
+    if (!ParseArg.integerOr(index + 1, badCount)) return false;
+    const count = parsedInt64();
+    if (count < 1 || count > countMax) return refuse(badCount);
+    IdList.first = index + 2;
+    if (count > <i64>(argc - IdList.first)) return refuse(tooFew);
+    IdList.end = IdList.first + <u32>count;
+    return true;
+  }
 }

@@ -1,4 +1,7 @@
-/** XINFO. Behaviour: Redis 7.0 t_stream.c. */
+/**
+ * XINFO. Behaviour: Redis 7.0 t_stream.c, with the fields of 7.4. The fields of Redis 8.8 appear only for a stream that
+ * has such state, because go-redis refused unknown fields until 2026.
+ */
 import { ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, now, openReplyGap, replyLost, slot } from "../../base/frame";
 import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
@@ -15,16 +18,20 @@ import {
   replySimple,
 } from "../../protocol/reply";
 import { TreeCursor, treeFirst, treeNext } from "../../structures/id-tree/id-tree";
+import { Consumer, findGroup, Group, Nack } from "../../structures/stream/group";
 import { entriesUpTo, hasNoGaps, hasTombstones } from "../../structures/stream/group-lag";
 import { idBelow, replyId } from "../../structures/stream/id";
-import { Consumer, findGroup, Group, Nack, Names, Stream } from "../../structures/stream/stream";
+import { Names } from "../../structures/stream/names";
+import { Producers } from "../../structures/stream/producers";
+import { Stream } from "../../structures/stream/stream";
 import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { replyWalk, walkAll } from "./entries";
 import { replyNoGroup, replyWrongSubcommand, streamOf } from "./lookup";
+import { replyOwner } from "./pending";
+import { radixNodes } from "./radix-nodes";
 
 /** Default number of entries and deliveries that XINFO STREAM FULL shows. */
 const FULL_COUNT: i64 = 10;
-const KEY_BYTES: u32 = 16;
 
 export function xInfo(): void {
   if (Arg.is(1, "help")) {
@@ -53,13 +60,15 @@ function consumers(stream: Stream): void {
   replyArray(names.count);
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const consumer = Consumer.at(names.item(i));
-    replyMap(3);
+    replyMap(4);
     replyBulkText("name");
     replyBulk(consumer.name, consumer.nameLength);
     replyBulkText("pending");
     replyInt(consumer.pendingCount);
     replyBulkText("idle");
     replyInt(max<i64>(now - consumer.seenTime, 0));
+    replyBulkText("inactive");
+    replyInt(consumer.activeTime == -1 ? -1 : max<i64>(now - consumer.activeTime, 0));
   }
 }
 
@@ -129,7 +138,7 @@ function streamInfo(stream: Stream): void {
       if (count < 0) count = FULL_COUNT;
     }
   }
-  replyMap(full ? 9 : 10);
+  replyMap((full ? 9 : 10) + (stream.producers != 0 ? 6 : 0));
   replyBulkText("length");
   replyInt(<i64>stream.length);
   replyBulkText("radix-tree-keys");
@@ -144,6 +153,7 @@ function streamInfo(stream: Stream): void {
   replyInt(<i64>stream.entriesAdded);
   replyBulkText("recorded-first-entry-id");
   replyId(stream.firstMs, stream.firstSeq);
+  if (stream.producers != 0) replyProducers(Producers.at(stream.producers));
   if (full) {
     replyBulkText("entries");
     walkAll(stream, false);
@@ -160,6 +170,21 @@ function streamInfo(stream: Stream): void {
   replyEdge(stream, false);
 }
 
+function replyProducers(producers: Producers): void {
+  replyBulkText("idmp-duration");
+  replyInt(producers.seconds);
+  replyBulkText("idmp-maxsize");
+  replyInt(producers.sizeMax);
+  replyBulkText("pids-tracked");
+  replyInt(producers.count);
+  replyBulkText("iids-tracked");
+  replyInt(producers.messages);
+  replyBulkText("iids-added");
+  replyInt(<i64>producers.added);
+  replyBulkText("iids-duplicates");
+  replyInt(<i64>producers.duplicates);
+}
+
 function replyEdge(stream: Stream, first: bool): void {
   if (edgeEntry(stream, first, false)) StreamWalk.reply();
   else replyNull();
@@ -170,12 +195,16 @@ function fullGroups(stream: Stream, count: i64): void {
   replyArray(names.count);
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const group = Group.at(names.item(i));
-    replyMap(7);
+    replyMap(group.releasedCount != 0 ? 8 : 7);
     replyBulkText("name");
     replyBulk(group.name, group.nameLength);
     replyProgress(stream, group);
     replyBulkText("pel-count");
     replyInt(group.pendingCount);
+    if (group.releasedCount != 0) {
+      replyBulkText("nacked-count");
+      replyInt(group.releasedCount);
+    }
     replyBulkText("pending");
     replyDeliveries(group.pending, count, true);
     replyBulkText("consumers");
@@ -188,11 +217,13 @@ function fullConsumers(group: Group, count: i64): void {
   replyArray(names.count);
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const consumer = Consumer.at(names.item(i));
-    replyMap(4);
+    replyMap(5);
     replyBulkText("name");
     replyBulk(consumer.name, consumer.nameLength);
     replyBulkText("seen-time");
     replyInt(consumer.seenTime);
+    replyBulkText("active-time");
+    replyInt(consumer.activeTime);
     replyBulkText("pel-count");
     replyInt(consumer.pendingCount);
     replyBulkText("pending");
@@ -209,73 +240,12 @@ function replyDeliveries(tree: usize, count: i64, ofGroup: bool): void {
     const nack = Nack.at(TreeCursor.value);
     replyArray(ofGroup ? 4 : 3);
     replyId(TreeCursor.high, TreeCursor.low);
-    if (ofGroup) {
-      const owner = Consumer.at(nack.consumer);
-      replyBulk(owner.name, owner.nameLength);
-    }
+    if (ofGroup) replyOwner(nack);
     replyInt(nack.deliveredAt);
     replyInt(<i64>nack.deliveries);
     done++;
   }
   closeReplyGap(gap, done);
-}
-
-// Redis stores listpacks in a radix tree and replies the number of its nodes, which is calculated here.
-
-/** Depths of the branching nodes on the path to the current key. */
-const branchings: usize = memory.data(32 * 4, 16);
-
-/**
- * Returns the number of nodes in a radix tree (rax.c) with the keys of the listpacks, 16 bytes each. There is one node
- * per leaf and per branching. There is another one for the bytes between two of these, or between the root and the
- * first, if any.
- */
-function radixNodes(stream: Stream): i64 {
-  if (!treeFirst(stream.nodes)) return 1;
-  let nodes: i64 = 0;
-  let open: u32 = 0;
-  let ms = TreeCursor.high;
-  let seq = TreeCursor.low;
-  let before: i32 = -1;
-  let more = true;
-  while (more) {
-    more = treeNext();
-    let shared: i32 = -1;
-    if (more) {
-      shared = <i32>sharedBytes(ms, seq, TreeCursor.high, TreeCursor.low);
-      ms = TreeCursor.high;
-      seq = TreeCursor.low;
-    }
-    // The parent of the leaf is the deeper one of the branchings before and after it.
-    const parent = max(before, shared);
-    nodes += 1 + run(parent, KEY_BYTES);
-    before = shared;
-    // Branchings deeper than the common part with the next key are complete.
-    let deepest: i32 = open > 0 ? load<i32>(branchings + ((open - 1) << 2)) : -1;
-    while (open > 0 && deepest > shared) {
-      open--;
-      const above = open > 0 ? load<i32>(branchings + ((open - 1) << 2)) : -1;
-      nodes += 1 + run(max(above, shared), deepest);
-      deepest = above;
-    }
-    if (more && deepest != shared) {
-      store<i32>(branchings + (open << 2), shared);
-      open++;
-    }
-  }
-  return nodes;
-}
-
-/** Returns 1 if there are bytes between a branching at depth `parent` (-1: none) and a node at `depth`, else 0. */
-function run(parent: i32, depth: i32): i64 {
-  // A branching uses one byte to distinguish its children.
-  return depth - (parent + 1) > 0 ? 1 : 0;
-}
-
-/** Returns how many bytes two keys have in common at the beginning. */
-function sharedBytes(ms: u64, seq: u64, otherMs: u64, otherSeq: u64): u32 {
-  if (ms != otherMs) return <u32>(clz<u64>(ms ^ otherMs) >> 3);
-  return 8 + <u32>(clz<u64>(seq ^ otherSeq) >> 3);
 }
 
 function help(): void {

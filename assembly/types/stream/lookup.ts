@@ -3,7 +3,7 @@ import { Notify, ValueType } from "../../abi";
 import { Arg, now, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
-import { lookupRead, rejectType } from "../../keyspace/keyspace";
+import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { parsedInt64 } from "../../protocol/number";
 import { beginError, cTextLength, endError, errorBytes, errorText } from "../../protocol/reply";
@@ -13,8 +13,8 @@ import {
   findConsumer,
   findGroup,
   Group,
-  Stream,
-} from "../../structures/stream/stream";
+} from "../../structures/stream/group";
+import { Stream } from "../../structures/stream/stream";
 import { DirtyCount } from "../dirty";
 
 export function streamOf(e: usize): Stream {
@@ -107,3 +107,23 @@ export function consumerOf(
   notify(Notify.Stream, "xgroup-createconsumer", database.index, key, keyLength);
   return consumer;
 }
+
+/** Returns the group named by arguments 1 and 2, or 0 after an error reply. */
+export function findGroupOrReply(): usize {
+  return groupOrReply(lookupRead(currentDatabase(), slot, Arg.ptr(1), Arg.length(1)));
+}
+
+/** Returns the group named by argument 2 in the stream of the entry (0: no entry), or 0 after an error reply. */
+export function groupOrReply(e: usize): usize {
+  if (rejectType(e, ValueType.Stream)) return 0;
+  const group: usize = e == 0 ? 0 : findGroup(streamOf(e), Arg.ptr(2), Arg.length(2));
+  if (group == 0) {
+    replyNoKeyOrGroup(1, 2, "");
+    return 0;
+  }
+  foundStream = changetype<usize>(streamOf(e));
+  return group;
+}
+
+/** The stream of the group that `groupOrReply` has found. */
+export let foundStream: usize = 0;

@@ -1,24 +1,15 @@
-/** XREAD and XREADGROUP. Behaviour: Redis 7.0 t_stream.c, and blocked.c for clients that are served after blocking. */
+/**
+ * XREAD and XREADGROUP. Behaviour: Redis 7.0 t_stream.c, and blocked.c for clients that are served after blocking;
+ * Redis 8.8 for `+` and CLAIM.
+ */
 import { ValueType } from "../../abi";
-import {
-  Arg,
-  argc,
-  closeReplyGap,
-  commandId,
-  now,
-  openReplyGap,
-  replyBase,
-  replyLost,
-  resp3,
-} from "../../base/frame";
-import { canAllocate } from "../../base/memory";
-import { Command } from "../../command-ids";
+import { Arg, closeReplyGap, openReplyGap, replyBase, replyLost, resp3 } from "../../base/frame";
 import {
   blockedIds,
   blockOn,
   mayBlock,
   mayServe,
-  parseMillisecondsTimeout,
+  retryBlockedIn,
   runsAgain,
 } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
@@ -31,108 +22,42 @@ import {
   slotOf,
 } from "../../keyspace/keyspace";
 import { beforeQuietWrite, beforeQuietWriteTo } from "../../keyspace/watch";
-import { ParseArg } from "../../protocol/arguments";
 import {
   replyArray,
   replyBulk,
   replyError,
   replyNullArray,
-  replySyntaxError,
+  replyOutOfMemory,
 } from "../../protocol/reply";
-import { treeInsert } from "../../structures/id-tree/change";
-import { TreeCursor, treeFind, treeNext, treeSeek } from "../../structures/id-tree/id-tree";
-import { entriesUpTo, hasTombstones } from "../../structures/stream/group-lag";
-import { idBelow, replyId } from "../../structures/stream/id";
-import {
-  addNack,
-  Consumer,
-  findGroup,
-  Group,
-  moveNack,
-  Nack,
-  Stream,
-} from "../../structures/stream/stream";
-import { edgeEntry, findEntry, StreamWalk } from "../../structures/stream/walk";
+import { orderByTime } from "../../structures/stream/deliveries";
+import { Consumer, findGroup, Group } from "../../structures/stream/group";
+import { idBelow } from "../../structures/stream/id";
+import { Stream } from "../../structures/stream/stream";
+import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
-import { journalClaim, journalConsumer, journalGroup, reserveEffect } from "./effects";
-import { ID_MAX, isMark, ParsedId, parseId } from "./ids";
-import { consumerCreated, consumerOf, parsedCount, replyNoKeyOrGroup, streamOf } from "./lookup";
+import { claimableInMs, hasClaimers } from "./claimable";
+import { deliver, replyHistory } from "./deliver";
+import { journalConsumer, reserveEffect } from "./effects";
+import { ID_MAX, isMark, ParsedId, parseId, refuse } from "./ids";
+import { consumerCreated, consumerOf, replyNoKeyOrGroup, streamOf } from "./lookup";
+import {
+  claimIdleMs,
+  firstKey,
+  groupArgument,
+  keyCount,
+  limit,
+  noAck,
+  ofGroup,
+  parseReadOptions,
+  timeoutMs,
+} from "./read-options";
 
 const DOLLAR: u32 = 36;
+const PLUS: u32 = 43;
 const GREATER: u32 = 62;
 const MAP: u8 = 37;
 /** XREAD_BLOCKED_DEFAULT_COUNT. */
 const BLOCKED_COUNT: i64 = 1000;
-/** Memory for a delivery in bytes: the record, and a node in each of two trees. */
-const DELIVERY_BYTES: usize = 8192;
-
-// The arguments, as parsed last.
-
-let ofGroup: bool = false;
-let limit: i64 = 0;
-let timeoutMs: f64 = -1;
-let groupArgument: u32 = 0;
-let noAck: bool = false;
-let firstKey: u32 = 0;
-let keyCount: u32 = 0;
-
-/** Parses the options and finds the keys. Returns false after an error reply. */
-function parseOptions(): bool {
-  ofGroup = commandId == <u32>Command.XReadGroup;
-  limit = 0;
-  timeoutMs = -1;
-  groupArgument = 0;
-  noAck = false;
-  firstKey = 0;
-  for (let i: u32 = 1; i < argc && firstKey == 0; i++) {
-    const more = argc - i - 1;
-    if (more >= 1 && Arg.is(i, "block")) {
-      timeoutMs = parseMillisecondsTimeout(++i);
-      if (timeoutMs < 0) return false;
-    } else if (more >= 1 && Arg.is(i, "count")) {
-      if (!ParseArg.integer(++i)) return false;
-      limit = parsedCount();
-    } else if (more >= 1 && Arg.is(i, "streams")) {
-      firstKey = i + 1;
-      if ((more & 1) != 0) return unbalanced();
-      keyCount = more >> 1;
-    } else if (more >= 2 && Arg.is(i, "group")) {
-      if (!ofGroup) {
-        return refuse(
-          "ERR The GROUP option is only supported by XREADGROUP. You called XREAD instead.",
-        );
-      }
-      groupArgument = i + 1;
-      i += 2;
-    } else if (Arg.is(i, "noack")) {
-      if (!ofGroup) {
-        return refuse(
-          "ERR The NOACK option is only supported by XREADGROUP. You called XREAD instead.",
-        );
-      }
-      noAck = true;
-    } else {
-      replySyntaxError();
-      return false;
-    }
-  }
-  if (firstKey == 0) {
-    replySyntaxError();
-    return false;
-  }
-  return !ofGroup || groupArgument != 0 || refuse("ERR Missing GROUP option for XREADGROUP");
-}
-
-function refuse(text: string): bool {
-  replyError(text);
-  return false;
-}
-
-function unbalanced(): bool {
-  return refuse(
-    "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.",
-  );
-}
 
 function slotOfKey(index: u32): u32 {
   return slotOf(Arg.ptr(index), Arg.length(index));
@@ -143,7 +68,7 @@ function keyAt(database: Database, index: u32): usize {
 }
 
 export function xRead(): void {
-  if (!parseOptions()) return;
+  if (!parseReadOptions()) return;
   const database = currentDatabase();
   if (runsAgain) {
     serveAgain(database);
@@ -161,7 +86,7 @@ export function xRead(): void {
     replyNullArray();
     return;
   }
-  blockOn(ValueType.Stream, firstKey, keyCount, timeoutMs);
+  block(database);
 }
 
 /** Checks a key and its identifier. Returns false after an error reply. */
@@ -179,6 +104,13 @@ function checkPair(database: Database, index: u32): bool {
       "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.",
     );
   }
+  if (isMark(id, PLUS)) {
+    if (!ofGroup) return true;
+    return refuse(
+      "ERR The + ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
+    );
+  }
+  if (claimIdleMs >= 0 && !prepareClaim(Group.at(groupIn(e)))) return false;
   if (isMark(id, GREATER)) {
     if (ofGroup) return true;
     return refuse(
@@ -186,6 +118,26 @@ function checkPair(database: Database, index: u32): bool {
     );
   }
   return parseId(id);
+}
+
+/** Returns false after an error reply. */
+function prepareClaim(group: Group): bool {
+  if (orderByTime(group)) return true;
+  replyOutOfMemory();
+  return false;
+}
+
+function hasIdleEntry(stream: Stream, group: Group): bool {
+  return claimIdleMs >= 0 && claimableInMs(stream, group, claimIdleMs) == 0;
+}
+
+/** Returns whether the stream has an entry after `ParsedId`. */
+function hasLaterEntry(stream: Stream): bool {
+  return (
+    stream.length != 0 &&
+    edgeEntry(stream, false, false) &&
+    idBelow(ParsedId.ms, ParsedId.seq, StreamWalk.ms, StreamWalk.seq)
+  );
 }
 
 function groupIn(e: usize): usize {
@@ -232,11 +184,14 @@ let history: bool = false;
 function choose(stream: Stream, index: u32): bool {
   history = false;
   if (isMark(index + keyCount, DOLLAR) || stream.length == 0) return false;
+  if (isMark(index + keyCount, PLUS)) {
+    edgeEntry(stream, false, false);
+    ParsedId.set(StreamWalk.ms, StreamWalk.seq);
+    ParsedId.decrement();
+    return true;
+  }
   parseId(index + keyCount);
-  return (
-    edgeEntry(stream, false, false) &&
-    idBelow(ParsedId.ms, ParsedId.seq, StreamWalk.ms, StreamWalk.seq)
-  );
+  return hasLaterEntry(stream);
 }
 
 /**
@@ -250,9 +205,8 @@ function chooseInGroup(stream: Stream, group: Group, index: u32): bool {
     if (ParsedId.ms != ID_MAX || ParsedId.seq != ID_MAX) return true;
     history = false;
   }
-  if (stream.length == 0 || !edgeEntry(stream, false, false)) return false;
   ParsedId.set(group.lastMs, group.lastSeq);
-  return idBelow(group.lastMs, group.lastSeq, StreamWalk.ms, StreamWalk.seq);
+  return hasLaterEntry(stream) || hasIdleEntry(stream, group);
 }
 
 /** Returns the consumer named by argument `groupArgument + 1`, and creates it if necessary. */
@@ -283,7 +237,7 @@ function serve(
   if (!ParsedId.increment()) ParsedId.set(0, 0);
   if (group == 0) replyEntries(stream, count);
   else {
-    if (history) replyHistory(stream, Consumer.at(consumer), count);
+    if (history) replyHistory(stream, Group.at(group), Consumer.at(consumer), count);
     else deliver(database, stream, Group.at(group), Consumer.at(consumer), index, count);
     DirtyCount.increment();
   }
@@ -301,103 +255,6 @@ function replyEntries(stream: Stream, count: i64): void {
   closeReplyGap(gap, done);
 }
 
-/**
- * Replies the entries from `ParsedId` on that the consumer has received but not acknowledged. Deleted entries have no
- * fields.
- */
-function replyHistory(stream: Stream, consumer: Consumer, count: i64): void {
-  const gap = openReplyGap();
-  let done: u32 = 0;
-  let more = treeSeek(consumer.pending, ParsedId.ms, ParsedId.seq);
-  while (more && (count == 0 || <i64>done < count) && !replyLost) {
-    const leaf = TreeCursor.leaf;
-    const index = TreeCursor.index;
-    const nack = Nack.at(TreeCursor.value);
-    const ms = TreeCursor.high;
-    const seq = TreeCursor.low;
-    if (findEntry(stream, ms, seq)) {
-      StreamWalk.reply();
-      nack.deliveredAt = now;
-      nack.deliveries++;
-    } else {
-      replyArray(2);
-      replyId(ms, seq);
-      replyNullArray();
-    }
-    done++;
-    TreeCursor.leaf = leaf;
-    TreeCursor.index = index;
-    more = treeNext();
-  }
-  closeReplyGap(gap, done);
-}
-
-/** Delivers entries from `ParsedId` on to the consumer. */
-function deliver(
-  database: Database,
-  stream: Stream,
-  group: Group,
-  consumer: Consumer,
-  index: u32,
-  count: i64,
-): void {
-  const key = Arg.ptr(index);
-  const length = Arg.length(index);
-  const gap = openReplyGap();
-  let done: u32 = 0;
-  let moved = false;
-  StreamWalk.begin(stream, ParsedId.ms, ParsedId.seq, ID_MAX, ID_MAX, false);
-  while ((count == 0 || <i64>done < count) && !replyLost && StreamWalk.step()) {
-    // When memory is short, the remaining entries are delivered by a later command.
-    if (!reserveEffect(length, group, consumer.nameLength) || !canAllocate(DELIVERY_BYTES)) break;
-    const ms = StreamWalk.ms;
-    const seq = StreamWalk.seq;
-    if (idBelow(group.lastMs, group.lastSeq, ms, seq)) {
-      advance(stream, group, ms, seq);
-      moved = true;
-    }
-    StreamWalk.reply();
-    done++;
-    if (noAck) continue;
-    const nack = take(group, consumer, ms, seq);
-    journalClaim(database, key, length, group, nack, ms, seq, 0, 0);
-  }
-  if (moved && propagatesGroup()) journalGroup(database, key, length, group);
-  closeReplyGap(gap, done);
-}
-
-/** Returns whether the group's position must be journaled. Without NOACK, the XCLAIM of each entry contains it. */
-function propagatesGroup(): bool {
-  return noAck;
-}
-
-/** Moves the group to this entry: updates its last identifier and its counter of entries read. */
-function advance(stream: Stream, group: Group, ms: u64, seq: u64): void {
-  const counts =
-    group.entriesRead != -1 &&
-    !idBelow(group.lastMs, group.lastSeq, stream.firstMs, stream.firstSeq) &&
-    !hasTombstones(stream, group.lastMs, group.lastSeq);
-  if (counts) group.entriesRead++;
-  else if (stream.entriesAdded != 0) group.entriesRead = entriesUpTo(stream, ms, seq);
-  group.lastMs = ms;
-  group.lastSeq = seq;
-}
-
-/** Records the delivery. An entry that was delivered before is assigned to the new consumer. */
-function take(group: Group, consumer: Consumer, ms: u64, seq: u64): Nack {
-  const known = treeFind(group.pending, ms, seq);
-  if (known != 0) {
-    const nack = Nack.at(known);
-    moveNack(nack, consumer, ms, seq);
-    nack.deliveredAt = now;
-    nack.deliveries = 1;
-    return nack;
-  }
-  const nack = addNack(group, changetype<usize>(consumer), ms, seq, now, 1);
-  treeInsert(consumer.pending, ms, seq, changetype<usize>(nack));
-  return nack;
-}
-
 // Blocking.
 
 /**
@@ -413,7 +270,8 @@ function keepIds(database: Database): bool {
       // `lookupNoStats` does not count the access. The key was looked up twice before, as in Redis.
       const e = lookupNoStats(database, slotOfKey(index), Arg.ptr(index), Arg.length(index));
       ParsedId.set(e == 0 ? 0 : streamOf(e).lastMs, e == 0 ? 0 : streamOf(e).lastSeq);
-    } else parseId(index + keyCount);
+    } else if (isMark(index + keyCount, PLUS)) ParsedId.set(0, 0);
+    else parseId(index + keyCount);
     const at = ids + ((<usize>i) << 4);
     store<u64>(at, ParsedId.ms);
     store<u64>(at, ParsedId.seq, 8);
@@ -434,7 +292,31 @@ function serveAgain(database: Database): void {
     }
     if (serveOne(database, streamOf(e), i)) return;
   }
+  block(database);
+}
+
+/** Blocks the client. With CLAIM, the command runs again when the first pending entry is idle enough. */
+function block(database: Database): void {
   blockOn(ValueType.Stream, firstKey, keyCount, timeoutMs);
+  if (claimIdleMs < 0) return;
+  let delayMs: f64 = Infinity;
+  for (let index = firstKey; index < firstKey + keyCount; index++) {
+    const e = lookupNoStats(database, slotOfKey(index), Arg.ptr(index), Arg.length(index));
+    if (e == 0 || Entry.type(e) != <u32>ValueType.Stream || groupIn(e) == 0) continue;
+    const group = Group.at(groupIn(e));
+    if (group.timed) delayMs = min(delayMs, claimableInMs(streamOf(e), group, claimIdleMs));
+  }
+  retryBlockedIn(delayMs);
+}
+
+/**
+ * Returns whether a blocked client gets a reply for what was added after `ParsedId`. As in Redis 7.0, that reply is
+ * empty when the entries are deleted already. This does not apply to `+`, or where a key may be ready without news.
+ */
+function hasNews(stream: Stream, index: u32): bool {
+  if (!idBelow(ParsedId.ms, ParsedId.seq, stream.lastMs, stream.lastSeq)) return false;
+  if (!isMark(index + keyCount, PLUS) && !hasClaimers(stream)) return true;
+  return hasLaterEntry(stream);
 }
 
 /** Replies the entries of one key. Returns false when there are none. */
@@ -448,12 +330,13 @@ function serveOne(database: Database, stream: Stream, i: u32): bool {
       replyError("NOGROUP the consumer group this client was blocked on no longer exists");
       return true;
     }
+    if (claimIdleMs >= 0 && !prepareClaim(Group.at(group))) return true;
     ParsedId.set(Group.at(group).lastMs, Group.at(group).lastSeq);
   } else {
     const at = blockedIds(keyCount) + ((<usize>i) << 4);
     ParsedId.set(load<u64>(at), load<u64>(at, 8));
   }
-  if (!idBelow(ParsedId.ms, ParsedId.seq, stream.lastMs, stream.lastSeq)) return false;
+  if (!hasNews(stream, index) && !hasIdleEntry(stream, Group.at(group))) return false;
   let consumer: usize = 0;
   if (group != 0) {
     beforeQuietWriteTo(database, slotOfKey(index), Arg.ptr(index), Arg.length(index));

@@ -19,6 +19,8 @@ export const typeDirectives = {
   "hll-sparse-max-bytes": memory(3000, natural64),
   "stream-node-max-bytes": memory(4096, natural64),
   "stream-node-max-entries": integer(100, natural64, "count"),
+  "stream-idmp-duration": integer(100, range(1n, 86400n), "seconds"),
+  "stream-idmp-maxsize": integer(100, range(1n, 10000n), "count"),
   "locale-collate": text(""),
   "notify-keyspace-events": eventClasses(),
 };

@@ -75,8 +75,6 @@ const data = {
   "array-slice-size": integer(4096, range(256n, 65536n), "count"),
   "array-sparse-kmax": integer(10, range(0n, 256n), "count"),
   "array-sparse-kmin": integer(5, range(0n, 256n), "count"),
-  "stream-idmp-duration": integer(100, range(1n, 86400n), "seconds"),
-  "stream-idmp-maxsize": integer(100, range(1n, 10000n), "count"),
   "vset-force-single-threaded-execution": yesOrNo(false),
   "hash-seed": optionalText(immutable),
   "lazyexpire-nested-arbitrary-keys": yesOrNo(true, hidden),

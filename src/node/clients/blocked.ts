@@ -19,6 +19,17 @@ export interface BlockedClient {
   /** `Clock.steadyMs`; Infinity if there is no timeout. */
   readonly deadlineMs: number;
   done: boolean;
+  /** When its command runs again although no key is ready (XREADGROUP CLAIM). */
+  retry: Retry | undefined;
+}
+
+interface Deadline {
+  readonly deadlineMs: number;
+  done: boolean;
+}
+
+interface Retry extends Deadline {
+  readonly blocked: BlockedClient;
 }
 
 interface ReadyKey {
@@ -35,7 +46,8 @@ export class BlockedClients {
   /** By database and key. A set keeps the order in which clients blocked. */
   private readonly byKey = new Map<string, Set<BlockedClient>>();
   private ready: ReadyKey[] = [];
-  private readonly deadlines = new DeadlineHeap();
+  private readonly deadlines = new DeadlineHeap<BlockedClient>();
+  private readonly retries = new DeadlineHeap<Retry>();
 
   constructor(private readonly engine: Engine) {}
 
@@ -84,6 +96,7 @@ export class BlockedClients {
       keys,
       deadlineMs: timeoutMs === 0 ? Number.POSITIVE_INFINITY : nowMs + timeoutMs,
       done: false,
+      retry: undefined,
     };
     this.byClient.set(client, blocked);
     for (const name of keys.keys()) {
@@ -92,6 +105,16 @@ export class BlockedClients {
       else waiting.add(blocked);
     }
     if (blocked.deadlineMs !== Number.POSITIVE_INFINITY) this.deadlines.add(blocked);
+    this.retryIn(blocked, engine.blockedRetryMs, nowMs);
+  }
+
+  /** Sets when the client's command runs again. `delayMs` may be Infinity. */
+  retryIn(blocked: BlockedClient, delayMs: number, nowMs: number): void {
+    if (blocked.retry !== undefined) blocked.retry.done = true;
+    blocked.retry = undefined;
+    if (delayMs === Number.POSITIVE_INFINITY) return;
+    blocked.retry = { blocked, deadlineMs: nowMs + delayMs, done: false };
+    this.retries.add(blocked.retry);
   }
 
   /** Ends a client's wait, for any reason. Returns false if it was not waiting. */
@@ -99,6 +122,7 @@ export class BlockedClients {
     const blocked = this.byClient.get(client);
     if (blocked === undefined) return false;
     blocked.done = true;
+    if (blocked.retry !== undefined) blocked.retry.done = true;
     this.byClient.delete(client);
     for (const name of blocked.keys.keys()) {
       const waiting = this.byKey.get(name);
@@ -151,7 +175,24 @@ export class BlockedClients {
 
   /** Returns the nearest deadline; Infinity if there is none. Removes clients that were served from the heap. */
   findNextDeadlineMs(): number {
-    return this.deadlines.next(this.byClient.size);
+    const { size } = this.byClient;
+    return Math.min(this.deadlines.next(size), this.retries.next(size));
+  }
+
+  /** Makes the keys of the clients ready whose commands must run again. With `delayMs`, they wait that much longer. */
+  noteRetries(nowMs: number, delayMs: number | undefined): void {
+    const ready = new Map<string, ReadyKey>();
+    while (this.retries.next(this.byClient.size) <= nowMs) {
+      const { blocked } = this.retries.take();
+      if (delayMs !== undefined) {
+        this.retryIn(blocked, delayMs, nowMs);
+        continue;
+      }
+      const { database, argv } = blocked;
+      for (const [name, at] of blocked.keys)
+        ready.set(name, { database, key: argv[at] as Uint8Array });
+    }
+    for (const key of ready.values()) this.ready.push(key);
   }
 
   /** Removes and returns the clients whose timeout has passed. */
@@ -181,10 +222,10 @@ function serves(type: ValueType | undefined, waiting: BlockedClient): boolean {
 /**
  * A binary heap ordered by deadline. Clients that were served stay in it until they reach the top or are the majority.
  */
-class DeadlineHeap {
-  private entries: BlockedClient[] = [];
+class DeadlineHeap<Entry extends Deadline> {
+  private entries: Entry[] = [];
 
-  add(entry: BlockedClient): void {
+  add(entry: Entry): void {
     this.entries.push(entry);
     this.rise(this.entries.length - 1);
   }
@@ -199,9 +240,9 @@ class DeadlineHeap {
     return this.entries[0]?.deadlineMs ?? Number.POSITIVE_INFINITY;
   }
 
-  take(): BlockedClient {
-    const top = this.entries[0] as BlockedClient;
-    const last = this.entries.pop() as BlockedClient;
+  take(): Entry {
+    const top = this.entries[0] as Entry;
+    const last = this.entries.pop() as Entry;
     if (this.entries.length > 0) {
       this.entries[0] = last;
       this.sink(0);
@@ -217,11 +258,11 @@ class DeadlineHeap {
 
   private rise(from: number): void {
     const { entries } = this;
-    const entry = entries[from] as BlockedClient;
+    const entry = entries[from] as Entry;
     let at = from;
     while (at > 0) {
       const above = (at - 1) >> 1;
-      const parent = entries[above] as BlockedClient;
+      const parent = entries[above] as Entry;
       if (parent.deadlineMs <= entry.deadlineMs) break;
       entries[at] = parent;
       at = above;
@@ -231,16 +272,16 @@ class DeadlineHeap {
 
   private sink(from: number): void {
     const { entries } = this;
-    const entry = entries[from] as BlockedClient;
+    const entry = entries[from] as Entry;
     let at = from;
     for (;;) {
       let below = 2 * at + 1;
       if (below >= entries.length) break;
       const right = entries[below + 1];
-      if (right !== undefined && right.deadlineMs < (entries[below] as BlockedClient).deadlineMs) {
+      if (right !== undefined && right.deadlineMs < (entries[below] as Entry).deadlineMs) {
         below++;
       }
-      const child = entries[below] as BlockedClient;
+      const child = entries[below] as Entry;
       if (child.deadlineMs >= entry.deadlineMs) break;
       entries[at] = child;
       at = below;

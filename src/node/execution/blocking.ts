@@ -70,6 +70,8 @@ export class Blocking {
     call.nowMs = clock.wallMs(startedMs);
     const yielded = engine.serveBlocked(client.handle, call.nowMs, argument);
     if (yielded === Yield.Blocked) {
+      this.node.clients.blocked.retryIn(blocked, engine.blockedRetryMs, clock.steadyMs());
+      if (blocked.retry !== undefined) this.scheduleDeadline();
       replies.flushOutput(client);
       return false;
     }
@@ -115,7 +117,7 @@ export class Blocking {
     });
   }
 
-  /** Sets a timer for the next deadline, which replies to clients whose timeout has passed. */
+  /** Sets a timer for the next deadline, which replies to clients whose timeout has passed, or runs commands again. */
   private scheduleDeadline(): void {
     const { node } = this;
     const { clock, system } = node;
@@ -125,6 +127,12 @@ export class Blocking {
     const delayMs = Math.max(0, deadlineMs - clock.steadyMs());
     system.after(Math.min(delayMs, timerMsMax), () => {
       if (this.deadlineTimerMs === deadlineMs) this.deadlineTimerMs = Number.POSITIVE_INFINITY;
+      // During a pause the data must not change.
+      node.clients.blocked.noteRetries(
+        clock.steadyMs(),
+        node.pauses.isInForce ? pausedRetryMs : undefined,
+      );
+      if (node.clients.blocked.hasReady) this.parts.turnEnd.add(() => this.serveReady());
       for (const client of node.clients.blocked.takeOverdue(clock.steadyMs())) {
         this.replyLater(client, nullArray);
       }
@@ -135,3 +143,5 @@ export class Blocking {
 
 /** The longest delay that a timer accepts. */
 const timerMsMax = 0x7fffffff;
+/** How often a command that must run again looks whether a pause has ended. */
+const pausedRetryMs = 50;

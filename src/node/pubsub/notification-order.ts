@@ -51,6 +51,8 @@ const eventsAfterReply: ReadonlyMap<Command, readonly string[]> = new Map([
   [Command.ZDiffStore, ["zdiffstore", "del"]],
   [Command.ZRangeStore, ["zrangestore", "del"]],
   [Command.XAdd, ["xadd"]],
+  [Command.XAckDel, ["xdel"]],
+  [Command.XDelEx, ["xdel"]],
   [Command.XGroup, ["xgroup-create", "xgroup-setid", "xgroup-destroy"]],
   [Command.XSetId, ["xsetid"]],
 ]);

@@ -44,7 +44,10 @@ for (const instance of await startEngines()) {
       expect(seen("copy")).toBe(facts);
       const payload = Buffer.from(call("DUMP", "s") as string, "latin1");
       expect(call("RESTORE", "back", "0", payload)).toBe("OK");
-      expect(seen("back")).toBe(facts);
+      // The payload has one time for a consumer, also for the one that was never active.
+      expect(seen("back")).toBe(
+        facts.replace('"active-time",-1', `"active-time",${session.nowMs}`),
+      );
       expect(Buffer.from(call("DUMP", "copy") as string, "latin1")).toEqual(payload);
       expect(sound(instance)).toBe(true);
       call("DEL", "s");

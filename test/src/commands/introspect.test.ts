@@ -27,6 +27,8 @@ const table = new CommandTable();
 const everyRow = table.rows.flatMap((row) => [row, ...row.subcommands]);
 /** Rows that have the form of a Redis version after 7.0. */
 const later = ["client|setinfo", "client|no-touch", "zrank", "zrevrank"];
+// stream.test.ts compares these with Redis 8.8.
+later.push("xadd", "xinfo|consumers", "xinfo|stream", "xread", "xreadgroup", "xtrim");
 const known = (rows: readonly CommandRow[]): CommandRow[] =>
   rows.filter(({ fullName, source }) => {
     if (extendedLater.includes(fullName)) return false;

@@ -35,6 +35,8 @@ export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   engine.setSetting(Setting.QueryBufferLimit, 1024 * 1024 * 1024);
   engine.setSetting(Setting.LfuLogFactor, 10);
   engine.setSetting(Setting.LfuDecayTime, 1);
+  engine.setSetting(Setting.StreamIdmpDuration, 100);
+  engine.setSetting(Setting.StreamIdmpMaxSize, 100);
   return { name: build.name, engine, build };
 }
 

@@ -1,0 +1,33 @@
+/** The times of consumers in XINFO. */
+import { expect } from "bun:test";
+import { NOW } from "../../../support/engine/rdb.ts";
+import { fieldsOf, run, testStream } from "../../../support/engine/streams.ts";
+
+testStream("a consumer is active when it gets a new or claimed entry", (session) => {
+  const times = () =>
+    (run(session, "XINFO CONSUMERS s g") as []).map((each) => {
+      const { idle, inactive } = fieldsOf(each);
+      return [idle, inactive];
+    });
+  run(session, "XGROUP CREATECONSUMER s g b");
+  session.nowMs += 10;
+  run(
+    session,
+    "XREADGROUP GROUP g a STREAMS s 0",
+    "XREADGROUP GROUP g b COUNT 1 NOACK STREAMS s >",
+  );
+  expect(times()).toEqual([
+    [0, 10],
+    [0, -1],
+  ]);
+  run(session, "XCLAIM s g b 0 1");
+  session.nowMs += 5;
+  run(session, "XREADGROUP GROUP g a STREAMS s >");
+  expect(times()).toEqual([
+    [0, 0],
+    [5, 5],
+  ]);
+  expect(String(run(session, "XINFO STREAM s FULL"))).toContain(
+    `name,b,seen-time,${NOW + 10},active-time,${NOW + 10},pel-count,1`,
+  );
+});
