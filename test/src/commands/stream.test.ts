@@ -8,7 +8,10 @@ import { startServer } from "../../support/server.ts";
 async function factsOf(client: RespClient, name: string) {
   const info = JSON.stringify(await client.must("COMMAND", "INFO", name));
   const docs = JSON.stringify(await client.must("COMMAND", "DOCS", name));
-  return [info.replace(/"notes","[^"]*"/g, ""), docs.match(/"(token|type)","(?!pure-token)[^"]+"/g)];
+  return [
+    info.replace(/"notes","[^"]*"/g, ""),
+    docs.match(/"(token|type)","(?!pure-token)[^"]+"/g),
+  ];
 }
 
 testWithLater(["redis8"], "COMMAND has the stream commands of Redis 8.8", async () => {

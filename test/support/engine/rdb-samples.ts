@@ -276,18 +276,8 @@ export const samples: readonly Sample[] = [
       key(0, "last", text("v")),
     ),
     shows: [
-      [
-        "XPENDING stream g",
-        [
-          2,
-          "5-0",
-          "5-1",
-          [
-            ["", "1"],
-            ["c", "1"],
-          ],
-        ],
-      ],
+      ["XPENDING stream g", [2, "5-0", "5-1", [["c", "1"]]]],
+      ["XPENDING stream g - + 1", [["5-0", "", -1, 1]]],
       ["XCLAIM stream g d 0 5-0 JUSTID", ["5-0"]],
       ["GET last", "v"],
     ],
