@@ -66,6 +66,8 @@ export enum Frame {
 export enum RedirectKind {
   Moved = 1,
   Ask = 2,
+  /** To our primary, outside of a cluster. */
+  Primary = 3,
 }
 
 /**
@@ -174,6 +176,8 @@ export enum ClientFlag {
   /** EXEC is running the queued commands. */
   Executing = 131072,
   Closing = 262144,
+  /** Set by CLIENT CAPA redirect: a replica outside of a cluster sends the client to its primary. */
+  Redirects = 524288,
   /** CLIENT TRACKING is on. */
   Tracking = 16777216,
   /** The keys that the client reads are remembered. */

@@ -67,7 +67,8 @@ export function clientReset(ptr: usize): void {
   const state = ClientState.at(ptr);
   freeQueue(state);
   unwatchAll(ptr);
-  const kept = ClientFlag.NeedsAuth | ClientFlag.Restricted | ClientFlag.Closing;
+  const kept =
+    ClientFlag.NeedsAuth | ClientFlag.Restricted | ClientFlag.Closing | ClientFlag.Redirects;
   state.flags &= kept;
   state.database = 0;
   state.protocol = 2;

@@ -1,6 +1,6 @@
 /** The engine's exports. `src/engine/exports.ts` documents them. */
 export { setCeiling } from "./base/ceiling";
-export { clientArrivedBytes, clientConsumed, clientNew } from "./base/client";
+export { clientArrivedBytes, clientCommandsRun, clientConsumed, clientNew } from "./base/client";
 export {
   clearEvents,
   clearReplies,

@@ -70,6 +70,8 @@ export class ClientState {
   previousHolder: usize;
   /** The compiled ACL rules of a client with `ClientFlag.Restricted`. */
   permissions: usize;
+  /** Commands that were completed since the connection began. */
+  commandsRun: f64;
 
   @inline static at(ptr: usize): ClientState {
     return changetype<ClientState>(ptr);
@@ -92,6 +94,10 @@ export function clientNew(id: u32): usize {
 
 export function clientConsumed(ptr: usize): f64 {
   return ClientState.at(ptr).consumed;
+}
+
+export function clientCommandsRun(ptr: usize): f64 {
+  return ClientState.at(ptr).commandsRun;
 }
 
 export function clientArrivedBytes(ptr: usize): u32 {

@@ -12,6 +12,7 @@ import {
   clientFlags,
   clusterEnabled,
   gates,
+  isReplica,
   resp3,
   Settings,
   setArguments,
@@ -48,6 +49,7 @@ import {
   Verdict,
   writeRefusal,
 } from "./refusals";
+import { runsScript } from "./script-flags";
 import { mustWait } from "./write-wait";
 
 /** Clients with one of these flags need `checkAll` before each command. */
@@ -57,6 +59,7 @@ export const WATCHED_FLAGS: u32 =
   ClientFlag.Multi |
   ClientFlag.Primary |
   ClientFlag.Replica |
+  ClientFlag.Redirects |
   ClientFlag.Subscribed;
 
 /**
@@ -81,6 +84,11 @@ export function checkAll(row: CommandRow): Verdict {
       if (verdict != Verdict.Run) return verdict;
     }
   }
+  if (watched && !obey && belongsToPrimary(row)) {
+    // During FAILOVER it is not yet known which node will be the primary.
+    const handsOver = (gates & Gate.PauseWrites) != 0 && !Settings.isOn(Setting.PausesPrimary);
+    return handsOver ? Verdict.Paused : redirect(row, RedirectKind.Primary);
+  }
   if (watched || (gates & ~(<u32>Gate.ClusterDown)) != 0) {
     const verdict = checkConditions(row);
     if (verdict != Verdict.Run) return verdict;
@@ -90,6 +98,16 @@ export function checkAll(row: CommandRow): Verdict {
     if ((gates & Gate.Monitored) != 0) return Verdict.Monitored;
   }
   return Verdict.Run;
+}
+
+/** Returns whether a client with CLIENT CAPA redirect must send this command to our primary. */
+function belongsToPrimary(row: CommandRow): bool {
+  if ((clientFlags & ClientFlag.Redirects) == 0 || !isReplica || clusterEnabled) return false;
+  const flags = effectiveFlags(row);
+  if ((flags & CommandFlag.Write) != 0) return true;
+  // Any script may read data.
+  const reads = (flags & CommandFlag.ReadOnly) != 0 || runsScript(row);
+  return reads && (clientFlags & ClientFlag.ReadOnly) == 0;
 }
 
 /** Returns whether the command has the flag; for EXEC also whether all queued commands have it. */

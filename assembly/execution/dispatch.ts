@@ -179,6 +179,7 @@ function finish(outcome: i32): i32 {
   // Input that follows the client's last command must not be used for another client.
   if (outcome == Yield.Close) dropRegion();
   setFrame(Frame.CommandCount, commandCount);
+  state.commandsRun += commandCount;
   const insideExec = (clientFlags & ClientFlag.Executing) != 0;
   setFrame(Frame.InsideExec, insideExec ? 1 : 0);
   endCheckedAllocations();

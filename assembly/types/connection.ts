@@ -43,7 +43,7 @@ export function asking(): void {
 }
 
 export function readOnly(on: bool): void {
-  if (!clusterEnabled) {
+  if (!clusterEnabled && (clientFlags & ClientFlag.Redirects) == 0) {
     replyError("ERR This instance has cluster support disabled");
     return;
   }

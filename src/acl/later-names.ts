@@ -22,7 +22,7 @@ const ofRedis =
   "zmovemember";
 
 const ofValkey =
-  "client|capa client|import-source cluster|flushslot clusterscan delifeq " +
+  "client|import-source cluster|flushslot clusterscan delifeq " +
   // Since 9.2.
   "acl|delrole acl|digest acl|getrole acl|roles acl|setrole phdel phget phgetall phmget phmset " +
   "phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset";

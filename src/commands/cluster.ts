@@ -301,8 +301,9 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
         since: "3.0.0",
         complexity: "O(1)",
         summary: "Changes who owns a slot, or where it is moving",
-        syntax:
-          "slot:integer subcommand(IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE)",
+        history: ["8.0.0: `TIMEOUT`."],
+        syntax: `slot:integer subcommand(IMPORTING node-id | MIGRATING node-id | NODE node-id | STABLE)
+          [TIMEOUT milliseconds:integer@8.0.0]`,
       },
       {
         name: "shards",

@@ -3,6 +3,18 @@ import { family, helpRow } from "./row.ts";
 
 const defaults = { group: "connection", categories: "connection", host: true };
 
+const clientTypes = "NORMAL | MASTER | PRIMARY | REPLICA | PUBSUB";
+
+/** The filters that CLIENT LIST and CLIENT KILL have both got from Valkey 9.0. */
+const laterFilters =
+  `NAME name, IDLE seconds:integer, FLAGS flags, LIB-NAME lib-name, LIB-VER lib-ver,
+  DB db:integer, CAPA capa, IP ip, NOT-ID not-id:integer..., NOT-TYPE not-type(${clientTypes}),
+  NOT-USER not-user, NOT-ADDR ip:port, NOT-LADDR ip:port, NOT-NAME not-name, NOT-FLAGS not-flags,
+  NOT-LIB-NAME not-lib-name, NOT-LIB-VER not-lib-ver, NOT-DB not-db:integer, NOT-CAPA not-capa,
+  NOT-IP not-ip`
+    .split(",")
+    .map((filter) => `[${filter}@9.0.0]`);
+
 export const connectionCommands = family(defaults, [
   {
     name: "auth",
@@ -30,6 +42,15 @@ export const connectionCommands = family(defaults, [
         complexity: "O(1)",
         summary: "Says whether the keys of the next command are tracked",
         syntax: "mode(YES | NO)",
+      },
+      {
+        name: "capa",
+        arity: -3,
+        flags: "noscript loading stale allow_busy",
+        since: "8.0.0",
+        complexity: "O(1)",
+        summary: "Tells the server what this client understands",
+        syntax: "capability...",
       },
       {
         name: "getname",
@@ -77,13 +98,16 @@ export const connectionCommands = family(defaults, [
           "3.2.0: `TYPE` takes `master`.",
           "5.0.0: `TYPE` takes `replica`, and `slave` as before.",
           "6.2.0: `LADDR`.",
+          "7.4.0: `MAXAGE`.",
+          "9.0.0: Several IDs, and the other filters of `CLIENT LIST`.",
         ],
         syntax: `filter(ip:port@..2.8.12 |
           new-format(
-            [ID client-id:integer@2.8.12] |
+            [ID client-id:integer...@2.8.12] |
             [TYPE normal_master_slave_pubsub(
-              NORMAL | MASTER@3.2.0 | SLAVE | REPLICA@5.0.0 | PUBSUB)@2.8.12] |
-            [USER username] | [ADDR ip:port] | [LADDR ip:port@6.2.0] | [SKIPME yes/no])...)`,
+              NORMAL | MASTER@3.2.0 | PRIMARY@8.0.0 | SLAVE | REPLICA@5.0.0 | PUBSUB)@2.8.12] |
+            [USER username] | [ADDR ip:port] | [LADDR ip:port@6.2.0] | [SKIPME skipme(YES | NO)] |
+            [MAXAGE maxage:integer@7.4.0] | ${laterFilters.join(" | ")})...)`,
       },
       {
         name: "list",
@@ -100,10 +124,14 @@ export const connectionCommands = family(defaults, [
           "6.2.0: Fields `argv-mem`, `tot-mem`, `laddr` and `redir`; filter `ID`.",
           "7.0.0: Fields `resp`, `multi-mem`, `rbs` and `rbp`.",
           "7.0.3: Field `ssub`.",
+          "7.4.0: Field `watch`.",
+          "8.1.0: Filters `USER`, `ADDR`, `LADDR`, `SKIPME` and `MAXAGE`.",
+          "9.0.0: More filters, and their forms with `NOT-`.",
         ],
-        syntax: `[TYPE normal_master_replica_pubsub(
-            NORMAL | MASTER | REPLICA | PUBSUB)@5.0.0]
-          [ID id(client-id:integer...)@6.2.0]`,
+        syntax: `[TYPE normal_master_replica_pubsub(${clientTypes})@5.0.0]
+          [ID id(client-id:integer...)@6.2.0] [USER username@8.1.0] [ADDR ip:port@8.1.0]
+          [LADDR ip:port@8.1.0] [SKIPME skipme(YES | NO)@8.1.0] [MAXAGE maxage:integer@8.1.0]
+          ${laterFilters.join(" ")}`,
       },
       {
         name: "no-evict",
@@ -250,6 +278,14 @@ SETINFO <option> <value>
     Set client meta attr. Options are:
     * LIB-NAME: the client lib name.
     * LIB-VER: the client lib version.
+CAPA <capability> [<capability> ...]
+    Declare what the client understands. With REDIRECT, a replica sends it to its master.
+(KILL|LIST) <filter> <value> [<filter> <value> ...]
+    Both take the options of KILL, and these:
+    * ID <id> [<id> ...], NAME <name>, IP <ip>, DB <index>
+    * FLAGS <letters>, CAPA <letters>, LIB-NAME <name>, LIB-VER <version>
+    * MAXAGE <seconds>, IDLE <seconds>: at least so old, or so long without a command.
+    NOT- before a filter selects the other clients, except for MAXAGE, IDLE and SKIPME.
 `,
   },
   {

@@ -18,8 +18,8 @@ export const serverCommands = family({ group: "server", categories: "", host: tr
     since: "1.0.0",
     complexity: "O(1)",
     summary: "Saves the data to disk in the background",
-    history: ["3.2.2: `SCHEDULE`."],
-    syntax: "[SCHEDULE@3.2.2]",
+    history: ["3.2.2: `SCHEDULE`.", "8.1.0: `CANCEL`."],
+    syntax: "[operation(SCHEDULE@3.2.2 | CANCEL@8.1.0)]",
   },
   {
     name: "command",
@@ -482,8 +482,9 @@ UNLOAD <name>
     since: "1.0.0",
     complexity: "O(N) when saving, where N is the number of all keys, otherwise O(1)",
     summary: "Stops the server, and may save the data first",
-    history: ["7.0.0: `NOW`, `FORCE` and `ABORT`."],
-    syntax: "[nosave_save(NOSAVE | SAVE)] [NOW@7.0.0] [FORCE@7.0.0] [ABORT@7.0.0]",
+    history: ["7.0.0: `NOW`, `FORCE` and `ABORT`.", "9.0.0: `SAFE` and `FAILOVER`."],
+    syntax:
+      "[nosave_save(NOSAVE | SAVE)] [NOW@7.0.0] [FORCE@7.0.0] [SAFE@9.0.0] [FAILOVER@9.0.0] [ABORT@7.0.0]",
   },
   {
     name: "swapdb",

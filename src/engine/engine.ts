@@ -275,6 +275,10 @@ export class Engine {
     return this.wasm.clientArrivedBytes(client) >>> 0;
   }
 
+  commandsRun(client: ClientHandle): number {
+    return this.wasm.clientCommandsRun(client);
+  }
+
   consumed(client: ClientHandle): number {
     return this.wasm.clientConsumed(client);
   }

@@ -97,6 +97,7 @@ export interface EngineExports {
   clearEvents(): void;
   publishFrame(): void;
   /** Returns how many bytes of the large argument that the client is sending have arrived. */
+  clientCommandsRun(client: number): number;
   clientArrivedBytes(client: number): number;
   /** See `TrackingTable` for these three. */
   trackingSwitch(on: number): number;

@@ -96,6 +96,8 @@ export class Client {
   inputBytes = 0;
   /** Bytes of replies taken from the engine so far. */
   replyBytes = 0;
+  /** Bytes of all other output so far: messages, invalidations, lines of MONITOR, the replication stream. */
+  pushedBytes = 0;
   /**
    * The value of `cmd=` in CLIENT LIST if the last command ran in the host, for example `client|list`; otherwise empty.
    */

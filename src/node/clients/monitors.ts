@@ -86,7 +86,10 @@ export class Monitors {
     const head = `+${time.slice(0, -6)}.${time.slice(-6)} [${database} ${source}]`;
     this.line ??= new MonitorLine();
     this.line.write(head, argv, (bytes, length) => {
-      for (const { link } of receivers) link.send(bytes, 0, length);
+      for (const client of receivers) {
+        client.pushedBytes += length;
+        client.link.send(bytes, 0, length);
+      }
       this.stats.netOutputBytes += length * receivers.length;
     });
     for (const client of receivers) {

@@ -2,6 +2,8 @@ import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { redacted } from "../../base/log.ts";
+import { versionNumber } from "../../base/version.ts";
+import { reportedVersion } from "../../config/reported-version.ts";
 import type { NodeModules } from "../modules.ts";
 import { BlockedClients } from "./blocked.ts";
 import { type Client, type ClientKind, ClientState } from "./client.ts";
@@ -115,6 +117,8 @@ export class ClientRegistry {
     const queryLength = waiting + client.held.bytes + encodedBytes(command);
     const multi = (flags & ClientFlag.Multi) === 0 ? -1 : word(Field.QueuedCount);
     const [channels, patterns, shardChannels] = this.callbacks.subscriptionsOf(client);
+    // Some libraries fail on a field that they do not know. An older version number keeps these from them.
+    const isLater = versionNumber(reportedVersion(this.modules.configuration)) >= 0x070400;
     const fields = [
       `id=${client.id}`,
       `addr=${client.link.remoteAddress}`,
@@ -129,6 +133,7 @@ export class ClientRegistry {
       `psub=${patterns}`,
       `ssub=${shardChannels}`,
       `multi=${multi}`,
+      ...(isLater ? [`watch=${word(Field.WatchCount)}`] : []),
       `qbuf=${queryLength}`,
       `qbuf-free=${Math.max(0, word(Field.QueryCapacity) - queryLength)}`,
       `argv-mem=${command.reduce((sum, argument) => sum + argument.length, 0)}`,
@@ -147,6 +152,14 @@ export class ClientRegistry {
       `lib-name=${client.libraryName}`,
       `lib-ver=${client.libraryVersion}`,
     ];
+    if (isLater) {
+      fields.push(
+        `tot-net-in=${client.inputBytes}`,
+        `tot-net-out=${client.replyBytes + client.pushedBytes}`,
+        `tot-cmds=${engine.commandsRun(client.handle)}`,
+      );
+    }
+    if (flags & ClientFlag.Redirects) fields.push("capa=r");
     return fields.join(" ");
   }
 
@@ -191,7 +204,8 @@ const clientRecordBytes = 1024;
 /** Approximate bytes for a watched key, a subscription or a prefix. */
 const nameRecordBytes = 128;
 
-function flagLetters(client: Client, flags: number): string {
+/** Returns the value of `flags=`. `flags` are the bits of `ClientFlag`. */
+export function flagLetters(client: Client, flags: number): string {
   let letters = "";
   if (client.isMonitor) letters += "O";
   if (client.kind === "replica") letters += "S";

@@ -10,8 +10,9 @@ import {
   verbatim,
 } from "../../base/reply.ts";
 import type { BareNode } from "../bare-node.ts";
-import type { Client, ClientKind } from "../clients/client.ts";
+import type { Client } from "../clients/client.ts";
 import { type HostReply, noReply } from "../host-command.ts";
+import { filterClients } from "./client-filter.ts";
 import { badClientName, isClientName } from "./client-name.ts";
 import { trackingSubcommands } from "./client-tracking.ts";
 import {
@@ -19,7 +20,6 @@ import {
   container,
   type Handler,
   notAnInteger,
-  parseNumber,
   subcommandSyntaxError,
   syntaxError,
 } from "./host-call.ts";
@@ -29,6 +29,7 @@ export const clientHandler: Handler<BareNode> = container({
   info: (call) => verbatim(`${describe(call, call.client)}\n`),
   list,
   kill,
+  capa: declareCapabilities,
   setname: setName,
   getname: (call) => (call.client.name === "" ? nullValue : bulk(call.client.name)),
   setinfo: setInfo,
@@ -42,125 +43,40 @@ export const clientHandler: Handler<BareNode> = container({
 });
 
 function list(call: BareCall): ReplyValue {
-  const { clients } = call.node;
-  let chosen: Client[] = [...clients];
-  if (call.count === 4 && call.word(2) === "type") {
-    const kind = kindOf(call.word(3));
-    if (kind === undefined) return error(`ERR Unknown client type '${call.text(3)}'`);
-    chosen = chosen.filter((client) => client.kind === kind);
-  } else if (call.count > 3 && call.word(2) === "id") {
-    chosen = [];
-    for (let at = 3; at < call.count; at++) {
-      const id = call.integer(at);
-      if (id === undefined) return error("ERR Invalid client ID");
-      const client = clients.get(id);
-      if (client !== undefined) chosen.push(client);
-    }
-  } else if (call.count !== 2) {
-    return syntaxError;
-  }
-  const lines = chosen.map((client) => `${describe(call, client)}\n`);
-  return verbatim(lines.join(""));
+  const chosen = filterClients(call, "list");
+  if (!Array.isArray(chosen)) return chosen;
+  return verbatim(chosen.map((client) => `${describe(call, client)}\n`).join(""));
 }
 
 function describe(call: BareCall, client: Client): string {
   return call.node.clients.describe(client, client === call.client ? call.argv : []);
 }
 
-function kindOf(word: string): ClientKind | undefined {
-  switch (word) {
-    case "normal":
-    case "replica":
-    case "pubsub":
-    case "master":
-      return word;
-    case "slave":
-      return "replica";
-    default:
-      return undefined;
-  }
-}
-
-interface KillFilter {
-  id?: number;
-  address?: string;
-  localAddress?: string;
-  kind?: ClientKind;
-  user?: string;
-  skipMe: boolean;
-}
-
 function kill(call: BareCall): ReplyValue {
-  // CLIENT KILL addr:port, the old form without filters: kills one client, which may be the caller.
-  if (call.count === 3) {
-    const killed = killMatching(call, { address: call.text(2), skipMe: false });
-    return killed > 0 ? ok : error("ERR No such client");
-  }
-  const filter = killFilter(call);
-  return "kind" in filter && filter.kind === "error"
-    ? filter
-    : integer(killMatching(call, filter as KillFilter));
-}
-
-function killFilter(call: BareCall): KillFilter | (ReplyValue & { readonly kind: "error" }) {
-  const failed = (text: string) => ({ kind: "error", text }) as const;
-  const filter: KillFilter = { skipMe: true };
-  for (let at = 2; at < call.count; at += 2) {
-    if (at + 1 >= call.count) return failed("ERR syntax error");
-    const value = call.text(at + 1);
-    switch (call.word(at)) {
-      case "id": {
-        const id = parseNumber(value);
-        if (id === undefined || id < 1) return failed("ERR client-id should be greater than 0");
-        filter.id = id;
-        break;
-      }
-      case "type": {
-        const kind = kindOf(value.toLowerCase());
-        if (kind === undefined) return failed(`ERR Unknown client type '${value}'`);
-        filter.kind = kind;
-        break;
-      }
-      case "addr":
-        filter.address = value;
-        break;
-      case "laddr":
-        filter.localAddress = value;
-        break;
-      case "user":
-        if (call.node.access.user(value) === undefined)
-          return failed(`ERR No such user '${value}'`);
-        filter.user = value;
-        break;
-      case "skipme": {
-        const word = value.toLowerCase();
-        if (word !== "yes" && word !== "no") return failed("ERR syntax error");
-        filter.skipMe = word === "yes";
-        break;
-      }
-      default:
-        return failed("ERR syntax error");
-    }
-  }
-  return filter;
-}
-
-function killMatching(call: BareCall, filter: KillFilter): number {
-  let killed = 0;
-  for (const client of [...call.node.clients]) {
-    const { link } = client;
-    if (filter.address !== undefined && link.remoteAddress !== filter.address) continue;
-    if (filter.localAddress !== undefined && link.localAddress !== filter.localAddress) continue;
-    if (filter.id !== undefined && client.id !== filter.id) continue;
-    if (filter.kind !== undefined && client.kind !== filter.kind) continue;
-    if (filter.user !== undefined && client.user !== filter.user) continue;
-    if (client === call.client && filter.skipMe) continue;
+  const { clients } = call.node;
+  // CLIENT KILL addr:port, the old form without filters, may also kill the caller.
+  const address = call.count === 3 ? call.text(2) : undefined;
+  const chosen =
+    address === undefined
+      ? filterClients(call, "kill")
+      : [...clients].filter(({ link }) => link.remoteAddress === address);
+  if (!Array.isArray(chosen)) return chosen;
+  for (const client of chosen) {
     // The caller's own reply must still be sent.
     if (client === call.client) client.closeAfterReply = true;
-    else call.node.clients.drop(client);
-    killed++;
+    else clients.drop(client);
   }
-  return killed;
+  if (address === undefined) return integer(chosen.length);
+  return chosen.length > 0 ? ok : error("ERR No such client");
+}
+
+/** CLIENT CAPA of Valkey 8.0. Unknown capabilities are no error, so that a client can name all that it has. */
+function declareCapabilities(call: BareCall): ReplyValue {
+  for (let at = 2; at < call.count; at++) {
+    if (call.word(at) !== "redirect") continue;
+    call.node.engine.setClientFlag(call.client.handle, ClientFlag.Redirects, true);
+  }
+  return ok;
 }
 
 function setName(call: BareCall): ReplyValue {

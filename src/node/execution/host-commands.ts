@@ -1,4 +1,4 @@
-import { Frame } from "../../../assembly/abi.ts";
+import { Frame, RedirectKind } from "../../../assembly/abi.ts";
 import { type Command, CommandFlag } from "../../../assembly/command-ids.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes.ts";
@@ -6,6 +6,7 @@ import type { CommandTable } from "../../commands/table.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
+import { primaryRedirect } from "../clients/redirect.ts";
 import type { Commons } from "../commons.ts";
 import type { DelayedReply, HostCommand } from "../host-command.ts";
 import type { Parking } from "./parking.ts";
@@ -110,9 +111,13 @@ export class HostCommands {
 
   redirect(client: Client, router: Router | undefined): void {
     const { engine } = this;
-    assert(router !== undefined, "a redirect without a cluster");
+    const kind = engine.frameWord(Frame.RedirectKind);
     const slot = engine.frameWord(Frame.RedirectSlot);
-    const text = router.redirect(slot, engine.frameWord(Frame.RedirectKind), client);
+    const text =
+      kind === RedirectKind.Primary
+        ? primaryRedirect(this.node.configuration)
+        : router?.redirect(slot, kind, client);
+    assert(text !== undefined, "a redirect without a cluster");
     this.node.diagnostics.stats.countError(text.slice(0, text.indexOf(" ")));
     engine.reply(latin1(`-${text}\r\n`));
   }

@@ -300,6 +300,7 @@ export class Publisher {
   private write(client: Client, bytes: Uint8Array, offset: number, length: number): void {
     if (length === 0 || client.closed) return;
     const { stats } = this.node.diagnostics;
+    client.pushedBytes += length;
     client.link.send(bytes, offset, length);
     stats.netOutputBytes += length;
     stats.writes++;

@@ -77,6 +77,7 @@ export class ReplicaOutputs {
   }
 
   send(client: Client, bytes: Uint8Array): void {
+    client.pushedBytes += bytes.length;
     client.link.send(bytes, 0, bytes.length);
     this.node.diagnostics.stats.replicationOutputBytes += bytes.length;
   }
@@ -94,6 +95,7 @@ export class ReplicaOutputs {
       if (link.pendingBytes > 0) continue;
       for (let view = core.pending(id); view !== null; view = core.pending(id)) {
         const taken = link.offer(view, 0, view.length);
+        client.pushedBytes += taken;
         core.sent(id, taken);
         this.node.diagnostics.stats.replicationOutputBytes += taken;
         if (taken < view.length) break;

@@ -1,9 +1,11 @@
 /** Applies the replication role, primary or replica, to the node, and formats the reply to ROLE. */
+import { ClientFlag } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
 import type { ReplicationCore } from "../../replication/core.ts";
 import type { RoleReply } from "../../replication/info.ts";
 import type { BareNode } from "../bare-node.ts";
+import { primaryRedirect } from "../clients/redirect.ts";
 
 /** Redis sends this to blocked clients when their server becomes a replica (disconnectAllBlockedClients). */
 const unblocked = error(
@@ -15,16 +17,18 @@ export function applyRole(node: BareNode, core: ReplicationCore): void {
   const replica = core.isReplica;
   node.log.role = replica ? "S" : "M";
   node.engine.setSetting(Setting.Replica, replica ? 1 : 0);
-  if (replica) {
-    node.clients.waits.endAll(unblocked);
-    for (const { client } of [...node.clients.blocked]) {
+  const isAlone = !node.configuration.get("cluster-enabled");
+  // The value that CONFIG GET replicaof shows and CONFIG REWRITE writes.
+  if (isAlone) node.configuration.overwrite("replicaof", core.primaryAddress ?? undefined);
+  if (!replica) return;
+  node.clients.waits.endAll(unblocked);
+  for (const { client } of [...node.clients.blocked]) {
+    if (isAlone && (node.engine.clientFlags(client.handle) & ClientFlag.Redirects) !== 0) {
+      node.execution.unblock(client, error(primaryRedirect(node.configuration)));
+    } else {
       client.closeAfterReply = true;
       node.execution.unblock(client, unblocked);
     }
-  }
-  // The value that CONFIG GET replicaof shows and CONFIG REWRITE writes.
-  if (!node.configuration.get("cluster-enabled")) {
-    node.configuration.overwrite("replicaof", core.primaryAddress ?? undefined);
   }
 }
 

@@ -92,6 +92,7 @@ export class InvalidationMessages {
     const { node } = this;
     this.waiting.delete(target);
     this.publisher.flushTo(target);
+    target.pushedBytes += sink.length;
     target.link.send(sink.bytes(), 0, sink.length);
     node.diagnostics.stats.netOutputBytes += sink.length;
     node.diagnostics.stats.writes++;

@@ -5,7 +5,7 @@ import { testWithLater } from "../../support/later-servers.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer } from "../../support/server.ts";
 
-const added = ["waitaof"];
+const added = ["client|capa", "waitaof"];
 
 /** Returns name, arity, flags, keys and categories, and the tokens of the syntax. */
 async function factsOf(client: RespClient, name: string) {
@@ -14,7 +14,10 @@ async function factsOf(client: RespClient, name: string) {
   // The category would take WAIT from stored users with `-@blocking`.
   if (name.startsWith("wait")) info = info.replace(/"blocking"|"@blocking",/g, "");
   const docs = JSON.stringify(await client.must("COMMAND", "DOCS", name));
-  return { info, tokens: [...new Set(docs.match(/(?<="token",")[^"]+/g))].sort() };
+  const tokens = new Set(docs.match(/(?<="token",")[^"]+/g));
+  // Valkey takes this type in CLIENT LIST, too, but does not name it.
+  tokens.delete("PRIMARY");
+  return { info, tokens: [...tokens].sort() };
 }
 
 testWithLater(["valkey9"], "COMMAND INFO and the options in COMMAND DOCS", async () => {

@@ -142,9 +142,9 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
       const reply = helpReply(row);
       if (reply === undefined || inOwnWords.includes(row.name)) continue;
       const ours = wire(reply, 2).split("\r\n").slice(1);
-      // CLIENT NO-TOUCH and SETINFO are from Redis 7.2.
+      // CLIENT NO-TOUCH and the next ones are from later versions.
       const noTouch = ours.findIndex((line) => line.startsWith("+NO-TOUCH"));
-      if (noTouch >= 0) ours.splice(noTouch, 6);
+      if (noTouch >= 0) ours.splice(noTouch, ours.indexOf("+HELP") - noTouch);
       // CLUSTER MIGRATESLOTS and the next ones are from later versions.
       const migration = ours.findIndex((line) => line.startsWith("+MIGRATESLOTS"));
       if (migration >= 0) ours.splice(migration, ours.indexOf("+MYID") - migration);

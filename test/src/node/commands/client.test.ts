@@ -32,8 +32,8 @@ describe("CLIENT", () => {
     expect(line).toStartWith(`id=${id} addr=127.0.0.1:`);
     expect(line).toContain(` laddr=127.0.0.1:${shared.server.port} fd=`);
     expect(line).toMatch(/ name=worker age=\d+ idle=0 flags=N db=3 sub=0 psub=0 ssub=0 multi=-1 /);
-    expect(line).toEndWith(
-      " events=r cmd=client|info user=default redir=-1 resp=2 lib-name=test lib-ver=1.0\n",
+    expect(line).toContain(
+      " events=r cmd=client|info user=default redir=-1 resp=2 lib-name=test lib-ver=1.0 tot-net-in=",
     );
     client.close();
   });
@@ -58,10 +58,11 @@ describe("CLIENT", () => {
   test("the fields of CLIENT LIST come in Redis's order", async () => {
     const line = String(await shared.call("CLIENT", "LIST")).split("\n")[0] ?? "";
     expect(line.split(" ").map((field) => field.split("=")[0])).toEqual([
-      ..."id addr laddr fd name age idle flags db sub psub ssub multi qbuf qbuf-free".split(" "),
+      ..."id addr laddr fd name age idle flags db sub psub ssub multi watch qbuf qbuf-free".split(
+        " ",
+      ),
       ..."argv-mem multi-mem rbs rbp obl oll omem tot-mem events cmd user redir resp".split(" "),
-      "lib-name",
-      "lib-ver",
+      ..."lib-name lib-ver tot-net-in tot-net-out tot-cmds".split(" "),
     ]);
   });
 

@@ -56,7 +56,9 @@ test("it has the commands, INFO and HELLO of redis-sentinel, and no data", async
   const names = async (of: RespClient) => ((await of.call("COMMAND", "LIST")) as string[]).sort();
   expect(await names(client)).toEqual(await names(real));
   expect(await client.call("SENTINEL", "PRIMARIES")).toHaveLength(1);
-  expect(String(await client.call("CLIENT", "HELP"))).not.toMatch(/SETINFO|LIB-NAME|NO-TOUCH/);
+  expect(String(await client.call("CLIENT", "HELP"))).not.toMatch(
+    /SETINFO|client lib|NO-TOUCH|REDIRECT,/,
+  );
   const fields = async (of: RespClient) =>
     String(await of.call("INFO", "all"))
       .match(/^[^:\r\n]+/gm)!
