@@ -215,6 +215,7 @@ export enum Denial {
   Command = 1,
   Key = 2,
   Channel = 3,
+  Database = 4,
 }
 
 export enum DenialContext {
@@ -234,12 +235,26 @@ export enum Permit {
   FirstArgument = 16,
   /** The only special character of the pattern is a star at its end. */
   Prefix = 32,
+  /** The text is the index of a database, in decimal digits. */
+  Database = 64,
+}
+
+/** The databases to which a user needs access for a command. */
+export enum DatabaseUse {
+  None = 0,
+  /** The client's database; for MOVE and COPY also the destination. */
+  Selected = 1,
+  /** Each argument is the index of one. */
+  Arguments = 2,
+  All = 3,
 }
 
 export enum SelectorFlag {
   AllKeys = 1,
   ReadsAllKeys = 2,
   AllChannels = 4,
+  /** Only the databases that its rules name are allowed. */
+  SomeDatabases = 8,
 }
 
 /** Offsets in a compiled selector, in bytes. */
@@ -390,7 +405,8 @@ export enum KeyEvent {
   LargeReply = 14,
   /**
    * ACL rules have refused a command. The second word has the `Denial` in its first byte, the `DenialContext` in the second,
-   * then the index of the command's counters. The key may be a channel.
+   * then the index of the command's counters. The key may be a channel, or a database; empty: the
+   * command does not name the refused database.
    */
   Denied = 15,
   /** A command has used the slot in the second word. In place of the key: the bytes of request and reply, u32 each. */

@@ -30,6 +30,7 @@ export {
   scriptBegin,
   scriptCall,
   scriptContinue,
+  scriptDatabase,
   scriptEnd,
   scriptEndWithReply,
   scriptHasWritten,

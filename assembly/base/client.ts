@@ -72,6 +72,8 @@ export class ClientState {
   permissions: usize;
   /** Commands that were completed since the connection began. */
   commandsRun: f64;
+  /** After MULTI: the database in which the next queued command will run. */
+  queuedDatabase: u32;
 
   @inline static at(ptr: usize): ClientState {
     return changetype<ClientState>(ptr);

@@ -24,7 +24,7 @@ import { canAllocate } from "../base/memory";
 import { Stats } from "../base/stats";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
-import { countDatabases, databaseAt, find, PrefetchedKey } from "../keyspace/database";
+import { databaseAt, find, PrefetchedKey } from "../keyspace/database";
 import { evict } from "../keyspace/eviction";
 import { isExpired, slotOf } from "../keyspace/keyspace";
 import {
@@ -34,11 +34,10 @@ import {
   queuedSize,
 } from "../keyspace/transaction";
 import { keySlot } from "../protocol/crc16";
-import { parsedInt64, parseInt64 } from "../protocol/number";
 import { endError, errorText, replyError, replySimple } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate, Setting } from "../settings";
-import { hasOneDatabase } from "../types/keys/databases";
+import { databaseOfArgument, hasOneDatabase } from "../types/keys/databases";
 import { Keys, lastKeyOf } from "./command-keys";
 import { denyCommand } from "./denials";
 import {
@@ -220,6 +219,8 @@ function rejectSubscribed(row: CommandRow): Verdict {
 
 /** Queues the command between MULTI and EXEC, and replies QUEUED. */
 function queue(row: CommandRow): Verdict {
+  const state = ClientState.at(client);
+  state.queuedDatabase = databaseAfter(row, state.queuedDatabase);
   if ((clientFlags & (ClientFlag.DirtyExec | ClientFlag.DirtyCas)) != 0) {
     // EXEC will abort, so the command need not be kept.
     replySimple("QUEUED");
@@ -295,8 +296,8 @@ function addKey(index: i32): void {
   const state = <u32>load<u8>(slotStatesPointer + slot);
   if ((state & (SlotState.Migrating | SlotState.Importing)) == 0 || keysAreChannels) return;
   if (searchedDatabase < 0) {
-    searchedDatabase = ClientState.at(client).database;
-    if ((clientFlags & ClientFlag.Multi) != 0) forEachQueued(noteSelect);
+    const own = ClientState.at(client);
+    searchedDatabase = (clientFlags & ClientFlag.Multi) != 0 ? own.queuedDatabase : own.database;
   }
   const database = databaseAt(searchedDatabase);
   // An expired key is not deleted here, but only when a command runs on it.
@@ -318,12 +319,11 @@ function forEachQueued(action: (row: CommandRow) => void): void {
   setArguments(count, pairs);
 }
 
-/** A queued SELECT counts for the commands that follow it. */
-function noteSelect(row: CommandRow): void {
-  if (hasOneDatabase()) return;
-  if (row.id != Command.Select || !parseInt64(Arg.ptr(1), <i32>Arg.length(1))) return;
-  const index = parsedInt64();
-  if (index >= 0 && index < <i64>countDatabases()) searchedDatabase = <u32>index;
+/** Returns the database that is selected after the current command, if `selected` is before it. */
+function databaseAfter(row: CommandRow, selected: u32): u32 {
+  if (row.id != Command.Select || hasOneDatabase()) return selected;
+  const index = databaseOfArgument(1);
+  return index < 0 ? selected : index;
 }
 
 /** Why this node does not run a command on its keys. */
@@ -383,7 +383,7 @@ export function slotFaultOf(row: CommandRow): SlotFault {
     if ((clientFlags & ClientFlag.Multi) == 0) return SlotFault.None;
     searchedDatabase = ClientState.at(client).database;
     forEachQueued((queued) => {
-      noteSelect(queued);
+      searchedDatabase = databaseAfter(queued, searchedDatabase);
       addKeys(queued);
     });
   } else addKeys(row);

@@ -1,4 +1,4 @@
-/** What happens when ACL rules refuse a command: the error in the words of Redis 7.0, and a record for ACL LOG. */
+/** What happens when ACL rules refuse a command: the error in the words of Redis 7.0 (for databases: Valkey 9.1), and a record for ACL LOG. */
 import { ClientFlag, Denial, DenialContext } from "../abi";
 import { Arg, clientFlags } from "../base/frame";
 import { CommandRow } from "../command-table";
@@ -14,12 +14,14 @@ export function denyCommand(row: CommandRow): bool {
   const inMulti = (clientFlags & ClientFlag.Multi) != 0;
   record(row, denial, inMulti ? DenialContext.Multi : DenialContext.TopLevel);
   beginRejection(row);
-  errorText("NOPERM this user has no permissions to ");
+  const isLater = denial == Denial.Database;
+  errorText(isLater ? "NOPERM No permissions to " : "NOPERM this user has no permissions to ");
   if (denial == Denial.Command) {
     errorText("run the '");
     row.writeName();
     errorText("' command");
   } else if (denial == Denial.Key) errorText("access one of the keys used as arguments");
+  else if (denial == Denial.Database) errorText("access database");
   else errorText("access one of the channels used as arguments");
   endError();
   return true;
@@ -35,6 +37,7 @@ export function denyQueued(row: CommandRow): bool {
   errorText("the EXEC call. This command is no longer allowed for the following reason: ");
   if (denial == Denial.Command) errorText("no permission to execute the command or subcommand");
   else if (denial == Denial.Key) errorText("no permission to touch the specified keys");
+  else if (denial == Denial.Database) errorText("no permission");
   else errorText("no permission to access one of the channels used as arguments");
   endError();
   return true;
@@ -47,6 +50,11 @@ export function denyScriptCall(row: CommandRow): bool {
   record(row, denial, DenialContext.Script);
   noteRejected(row);
   beginError();
+  if (denial == Denial.Database) {
+    errorText("ERR ACL failure in script: No permissions to access database");
+    endError();
+    return true;
+  }
   errorText("ERR The user executing the script can't ");
   if (denial == Denial.Command) errorText("run this command or subcommand");
   else if (denial == Denial.Channel) errorText("publish to the channel mentioned in the command");
@@ -57,5 +65,6 @@ export function denyScriptCall(row: CommandRow): bool {
 
 function record(row: CommandRow, denial: Denial, context: DenialContext): void {
   const index = deniedArgument();
-  notifyDenied(denial | (context << 8) | (row.stat << 16), Arg.ptr(index), Arg.length(index));
+  const length = index == 0 ? 0 : Arg.length(index);
+  notifyDenied(denial | (context << 8) | (row.stat << 16), Arg.ptr(index), length);
 }

@@ -3,16 +3,19 @@
  * compiles the rules (`src/acl/compile.ts`) into selectors that follow each other, up to one of length 0:
  *
  *   selector  │ u32 length │ u32 SelectorFlag │ one bit per command, by `row.stat` │ rule │ rule │ ...
- *   rule      │ u16 Permit │ u16 command │ u32 length │ pattern, or the command's first argument │
+ *   rule      │ u16 Permit │ u16 command │ u32 length │ pattern, the command's first argument, or a database │
  */
-import { ClientFlag, Denial, Permit, SelectorFlag, SelectorLayout } from "../abi";
+import { ClientFlag, DatabaseUse, Denial, Permit, SelectorFlag, SelectorLayout } from "../abi";
 import { bytesEqual } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { Arg, argc, argv, client, clientFlags, setArguments } from "../base/frame";
 import { alloc, canAllocate, free } from "../base/memory";
 import { Command, CommandFlag, CommandLimit } from "../command-ids";
 import { CommandRow, findCommand, findSubcommand, sameIgnoringCase } from "../command-table";
+import { countDatabases } from "../keyspace/database";
 import { globMatch } from "../protocol/glob";
+import { parsedInt64, parseInt64 } from "../protocol/number";
+import { databaseOfArgument } from "../types/keys/databases";
 import { Keys } from "./command-keys";
 
 @unmanaged
@@ -56,8 +59,11 @@ class Rule {
   }
 }
 
-/** Two bytes for each command: the `Permit` bits that its first key needs, and its other keys. 0: it has no keys. */
-const keyPermitsPointer: usize = memory.data(CommandLimit.Rows * 2, 16);
+/**
+ * Four bytes for each command: the `Permit` bits that its first key needs (0: it has no keys), those for its other keys,
+ * its `DatabaseUse`, and an unused one.
+ */
+const keyPermitsPointer: usize = memory.data(CommandLimit.Rows * 4, 16);
 
 export function keyPermitsPtr(): usize {
   return keyPermitsPointer;
@@ -82,13 +88,18 @@ export function clientSetPermissions(ptr: usize, permissions: usize): void {
 
 let deniedAt: i32 = 0;
 
-/** Returns the index of the key or channel that the last check has refused. */
+/** Returns the index of the key, channel or database that the last check has refused; 0: no argument names it. */
 export function deniedArgument(): i32 {
   return deniedAt;
 }
 
-/** Checks a command without running it. The command must exist. */
-export function permissionsCheck(permissions: usize, count: u32, pairs: usize): Denial {
+/** Checks a command in a database, without running it. The command must exist. */
+export function permissionsCheck(
+  permissions: usize,
+  count: u32,
+  pairs: usize,
+  database: u32,
+): Denial {
   const runningCount = argc;
   const runningPairs = argv;
   setArguments(count, pairs);
@@ -96,37 +107,82 @@ export function permissionsCheck(permissions: usize, count: u32, pairs: usize): 
   if (row.firstChild != 0 && count > 1) {
     row = changetype<CommandRow>(findSubcommand(row, Arg.ptr(1), Arg.length(1)));
   }
-  const denial = checkSelectors(permissions, row, 0);
+  const denial = checkSelectors(permissions, row, 0, database);
   setArguments(runningCount, runningPairs);
   return denial;
 }
 
 /** Checks the current command of a restricted client. */
 export function denialOf(row: CommandRow): Denial {
-  return checkSelectors(ClientState.at(client).permissions, row, 0);
+  const state = ClientState.at(client);
+  const queues = (clientFlags & (ClientFlag.Multi | ClientFlag.Executing)) == ClientFlag.Multi;
+  return checkSelectors(state.permissions, row, 0, queues ? state.queuedDatabase : state.database);
 }
 
 /** Returns whether the current command may read keys that are not among its arguments, as SORT does. */
 export function mayReadAllKeys(row: CommandRow): bool {
   if ((clientFlags & ClientFlag.Restricted) == 0) return true;
-  const permissions = ClientState.at(client).permissions;
-  return checkSelectors(permissions, row, SelectorFlag.ReadsAllKeys) == Denial.None;
+  const state = ClientState.at(client);
+  return (
+    checkSelectors(state.permissions, row, SelectorFlag.ReadsAllKeys, state.database) == Denial.None
+  );
 }
 
 /** Tries the selectors that have these `flags`. If all refuse, the one that has accepted most names the reason. */
-function checkSelectors(permissions: usize, row: CommandRow, flags: u32): Denial {
-  let reason = Denial.Command;
+function checkSelectors(permissions: usize, row: CommandRow, flags: u32, database: u32): Denial {
+  let reason = Denial.Database;
   let farthest = 0;
+  let databaseAt = 0;
   for (let each = Selector.at(permissions); each.length != 0; each = Selector.at(each.end)) {
-    if ((each.flags & flags) != flags || !allowsCommand(each, row)) continue;
+    if ((each.flags & flags) != flags) continue;
+    if ((each.flags & SelectorFlag.SomeDatabases) != 0) {
+      const at = refusedDatabase(each, row, database);
+      databaseAt = max(databaseAt, at);
+      if (at >= 0) continue;
+    }
+    if (reason == Denial.Database) reason = Denial.Command;
+    if (!allowsCommand(each, row)) continue;
     const isPubSub = (row.flags & CommandFlag.PubSub) != 0;
     const refused = isPubSub ? refusedChannel(each, row) : refusedKey(each, row);
     if (refused == 0) return Denial.None;
     reason = isPubSub ? Denial.Channel : Denial.Key;
     farthest = max(farthest, refused);
   }
-  deniedAt = farthest;
+  deniedAt = reason == Denial.Database ? databaseAt : farthest;
   return reason;
+}
+
+/** Returns the index of the argument that names a forbidden database; 0 if no argument names it; -1 if there is none. */
+function refusedDatabase(selector: Selector, row: CommandRow, selected: u32): i32 {
+  const use = <i32>load<u8>(keyPermitsPointer + (row.stat << 2), 2);
+  if (use == DatabaseUse.None) return -1;
+  if (use == DatabaseUse.All) {
+    for (let index: u32 = 0; index < countDatabases(); index++) {
+      if (!hasDatabase(selector, index)) return 0;
+    }
+    return -1;
+  }
+  for (let i: u32 = 1; i < argc; i++) {
+    if (use != DatabaseUse.Arguments && !isDestination(row, i)) continue;
+    // The command itself refuses an argument that is no database.
+    const index = databaseOfArgument(i);
+    if (index >= 0 && !hasDatabase(selector, index)) return i;
+  }
+  return use == DatabaseUse.Selected && !hasDatabase(selector, selected) ? 0 : -1;
+}
+
+function isDestination(row: CommandRow, index: u32): bool {
+  if (row.id == Command.Move) return index == 2;
+  return row.id == Command.Copy && index > 3 && Arg.is(index - 1, "db");
+}
+
+function hasDatabase(selector: Selector, index: u32): bool {
+  for (let at = selector.rules; at < selector.end; at = Rule.at(at).end) {
+    const rule = Rule.at(at);
+    if (<u32>rule.permits != <u32>Permit.Database) continue;
+    if (parseInt64(rule.text, <i32>rule.length) && parsedInt64() == <i64>index) return true;
+  }
+  return false;
 }
 
 function allowsCommand(selector: Selector, row: CommandRow): bool {
@@ -143,9 +199,9 @@ function allowsCommand(selector: Selector, row: CommandRow): bool {
 
 /** Returns the index of the first key that the selector does not allow, or 0. */
 function refusedKey(selector: Selector, row: CommandRow): i32 {
-  let ofFirst = <u32>load<u8>(keyPermitsPointer + (row.stat << 1));
+  let ofFirst = <u32>load<u8>(keyPermitsPointer + (row.stat << 2));
   if (ofFirst == 0 || (selector.flags & SelectorFlag.AllKeys) != 0) return 0;
-  const ofOthers = <u32>load<u8>(keyPermitsPointer + (row.stat << 1), 1);
+  const ofOthers = <u32>load<u8>(keyPermitsPointer + (row.stat << 2), 1);
   if (row.id == Command.Set && !setReturnsValue()) ofFirst &= ~Permit.Read;
   else if (row.id == Command.BitField && bitFieldOnlyReads()) ofFirst &= ~Permit.Write;
   Keys.of(row);

@@ -358,6 +358,11 @@ function slotRefusal(fault: SlotFault): string {
   }
 }
 
+/** Returns the database that the running script has selected. */
+export function scriptDatabase(): u32 {
+  return ClientState.at(scriptClient).database;
+}
+
 /** Returns 1 when the script has called a command that writes. */
 export function scriptHasWritten(): i32 {
   return hasWritten ? 1 : 0;

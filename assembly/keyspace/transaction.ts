@@ -94,6 +94,8 @@ export function multi(): void {
     return;
   }
   changeFlags(0, ClientFlag.Multi);
+  const state = ClientState.at(client);
+  state.queuedDatabase = state.database;
   replyOk();
 }
 

@@ -1,5 +1,6 @@
 /** Turns selectors into the bytes that the engine checks commands with: see `assembly/execution/permissions.ts`. */
-import { Permit, SelectorFlag, SelectorLayout } from "../../assembly/abi.ts";
+import { DatabaseUse, Permit, SelectorFlag, SelectorLayout } from "../../assembly/abi.ts";
+import { CommandFlag } from "../../assembly/command-ids.ts";
 import { memoize } from "../base/memoize.ts";
 import { type Category, findCategory } from "../commands/flags.ts";
 import type { KeySpec } from "../commands/key-specs.ts";
@@ -14,7 +15,7 @@ import {
 import { isLaterName } from "./later-names.ts";
 import type { Selector } from "./selector.ts";
 
-/** A rule in the engine: its `Permit` bits and its command, and a pattern or a first argument. */
+/** A rule in the engine: its `Permit` bits and its command, and a pattern, a first argument or a database. */
 interface Rule {
   readonly permits: number;
   readonly text: string;
@@ -46,7 +47,7 @@ export function compileSelectors(selectors: readonly Selector[]): Uint8Array {
 }
 
 function partsOf(selector: Selector) {
-  const { keys, channels } = selector;
+  const { keys, channels, databases } = selector;
   const { bitmap, firstArguments } = allowedCommands(selector);
   const rules: Rule[] = [];
   let flags = 0;
@@ -57,6 +58,9 @@ function partsOf(selector: Selector) {
   }
   if (channels === "all") flags |= SelectorFlag.AllChannels;
   else for (const pattern of channels) rules.push(patternRule(Permit.Channel, pattern));
+  if (databases !== undefined) flags |= SelectorFlag.SomeDatabases;
+  for (const index of databases ?? [])
+    rules.push({ permits: Permit.Database, text: String(index) });
   for (const { index, text } of firstArguments) {
     rules.push({ permits: Permit.FirstArgument | (index << 16), text });
   }
@@ -105,13 +109,40 @@ function patternRule(permits: number, text: string): Rule {
   return { permits: isPrefix ? permits | Permit.Prefix : permits, text };
 }
 
-/** Returns two bytes for each command, by `statIndex`: the `Permit` bits that its first key needs, and its other keys. */
+/**
+ * Returns four bytes for each command, by `statIndex`: the `Permit` bits that its first key needs, those for its other
+ * keys, its `DatabaseUse`, and an unused one.
+ */
 export function keyPermits(): Uint8Array {
-  const table = new Uint8Array(statCount * 2);
+  const table = new Uint8Array(statCount * 4);
   for (const row of originalRows()) {
-    table.set([permitsOf(row.keys[0]), permitsOf(row.keys.at(-1))], statIndex(row) * 2);
+    table.set(
+      [permitsOf(row.keys[0]), permitsOf(row.keys.at(-1)), databaseUse(row)],
+      statIndex(row) * 4,
+    );
   }
   return table;
+}
+
+/** Commands whose flags and keys do not show which databases they use. */
+const databaseUses: ReadonlyMap<string, DatabaseUse> = new Map([
+  ["select", DatabaseUse.Arguments],
+  ["swapdb", DatabaseUse.Arguments],
+  ["flushall", DatabaseUse.All],
+  ["cluster|cancelslotmigrations", DatabaseUse.All],
+  ["cluster|flushslot", DatabaseUse.All],
+  ["cluster|migrateslots", DatabaseUse.All],
+  ["cluster|migration", DatabaseUse.All],
+  ["cluster|syncslots", DatabaseUse.All],
+  ["trimslots", DatabaseUse.All],
+  ["cluster|countkeysinslot", DatabaseUse.Selected],
+  ["cluster|getkeysinslot", DatabaseUse.Selected],
+]);
+
+function databaseUse({ fullName, flags, keys }: CommandRow): DatabaseUse {
+  const usesData =
+    (flags & (CommandFlag.Write | CommandFlag.ReadOnly)) !== 0 || permitsOf(keys[0]) !== 0;
+  return databaseUses.get(fullName) ?? (usesData ? DatabaseUse.Selected : DatabaseUse.None);
 }
 
 function permitsOf(spec: KeySpec | undefined): number {

@@ -1,11 +1,11 @@
 /** ACL LOG: the latest refused commands and failed logins. */
 
-export type DenialReason = "auth" | "command" | "key" | "channel" | "tls-cert";
+export type DenialReason = "auth" | "command" | "key" | "channel" | "database" | "tls-cert";
 
 export interface Denied {
   readonly reason: DenialReason;
   readonly context: "toplevel" | "multi" | "lua";
-  /** The command, key or channel. */
+  /** The command, key, channel or database. */
   readonly object: string;
   readonly username: string;
   /** The client's line of CLIENT LIST. */

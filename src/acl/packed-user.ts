@@ -9,6 +9,7 @@ type PackedSelector = [
   commands: [string, boolean][],
   keys: [string, number][] | "all",
   channels: string[] | "all",
+  databases: readonly number[] | 0,
 ];
 
 type Fields = [
@@ -23,11 +24,12 @@ export function packUser({ isEnabled, passwords, payloadFlag, selectors }: User)
     isEnabled,
     passwords === "nopass" ? passwords : [...passwords],
     payloadFlag ?? null,
-    selectors.map(({ allCommands, commands, keys, channels }) => [
+    selectors.map(({ allCommands, commands, keys, channels, databases }) => [
       allCommands,
       [...commands],
       keys === "all" ? keys : [...keys],
       channels === "all" ? channels : [...channels],
+      databases ?? 0,
     ]),
   ];
   return JSON.stringify(fields);
@@ -43,11 +45,18 @@ export function unpackUser(packed: PackedUser): User {
   };
 }
 
-function unpackSelector([allCommands, commands, keys, channels]: PackedSelector): Selector {
+function unpackSelector([
+  allCommands,
+  commands,
+  keys,
+  channels,
+  databases,
+]: PackedSelector): Selector {
   return {
     allCommands,
     commands: new Map(commands),
     keys: keys === "all" ? keys : new Map(keys),
     channels: channels === "all" ? channels : new Set(channels),
+    ...(databases === 0 ? {} : { databases }),
   };
 }

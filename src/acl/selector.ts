@@ -1,10 +1,11 @@
 /**
- * A selector: the commands, keys and channels that one set of ACL rules allows. Source: "ACL" in the Redis documentation.
+ * A selector: the commands, keys, channels and databases that one set of ACL rules allows. Source: "ACL" in the Redis documentation.
  * All texts have one code unit per byte.
  */
 import { Permit } from "../../assembly/abi.ts";
 import { findCategory } from "../commands/flags.ts";
 import { originalRow } from "../commands/table.ts";
+import { int32Max } from "../config/numbers.ts";
 import { isLaterName } from "./later-names.ts";
 
 /** Why a rule is refused, in the words of Redis. */
@@ -18,9 +19,7 @@ export const ruleFaults = {
   badHash:
     "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters",
   openParenthesis: "Unmatched parenthesis in selector definition",
-  databases:
-    "Atoll cannot restrict a user to some databases ('db=', 'resetdbs'). Without that rule, the user " +
-    "has the same rights in all of them",
+  databaseRange: "The provided database ID is out of range",
 } as const;
 
 function afterAll(what: string, list: string): string {
@@ -38,6 +37,8 @@ export interface Selector {
   /** Patterns, with `Permit.Read`, `Permit.Write` or both. */
   keys: Map<string, number> | "all";
   channels: Set<string> | "all";
+  /** In ascending order. Absent: all databases. */
+  databases?: readonly number[] | undefined;
 }
 
 /** The value of `acl-pubsub-default`. */
@@ -48,16 +49,19 @@ export function emptySelector(channelDefault: ChannelDefault): Selector {
   return { allCommands: false, commands: new Map(), keys: new Map(), channels };
 }
 
-export function copySelector({ allCommands, commands, keys, channels }: Selector): Selector {
+export function copySelector(selector: Selector): Selector {
+  const { commands, keys, channels } = selector;
   return {
-    allCommands,
+    ...selector,
     commands: new Map(commands),
     keys: keys === "all" ? keys : new Map(keys),
     channels: channels === "all" ? channels : new Set(channels),
   };
 }
 
-export function allowsEverything({ allCommands, commands, keys, channels }: Selector): boolean {
+export function allowsEverything(selector: Selector): boolean {
+  const { allCommands, commands, keys, channels, databases } = selector;
+  if (databases !== undefined) return false;
   return allCommands && commands.size === 0 && keys === "all" && channels === "all";
 }
 
@@ -78,9 +82,19 @@ export function applySelectorRule(selector: Selector, rule: string): string | un
   else if (/^[~%]/.test(rule)) return addKeys(selector, rule);
   else if (rule.startsWith("&")) return addChannels(selector, rule.slice(1));
   else if (/^[+-]/.test(rule)) return addCommands(selector, word.slice(1), rule[0] === "+");
-  else if (word === "resetdbs" || word.startsWith("db=")) return ruleFaults.databases;
-  // Valkey writes `alldbs` for each user. It is true of all users here.
-  else if (word !== "alldbs") return ruleFaults.syntax;
+  else if (word === "alldbs") selector.databases = undefined;
+  else if (word === "resetdbs") selector.databases = [];
+  else if (word.startsWith("db=")) return setDatabases(selector, word.slice(3).split(","));
+  else return ruleFaults.syntax;
+  return undefined;
+}
+
+/** As in Valkey 9.1, the list replaces the earlier one, and may name databases that this server does not have. */
+function setDatabases(selector: Selector, list: readonly string[]): string | undefined {
+  if (!list.every((text) => /^[+-]?\d+$/.test(text))) return ruleFaults.syntax;
+  const indexes = list.map(Number);
+  if (indexes.some((index) => index < 0 || index > int32Max)) return ruleFaults.databaseRange;
+  selector.databases = [...new Set(indexes)].sort((left, right) => left - right);
   return undefined;
 }
 
@@ -160,7 +174,19 @@ export function channelRules({ channels }: Selector): string[] {
   return channels === "all" ? ["&*"] : [...channels].map((pattern) => `&${pattern}`);
 }
 
+/** Returns no rule for all databases, so that Redis can read the user. */
+export function databaseRules({ databases }: Selector): string[] {
+  if (databases === undefined) return [];
+  return [databases.length === 0 ? "resetdbs" : `db=${databases.join(",")}`];
+}
+
 export function selectorRules(selector: Selector): string[] {
   const reset = selector.channels === "all" ? [] : ["resetchannels"];
-  return [...keyRules(selector), ...reset, ...channelRules(selector), ...commandRules(selector)];
+  return [
+    ...keyRules(selector),
+    ...reset,
+    ...channelRules(selector),
+    ...databaseRules(selector),
+    ...commandRules(selector),
+  ];
 }

@@ -40,7 +40,7 @@ export interface EngineExports {
   keyPermitsPtr(): number;
   permissionsNew(bytes: number): number;
   permissionsFree(permissions: number): void;
-  permissionsCheck(permissions: number, count: number, pairsPtr: number): number;
+  permissionsCheck(permissions: number, count: number, pairsPtr: number, database: number): number;
   deniedArgument(): number;
   clientSetPermissions(client: number, permissions: number): void;
 
@@ -156,6 +156,7 @@ export interface EngineExports {
   ): number;
 
   /** See `ScriptCalls`. */
+  scriptDatabase(): number;
   scriptHasWritten(): number;
   scriptDeclare(isFunction: number, name: number, length: number, flags: number): void;
   setJournalTargets(targets: number): void;

@@ -37,12 +37,13 @@ export class Permissions {
   }
 
   /**
-   * Checks a command that exists, without running it. `argument` is the index of a refused key or channel. Returns
+   * Checks a command that exists, without running it. `argument` is the index of what is refused, or 0. Returns
    * undefined when memory is short.
    */
   check(
     handle: PermissionsHandle,
     argv: readonly Uint8Array[],
+    database = 0,
   ): { readonly denial: Denial; readonly argument: number } | undefined {
     const { wasm, memory } = this.modules;
     const size = argv.reduce((sum, argument) => sum + 8 + argument.length, 0);
@@ -56,7 +57,7 @@ export class Permissions {
       at += argument.length;
     }
     memory.write(base, new Uint8Array(pairs.buffer));
-    const denial = wasm.permissionsCheck(handle, argv.length, base);
+    const denial = wasm.permissionsCheck(handle, argv.length, base, database);
     wasm.replyTrim(size);
     return { denial, argument: wasm.deniedArgument() };
   }

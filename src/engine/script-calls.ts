@@ -29,6 +29,11 @@ export class ScriptCalls {
     return this.modules.wasm.scriptHasWritten() === 1;
   }
 
+  /** The database that the running script has selected. */
+  get database(): number {
+    return this.modules.wasm.scriptDatabase();
+  }
+
   /** Sets who receives the following writes: a sum of `JournalTarget` bits. */
   setTargets(targets: number): void {
     this.hasTargets = true;

@@ -65,7 +65,7 @@ function userRefusal(
   if (row === undefined) {
     return context.text(`'${command}' is renamed or disabled. Use http-token.\n`, 403);
   }
-  const denied = access.dryRun(name, row, [latin1(command)]);
+  const denied = access.dryRun(name, row, [latin1(command)], 0);
   if (denied === undefined) return undefined;
   log(denied);
   return context.text(`This user has no permission to run '${command}'.\n`, 403);

@@ -41,6 +41,13 @@ export function hasOneDatabase(): bool {
   return clusterEnabled && Settings.value(Setting.ClusterDatabases) < 2;
 }
 
+/** Returns the database that the argument names, or -1. Replies nothing. */
+export function databaseOfArgument(argument: u32): i32 {
+  if (!parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) return -1;
+  const index = parsedInt64();
+  return index >= 0 && index < <i64>countDatabases() ? <i32>index : -1;
+}
+
 /** Parses a database index. Returns -1 after an error reply. */
 export function parseDatabase(argument: u32): i32 {
   if (!ParseArg.integer(argument)) return -1;

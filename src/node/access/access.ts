@@ -203,18 +203,19 @@ export class AccessControl {
   // Denials.
 
   /**
-   * Checks whether a user may run a command; both must exist. Returns undefined if so, and otherwise what is refused.
+   * Checks whether a user may run a command in a database; user and command must exist. Returns undefined if so, and otherwise what is refused.
    * A command that is too large for the engine's memory counts as refused.
    */
   dryRun(
     name: string | undefined,
     row: CommandRow,
     argv: readonly Uint8Array[],
+    database: number,
   ): Pick<Denied, "reason" | "object"> | undefined {
     const permissions = this.permissionsOf(name);
     if (permissions === unrestricted) return undefined;
     const { denial = Denial.Command, argument = 0 } =
-      this.node.engine.permissions.check(permissions, argv) ?? {};
+      this.node.engine.permissions.check(permissions, argv, database) ?? {};
     return denial === Denial.None ? undefined : refusal(denial, row, argv[argument] as Uint8Array);
   }
 
@@ -261,6 +262,9 @@ const contextNames = {
 
 function refusal(denial: Denial, row: CommandRow, argument: Uint8Array) {
   if (denial === Denial.Command) return { reason: "command", object: row.fullName } as const;
+  if (denial === Denial.Database) {
+    return { reason: "database", object: latin1Text(argument) || row.fullName } as const;
+  }
   return {
     reason: denial === Denial.Key ? "key" : "channel",
     object: latin1Text(argument),

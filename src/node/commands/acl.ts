@@ -4,6 +4,7 @@ import type { AclLogEntry } from "../../acl/log.ts";
 import {
   channelRules,
   commandRules,
+  databaseRules,
   hasBlanks,
   keyRules,
   ruleFaults,
@@ -72,20 +73,26 @@ function getUser(call: BareCall): ReplyValue {
   const user = call.node.access.user(call.text(2));
   if (user === undefined) return nullValue;
   const [root, ...others] = user.selectors;
+  const showsDatabases = user.selectors.some(({ databases }) => databases !== undefined);
+  const fieldsOf = (selector: Selector) => selectorFields(selector, showsDatabases);
   return bulkMap([
     ["flags", set(flagsOf(user).map(bulk))],
     ["passwords", bulks(hashesOf(user))],
-    ...selectorFields(root),
-    ["selectors", array(others.map((selector) => bulkMap(selectorFields(selector))))],
+    ...fieldsOf(root),
+    ["selectors", array(others.map((selector) => bulkMap(fieldsOf(selector))))],
   ]);
 }
 
-function selectorFields(selector: Selector): [string, ReplyValue][] {
-  return [
+/** Only users with rules for databases have Valkey's field for them. */
+function selectorFields(selector: Selector, showsDatabases: boolean): [string, ReplyValue][] {
+  const fields: [string, ReplyValue][] = [
     ["commands", text(commandRules(selector).join(" "))],
     ["keys", text(keyRules(selector).join(" "))],
     ["channels", text(channelRules(selector).join(" "))],
   ];
+  if (!showsDatabases) return fields;
+  const [rule = "alldbs"] = databaseRules(selector);
+  return [...fields, ["databases", text(rule === "resetdbs" ? "" : rule)]];
 }
 
 function deleteUsers(call: BareCall): ReplyValue {
@@ -154,9 +161,11 @@ function dryRun(call: BareCall): ReplyValue {
   if (!arityFits(row, argv.length)) {
     return failure(`wrong number of arguments for '${row.fullName}' command`);
   }
-  const refused = access.dryRun(name, row, argv);
+  const refused = access.dryRun(name, row, argv, call.database);
   if (refused === undefined) return ok;
   const { reason, object } = refused;
+  if (reason === "database")
+    return text(`User ${name} has no permissions to access database ${object}`);
   const verb = reason === "command" ? "run" : "access";
   return text(`This user has no permissions to ${verb} the '${untilZero(object)}' ${reason}`);
 }

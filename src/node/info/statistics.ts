@@ -64,5 +64,6 @@ export function statistics(node: AnyNode): string[] {
     `acl_access_denied_key:${node.access.log.counts.get("key") ?? 0}`,
     `acl_access_denied_channel:${node.access.log.counts.get("channel") ?? 0}`,
     `acl_access_denied_tls_cert:${node.access.log.counts.get("tls-cert") ?? 0}`,
+    `acl_access_denied_db:${node.access.log.counts.get("database") ?? 0}`,
   ];
 }

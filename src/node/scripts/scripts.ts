@@ -240,7 +240,8 @@ export class Scripts implements ScriptHost {
 
   isAllowed(run: ScriptRun, argv: readonly Uint8Array[]): boolean | undefined {
     const row = this.node.commands.lookupLine(argv);
-    return row && this.access.dryRun(run.client.user, row, argv) === undefined;
+    const { database } = this.engine.scripts;
+    return row && this.access.dryRun(run.client.user, row, argv, database) === undefined;
   }
 
   // Scripts that run long.

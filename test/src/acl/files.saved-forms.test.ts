@@ -38,9 +38,8 @@ test.each([
   ["on +@all –flushall", "typographic dash"],
   ["on +@all -flushal", "Unknown command"],
   ["on +@all -@jsno", "Unknown command"],
-  ["on >hunter2 db=1,2 +@all", "cannot restrict a user to some databases"],
-  ["on resetdbs +@all", "cannot restrict a user to some databases"],
-  ["on alldbs (~* DB=1 +get)", "cannot restrict a user to some databases"],
+  ["on >hunter2 db=1,-2 +@all", "database ID is out of range"],
+  ["on alldbs (~* DB=1, +get)", "Syntax error"],
 ])("%j is refused with its cause", (rules, cause) => {
   const { error } = read(bytesOf(`\nuser ann ${rules}\n`));
   expect(error).toMatch(new RegExp(`^a.acl:2: .*${cause}`));

@@ -38,7 +38,7 @@ test.each([
   ["+config|get|port", "argumentOfSubcommand"],
   ["~* ~a", "afterAllKeys"],
   ["&a", "afterAllChannels"],
-  ["db=1", "databases"],
+  ["db=-1", "databaseRange"],
 ] as const)("%j is refused: %s", (rules, fault) => {
   expect(applied(rules)).toBe(ruleFaults[fault]);
 });
