@@ -16,6 +16,10 @@ function zeroBytesOf(word: u64): u32 {
   return highBitsOf(~(((word & ~HIGH_BITS) + ~HIGH_BITS) | word));
 }
 
+function productOfHalves(word: u64): u64 {
+  return (word & 0xffffffff) * (word >> 32);
+}
+
 export class Vector {
   /** Source and target may overlap. */
   @inline static copy(target: usize, source: usize): void {
@@ -36,6 +40,25 @@ export class Vector {
     }
     const wanted = <u64>byte * LOW_BITS;
     return zeroBytesOf(load<u64>(ptr) ^ wanted) | (zeroBytesOf(load<u64>(ptr, 8) ^ wanted) << 8);
+  }
+
+  /**
+   * The inner loop of XXH3: adds the stripes of 64 bytes from `ptr` to `end` to eight sums. Each word of a stripe is
+   * added to its neighbor's sum. Its own sum gets the product of its halves, after an XOR with the secret.
+   */
+  static addStripes(sums: usize, ptr: usize, end: usize, secret: usize): void {
+    for (let lane: usize = 0; lane < 64; lane += 16) {
+      let first = load<u64>(sums + lane);
+      let second = load<u64>(sums + lane, 8);
+      let key = secret + lane;
+      for (let at = ptr + lane; at < end; at += 64, key += 8) {
+        const one = load<u64>(at);
+        const other = load<u64>(at, 8);
+        first += other + productOfHalves(one ^ load<u64>(key));
+        second += one + productOfHalves(other ^ load<u64>(key, 8));
+      }
+      Vector.storeHalves(sums + lane, first, second);
+    }
   }
 
   // These store their result in `target`.

@@ -47,6 +47,9 @@ export class Keys {
       case Command.ZInterCard:
         Keys.counted(1);
         return;
+      case Command.MSetEx:
+        Keys.counted(1, 2);
+        return;
       case Command.BLMPop:
       case Command.BZMPop:
       case Command.Eval:
@@ -87,13 +90,14 @@ export class Keys {
     }
   }
 
-  /** Sets the range for a command that has the number of keys at argument `at`, followed by the keys. */
-  static counted(at: u32): void {
+  /** Sets the range for a command that has the number of keys at argument `at`, followed by the keys, `step` apart. */
+  static counted(at: u32, step: i32 = 1): void {
     Keys.range(0, 0);
     if (at >= argc) return;
     const count = leadingNumber(Arg.ptr(at), Arg.length(at));
-    if (count < 1 || <u32>count > argc - at - 1) return;
-    Keys.range(<i32>at + 1, <i32>at + count);
+    if (count < 1 || <u32>count * <u32>step > argc - at - 1) return;
+    Keys.range(<i32>at + 1, <i32>at + 1 + (count - 1) * step);
+    Keys.step = step;
   }
 
   /** Sets the range for MIGRATE: the arguments after KEYS if the one for a single key is empty. */

@@ -23,7 +23,10 @@ function onlyRemoves(id: u32): bool {
     id == Command.Del ||
     id == Command.Unlink ||
     id == Command.GetDel ||
+    id == Command.DelEx ||
+    id == Command.DelIfEq ||
     id == Command.HDel ||
+    id == Command.HGetDel ||
     id == Command.SRem ||
     id == Command.SPop ||
     id == Command.FlushDb ||

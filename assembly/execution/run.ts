@@ -28,8 +28,11 @@ import { runSet } from "../types/set/set";
 import { runSort } from "../types/sort/sort";
 import { runSortedSet } from "../types/sorted-set/sorted-set";
 import { runStream } from "../types/stream/stream";
+import { incrEx } from "../types/string/bounded-counter";
+import { delEx, delIfEq, digest } from "../types/string/compare";
 import { incrBy, incrByArgument, incrByFloat } from "../types/string/counter";
 import { lcs } from "../types/string/lcs";
+import { mGet, mSet, mSetEx } from "../types/string/several-keys";
 import {
   append,
   get,
@@ -37,8 +40,6 @@ import {
   getEx,
   getRange,
   getSet,
-  mGet,
-  mSet,
   set,
   setEx,
   setNx,
@@ -78,6 +79,14 @@ export function run(row: CommandRow): void {
       return incrByArgument(true);
     case Command.IncrByFloat:
       return incrByFloat();
+    case Command.IncrEx:
+      return incrEx();
+    case Command.DelEx:
+      return delEx();
+    case Command.DelIfEq:
+      return delIfEq();
+    case Command.Digest:
+      return digest();
     case Command.Append:
       return append();
     case Command.GetDel:
@@ -95,6 +104,8 @@ export function run(row: CommandRow): void {
       return mGet();
     case Command.MSet:
       return mSet(false);
+    case Command.MSetEx:
+      return mSetEx();
     case Command.MSetNx:
       return mSet(true);
     case Command.SetEx:

@@ -55,7 +55,11 @@ function wouldChange(row: CommandRow, database: Database): bool {
   const flushes =
     row.id == Command.FlushAll || row.id == Command.FlushDb || row.id == Command.SwapDb;
   if (flushes) return MovingKeys.any;
-  const removes = row.id == Command.Del || row.id == Command.Unlink;
+  const removes =
+    row.id == Command.Del ||
+    row.id == Command.Unlink ||
+    row.id == Command.DelEx ||
+    row.id == Command.DelIfEq;
   if (removes && !MovingKeys.any) return false;
   Keys.of(row);
   if (Keys.extra > 0) return waitsFor(database, Keys.extra, false);

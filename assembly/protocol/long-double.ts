@@ -280,3 +280,61 @@ function writeWhole(out: usize): i32 {
   memory.copy(out, at, end - at);
   return <i32>(end - at);
 }
+
+/** A number that is kept for several calculations, as INCREX needs. An infinite one has an exponent above all others. */
+@unmanaged
+export class LongDouble {
+  mantissa: u64;
+  exponent: i32;
+  negative: bool;
+
+  get isInfinite(): bool {
+    return this.exponent + 63 > EXPONENT_MAX;
+  }
+
+  /** Returns false when the text is not a number. */
+  read(ptr: usize, length: u32): bool {
+    const kind = readLongDouble(ptr, <i32>length);
+    this.keepCurrent(kind != NUMBER_INFINITE);
+    return kind != NUMBER_INVALID;
+  }
+
+  /** Sets the finite number that is farthest from zero. */
+  setLimit(isNegative: bool): void {
+    this.mantissa = u64.MAX_VALUE;
+    this.exponent = EXPONENT_MAX - 63;
+    this.negative = isNegative;
+  }
+
+  /** Sets the sum or the difference of two finite numbers. */
+  setSum(left: LongDouble, right: LongDouble, subtracts: bool): void {
+    left.makeCurrent();
+    this.keepCurrent(addTo(right.mantissa, right.exponent, right.negative != subtracts));
+  }
+
+  isBelow(other: LongDouble): bool {
+    if (this.mantissa == 0) return other.mantissa != 0 && !other.negative;
+    if (other.mantissa == 0 || this.negative != other.negative) return this.negative;
+    if (this.exponent != other.exponent)
+      return this.negative ? this.exponent > other.exponent : this.exponent < other.exponent;
+    return this.negative ? this.mantissa > other.mantissa : this.mantissa < other.mantissa;
+  }
+
+  /** Writes a finite number as `incrByFloatText` does, and returns the length. */
+  write(out: usize): u32 {
+    this.makeCurrent();
+    return <u32>writeHuman(out);
+  }
+
+  private makeCurrent(): void {
+    mantissa = this.mantissa;
+    exponent = this.exponent;
+    negative = this.negative;
+  }
+
+  private keepCurrent(isInRange: bool): void {
+    this.mantissa = isInRange ? mantissa : TOP_BIT;
+    this.exponent = isInRange ? exponent : EXPONENT_MAX;
+    this.negative = negative;
+  }
+}

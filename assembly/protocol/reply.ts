@@ -175,6 +175,19 @@ export function replyDouble(value: f64): void {
   replyBulk(text, length);
 }
 
+/** RESP3 `,text`, or a bulk string, for a double that is already text. */
+export function replyDoubleText(ptr: usize, length: u32): void {
+  if (!resp3) {
+    replyBulk(ptr, length);
+    return;
+  }
+  if (!ensureLongReplySpace(<usize>length + 8)) return;
+  store<u8>(replyAt, 44);
+  copyBytes(replyAt + 1, ptr, length);
+  store<u16>(replyAt + 1 + length, CRLF);
+  setReplyAt(replyAt + 3 + length);
+}
+
 /** Begins an error reply; the caller then writes its text. Counts the error and marks the command as failed. */
 export function beginError(): void {
   ensureReplySpace(1024);

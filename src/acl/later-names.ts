@@ -7,11 +7,11 @@ import { words } from "../commands/flags.ts";
 
 const categories = "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
 
-const ofBoth = "delex hgetdel hgetex increx msetex xackdel xdelex";
+const ofBoth = "xackdel xdelex";
 
 const ofRedis =
   "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset " +
-  "arnext arop arring arscan arseek arset digest hotkeys|start hotkeys|stop xcfgset " +
+  "arnext arop arring arscan arseek arset hotkeys|start hotkeys|stop xcfgset " +
   "xidmprecord xnack vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem " +
   "vsetattr vsim " +
   // Since 8.10.
@@ -22,7 +22,7 @@ const ofRedis =
   "zmovemember";
 
 const ofValkey =
-  "client|import-source cluster|flushslot clusterscan delifeq " +
+  "client|import-source cluster|flushslot clusterscan " +
   // Since 9.2.
   "acl|delrole acl|digest acl|getrole acl|roles acl|setrole phdel phget phgetall phmget phmset " +
   "phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset";

@@ -1,6 +1,7 @@
 /** Commands on hashes. Those for the expiry of fields come from Redis 7.4. */
 import { key } from "./key-specs.ts";
 import { family, type RowSource } from "./row.ts";
+import { expiryTimes } from "./syntax.ts";
 
 const perField = "O(N) where N is the number of fields named";
 const wholeHash = "O(N) where N is the number of fields in the hash";
@@ -85,6 +86,26 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     complexity: wholeHash,
     summary: "Returns all fields of a hash with their values",
     syntax: "key#0",
+  },
+  {
+    name: "hgetdel",
+    arity: -5,
+    flags: "write fast",
+    keys: [key(1, "RW access delete")],
+    since: "8.0.0",
+    complexity: perField,
+    summary: "Returns the values of fields and removes the fields",
+    syntax: `key#0 ${fieldList}`,
+  },
+  {
+    name: "hgetex",
+    arity: -5,
+    flags: "write fast",
+    keys: [key(1, "RW access update")],
+    since: "8.0.0",
+    complexity: perField,
+    summary: "Returns the values of fields and may change their expiry",
+    syntax: `key#0 [expiration(${expiryTimes} | PERSIST)] ${fieldList}`,
   },
   {
     name: "hincrby",
@@ -186,7 +207,7 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     since: "2.8.0",
     complexity: "O(1) for each call; O(N) for the N fields of the whole walk",
     summary: "Iterates over the fields of a hash in small steps",
-    syntax: "key#0 cursor:integer [MATCH pattern:pattern] [COUNT count:integer]",
+    syntax: "key#0 cursor:integer [MATCH pattern:pattern] [COUNT count:integer] [NOVALUES@7.4.0]",
   },
   {
     name: "hset",
@@ -207,10 +228,8 @@ export const hashCommands = family({ group: "hash", categories: "hash", host: fa
     since: "8.0.0",
     complexity: perField,
     summary: "Stores values in fields, and sets or keeps their expiry",
-    syntax:
-      "key#0 [condition(FNX | FXX)] [expiration(EX seconds:integer | PX milliseconds:integer | " +
-      "EXAT unix-time-seconds:unix-time | PXAT unix-time-milliseconds:unix-time | KEEPTTL)] " +
-      "fields(FIELDS numfields:integer data(field value)...)",
+    syntax: `key#0 [key-condition(NX | XX)@9.1.0] [condition(FNX | FXX)]
+      [expiration(${expiryTimes} | KEEPTTL)] fields(FIELDS numfields:integer data(field value)...)`,
   },
   {
     name: "hsetnx",

@@ -85,9 +85,9 @@ export function unknownKeys(flags: string, notes: string): KeySpec {
   return { ...range(0, 0, 0, flags, notes), begin: { type: "unknown" }, find: { type: "unknown" } };
 }
 
-/** A number of keys at argument `index`, followed by the keys. */
-export function countedKeys(index: number, flags: string): KeySpec {
-  const find: FindKeys = { type: "keynum", countAt: 0, firstAt: 1, step: 1 };
+/** A number of keys at argument `index`, followed by the keys, `step` apart. */
+export function countedKeys(index: number, flags: string, step = 1): KeySpec {
+  const find: FindKeys = { type: "keynum", countAt: 0, firstAt: 1, step };
   return { ...key(index, flags), find };
 }
 

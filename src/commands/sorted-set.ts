@@ -355,7 +355,7 @@ export const sortedSetCommands = family(
       since: "2.8.0",
       complexity: "O(1) a call, O(N) for a whole walk",
       summary: "Iterates over members and scores, some at a time",
-      syntax: "key#0 cursor:integer [MATCH pattern:pattern] [COUNT count:integer]",
+      syntax: "key#0 cursor:integer [MATCH pattern:pattern] [COUNT count:integer] [NOSCORES@8.0.0]",
     },
     {
       name: "zscore",

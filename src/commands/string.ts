@@ -1,8 +1,10 @@
 /** Commands on strings, and on numbers stored as strings. */
 import { latin1Text } from "../base/bytes.ts";
-import { key, keysFrom, range } from "./key-specs.ts";
+import { countedKeys, key, keysFrom, range } from "./key-specs.ts";
 import { family } from "./row.ts";
+import { expiryTimes } from "./syntax.ts";
 
+const comparisonComplexity = "O(N) where N is the length of the compared string";
 const rangeComplexity = "O(N) where N is the length of the reply";
 
 export const stringCommands = family({ group: "string", categories: "string", host: false }, [
@@ -37,6 +39,37 @@ export const stringCommands = family({ group: "string", categories: "string", ho
     syntax: "key#0 decrement:integer",
   },
   {
+    name: "delex",
+    arity: -2,
+    flags: "write fast",
+    keys: [key(1, "RW delete variable_flags")],
+    keyFlags: (argv) => [argv.length > 2 ? "RW" : "RM", "delete"],
+    since: "8.4.0",
+    complexity: comparisonComplexity,
+    summary: "Removes a key, or a string only if its value or digest is as expected",
+    syntax: `key#0 [condition(IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE ifdne-digest)]`,
+  },
+  {
+    name: "delifeq",
+    arity: 3,
+    flags: "write fast",
+    keys: [key(1, "RM delete")],
+    since: "9.0.0",
+    complexity: comparisonComplexity,
+    summary: "Removes a string if it has the given value",
+    syntax: `key#0 value`,
+  },
+  {
+    name: "digest",
+    arity: 2,
+    flags: "readonly fast",
+    keys: [key(1, "RO access")],
+    since: "8.4.0",
+    complexity: "O(N) where N is the length of the string",
+    summary: "Returns the XXH3 hash of a string, in hexadecimal",
+    syntax: `key#0`,
+  },
+  {
     name: "get",
     arity: 2,
     flags: "readonly fast",
@@ -64,9 +97,7 @@ export const stringCommands = family({ group: "string", categories: "string", ho
     since: "6.2.0",
     complexity: "O(1)",
     summary: "Returns the string at a key and may change its expiry",
-    syntax: `key#0
-      [expiration(EX seconds:integer | PX milliseconds:integer | EXAT unix-time-seconds:unix-time |
-        PXAT unix-time-milliseconds:unix-time | PERSIST)]`,
+    syntax: `key#0 [expiration(${expiryTimes} | PERSIST)]`,
   },
   {
     name: "getrange",
@@ -120,6 +151,17 @@ export const stringCommands = family({ group: "string", categories: "string", ho
     syntax: "key#0 increment:double",
   },
   {
+    name: "increx",
+    arity: -2,
+    flags: "write denyoom fast",
+    keys: [key(1, "RW access update")],
+    since: "8.8.0",
+    complexity: "O(1)",
+    summary: "Adds to a number within bounds, and may change its expiry",
+    syntax: `key#0 [increment(BYFLOAT float:double | BYINT integer:integer)] [SATURATE]
+      [LBOUND lowerbound] [UBOUND upperbound] [expiration(${expiryTimes} | PERSIST)] [ENX]`,
+  },
+  {
     name: "lcs",
     arity: -3,
     flags: "readonly",
@@ -150,6 +192,18 @@ export const stringCommands = family({ group: "string", categories: "string", ho
     complexity: "O(N) where N is the number of keys to set.",
     summary: "Stores strings at several keys at once",
     syntax: "key_value(key#0 value)...",
+  },
+  {
+    name: "msetex",
+    arity: -4,
+    flags: "write denyoom",
+    keys: [countedKeys(1, "OW update", 2)],
+    tips: "request_policy:multi_shard response_policy:all_succeeded",
+    since: "8.4.0",
+    complexity: "O(N) where N is the number of keys to set.",
+    summary: "Stores strings at several keys, with one expiry time",
+    syntax: `numkeys:integer data(key#0 value)... [condition(NX | XX)]
+      [expiration(${expiryTimes} | KEEPTTL)]`,
   },
   {
     name: "msetnx",
@@ -186,8 +240,10 @@ export const stringCommands = family({ group: "string", categories: "string", ho
       "6.0.0: `KEEPTTL`.",
       "6.2.0: `GET`, `EXAT` and `PXAT`.",
       "7.0.0: `NX` together with `GET`.",
+      "8.4.0: `IFEQ`, `IFNE`, `IFDEQ` and `IFDNE`.",
     ],
-    syntax: `key#0 value [condition(NX | XX)@2.6.12] [GET@6.2.0]
+    syntax: `key#0 value [condition(NX | XX | IFEQ ifeq-value@8.4.0 | IFNE ifne-value@8.4.0 |
+        IFDEQ ifdeq-digest@8.4.0 | IFDNE ifdne-digest@8.4.0)@2.6.12] [GET@6.2.0]
       [expiration(EX seconds:integer@2.6.12 | PX milliseconds:integer@2.6.12 |
         EXAT unix-time-seconds:unix-time@6.2.0 | PXAT unix-time-milliseconds:unix-time@6.2.0 |
         KEEPTTL@6.0.0)]`,
@@ -245,8 +301,9 @@ export const stringCommands = family({ group: "string", categories: "string", ho
   },
 ]);
 
-/** Returns the key's flags for SET. SET reads the key only with the option GET (setGetKeys in db.c). */
+/** Returns the key's flags for SET. It returns the old value only with GET, and examines it for IFEQ and the like. */
 function setKeyFlags(argv: readonly Uint8Array[]): readonly string[] {
-  const reads = argv.slice(3).some((word) => latin1Text(word).toLowerCase() === "get");
-  return reads ? ["RW", "access", "update"] : ["OW", "update"];
+  const options = argv.slice(3).map((word) => latin1Text(word).toLowerCase());
+  if (options.includes("get")) return ["RW", "access", "update"];
+  return [options.some((word) => /^ifd?(eq|ne)$/.test(word)) ? "RW" : "OW", "update"];
 }

@@ -29,6 +29,11 @@ export interface Argument {
   readonly arguments: readonly Argument[];
 }
 
+/** The alternatives that give an expiry time, which several commands have. */
+export const expiryTimes =
+  "EX seconds:integer | PX milliseconds:integer | EXAT unix-time-seconds:unix-time | " +
+  "PXAT unix-time-milliseconds:unix-time";
+
 const types = ["string", "integer", "double", "key", "pattern", "unix-time"];
 const lexeme = /\.{3,4}|@[\d.]+|[[\]()|]|[^\s[\]()|@.]+/g;
 

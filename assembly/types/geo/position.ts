@@ -1,5 +1,5 @@
 /** Parses places and units, and replies places and distances. Behaviour: Redis 7.0 geo.c. */
-import { Arg, ensureReplySpace, replyAt, resp3, setReplyAt } from "../../base/frame";
+import { Arg } from "../../base/frame";
 import { parseDouble, parsedDouble } from "../../protocol/double";
 import { writeHumanDouble } from "../../protocol/long-double";
 import { writeInt64 } from "../../protocol/number";
@@ -11,6 +11,7 @@ import {
   replyArray,
   replyBulk,
   replyBulkText,
+  replyDoubleText,
   replyError,
 } from "../../protocol/reply";
 import { Geo, LATITUDE_MAX, LONGITUDE_MAX } from "./geohash";
@@ -110,16 +111,7 @@ export function replyDistance(value: f64): void {
 }
 
 function replyCoordinate(value: f64): void {
-  const length = <u32>writeHumanDouble(text, value);
-  if (!resp3) {
-    replyBulk(text, length);
-    return;
-  }
-  ensureReplySpace(512);
-  store<u8>(replyAt, 44);
-  memory.copy(replyAt + 1, text, length);
-  store<u16>(replyAt + 1 + length, 0x0a0d);
-  setReplyAt(replyAt + 3 + length);
+  replyDoubleText(text, <u32>writeHumanDouble(text, value));
 }
 
 export function replyPlace(longitude: f64, latitude: f64): void {

@@ -1,8 +1,9 @@
-/** The steps that all commands share which add fields to a hash. */
+/** The steps that all commands share which change the fields of a hash. */
 import { Encoding, Notify, ValueType } from "../../abi";
 import { Arg, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { setPointer } from "../../keyspace/entry";
+import { Journal } from "../../keyspace/journal";
 import { addEntry, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { CurrentHash } from "../../structures/hash/fields";
@@ -25,6 +26,14 @@ export function beginChange(database: Database, known: usize, bytes: usize): usi
 export function endChange(database: Database, e: usize, event: string): void {
   setPointer(e, CurrentHash.encoding, CurrentHash.ptr);
   notify(Notify.Hash, event, database.index, Arg.ptr(1), Arg.length(1));
+}
+
+/** Journals an HDEL of the fields at every `step`-th argument from `first` to before `end`. */
+export function journalFieldDeletion(database: Database, first: u32, end: u32, step: u32): void {
+  if (!Journal.begin(database.index, 2 + (end - first) / step)) return;
+  Journal.word("HDEL");
+  Journal.bytes(Arg.ptr(1), Arg.length(1));
+  for (let i = first; i < end; i += step) Journal.bytes(Arg.ptr(i), Arg.length(i));
 }
 
 /** Size in bytes of a listpack with all fields and values of the command, and the length of the longest of them. */

@@ -1,6 +1,6 @@
-/** Expiry times of hash fields. Behaviour: Redis 7.4 t_hash.c. */
-import { ClientFlag, Notify } from "../../abi";
-import { Arg, argc, clientFlags, isReplica, journalOn, now, slot } from "../../base/frame";
+/** Expiry times of hash fields. Behaviour: Redis 7.4 t_hash.c; HGETEX as in Redis 8.8. */
+import { Notify } from "../../abi";
+import { Arg, argc, isReplica, journalOn, slot } from "../../base/frame";
 import { Database, noteFieldExpiry } from "../../keyspace/database";
 import { setPointer } from "../../keyspace/entry";
 import { deleteEmptyHash, findField, isVisible } from "../../keyspace/field-expiry";
@@ -8,12 +8,19 @@ import { Journal } from "../../keyspace/journal";
 import { currentDatabase, willChange } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { noteReplicaField } from "../../keyspace/writable-replica-keys";
-import { ParseArg } from "../../protocol/arguments";
-import { parsedInt64, parseInt64 } from "../../protocol/number";
-import { replyArray, replyError, replyInt, replyInvalidExpiry } from "../../protocol/reply";
+import { replyArray, replyInt } from "../../protocol/reply";
 import { CurrentHash } from "../../structures/hash/fields";
 import { DirtyCount } from "../dirty";
-import { openHash, openHashForWrite, refused } from "./read";
+import {
+  Condition,
+  FieldOptions,
+  hasPassed,
+  parseExpireOptions,
+  parseFieldOptions,
+  parseFields,
+  parseTime,
+} from "./options";
+import { openHash, openHashForWrite, refused, replyFound, replyValues } from "./read";
 
 /** Reply for each field. */
 enum Outcome {
@@ -25,70 +32,9 @@ enum Outcome {
   Deleted = 2,
 }
 
-enum Condition {
-  None = 0,
-  IfNone = 1,
-  IfSome = 2,
-  IfLater = 3,
-  IfEarlier = 4,
-}
-
-/** Latest possible expiry time of a field, in milliseconds. Two of 48 bits are reserved (HFE_MAX_ABS_TIME_MSEC). */
-const LATEST: i64 = (1 << 46) - 1;
-
-function conditionAt(argument: u32): Condition {
-  if (Arg.is(argument, "nx")) return Condition.IfNone;
-  if (Arg.is(argument, "xx")) return Condition.IfSome;
-  if (Arg.is(argument, "gt")) return Condition.IfLater;
-  if (Arg.is(argument, "lt")) return Condition.IfEarlier;
-  return Condition.None;
-}
-
-/** Parses FIELDS and the number of fields, beginning at argument `at`. Returns false after an error reply. */
-function parseFields(at: u32, forExpire: bool): bool {
-  if (at >= argc || !Arg.is(at, "fields")) {
-    replyError("ERR Mandatory argument FIELDS is missing or not at the right position");
-    return false;
-  }
-  const counted = at + 1 < argc && parseInt64(Arg.ptr(at + 1), <i32>Arg.length(at + 1));
-  if (!counted || parsedInt64() < 1) {
-    replyError(
-      forExpire
-        ? "ERR Parameter `numFields` should be greater than 0"
-        : "ERR Number of fields must be a positive integer",
-    );
-    return false;
-  }
-  if (parsedInt64() != <i64>argc - <i64>at - 2) {
-    replyError("ERR The `numfields` parameter must match the number of arguments");
-    return false;
-  }
-  return true;
-}
-
-/** Parses the time. Returns milliseconds since 1970, or -1 after an error reply. */
-export function parseTime(argument: u32, base: i64, seconds: bool, name: string): i64 {
-  if (!ParseArg.integer(argument)) return -1;
-  const time = parsedInt64();
-  if (time < 0) {
-    replyError("ERR invalid expire time, must be >= 0");
-    return -1;
-  }
-  const unit: i64 = seconds ? 1000 : 1;
-  // For a field, 0 means no expiry time, so the first possible one is 1.
-  if (time <= LATEST / unit && time * unit <= LATEST - base) return max<i64>(time * unit + base, 1);
-  replyInvalidExpiry(name);
-  return -1;
-}
-
-/** Returns whether this expiry time deletes a field at once. On replicas and in files, a later command does that. */
-export function hasPassed(at: i64): bool {
-  return at <= now && !isReplica && (clientFlags & ClientFlag.Internal) == 0;
-}
-
-function replyNoFields(first: u32): void {
-  replyArray(argc - first);
-  for (let i = first; i < argc; i++) replyInt(Outcome.NoField);
+function replyNoFields(): void {
+  replyArray(FieldOptions.end - FieldOptions.first);
+  for (let i = FieldOptions.first; i < FieldOptions.end; i++) replyInt(Outcome.NoField);
 }
 
 /** HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT. `base` is the current time for relative times, and 0 for absolute ones. */
@@ -97,52 +43,48 @@ export function hexpire(base: i64, seconds: bool, name: string): void {
   const e = openHashForWrite(database);
   if (refused) return;
   const at = parseTime(2, base, seconds, name);
-  if (at < 0) return;
-  const condition = conditionAt(3);
-  const word: u32 = condition == Condition.None ? 3 : 4;
-  if (!parseFields(word, true)) return;
-  const first = word + 2;
-  if (e == 0) {
-    replyNoFields(first);
-    return;
-  }
+  if (at < 0 || !parseExpireOptions()) return;
+  if (e == 0) replyNoFields();
+  else expireFields(database, e, at, false);
+}
+
+/** Sets the expiry time of the command's fields. Replies for each its `Outcome`, or `withValues` its value. */
+function expireFields(database: Database, e: usize, at: i64, withValues: bool): void {
   const passed = hasPassed(at);
-  let updated: u32 = 0;
-  let deleted: u32 = 0;
-  replyArray(argc - first);
-  for (let i = first; i < argc; i++) {
-    const outcome = expireField(database, e, i, at, condition, passed, updated + deleted == 0);
-    if (outcome == Outcome.Done) updated++;
-    else if (outcome == Outcome.Deleted) deleted++;
-    replyInt(outcome);
+  let changed: u32 = 0;
+  replyArray(FieldOptions.end - FieldOptions.first);
+  for (let i = FieldOptions.first; i < FieldOptions.end; i++) {
+    const exists = findField(database, slot, e, Arg.ptr(i), Arg.length(i), true);
+    if (withValues) replyFound(exists);
+    const outcome = exists
+      ? expireFound(database, e, i, at, passed, changed == 0)
+      : Outcome.NoField;
+    if (outcome == Outcome.Done || outcome == Outcome.Deleted) changed++;
+    if (!withValues) replyInt(outcome);
   }
-  if (updated > 0) {
-    noteFieldExpiry(database, slot, at);
-    journalExpiry(database, first, at);
-  }
-  if (updated + deleted > 0) {
-    DirtyCount.add(updated + deleted);
-    const event = deleted > 0 ? "hdel" : "hexpire";
-    notify(Notify.Hash, event, database.index, Arg.ptr(1), Arg.length(1));
+  if (changed > 0) {
+    if (!passed) {
+      noteFieldExpiry(database, slot, at);
+      journalExpiry(database, at);
+    }
+    DirtyCount.add(changed);
+    notify(Notify.Hash, passed ? "hdel" : "hexpire", database.index, Arg.ptr(1), Arg.length(1));
   }
   if (CurrentHash.count() == 0) deleteEmptyHash(database, slot, e);
 }
 
-/** Sets the expiry time of one field, or deletes the field when the time is in the past. */
-function expireField(
+/** Sets the expiry time of the field that was just found, or deletes the field when the time is in the past. */
+function expireFound(
   database: Database,
   e: usize,
   argument: u32,
   at: i64,
-  condition: Condition,
   passed: bool,
   isFirst: bool,
 ): Outcome {
   const field = Arg.ptr(argument);
   const length = Arg.length(argument);
-  if (!findField(database, slot, e, field, length, true)) return Outcome.NoField;
-  if (!mayExpire(condition, CurrentHash.expiry(CurrentHash.found), at))
-    return Outcome.ConditionUnmet;
+  if (!mayExpire(CurrentHash.expiry(CurrentHash.found), at)) return Outcome.ConditionUnmet;
   if (isFirst) {
     willChange(database, slot, e);
     CurrentHash.find(field, length);
@@ -162,19 +104,12 @@ function expireField(
   return passed ? Outcome.Deleted : Outcome.Done;
 }
 
-function mayExpire(condition: Condition, current: i64, at: i64): bool {
-  switch (condition) {
-    case Condition.IfNone:
-      return current == 0;
-    case Condition.IfSome:
-      return current != 0;
-    case Condition.IfLater:
-      return current != 0 && at > current;
-    case Condition.IfEarlier:
-      return current == 0 || at < current;
-    default:
-      return true;
-  }
+/** `current` is 0 for a field that never expires. */
+function mayExpire(current: i64, at: i64): bool {
+  if (current == 0) return !FieldOptions.has(Condition.Xx | Condition.Gt);
+  if (FieldOptions.has(Condition.Gt)) return at > current;
+  if (FieldOptions.has(Condition.Lt)) return at < current;
+  return !FieldOptions.has(Condition.Nx);
 }
 
 /** Returns whether the field at the argument has this expiry time. */
@@ -186,17 +121,17 @@ function hasExpiry(argument: u32, at: i64): bool {
 }
 
 /** Journals a HPEXPIREAT with the fields that have received the expiry time. */
-function journalExpiry(database: Database, first: u32, at: i64): void {
+function journalExpiry(database: Database, at: i64): void {
   if (!journalOn) return;
   let count: u32 = 0;
-  for (let i = first; i < argc; i++) if (hasExpiry(i, at)) count++;
+  for (let i = FieldOptions.first; i < FieldOptions.end; i++) if (hasExpiry(i, at)) count++;
   if (count == 0 || !Journal.begin(database.index, count + 5)) return;
   Journal.word("HPEXPIREAT");
   Journal.bytes(Arg.ptr(1), Arg.length(1));
   Journal.int(at);
   Journal.word("FIELDS");
   Journal.int(count);
-  for (let i = first; i < argc; i++) {
+  for (let i = FieldOptions.first; i < FieldOptions.end; i++) {
     if (hasExpiry(i, at)) Journal.bytes(Arg.ptr(i), Arg.length(i));
   }
 }
@@ -206,9 +141,9 @@ function journalExpiry(database: Database, first: u32, at: i64): void {
  */
 export function fieldTtl(base: i64, seconds: bool): void {
   const e = openHash();
-  if (refused || !parseFields(2, false)) return;
+  if (refused || !parseFields(2, argc, false)) return;
   if (e == 0) {
-    replyNoFields(4);
+    replyNoFields();
     return;
   }
   replyArray(argc - 4);
@@ -226,33 +161,50 @@ export function fieldTtl(base: i64, seconds: bool): void {
 export function hpersist(): void {
   const database = currentDatabase();
   const e = openHashForWrite(database);
-  if (refused || !parseFields(2, false)) return;
-  if (e == 0) {
-    replyNoFields(4);
-    return;
-  }
+  if (refused || !parseFields(2, argc, false)) return;
+  if (e == 0) replyNoFields();
+  else persistFields(database, e, false);
+}
+
+/** Removes the expiry times of the command's fields. Replies as `expireFields` does. */
+function persistFields(database: Database, e: usize, withValues: bool): void {
+  const first = FieldOptions.first;
+  const end = FieldOptions.end;
   let changed: u32 = 0;
-  replyArray(argc - 4);
-  for (let i: u32 = 4; i < argc; i++) {
-    if (!CurrentHash.find(Arg.ptr(i), Arg.length(i)) || !isVisible(CurrentHash.found)) {
-      replyInt(Outcome.NoField);
-      continue;
-    }
-    if (CurrentHash.expiry(CurrentHash.found) == 0) {
-      replyInt(Outcome.NoExpiry);
-      continue;
-    }
-    if (changed == 0) {
+  replyArray(end - first);
+  for (let i = first; i < end; i++) {
+    // HGETEX deletes an expired field, as reads do. HPERSIST leaves that to the expiry cycle.
+    const exists = withValues
+      ? findField(database, slot, e, Arg.ptr(i), Arg.length(i), true)
+      : CurrentHash.find(Arg.ptr(i), Arg.length(i)) && isVisible(CurrentHash.found);
+    const expires = exists && CurrentHash.expiry(CurrentHash.found) != 0;
+    if (withValues) replyFound(exists);
+    else replyInt(expires ? Outcome.Done : exists ? Outcome.NoExpiry : Outcome.NoField);
+    if (!expires) continue;
+    if (changed++ == 0) {
       willChange(database, slot, e);
       CurrentHash.find(Arg.ptr(i), Arg.length(i));
     }
     CurrentHash.expireFound(0);
     setPointer(e, CurrentHash.encoding, CurrentHash.ptr);
-    changed++;
-    replyInt(Outcome.Done);
   }
+  if (CurrentHash.count() == 0) deleteEmptyHash(database, slot, e);
   if (changed == 0) return;
   DirtyCount.increment();
   notify(Notify.Hash, "hpersist", database.index, Arg.ptr(1), Arg.length(1));
-  Journal.verbatim(database.index);
+  if (!Journal.begin(database.index, 4 + end - first)) return;
+  Journal.word("HPERSIST");
+  Journal.bytes(Arg.ptr(1), Arg.length(1));
+  Journal.word("FIELDS");
+  Journal.int(end - first);
+  for (let i = first; i < end; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
+}
+
+export function hGetEx(): void {
+  const database = currentDatabase();
+  const e = openHashForWrite(database);
+  if (refused || !parseFieldOptions(false)) return;
+  if (e != 0 && FieldOptions.expireAt != 0) expireFields(database, e, FieldOptions.expireAt, true);
+  else if (e != 0 && FieldOptions.insteadOfTime) persistFields(database, e, true);
+  else replyValues(e, FieldOptions.first, FieldOptions.end);
 }

@@ -1,16 +1,9 @@
-/**
- * Hash commands: selects the function for each, and contains those that write. Behaviour: Redis 7.0 t_hash.c; field
- * expiry as in Redis 7.4.
- */
-import { Notify } from "../../abi";
 import { Arg, argc, commandId, now, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { Database } from "../../keyspace/database";
-import { setPointer } from "../../keyspace/entry";
-import { deleteEmptyHash, findField, isVisible } from "../../keyspace/field-expiry";
+import { findField, isVisible } from "../../keyspace/field-expiry";
 import { Journal } from "../../keyspace/journal";
-import { currentDatabase, willChange } from "../../keyspace/keyspace";
-import { notify } from "../../keyspace/notify";
+import { currentDatabase } from "../../keyspace/keyspace";
 import { ParseArg } from "../../protocol/arguments";
 import { incrByFloatText, isLongDouble, LONG_DOUBLE_TEXT_MAX } from "../../protocol/long-double";
 import { parsedInt64, parseInt64, writeInt64 } from "../../protocol/number";
@@ -25,7 +18,7 @@ import {
   measure,
   packedBytes,
 } from "./change";
-import { fieldTtl, hexpire, hpersist } from "./expire";
+import { fieldTtl, hexpire, hGetEx, hpersist } from "./expire";
 import { hRandField } from "./random";
 import {
   HashPart,
@@ -39,6 +32,7 @@ import {
   openHashForWrite,
   refused,
 } from "./read";
+import { hDel, hGetDel } from "./remove";
 import { hSetEx } from "./set-expiring";
 
 export function runHash(id: u32): void {
@@ -58,6 +52,10 @@ export function runHash(id: u32): void {
       return hGetAll(HashPart.Values);
     case Command.HDel:
       return hDel();
+    case Command.HGetDel:
+      return hGetDel();
+    case Command.HGetEx:
+      return hGetEx();
     case Command.HLen:
       return hLen();
     case Command.HExists:
@@ -156,34 +154,6 @@ function hSetNx(): void {
   DirtyCount.increment();
   Journal.verbatim(database.index);
   replyInt(1);
-}
-
-function hDel(): void {
-  const database = currentDatabase();
-  const e = openHashForWrite(database);
-  if (refused) return;
-  if (e == 0) {
-    replyInt(0);
-    return;
-  }
-  let deleted: u32 = 0;
-  for (let i: u32 = 2; i < argc && CurrentHash.count() > 0; i++) {
-    if (!findField(database, slot, e, Arg.ptr(i), Arg.length(i), true)) continue;
-    if (deleted == 0) {
-      willChange(database, slot, e);
-      CurrentHash.find(Arg.ptr(i), Arg.length(i));
-    }
-    CurrentHash.removeFound();
-    setPointer(e, CurrentHash.encoding, CurrentHash.ptr);
-    deleted++;
-  }
-  if (deleted > 0) {
-    notify(Notify.Hash, "hdel", database.index, Arg.ptr(1), Arg.length(1));
-    DirtyCount.add(deleted);
-    Journal.verbatim(database.index);
-  }
-  if (CurrentHash.count() == 0) deleteEmptyHash(database, slot, e);
-  replyInt(deleted);
 }
 
 // Numeric commands.

@@ -52,21 +52,26 @@ function findArgument(e: usize, argument: u32): bool {
   return findField(currentDatabase(), slot, e, field, Arg.length(argument), false);
 }
 
+/** Replies the value of the field that was just searched. */
+export function replyFound(exists: bool): void {
+  if (exists) CurrentHash.replyValue(CurrentHash.found);
+  else replyNull();
+}
+
+/** Replies the values of the fields at the arguments from `first` to before `end`. `e` is 0 if there is no hash. */
+export function replyValues(e: usize, first: u32, end: u32): void {
+  replyArray(end - first);
+  for (let i = first; i < end; i++) replyFound(e != 0 && findArgument(e, i));
+}
+
 export function hGet(): void {
   const e = openHash();
-  if (refused) return;
-  if (e != 0 && findArgument(e, 2)) CurrentHash.replyValue(CurrentHash.found);
-  else replyNull();
+  if (!refused) replyFound(e != 0 && findArgument(e, 2));
 }
 
 export function hMGet(): void {
   const e = openHash();
-  if (refused) return;
-  replyArray(argc - 2);
-  for (let i: u32 = 2; i < argc; i++) {
-    if (e != 0 && findArgument(e, i)) CurrentHash.replyValue(CurrentHash.found);
-    else replyNull();
-  }
+  if (!refused) replyValues(e, 2, argc);
 }
 
 export function hExists(): void {
@@ -142,6 +147,14 @@ function isVisibleMatch(place: usize): bool {
   return ScanOptions.matches(HashText.ptr, HashText.length);
 }
 
+/** Returns the number of replies. */
+function replyScanned(place: usize): u32 {
+  CurrentHash.replyField(place);
+  if (ScanOptions.namesOnly) return 1;
+  CurrentHash.replyValue(place);
+  return 2;
+}
+
 /** Replies a small hash completely in one call. */
 function scanPacked(): void {
   let count: u32 = 0;
@@ -149,11 +162,10 @@ function scanPacked(): void {
     if (isVisibleMatch(place)) count++;
   }
   replyScanCursor(0);
-  replyArray(count << 1);
+  replyArray(ScanOptions.namesOnly ? count : count << 1);
   for (let place = CurrentHash.first(); place != 0; place = CurrentHash.next(place)) {
     if (!isVisibleMatch(place)) continue;
-    CurrentHash.replyField(place);
-    CurrentHash.replyValue(place);
+    replyScanned(place);
   }
 }
 
@@ -163,10 +175,7 @@ function scanTable(): void {
   let count: u32 = 0;
   for (let i: u32 = 0; i < collected; i++) {
     const record = collectedRecord(i);
-    if (!isVisibleMatch(record)) continue;
-    CurrentHash.replyField(record);
-    CurrentHash.replyValue(record);
-    count += 2;
+    if (isVisibleMatch(record)) count += replyScanned(record);
   }
   closeReplyGap(gap, count);
   releaseCollected();

@@ -2,7 +2,8 @@
  * Cursor, options and start of the reply, shared by SCAN, SSCAN, HSCAN and ZSCAN (scanGenericCommand in Redis 7.0's
  * db.c).
  */
-import { Arg, argc } from "../../base/frame";
+import { Arg, argc, commandId } from "../../base/frame";
+import { Command } from "../../command-ids";
 import { ParseArg } from "../../protocol/arguments";
 import { globMatch } from "../../protocol/glob";
 import { parsedInt64, writeUint64 } from "../../protocol/number";
@@ -24,6 +25,8 @@ export class ScanOptions {
   static pattern: u32 = 0;
   /** Index of the argument with the name of a type; 0: any type. */
   static type: u32 = 0;
+  /** HSCAN has NOVALUES, or ZSCAN has NOSCORES. */
+  static namesOnly: bool = false;
 
   /** Returns whether the text matches the pattern, if there is one. */
   static matches(ptr: usize, length: u32): bool {
@@ -64,14 +67,19 @@ export function parseScanCursor(argument: u32): bool {
 }
 
 /**
- * Parses MATCH, COUNT and, if `allowType` is set, TYPE, beginning at argument `first`. Returns false after an error
+ * Parses MATCH, COUNT, NOVALUES, NOSCORES and, if `allowType` is set, TYPE, beginning at argument `first`. Returns false after an error
  * reply.
  */
 export function parseScanOptions(first: u32, allowType: bool): bool {
   ScanOptions.pattern = 0;
   ScanOptions.type = 0;
   ScanOptions.count = 10;
+  ScanOptions.namesOnly = false;
   for (let i = first; i < argc; i += 2) {
+    for (; Arg.is(i, "novalues") || Arg.is(i, "noscores"); i++) {
+      if (!parseNamesOnly(Arg.is(i, "novalues"))) return false;
+      if (i + 1 == argc) return true;
+    }
     if (i + 1 == argc) {
       replySyntaxError();
       return false;
@@ -92,6 +100,17 @@ export function parseScanOptions(first: u32, allowType: bool): bool {
     }
   }
   return true;
+}
+
+function parseNamesOnly(forHash: bool): bool {
+  ScanOptions.namesOnly = true;
+  if (commandId == <u32>(forHash ? Command.HScan : Command.ZScan)) return true;
+  replyError(
+    forHash
+      ? "ERR NOVALUES option can only be used in HSCAN"
+      : "ERR NOSCORES option can only be used in ZSCAN",
+  );
+  return false;
 }
 
 /** Replies the next cursor. The caller then replies the array of results. */

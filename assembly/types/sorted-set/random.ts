@@ -126,6 +126,7 @@ const scoreText: usize = memory.data(32, 16);
 function replyScanned(member: usize, length: u32, score: f64, asStored: bool): u32 {
   if (!ScanOptions.matches(member, length)) return 0;
   replyBulk(member, length);
+  if (ScanOptions.namesOnly) return 1;
   if (asStored && isIntegerScore(score)) {
     replyBulkInt(<i64>score);
     return 2;

@@ -1,12 +1,13 @@
-/** The options of SET and GETEX, and expiry times in arguments. Behaviour: Redis 7.0 t_string.c. */
+/** The options of SET, GETEX and MSETEX, and expiry times in arguments. Behaviour: Redis 8.8 t_string.c. */
 
+import { ClientFlag } from "../../abi";
 import { equalsWord } from "../../base/bytes";
-import { Arg, argc, now } from "../../base/frame";
+import { Arg, argc, clientFlags, now } from "../../base/frame";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { replyInvalidExpiry, replySyntaxError } from "../../protocol/reply";
 
-/** Option bits of SET and GETEX. */
+/** Option bits of SET, GETEX and MSETEX. */
 export enum Option {
   None = 0,
   IfMissing = 1,
@@ -18,58 +19,93 @@ export enum Option {
   /** The expiry time is absolute. */
   Absolute = 64,
   Seconds = 128,
+  /** The command compares the old value with an argument. */
+  Compares = 256,
+  /** The two must differ. */
+  Unequal = 512,
+  /** The argument is a digest. */
+  ByDigest = 1024,
 }
 
-/** Results of `parseOptions`: `Option` bits, and the index of the argument with the expiry time. */
+const EXISTENCE: u32 = Option.IfMissing | Option.IfPresent;
+const TIME: u32 = Option.Expiry | Option.Absolute | Option.Seconds;
+const LIFETIME: u32 = TIME | Option.KeepTtl | Option.Persist;
+const COMPARISON: u32 = Option.Compares | Option.Unequal | Option.ByDigest;
+
+export const GETEX_OPTIONS: u32 = TIME | Option.Persist;
+export const MSETEX_OPTIONS: u32 = TIME | Option.KeepTtl | EXISTENCE;
+export const SET_OPTIONS: u32 = MSETEX_OPTIONS | Option.Get | COMPARISON;
+
+/** Results of `parseOptions`: `Option` bits, and the indexes of the expiry time and of the text to compare with. */
 export let options: u32 = 0;
 export let expiryArgument: u32 = 0;
+export let comparedArgument: u32 = 0;
 
-/** Parses the options, beginning at argument `from`. Returns false after an error reply. */
-export function parseOptions(from: u32, forSet: bool): bool {
+/**
+ * Parses the options among `allowed`, beginning at argument `from`. An option may be repeated, and its last value
+ * applies. Returns false after an error reply.
+ */
+export function parseOptions(from: u32, allowed: u32): bool {
   options = 0;
-  expiryArgument = 0;
-  const exclusive = Option.KeepTtl | Option.Persist | Option.Expiry;
   for (let i = from; i < argc; i++) {
-    const ptr = Arg.ptr(i);
-    const length = Arg.length(i);
-    let bit: u32 = 0;
-    if (forSet && equalsWord(ptr, length, "nx") && (options & Option.IfPresent) == 0) {
-      bit = Option.IfMissing;
-    } else if (forSet && equalsWord(ptr, length, "xx") && (options & Option.IfMissing) == 0) {
-      bit = Option.IfPresent;
-    } else if (forSet && equalsWord(ptr, length, "get")) {
-      bit = Option.Get;
-    } else if ((options & exclusive) == 0) {
-      if (forSet && equalsWord(ptr, length, "keepttl")) bit = Option.KeepTtl;
-      else if (!forSet && equalsWord(ptr, length, "persist")) bit = Option.Persist;
-      else {
-        bit = expiryOption(ptr, length);
-        if (bit != 0 && i + 1 < argc) expiryArgument = ++i;
-        else bit = 0;
-      }
-    } else if (forSet && (options & Option.KeepTtl) != 0 && equalsWord(ptr, length, "keepttl")) {
-      bit = Option.KeepTtl;
-    } else if (!forSet && (options & Option.Persist) != 0 && equalsWord(ptr, length, "persist")) {
-      bit = Option.Persist;
-    } else if ((options & Option.Expiry) != 0) {
-      // The same expiry option may be repeated. The last one applies.
-      const again = expiryOption(ptr, length);
-      const kind = Option.Expiry | Option.Absolute | Option.Seconds;
-      if (again != 0 && again == (options & kind) && i + 1 < argc) {
-        bit = again;
-        expiryArgument = ++i;
-      }
-    }
-    if (bit == 0) {
+    const bits = optionAt(i);
+    if ((bits & Option.Expiry) != 0) {
+      expiryArgument = ++i;
+      // Of `MSETEX ... EX 1 EX 2`, Redis 8.8 passes on only the last time as PXAT.
+      if (isReplayed()) options &= ~TIME;
+    } else if ((bits & Option.Compares) != 0) comparedArgument = ++i;
+    if (bits == 0 || (bits & ~allowed) != 0 || i == argc || conflicts(bits)) {
       replySyntaxError();
       return false;
     }
-    options |= bit;
+    options |= bits;
   }
   return true;
 }
 
-function expiryOption(ptr: usize, length: u32): u32 {
+/** Returns whether the current command comes from the primary or from an append-only file. */
+export function isReplayed(): bool {
+  return (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
+}
+
+/** As in Redis 8.8, NX and XX may follow a comparison, but not precede it. */
+function conflicts(bits: u32): bool {
+  let rivals: u32 = 0;
+  if ((bits & LIFETIME) != 0) rivals = LIFETIME;
+  else if ((bits & EXISTENCE) != 0) rivals = EXISTENCE;
+  else if ((bits & COMPARISON) != 0) rivals = COMPARISON | EXISTENCE;
+  return (options & rivals) != 0 && (options & rivals) != bits;
+}
+
+function optionAt(index: u32): u32 {
+  const expiry = expiryOption(index);
+  if (expiry != 0) return expiry;
+  if (Arg.is(index, "nx")) return Option.IfMissing;
+  if (Arg.is(index, "xx")) return Option.IfPresent;
+  if (Arg.is(index, "get")) return Option.Get;
+  if (Arg.is(index, "keepttl")) return Option.KeepTtl;
+  if (Arg.is(index, "persist")) return Option.Persist;
+  return comparisonOption(index);
+}
+
+/** Returns the `Option` bits of IFEQ and the like, or 0 for another argument. */
+export function comparisonOption(index: u32): u32 {
+  if (Arg.is(index, "ifeq")) return Option.Compares;
+  if (Arg.is(index, "ifne")) return Option.Compares | Option.Unequal;
+  if (Arg.is(index, "ifdeq")) return Option.Compares | Option.ByDigest;
+  if (Arg.is(index, "ifdne")) return COMPARISON;
+  return 0;
+}
+
+/** Returns whether NX or XX forbids writing to the entry (0: none). */
+export function existenceForbids(e: usize): bool {
+  return (options & (e == 0 ? Option.IfPresent : Option.IfMissing)) != 0;
+}
+
+/** Returns the `Option` bits of EX and the like, or 0 for another argument. */
+export function expiryOption(index: u32): u32 {
+  const ptr = Arg.ptr(index);
+  const length = Arg.length(index);
   if (equalsWord(ptr, length, "ex")) return Option.Expiry | Option.Seconds;
   if (equalsWord(ptr, length, "px")) return Option.Expiry;
   if (equalsWord(ptr, length, "exat")) return Option.Expiry | Option.Absolute | Option.Seconds;

@@ -1,15 +1,6 @@
 /** String commands. Behaviour: Redis 7.0 t_string.c. */
 import { ClientFlag, Encoding, Notify, ValueType } from "../../abi";
-import {
-  Arg,
-  argc,
-  clientFlags,
-  isReplica,
-  journalOn,
-  now,
-  Settings,
-  slot,
-} from "../../base/frame";
+import { Arg, argc, clientFlags, isReplica, now, Settings, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database, find } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
@@ -18,16 +9,12 @@ import {
   addEntry,
   currentDatabase,
   deleteFound,
-  expireForWrite,
   expiryOf,
-  isString,
   lookupRead,
   lookupWrite,
   rejectType,
   setExpiry,
-  slotOf,
 } from "../../keyspace/keyspace";
-import { notify } from "../../keyspace/notify";
 import {
   growString,
   StringView,
@@ -38,7 +25,6 @@ import {
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import {
-  replyArray,
   replyBulk,
   replyError,
   replyInt,
@@ -49,24 +35,19 @@ import {
 } from "../../protocol/reply";
 import { Setting } from "../../settings";
 import { DirtyCount } from "../dirty";
-import { expiryArgument, Option, options, parseExpiry, parseOptions } from "./options";
-
-function notifyKey(kind: Notify, event: string, database: Database): void {
-  notify(kind, event, database.index, Arg.ptr(1), Arg.length(1));
-}
-
-/** Journals a SET with an absolute expiry time and without conditions, because they were met. */
-function journalSet(database: Database, value: u32, expireAt: i64, keepTtl: bool): void {
-  const count: u32 = expireAt >= 0 ? 5 : keepTtl ? 4 : 3;
-  if (!Journal.begin(database.index, count)) return;
-  Journal.word("SET");
-  Journal.bytes(Arg.ptr(1), Arg.length(1));
-  Journal.bytes(Arg.ptr(value), Arg.length(value));
-  if (expireAt >= 0) {
-    Journal.word("PXAT");
-    Journal.int(expireAt);
-  } else if (keepTtl) Journal.word("KEEPTTL");
-}
+import { deleteKey, journalSet, notifyKey, replyValue } from "./common";
+import { meetsComparison, rejectDigest } from "./compare";
+import {
+  comparedArgument,
+  existenceForbids,
+  expiryArgument,
+  GETEX_OPTIONS,
+  Option,
+  options,
+  parseExpiry,
+  parseOptions,
+  SET_OPTIONS,
+} from "./options";
 
 export function set(): void {
   if (argc == 3) {
@@ -75,11 +56,11 @@ export function set(): void {
     setString(database, slot, Arg.ptr(1), Arg.length(1), e, Arg.ptr(2), Arg.length(2), -1);
     notifyKey(Notify.String, "set", database);
     DirtyCount.increment();
-    journalSet(database, 2, -1, false);
+    journalSet(database, 1, Arg.ptr(2), Arg.length(2), -1, false);
     replyOk();
     return;
   }
-  if (!parseOptions(3, true)) return;
+  if (!parseOptions(3, SET_OPTIONS)) return;
   let expireAt: i64 = -1;
   if ((options & Option.Expiry) != 0) {
     expireAt = parseExpiry(expiryArgument, options, "set");
@@ -87,16 +68,17 @@ export function set(): void {
   }
   const database = currentDatabase();
   const withGet = (options & Option.Get) != 0;
+  const compares = (options & Option.Compares) != 0;
   let e: usize = 0;
   if (withGet) {
     e = lookupRead(database, slot, Arg.ptr(1), Arg.length(1));
     if (rejectType(e, ValueType.String)) return;
-    replyValue(e);
   }
   e = lookupWrite(database, slot, Arg.ptr(1), Arg.length(1));
-  const refused =
-    ((options & Option.IfMissing) != 0 && e != 0) || ((options & Option.IfPresent) != 0 && e == 0);
-  if (refused) {
+  if (compares && (rejectType(e, ValueType.String) || rejectDigest(e, options, comparedArgument)))
+    return;
+  if (withGet) replyValue(e);
+  if (existenceForbids(e) || (compares && !meetsComparison(e, options, comparedArgument))) {
     if (!withGet) replyNull();
     return;
   }
@@ -106,17 +88,8 @@ export function set(): void {
   notifyKey(Notify.String, "set", database);
   if (expireAt >= 0) notifyKey(Notify.Generic, "expire", database);
   DirtyCount.increment();
-  journalSet(database, 2, expireAt, keepTtl);
+  journalSet(database, 1, Arg.ptr(2), Arg.length(2), expireAt, keepTtl);
   if (!withGet) replyOk();
-}
-
-function replyValue(e: usize): void {
-  if (e == 0) {
-    replyNull();
-    return;
-  }
-  viewString(e, 0);
-  replyBulk(StringView.ptr, StringView.length);
 }
 
 export function setNx(): void {
@@ -129,7 +102,7 @@ export function setNx(): void {
   setString(database, slot, Arg.ptr(1), Arg.length(1), 0, Arg.ptr(2), Arg.length(2), -1);
   notifyKey(Notify.String, "set", database);
   DirtyCount.increment();
-  journalSet(database, 2, -1, false);
+  journalSet(database, 1, Arg.ptr(2), Arg.length(2), -1, false);
   replyInt(1);
 }
 
@@ -143,7 +116,7 @@ export function setEx(seconds: bool): void {
   notifyKey(Notify.String, "set", database);
   notifyKey(Notify.Generic, "expire", database);
   DirtyCount.increment();
-  journalSet(database, 3, expireAt, false);
+  journalSet(database, 1, Arg.ptr(3), Arg.length(3), expireAt, false);
   replyOk();
 }
 
@@ -164,7 +137,7 @@ export function getSet(): void {
   setString(database, slot, Arg.ptr(1), Arg.length(1), e, Arg.ptr(2), Arg.length(2), -1);
   notifyKey(Notify.String, "set", database);
   DirtyCount.increment();
-  journalSet(database, 2, -1, false);
+  journalSet(database, 1, Arg.ptr(2), Arg.length(2), -1, false);
 }
 
 export function getDel(): void {
@@ -172,15 +145,11 @@ export function getDel(): void {
   const e = lookupRead(database, slot, Arg.ptr(1), Arg.length(1));
   if (rejectType(e, ValueType.String)) return;
   replyValue(e);
-  if (e == 0) return;
-  deleteFound(database, slot, e);
-  notifyKey(Notify.Generic, "del", database);
-  DirtyCount.increment();
-  Journal.keyed(database.index, "DEL", Arg.ptr(1), Arg.length(1));
+  if (e != 0) deleteKey(database, e);
 }
 
 export function getEx(): void {
-  if (!parseOptions(2, false)) return;
+  if (!parseOptions(2, GETEX_OPTIONS)) return;
   const database = currentDatabase();
   const e = lookupRead(database, slot, Arg.ptr(1), Arg.length(1));
   if (e == 0) {
@@ -258,60 +227,6 @@ export function getRange(): void {
   if (end >= length) end = length - 1;
   if (start > end || length == 0) replyBulk(0, 0);
   else replyBulk(StringView.ptr + <usize>start, <u32>(end - start + 1));
-}
-
-export function mGet(): void {
-  const database = currentDatabase();
-  replyArray(argc - 1);
-  for (let i: u32 = 1; i < argc; i++) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const e = lookupRead(database, i == 1 ? slot : slotOf(key, length), key, length);
-    if (e == 0 || !isString(e)) replyNull();
-    else replyValue(e);
-  }
-}
-
-// Commands with several keys.
-
-export function mSet(onlyNew: bool): void {
-  if ((argc & 1) == 0) {
-    replyError(
-      onlyNew
-        ? "ERR wrong number of arguments for 'msetnx' command"
-        : "ERR wrong number of arguments for 'mset' command",
-    );
-    return;
-  }
-  const database = currentDatabase();
-  if (onlyNew) {
-    for (let i: u32 = 1; i < argc; i += 2) {
-      const key = Arg.ptr(i);
-      if (lookupWrite(database, slotOf(key, Arg.length(i)), key, Arg.length(i)) != 0) {
-        replyInt(0);
-        return;
-      }
-    }
-  } else if (journalOn) {
-    // The DEL of an expired key must precede the MSET in the journal.
-    for (let i: u32 = 1; i < argc; i += 2) {
-      const key = Arg.ptr(i);
-      expireForWrite(database, slotOf(key, Arg.length(i)), key, Arg.length(i));
-    }
-  }
-  // The command is journaled first, because running it takes over values that were received in their own allocations.
-  Journal.verbatim(database.index);
-  for (let i: u32 = 1; i < argc; i += 2) {
-    const key = Arg.ptr(i);
-    const length = Arg.length(i);
-    const keySlot = slotOf(key, length);
-    const e = lookupWrite(database, keySlot, key, length);
-    setString(database, keySlot, key, length, e, Arg.ptr(i + 1), Arg.length(i + 1), -1);
-    notify(Notify.String, "set", database.index, key, length);
-  }
-  DirtyCount.add((argc - 1) >> 1);
-  if (onlyNew) replyInt(1);
-  else replyOk();
 }
 
 // Commands that change strings in place.
