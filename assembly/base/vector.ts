@@ -20,6 +20,23 @@ function productOfHalves(word: u64): u64 {
   return (word & 0xffffffff) * (word >> 32);
 }
 
+export enum BitRule {
+  And = 0,
+  Or = 1,
+  Xor = 2,
+  /** The left operand, and not the right one. */
+  AndNot = 3,
+  /** Not the left operand. */
+  Not = 4,
+}
+
+function combined(rule: BitRule, left: u64, right: u64): u64 {
+  if (rule == BitRule.And) return left & right;
+  if (rule == BitRule.Or) return left | right;
+  if (rule == BitRule.Xor) return left ^ right;
+  return rule == BitRule.AndNot ? left & ~right : ~left;
+}
+
 export class Vector {
   /** Source and target may overlap. */
   @inline static copy(target: usize, source: usize): void {
@@ -61,34 +78,31 @@ export class Vector {
     }
   }
 
-  // These store their result in `target`.
-
-  @inline static not(target: usize): void {
-    if (ASC_FEATURE_SIMD) v128.store(target, v128.not(v128.load(target)));
-    else Vector.storeHalves(target, ~load<u64>(target), ~load<u64>(target, 8));
-  }
-
-  @inline static and(target: usize, source: usize): void {
-    if (ASC_FEATURE_SIMD) v128.store(target, v128.and(v128.load(target), v128.load(source)));
-    else {
-      const low = load<u64>(target) & load<u64>(source);
-      Vector.storeHalves(target, low, load<u64>(target, 8) & load<u64>(source, 8));
+  /** Combines `length` bytes of `left` and `right` bit by bit. `rule` must be a constant. `target` may be either. */
+  @inline static combine(
+    rule: BitRule,
+    target: usize,
+    left: usize,
+    right: usize,
+    length: usize,
+  ): void {
+    let at: usize = 0;
+    if (ASC_FEATURE_SIMD) {
+      for (; at + 16 <= length; at += 16) {
+        const one = v128.load(left + at);
+        const other = v128.load(right + at);
+        if (rule == BitRule.And) v128.store(target + at, v128.and(one, other));
+        else if (rule == BitRule.Or) v128.store(target + at, v128.or(one, other));
+        else if (rule == BitRule.Xor) v128.store(target + at, v128.xor(one, other));
+        else if (rule == BitRule.AndNot) v128.store(target + at, v128.andnot(one, other));
+        else v128.store(target + at, v128.not(one));
+      }
     }
-  }
-
-  @inline static or(target: usize, source: usize): void {
-    if (ASC_FEATURE_SIMD) v128.store(target, v128.or(v128.load(target), v128.load(source)));
-    else {
-      const low = load<u64>(target) | load<u64>(source);
-      Vector.storeHalves(target, low, load<u64>(target, 8) | load<u64>(source, 8));
+    for (; at + 8 <= length; at += 8) {
+      store<u64>(target + at, combined(rule, load<u64>(left + at), load<u64>(right + at)));
     }
-  }
-
-  @inline static xor(target: usize, source: usize): void {
-    if (ASC_FEATURE_SIMD) v128.store(target, v128.xor(v128.load(target), v128.load(source)));
-    else {
-      const low = load<u64>(target) ^ load<u64>(source);
-      Vector.storeHalves(target, low, load<u64>(target, 8) ^ load<u64>(source, 8));
+    for (; at < length; at++) {
+      store<u8>(target + at, <u8>combined(rule, load<u8>(left + at), load<u8>(right + at)));
     }
   }
 

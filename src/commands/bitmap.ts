@@ -15,7 +15,7 @@ export const bitmapCommands = family({ group: "bitmap", categories: "bitmap", ho
     complexity: "O(N)",
     summary: "Counts the ones in a string, or in part of it",
     history: ["7.0.0: `BYTE` and `BIT`."],
-    syntax: `key#0 [index(start:integer end:integer [${unit}])]`,
+    syntax: `key#0 [index(start:integer [end:integer] [${unit}])]`,
   },
   {
     name: "bitfield",
@@ -52,7 +52,7 @@ export const bitmapCommands = family({ group: "bitmap", categories: "bitmap", ho
     keys: [key(2, "OW update"), keysFrom(3, "RO access")],
     since: "2.6.0",
     complexity: "O(N)",
-    summary: "Stores the AND, OR, XOR or NOT of strings",
+    summary: "Combines strings bit by bit: AND, OR, XOR, NOT, DIFF, DIFF1, ANDOR or ONE",
     syntax: "operation destkey#0 key#1...",
   },
   {

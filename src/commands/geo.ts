@@ -2,6 +2,13 @@
 import { key, keyAfter } from "./key-specs.ts";
 import { family } from "./row.ts";
 
+/** BYPOLYGON is from Valkey 9, and needs no center. */
+const search = `[from(FROMMEMBER member | FROMLONLAT longitude_latitude(longitude:double latitude:double))]
+  by(circle(BYRADIUS radius:double unit(M | KM | FT | MI)) |
+    box(BYBOX width:double height:double unit(M | KM | FT | MI)) |
+    polygon(BYPOLYGON num-vertices:integer vertices(longitude:double latitude:double)...)@9.0.0)
+  [order(ASC | DESC)] [count(COUNT count:integer [ANY])]`;
+
 export const geoCommands = family({ group: "geo", categories: "geo", host: false }, [
   {
     name: "geoadd",
@@ -114,10 +121,9 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     keys: [key(1, "RO access")],
     since: "6.2.0",
     complexity: "O(N+log(M)) for M places, N of them near the area",
-    summary: "Finds the places inside a circle or a box",
+    summary: "Finds the places inside a circle, a box or a polygon",
     history: ["7.0.0: Units in upper case."],
-    syntax:
-      "key#0 from(FROMMEMBER member | FROMLONLAT longitude_latitude(longitude:double latitude:double)) by(circle(BYRADIUS radius:double unit(M | KM | FT | MI)) | box(BYBOX width:double height:double unit(M | KM | FT | MI))) [order(ASC | DESC)] [count(COUNT count:integer [ANY])] [WITHCOORD] [WITHDIST] [WITHHASH]",
+    syntax: `key#0 ${search} [WITHCOORD] [WITHDIST] [WITHHASH]`,
   },
   {
     name: "geosearchstore",
@@ -126,9 +132,8 @@ export const geoCommands = family({ group: "geo", categories: "geo", host: false
     keys: [key(1, "OW update"), key(2, "RO access")],
     since: "6.2.0",
     complexity: "O(N+log(M)) for M places, N of them near the area",
-    summary: "Stores the places inside a circle or a box",
+    summary: "Stores the places inside a circle, a box or a polygon",
     history: ["7.0.0: Units in upper case."],
-    syntax:
-      "destination#0 source#1 from(FROMMEMBER member | FROMLONLAT longitude_latitude(longitude:double latitude:double)) by(circle(BYRADIUS radius:double unit(M | KM | FT | MI)) | box(BYBOX width:double height:double unit(M | KM | FT | MI))) [order(ASC | DESC)] [count(COUNT count:integer [ANY])] [STOREDIST]",
+    syntax: `destination#0 source#1 ${search} [STOREDIST]`,
   },
 ]);

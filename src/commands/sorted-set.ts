@@ -117,7 +117,7 @@ export const sortedSetCommands = family(
       complexity: "O(N*K)+O(M*log(M)) for K sets, N members in the smallest one, M in the result",
       summary: "Returns the members that are in all of the sets",
       syntax:
-        "numkeys:integer key#0... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX)] [WITHSCORES]",
+        "numkeys:integer key#0... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)] [WITHSCORES]",
     },
     {
       name: "zintercard",
@@ -138,7 +138,7 @@ export const sortedSetCommands = family(
       complexity: "O(N*K)+O(M*log(M)) for K sets, N members in the smallest one, M in the result",
       summary: "Stores the members that are in all of the sets",
       syntax:
-        "destination#0 numkeys:integer key#1... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX)]",
+        "destination#0 numkeys:integer key#1... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)]",
     },
     {
       name: "zlexcount",
@@ -376,7 +376,7 @@ export const sortedSetCommands = family(
       complexity: "O(N)+O(M*log(M)) for N members in all sets, M in the result",
       summary: "Returns the members of all of the sets, their scores merged",
       syntax:
-        "numkeys:integer key#0... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX)] [WITHSCORES]",
+        "numkeys:integer key#0... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)] [WITHSCORES]",
     },
     {
       name: "zunionstore",
@@ -387,7 +387,7 @@ export const sortedSetCommands = family(
       complexity: "O(N)+O(M log(M)) for N members in all sets, M in the result",
       summary: "Stores the members of all of the sets, their scores merged",
       syntax:
-        "destination#0 numkeys:integer key#1... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX)]",
+        "destination#0 numkeys:integer key#1... [WEIGHTS weight:integer...] [AGGREGATE aggregate(SUM | MIN | MAX | COUNT@8.8.0)]",
     },
   ],
 );

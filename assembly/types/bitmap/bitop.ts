@@ -1,11 +1,10 @@
-/** BITOP: AND, OR, XOR and NOT of whole strings, 16 bytes at a time. */
+/** BITOP: combines whole strings bit by bit. DIFF, DIFF1, ANDOR and ONE are from Redis 8.2. */
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc } from "../../base/frame";
 import { alloc, canAllocate } from "../../base/memory";
-import { Vector } from "../../base/vector";
+import { BitRule, Vector } from "../../base/vector";
 import { Database } from "../../keyspace/database";
 import { RAW_HEADER } from "../../keyspace/entry";
-import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
   lookupNoStats,
@@ -16,39 +15,20 @@ import {
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { StringView, setRaw, stringLength, viewString } from "../../keyspace/string-value";
-import { replyError, replyInt, replyOutOfMemory, replySyntaxError } from "../../protocol/reply";
+import { replyInt, replyOutOfMemory } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
 import { dropTarget } from "../keys/target";
-
-enum Operation {
-  None = 0,
-  And = 1,
-  Or = 2,
-  Xor = 3,
-  Not = 4,
-}
-
-/** Index of the first argument that is a source key. */
-const FIRST_SOURCE: u32 = 3;
-
-function parseOperation(): Operation {
-  if (Arg.is(1, "and")) return Operation.And;
-  if (Arg.is(1, "or")) return Operation.Or;
-  if (Arg.is(1, "xor")) return Operation.Xor;
-  if (Arg.is(1, "not")) return Operation.Not;
-  return Operation.None;
-}
+import {
+  FIRST_SOURCE,
+  journalOperation,
+  Operation,
+  parseOperation,
+  reserveJournal,
+} from "./operation";
 
 export function bitOperation(): void {
   const operation = parseOperation();
-  if (operation == Operation.None) {
-    replySyntaxError();
-    return;
-  }
-  if (operation == Operation.Not && argc != FIRST_SOURCE + 1) {
-    replyError("ERR BITOP NOT must be called with a single source key.");
-    return;
-  }
+  if (operation == Operation.None) return;
   const database = currentDatabase();
   let longest: u32 = 0;
   for (let i = FIRST_SOURCE; i < argc; i++) {
@@ -58,84 +38,119 @@ export function bitOperation(): void {
     if (rejectType(e, ValueType.String)) return;
     longest = max(longest, stringLength(e));
   }
+  const key = Arg.ptr(2);
+  const length = Arg.length(2);
+  const slot = slotOf(key, length);
   if (longest == 0) {
-    dropTarget(database, slotOf(Arg.ptr(2), Arg.length(2)), Arg.ptr(2), Arg.length(2));
+    dropTarget(database, slot, key, length, operation > Operation.Not);
     replyInt(0);
     return;
   }
-  if (!canAllocate(<usize>longest * 2)) {
+  if (!reserveJournal(operation, longest) || !canAllocate(<usize>longest * 2)) {
     replyOutOfMemory();
     return;
   }
   const raw = alloc(<usize>longest + RAW_HEADER);
   store<u32>(raw, longest);
-  for (let i = FIRST_SOURCE; i < argc; i++) {
-    viewSource(database, i);
-    if (i == FIRST_SOURCE) copyFirst(raw + RAW_HEADER, longest, operation == Operation.Not);
-    else combine(raw + RAW_HEADER, longest, operation);
-  }
-  const key = Arg.ptr(2);
-  const length = Arg.length(2);
-  const slot = slotOf(key, length);
-  setRaw(database, slot, key, length, lookupWrite(database, slot, key, length), raw);
-  Journal.verbatim(database.index);
+  calculate(database, operation, raw + RAW_HEADER, longest);
+  const e = lookupWrite(database, slot, key, length);
+  journalOperation(database, operation, raw + RAW_HEADER, longest);
+  setRaw(database, slot, key, length, e, raw);
   notify(Notify.String, "set", database.index, key, length);
   DirtyCount.increment();
   replyInt(longest);
 }
 
-function viewSource(database: Database, index: u32): void {
+function calculate(database: Database, operation: Operation, result: usize, longest: u32): void {
+  if (operation == Operation.One) {
+    if (argc > FIRST_SOURCE + 2) keepSingleOnes(database, result, longest);
+    else calculate(database, Operation.Xor, result, longest);
+    return;
+  }
+  // DIFF, DIFF1 and ANDOR begin with the OR of all sources but the first.
+  const unites = operation > Operation.Not;
+  const first = FIRST_SOURCE + <u32>unites;
+  viewSource(database, first, first & 1);
+  let left = StringView.ptr;
+  let leftLength = StringView.length;
+  for (let i = first + 1; i < argc + <u32>unites; i++) {
+    const isLast = i == argc;
+    viewSource(database, isLast ? FIRST_SOURCE : i, i & 1);
+    combine(unites && !isLast ? Operation.Or : operation, result, left, leftLength, longest);
+    left = result;
+    leftLength = longest;
+  }
+  if (operation == Operation.Not) combineBytes(operation, result, left, left, longest);
+  else if (left != result) memory.copy(result, left, longest);
+}
+
+/** Sets `StringView` to a source; it is empty for a missing key. `buffer` is that of `viewString`. */
+function viewSource(database: Database, index: u32, buffer: u32): void {
   const key = Arg.ptr(index);
   const length = Arg.length(index);
   const e = lookupNoStats(database, slotOf(key, length), key, length);
   StringView.ptr = 0;
   StringView.length = 0;
-  if (e != 0) viewString(e, 0);
+  if (e != 0) viewString(e, buffer);
 }
 
-/** Copies the first source and fills the rest with zeros. With `inverted`, inverts all bits. */
-function copyFirst(target: usize, longest: u32, inverted: bool): void {
-  memory.copy(target, StringView.ptr, StringView.length);
-  memory.fill(target + StringView.length, 0, longest - StringView.length);
-  if (!inverted) return;
-  const end = target + longest;
-  let at = target;
-  for (; at + 16 <= end; at += 16) Vector.not(at);
-  for (; at < end; at++) store<u8>(at, ~load<u8>(at));
+/** Combines `left` with `StringView`, which for DIFF and DIFF1 is the first source. Zeros follow the shorter one. */
+function combine(
+  operation: Operation,
+  result: usize,
+  left: usize,
+  leftLength: u32,
+  longest: u32,
+): void {
+  const shared = min(leftLength, StringView.length);
+  combineBytes(operation, result, left, StringView.ptr, shared);
+  const isLeftLonger = leftLength > shared;
+  const keepsRest =
+    operation == Operation.Or ||
+    operation == Operation.Xor ||
+    operation == (isLeftLonger ? Operation.Diff1 : Operation.Diff);
+  const end = keepsRest ? max(leftLength, StringView.length) : shared;
+  const longer = isLeftLonger ? left : StringView.ptr;
+  if (longer != result) memory.copy(result + shared, longer + shared, end - shared);
+  memory.fill(result + end, 0, longest - end);
 }
 
-/** Combines another source with the target. The source counts as if zeros followed it. */
-function combine(target: usize, longest: u32, operation: Operation): void {
-  const end = target + StringView.length;
-  let from = StringView.ptr;
-  let at = target;
-  if (operation == Operation.And) {
-    for (; at + 16 <= end; at += 16) {
-      Vector.and(at, from);
-      from += 16;
+function combineBytes(
+  operation: Operation,
+  result: usize,
+  left: usize,
+  right: usize,
+  length: u32,
+): void {
+  if (operation == Operation.Or) Vector.combine(BitRule.Or, result, left, right, length);
+  else if (operation == Operation.Xor) Vector.combine(BitRule.Xor, result, left, right, length);
+  else if (operation == Operation.Not) Vector.combine(BitRule.Not, result, left, right, length);
+  else if (operation == Operation.Diff) Vector.combine(BitRule.AndNot, result, right, left, length);
+  else if (operation == Operation.Diff1)
+    Vector.combine(BitRule.AndNot, result, left, right, length);
+  else Vector.combine(BitRule.And, result, left, right, length);
+}
+
+/** ONE works in blocks, so that it needs little space for the ones that it has seen more than once. */
+const BLOCK_BYTES: u32 = 8192;
+const repeated: usize = memory.data(BLOCK_BYTES, 16);
+const common: usize = memory.data(BLOCK_BYTES, 16);
+
+function keepSingleOnes(database: Database, result: usize, longest: u32): void {
+  for (let offset: u32 = 0; offset < longest; offset += BLOCK_BYTES) {
+    const block = result + offset;
+    const size = min(longest - offset, BLOCK_BYTES);
+    memory.fill(block, 0, size);
+    memory.fill(repeated, 0, size);
+    for (let i = FIRST_SOURCE; i < argc; i++) {
+      viewSource(database, i, 0);
+      if (StringView.length <= offset) continue;
+      const source = StringView.ptr + offset;
+      const length = min(StringView.length - offset, size);
+      combineBytes(Operation.And, common, block, source, length);
+      combineBytes(Operation.Or, repeated, repeated, common, length);
+      combineBytes(Operation.Or, block, block, source, length);
     }
-    for (; at < end; at++) {
-      store<u8>(at, load<u8>(at) & load<u8>(from));
-      from++;
-    }
-    memory.fill(end, 0, longest - StringView.length);
-  } else if (operation == Operation.Or) {
-    for (; at + 16 <= end; at += 16) {
-      Vector.or(at, from);
-      from += 16;
-    }
-    for (; at < end; at++) {
-      store<u8>(at, load<u8>(at) | load<u8>(from));
-      from++;
-    }
-  } else {
-    for (; at + 16 <= end; at += 16) {
-      Vector.xor(at, from);
-      from += 16;
-    }
-    for (; at < end; at++) {
-      store<u8>(at, load<u8>(at) ^ load<u8>(from));
-      from++;
-    }
+    combineBytes(Operation.Xor, block, block, repeated, size);
   }
 }

@@ -45,11 +45,12 @@ export function bitCount(): void {
     return;
   }
   if (argc == 2) Range.set(0, -1, false);
-  else if (argc == 4 || argc == 5) {
+  else if (argc <= 5) {
     if (!ParseArg.integer(2)) return;
     const first = parsedInt64();
-    if (!ParseArg.integer(3)) return;
-    const last = parsedInt64();
+    // Valkey accepts a start alone.
+    if (argc > 3 && !ParseArg.integer(3)) return;
+    const last = argc > 3 ? parsedInt64() : -1;
     if (first < 0 && last < 0 && first > last) {
       replyInt(0);
       return;

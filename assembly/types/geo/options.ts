@@ -4,7 +4,7 @@ import { equalsWord } from "../../base/bytes";
 import { Arg, argc } from "../../base/frame";
 import { ParseArg } from "../../protocol/arguments";
 import { parseDouble, parsedDouble } from "../../protocol/double";
-import { parsedInt64 } from "../../protocol/number";
+import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
   beginError,
   cTextLength,
@@ -49,6 +49,9 @@ export class SearchOptions {
   static fromPlace: bool = false;
   static byRadius: bool = false;
   static byBox: bool = false;
+  /** Index of the argument with the first vertex of BYPOLYGON; 0: none. */
+  static polygon: u32 = 0;
+  static vertexCount: u32 = 0;
 
   static reset(): void {
     SearchOptions.withDistance = false;
@@ -63,6 +66,7 @@ export class SearchOptions {
     SearchOptions.fromPlace = false;
     SearchOptions.byRadius = false;
     SearchOptions.byBox = false;
+    SearchOptions.polygon = 0;
   }
 }
 
@@ -97,6 +101,24 @@ function parseBox(argument: u32): bool {
   }
   Shape.unit = parseUnit(argument + 2);
   return Shape.unit > 0;
+}
+
+/** Checks the number of vertices and their places. Returns the number of arguments, or -1 after an error reply. */
+function parsePolygon(argument: u32): i32 {
+  const isNumber = parseInt64(Arg.ptr(argument), <i32>Arg.length(argument));
+  const count = parsedInt64();
+  if (!isNumber || count != <i64>(<i32>count)) {
+    replyError("ERR invalid number of vertices");
+    return -1;
+  }
+  if (count < 3 || count * 2 > <i64>(argc - argument - 1)) {
+    replyError("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+    return -1;
+  }
+  SearchOptions.polygon = argument + 1;
+  SearchOptions.vertexCount = <u32>count;
+  for (let i: u32 = 0; i < <u32>count; i++) if (!parsePlace(argument + 1 + i * 2)) return -1;
+  return 1 + <i32>count * 2;
 }
 
 /** Sets the center to the position of a member of the open set. Returns false after an error reply. */
@@ -174,6 +196,13 @@ function parseCount(argument: u32): bool {
  * error reply.
  */
 function shapeOption(i: u32, rest: u32, there: bool): i32 {
+  const hasOther =
+    SearchOptions.fromMember ||
+    SearchOptions.fromPlace ||
+    SearchOptions.byRadius ||
+    SearchOptions.byBox;
+  if (rest >= 2 && !hasOther && Arg.is(i, "bypolygon")) return parsePolygon(i + 1);
+  if (SearchOptions.polygon != 0) return 0;
   if (rest >= 1 && !SearchOptions.fromPlace && Arg.is(i, "frommember")) {
     if (there && !centerOnMember(i + 1)) return -1;
     SearchOptions.fromMember = true;
@@ -211,10 +240,11 @@ export function checkOptions(option: bool, stores: bool): bool {
     );
     return false;
   }
-  if (option && !SearchOptions.fromMember && !SearchOptions.fromPlace) {
+  const needsShape = option && SearchOptions.polygon == 0;
+  if (needsShape && !SearchOptions.fromMember && !SearchOptions.fromPlace) {
     return refuseCommand("ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for ");
   }
-  if (option && !SearchOptions.byRadius && !SearchOptions.byBox) {
+  if (needsShape && !SearchOptions.byRadius && !SearchOptions.byBox) {
     return refuseCommand("ERR exactly one of BYRADIUS and BYBOX can be specified for ");
   }
   if (SearchOptions.any && SearchOptions.count == 0) {

@@ -5,7 +5,8 @@ import { currentDatabase, lookupRead, slotOf } from "../../keyspace/keyspace";
 import { replyArray, replyBulk, replyInt, replyOutOfMemory } from "../../protocol/reply";
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { openEntry } from "../sorted-set/common";
-import { CELL_COUNT, coverShape, Geo, MapCell, Shape, scoreBits } from "./geohash";
+import { CELL_COUNT, coverShape, MapCell } from "./cells";
+import { Geo, Shape, scoreBits } from "./geohash";
 import {
   addMatch,
   beginMatches,
@@ -24,6 +25,7 @@ import {
   parseRadius,
   SearchOptions,
 } from "./options";
+import { Polygon } from "./polygon";
 import { parsePlace, replyDistance, replyPlace } from "./position";
 import { storeMatches, storeNothing } from "./store";
 
@@ -62,7 +64,13 @@ export function geoSearch(keyAt: u32, center: Center, mayStore: bool, stores: bo
   if (SearchOptions.count != 0 && SearchOptions.order == DistanceOrder.None && !SearchOptions.any) {
     SearchOptions.order = DistanceOrder.Nearest;
   }
-  search();
+  if (SearchOptions.polygon == 0) {
+    coverShape();
+    search();
+  } else if (Polygon.open(SearchOptions.polygon, SearchOptions.vertexCount)) {
+    search();
+    Polygon.release();
+  } else replyOutOfMemory();
 }
 
 /** Searches the members in one cell of the map. */
@@ -71,7 +79,11 @@ function searchCell(at: u32, most: i64): bool {
   SortedSetWalk.start(CurrentSortedSet.rankOfScore(MapCell.first(at), false), false);
   while (SortedSetWalk.step() && SortedSetWalk.score < end) {
     Geo.decode(SortedSetWalk.score);
-    if (!Shape.contains(Geo.longitude, Geo.latitude)) continue;
+    const isInside =
+      SearchOptions.polygon != 0
+        ? Polygon.contains(Geo.longitude, Geo.latitude)
+        : Shape.contains(Geo.longitude, Geo.latitude);
+    if (!isInside) continue;
     if (!addMatch()) return false;
     if (most != 0 && <i64>matchCount >= most) break;
   }
@@ -94,7 +106,6 @@ function searchCells(most: i64): bool {
 
 function search(): void {
   beginMatches();
-  coverShape();
   if (!searchCells(SearchOptions.any ? SearchOptions.count : 0)) {
     freeMatches();
     replyOutOfMemory();

@@ -1,16 +1,16 @@
 /** STORE and STOREDIST: stores the result of a search as a sorted set. */
-import { Arg, Settings } from "../../base/frame";
+import { Settings } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase } from "../../keyspace/keyspace";
-import { writeDouble } from "../../protocol/double";
 import { replyInt, replyOutOfMemory } from "../../protocol/reply";
 import { Setting } from "../../settings";
 import { lpSafeToAdd } from "../../structures/listpack";
-import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
+import { CurrentSortedSet } from "../../structures/sorted-set/sorted-set";
 import { canAddMember } from "../../structures/sorted-set/value";
 import { DirtyCount } from "../dirty";
-import { deleteTarget, storeSet } from "../sorted-set/common";
+import { ResultJournal } from "../keys/result-journal";
+import { deleteTarget, journalStoredSet, storeSet } from "../sorted-set/common";
 import { DISTANCE_MAX } from "./distance";
 import { Shape } from "./geohash";
 import { Match, matchAt } from "./matches";
@@ -22,7 +22,7 @@ export function storeMatches(order: usize, count: u32): void {
     storeNothing();
     return;
   }
-  if (SearchOptions.storeDistance && !reserveJournal(order, count)) {
+  if (journalsResult() && !reserveJournal(order, count)) {
     replyOutOfMemory();
     return;
   }
@@ -52,7 +52,7 @@ export function storeMatches(order: usize, count: u32): void {
     SearchOptions.store == 1 ? "geosearchstore" : "georadiusstore",
   );
   DirtyCount.add(count);
-  if (SearchOptions.storeDistance) journalDistances(replaced);
+  if (journalsResult()) journalStoredSet(SearchOptions.store, replaced);
   else Journal.verbatim(currentDatabase().index);
   replyInt(count);
 }
@@ -63,47 +63,24 @@ function storedDistance(found: Match): f64 {
   return (F64.isNaN(distance) ? DISTANCE_MAX : distance) / Shape.unit;
 }
 
-/** Maximum number of members per ZADD in the journal. */
-const JOURNAL_STEP: u32 = 1000;
-const scoreText: usize = memory.data(64, 16);
-
-/** Reserves space for `journalDistances`. Returns false when memory is short. */
-function reserveJournal(order: usize, count: u32): bool {
-  let bytes = (<u64>count / JOURNAL_STEP + 2) * (<u64>Arg.length(SearchOptions.store) + 128);
-  for (let i: u32 = 0; i < count; i++) bytes += <u64>matchAt(order, i).length + 80;
-  return bytes < 0x7fffffff && Journal.reserve(<usize>bytes);
-}
-
 /**
- * Journals the open set as DEL and ZADD. The command itself would give slightly different scores on replicas whose C
- * library calculates other last bits.
+ * Returns whether the result is journaled instead of the command. Distances would differ on replicas whose C library
+ * calculates other last bits, and only Valkey knows BYPOLYGON.
  */
-function journalDistances(replaced: bool): void {
-  const database = currentDatabase().index;
-  if (replaced) journalDeletion(database);
-  let left = CurrentSortedSet.count();
-  SortedSetWalk.start(0, false);
-  while (left > 0) {
-    const members = min(left, JOURNAL_STEP);
-    left -= members;
-    if (!Journal.begin(database, 2 + members * 2)) return;
-    Journal.word("ZADD");
-    Journal.bytes(Arg.ptr(SearchOptions.store), Arg.length(SearchOptions.store));
-    for (let i: u32 = 0; i < members && SortedSetWalk.step(); i++) {
-      Journal.bytes(scoreText, <u32>writeDouble(scoreText, SortedSetWalk.score));
-      Journal.bytes(SortedSetWalk.member, SortedSetWalk.length);
-    }
-  }
+function journalsResult(): bool {
+  return SearchOptions.storeDistance || SearchOptions.polygon != 0;
 }
 
-function journalDeletion(database: i32): void {
-  Journal.keyed(database, "DEL", Arg.ptr(SearchOptions.store), Arg.length(SearchOptions.store));
+function reserveJournal(order: usize, count: u32): bool {
+  let bytes: u64 = 0;
+  for (let i: u32 = 0; i < count; i++) bytes += <u64>matchAt(order, i).length;
+  return ResultJournal.reserve(SearchOptions.store, count, bytes);
 }
 
 export function storeNothing(): void {
   if (deleteTarget(SearchOptions.store)) {
     DirtyCount.increment();
-    if (SearchOptions.storeDistance) journalDeletion(currentDatabase().index);
+    if (journalsResult()) ResultJournal.deletion(SearchOptions.store);
     else Journal.verbatim(currentDatabase().index);
   }
   replyInt(0);

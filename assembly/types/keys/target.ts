@@ -6,12 +6,22 @@ import { deleteFound } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { DirtyCount } from "../dirty";
 
-/** Deletes the target because the result is empty. This includes a target that has expired but still exists. */
-export function dropTarget(database: Database, slot: u32, key: usize, length: u32): void {
+/**
+ * Deletes the target because the result is empty. This includes a target that has expired but still exists.
+ * With `asDel`, journals a DEL instead of the command.
+ */
+export function dropTarget(
+  database: Database,
+  slot: u32,
+  key: usize,
+  length: u32,
+  asDel: bool = false,
+): void {
   const e = find(database, slot, key, length);
   if (e == 0) return;
   deleteFound(database, slot, e);
-  Journal.verbatim(database.index);
+  if (asDel) Journal.keyed(database.index, "DEL", key, length);
+  else Journal.verbatim(database.index);
   notify(Notify.Generic, "del", database.index, key, length);
   DirtyCount.increment();
 }

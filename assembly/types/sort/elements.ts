@@ -1,10 +1,12 @@
 /** Access to data types for SORT: their elements, hash fields, and the list for STORE. */
 import { Encoding, ValueType } from "../../abi";
+import { journalOn } from "../../base/frame";
 import { canAllocate, free } from "../../base/memory";
 import { signalReady } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
 import { Entry, setPointer } from "../../keyspace/entry";
 import { findField } from "../../keyspace/field-expiry";
+import { Journal } from "../../keyspace/journal";
 import { addEntry, lookupWrite, rebuildFound } from "../../keyspace/keyspace";
 import { StringView } from "../../keyspace/string-value";
 import { writeInt64 } from "../../protocol/number";
@@ -16,6 +18,7 @@ import { LpElement } from "../../structures/listpack-element";
 import { Member, setNext } from "../../structures/set-value";
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { bigOfPack, sortedSetCount } from "../../structures/sorted-set/value";
+import { ResultJournal } from "../keys/result-journal";
 import { Rows } from "./rows";
 
 const integerText: usize = memory.data(32, 16);
@@ -91,11 +94,14 @@ const NODE_BYTES: usize = 16384;
 export class StoredList {
   static failed: bool = false;
   static count: u32 = 0;
+  /** Total length of the elements. */
+  static bytes: u64 = 0;
   private static list: usize = 0;
 
   static begin(): void {
     StoredList.failed = false;
     StoredList.count = 0;
+    StoredList.bytes = 0;
     // Redis's SORT uses the default size, whatever is configured.
     StoredList.list = quicklistWithFill(-2);
   }
@@ -107,6 +113,20 @@ export class StoredList {
     }
     pushTail(StoredList.list, ptr, length);
     StoredList.count++;
+    StoredList.bytes += length;
+  }
+
+  /** Journals the list for the key at argument `keyAt`, after `ResultJournal.reserve`. */
+  static journal(keyAt: u32): void {
+    if (!journalOn) return;
+    ResultJournal.deletion(keyAt);
+    seek(StoredList.list, 0);
+    for (let i: u32 = 0; i == 0 || step(false); i++) {
+      ResultJournal.beforeElement("RPUSH", keyAt, i, StoredList.count, 1);
+      readHere();
+      if (LpElement.isInteger) Journal.int(LpElement.value);
+      else Journal.bytes(LpElement.ptr, LpElement.length);
+    }
   }
 
   static discard(): void {

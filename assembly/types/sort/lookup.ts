@@ -40,6 +40,33 @@ export function hasStar(index: u32): bool {
 }
 
 /**
+ * Returns whether the pattern at argument `index` names only keys of this slot: it is `#`, or it has a hash tag before
+ * any character that is special in glob-style patterns, or it has no such character.
+ */
+export function staysInSlot(index: u32, slot: u32): bool {
+  const ptr = Arg.ptr(index);
+  const length = Arg.length(index);
+  if (length == 1 && <u32>load<u8>(ptr) == HASH) return true;
+  let plain: u32 = 0;
+  while (plain < length && !isGlobCharacter(load<u8>(ptr + plain))) plain++;
+  return (plain == length || hasTag(ptr, plain)) && slotOf(ptr, plain) == slot;
+}
+
+/** `*`, `?`, `[` and the backslash. */
+function isGlobCharacter(byte: u32): bool {
+  return byte == STAR || byte == 0x3f || byte == 0x5b || byte == 0x5c;
+}
+
+/** Returns whether the first `{` is followed by a `}`, but not at once. */
+function hasTag(ptr: usize, length: u32): bool {
+  let open: u32 = 0;
+  while (open < length && load<u8>(ptr + open) != 0x7b) open++;
+  let close = open + 1;
+  while (close < length && load<u8>(ptr + close) != 0x7d) close++;
+  return close < length && close > open + 1;
+}
+
+/**
  * Returns the position of a `->` with a field name, after the star. Returns the pattern's whole length when there is
  * none.
  */

@@ -1,7 +1,7 @@
 /** SORT and SORT_RO. Behaviour: Redis 7.0 sort.c. */
 import { Notify, ValueType } from "../../abi";
 import { isBlank } from "../../base/bytes";
-import { Arg, argc, clusterEnabled, isScripting, slot } from "../../base/frame";
+import { Arg, isScripting, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -9,42 +9,25 @@ import { currentDatabase, lookupRead, slotOf } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
 import { StringView } from "../../keyspace/string-value";
 import { valueCount } from "../../keyspace/value";
-import { ParseArg } from "../../protocol/arguments";
 import { parseDouble, parsedDouble } from "../../protocol/double";
-import { parsedInt64 } from "../../protocol/number";
 import {
-  beginError,
   cTextLength,
-  endError,
-  errorText,
   replyArray,
   replyBulk,
   replyError,
   replyInt,
   replyNull,
   replyOutOfMemory,
-  replySyntaxError,
   replyWrongType,
 } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
+import { ResultJournal } from "../keys/result-journal";
 import { dropTarget } from "../keys/target";
 import { collect, prepare, StoredList } from "./elements";
-import { beginLookups, hasStar, Lookup, lookupPattern } from "./lookup";
+import { beginLookups, Lookup, lookupPattern } from "./lookup";
+import { journalsResult, nextGet, Options, parseOptions } from "./options";
 import { SortOrder, sortRows, sortSomeRows } from "./order";
 import { Arena, Row, Rows } from "./rows";
-
-/** The options of the current command. */
-class Options {
-  /** Indexes of the arguments of BY and STORE; 0: not given. */
-  static by: u32 = 0;
-  static store: u32 = 0;
-  /** Number of GET options. */
-  static gets: u32 = 0;
-  static offset: i64 = 0;
-  static count: i64 = -1;
-  /** BY has a pattern without a star: the elements keep their order. */
-  static unsorted: bool = false;
-}
 
 export function runSort(id: u32, mayReadAllKeys: bool): void {
   if (!parseOptions(id == <u32>Command.Sort, mayReadAllKeys)) return;
@@ -61,69 +44,6 @@ export function runSort(id: u32, mayReadAllKeys: bool): void {
   beginLookups();
   sort(e, type);
   Arena.release();
-}
-
-/** A pattern may name any key, also one of another slot or another user. */
-function denyPattern(beginning: string): bool {
-  beginError();
-  errorText(beginning);
-  errorText(" option of SORT denied ");
-  errorText(clusterEnabled ? "in Cluster mode." : "due to insufficient ACL permissions.");
-  endError();
-  return false;
-}
-
-function parseOptions(mayStore: bool, mayReadAllKeys: bool): bool {
-  Options.by = 0;
-  Options.store = 0;
-  Options.gets = 0;
-  Options.offset = 0;
-  Options.count = -1;
-  Options.unsorted = false;
-  SortOrder.descending = false;
-  SortOrder.alpha = false;
-  for (let i: u32 = 2; i < argc; i++) {
-    const left = argc - i - 1;
-    if (Arg.is(i, "asc")) SortOrder.descending = false;
-    else if (Arg.is(i, "desc")) SortOrder.descending = true;
-    else if (Arg.is(i, "alpha")) SortOrder.alpha = true;
-    else if (left >= 2 && Arg.is(i, "limit")) {
-      if (!parseLimit(i)) return false;
-      i += 2;
-    } else if (mayStore && left >= 1 && Arg.is(i, "store")) Options.store = ++i;
-    else if (left >= 1 && Arg.is(i, "by")) {
-      Options.by = ++i;
-      if (!hasStar(i)) Options.unsorted = true;
-      else if (clusterEnabled || !mayReadAllKeys) return denyPattern("ERR BY");
-    } else if (left >= 1 && Arg.is(i, "get")) {
-      if (clusterEnabled || !mayReadAllKeys) return denyPattern("ERR GET");
-      Options.gets++;
-      i++;
-    } else {
-      replySyntaxError();
-      return false;
-    }
-  }
-  return true;
-}
-
-function parseLimit(index: u32): bool {
-  for (let i = index + 1; i <= index + 2; i++) {
-    if (!ParseArg.integer(i)) return false;
-    if (i == index + 1) Options.offset = parsedInt64();
-    else Options.count = parsedInt64();
-  }
-  return true;
-}
-
-/** Returns the index of the next GET pattern after argument `after`. There must be one. */
-function nextGet(after: u32): u32 {
-  for (let i = after + 1; i < argc; i++) {
-    if (Arg.is(i, "get")) return i + 1;
-    if (Arg.is(i, "limit")) i += 2;
-    else if (Arg.is(i, "store") || Arg.is(i, "by")) i++;
-  }
-  return unreachable();
 }
 
 function sort(e: usize, type: u32): void {
@@ -261,7 +181,7 @@ function storeResult(first: u32, end: u32): void {
   const length = Arg.length(Options.store);
   const keySlot = slotOf(key, length);
   if (first == end) {
-    dropTarget(database, keySlot, key, length);
+    dropTarget(database, keySlot, key, length, journalsResult());
     replyInt(0);
     return;
   }
@@ -271,14 +191,18 @@ function storeResult(first: u32, end: u32): void {
     if (Options.gets == 0) StoredList.add(row.ptr, row.length);
     else addValues(row);
   }
-  if (StoredList.failed) {
+  if (
+    StoredList.failed ||
+    (journalsResult() && !ResultJournal.reserve(Options.store, StoredList.count, StoredList.bytes))
+  ) {
     StoredList.discard();
     replyOutOfMemory();
     return;
   }
   const count = StoredList.count;
   StoredList.put(database, keySlot, key, length);
-  Journal.verbatim(database.index);
+  if (journalsResult()) StoredList.journal(Options.store);
+  else Journal.verbatim(database.index);
   notify(Notify.List, "sortstore", database.index, key, length);
   DirtyCount.add(count);
   replyInt(count);

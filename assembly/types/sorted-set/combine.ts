@@ -27,7 +27,8 @@ import { Member, setCount, setHas, setNext } from "../../structures/set-value";
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { canAddMember, sortedSetCount } from "../../structures/sorted-set/value";
 import { DirtyCount } from "../dirty";
-import { deleteTarget, storeSet } from "./common";
+import { ResultJournal } from "../keys/result-journal";
+import { deleteTarget, journalStoredSet, storeSet } from "./common";
 import { replyMember, replyMembers } from "./range";
 
 export enum SetOperation {
@@ -42,6 +43,8 @@ enum Aggregate {
   Sum = 0,
   Min = 1,
   Max = 2,
+  /** The sum of the weights of the sources that have the member (Redis 8.8). */
+  Count = 3,
 }
 
 /** 24 bytes. One of the source keys. */
@@ -172,6 +175,7 @@ function parseAggregate(argument: u32): bool {
   if (Arg.is(argument, "sum")) aggregate = Aggregate.Sum;
   else if (Arg.is(argument, "min")) aggregate = Aggregate.Min;
   else if (Arg.is(argument, "max")) aggregate = Aggregate.Max;
+  else if (Arg.is(argument, "count")) aggregate = Aggregate.Count;
   else {
     replySyntaxError();
     return false;
@@ -266,8 +270,12 @@ function findIn(source: Source): bool {
   return found;
 }
 
+function scaled(score: f64, weight: f64): f64 {
+  return aggregate == Aggregate.Count ? weight : score * weight;
+}
+
 function weighted(score: f64, weight: f64): f64 {
-  const product = score * weight;
+  const product = scaled(score, weight);
   return F64.isNaN(product) ? 0 : product;
 }
 
@@ -316,7 +324,7 @@ function intersect(counts: bool): bool {
     for (let i: u32 = 1; inAll && i < sourceCount; i++) {
       const source = sourceAt(i);
       inAll = findIn(source);
-      if (inAll) score = merged(score, foundScore * source.weight);
+      if (inAll) score = merged(score, scaled(foundScore, source.weight));
     }
     if (!inAll) continue;
     if (counts) {
@@ -358,6 +366,8 @@ function perform(operation: SetOperation, stores: bool, name: string): void {
   if (operation == SetOperation.Union) whole = union();
   else if (operation == SetOperation.Inter) whole = intersect(false);
   else whole = subtract();
+  if (whole && stores && aggregate == Aggregate.Count)
+    whole = ResultJournal.reserve(1, CurrentSortedSet.count(), resultBytes);
   if (!whole) {
     CurrentSortedSet.drop();
     replyOutOfMemory();
@@ -374,11 +384,12 @@ function perform(operation: SetOperation, stores: bool, name: string): void {
 function store(name: string): void {
   const database = currentDatabase();
   const count = CurrentSortedSet.count();
+  let replaced: bool;
   if (count == 0) {
     CurrentSortedSet.drop();
-    const deleted = deleteTarget(1);
+    replaced = deleteTarget(1);
     replyInt(0);
-    if (!deleted) return;
+    if (!replaced) return;
   } else {
     const small =
       <f64>count <= Settings.value(Setting.ZsetMaxListpackEntries) &&
@@ -386,9 +397,12 @@ function store(name: string): void {
       lpSafeToAdd(0, resultBytes);
     if (small && canAllocate(resultBytes * 2 + ((<usize>count) << 5)))
       CurrentSortedSet.pack(resultBytes);
-    storeSet(1, name);
+    replaced = storeSet(1, name);
     replyInt(count);
   }
   DirtyCount.increment();
-  Journal.verbatim(database.index);
+  // Redis 7.0 and Valkey do not know AGGREGATE COUNT.
+  if (aggregate != Aggregate.Count) Journal.verbatim(database.index);
+  else if (count == 0) ResultJournal.deletion(1);
+  else journalStoredSet(1, replaced);
 }

@@ -1,6 +1,6 @@
 /** Sorted sets and their keys: opens sets, stores changed and new ones, deletes empty ones. */
 import { Encoding, Notify, ValueType } from "../../abi";
-import { Arg, Settings, slot } from "../../base/frame";
+import { Arg, journalOn, Settings, slot } from "../../base/frame";
 import { signalReady } from "../../keyspace/blocking";
 import { Database, find } from "../../keyspace/database";
 import { Entry, setPointer } from "../../keyspace/entry";
@@ -16,9 +16,11 @@ import {
   slotOf,
 } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
+import { writeDouble } from "../../protocol/double";
 import { Setting } from "../../settings";
-import { CurrentSortedSet } from "../../structures/sorted-set/sorted-set";
+import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { DirtyCount } from "../dirty";
+import { ResultJournal } from "../keys/result-journal";
 
 /** Opens the entry's set. Returns false after an error reply, when it holds another type. */
 export function openEntry(e: usize): bool {
@@ -140,4 +142,19 @@ export function finishRemoval(e: usize, deleted: u32, event: string): void {
   if (isEmpty) notify(Notify.Generic, "del", database.index, Arg.ptr(1), Arg.length(1));
   DirtyCount.add(deleted);
   Journal.verbatim(database.index);
+}
+
+const scoreText: usize = memory.data(64, 16);
+
+/** Journals the open set, which `storeSet` has stored, after `ResultJournal.reserve`. */
+export function journalStoredSet(argument: u32, replaced: bool): void {
+  if (!journalOn) return;
+  if (replaced) ResultJournal.deletion(argument);
+  const count = CurrentSortedSet.count();
+  SortedSetWalk.start(0, false);
+  for (let i: u32 = 0; SortedSetWalk.step(); i++) {
+    ResultJournal.beforeElement("ZADD", argument, i, count, 2);
+    Journal.bytes(scoreText, <u32>writeDouble(scoreText, SortedSetWalk.score));
+    Journal.bytes(SortedSetWalk.member, SortedSetWalk.length);
+  }
 }
