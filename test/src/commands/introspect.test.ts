@@ -52,6 +52,22 @@ function facts(raw: string): string {
     .replace(/\$11\r\nsubcommands\r\n[\s\S]*$/, "subcommands");
 }
 
+/** Later versions have made some of their arguments optional. */
+const withOtherSyntax = ["bitcount", "geosearch", "geosearchstore"];
+
+/** Removes from COMMAND DOCS the arguments and the entries of the history that are newer than Redis 7.0. */
+function asOfSeven(reply: ReplyValue): ReplyValue {
+  if (reply.kind === "map") {
+    return { ...reply, pairs: reply.pairs.map(([name, value]) => [name, asOfSeven(value)]) };
+  }
+  if (reply.kind !== "array" && reply.kind !== "set") return reply;
+  const isLater = (item: ReplyValue): boolean => {
+    const parts = item.kind === "map" ? item.pairs.flat() : item.kind === "array" ? item.items : [];
+    return parts.some((part) => /^\$5\r\n(7\.[1-9]|[89]\.\d)\.0\r\n$/.test(wire(part, 2)));
+  };
+  return { ...reply, items: reply.items.filter((item) => !isLater(item)).map(asOfSeven) };
+}
+
 describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
   let server: TestServer;
   const clients = new Map<Protocol, RespClient>();
@@ -77,8 +93,10 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
       for (const { fullName } of comparable) {
         const info = await client.rawCall("COMMAND", "INFO", fullName, "no|such");
         expect(facts(wire(commandInfo(table, [fullName, "no|such"]), protocol))).toBe(facts(info));
+        if (withOtherSyntax.includes(fullName)) continue;
         const docs = await client.rawCall("COMMAND", "DOCS", fullName, "no|such");
-        expect(facts(wire(commandDocs(table, [fullName, "no|such"]), protocol))).toBe(facts(docs));
+        const ours = asOfSeven(commandDocs(table, [fullName, "no|such"]));
+        expect(facts(wire(ours, protocol))).toBe(facts(docs));
       }
     });
 

@@ -13,7 +13,7 @@ for (const instance of await startEngines()) {
   describe(`bitmaps (${name})`, () => {
     test("BITCOUNT and BITPOS: syntax", () => {
       call("SET", "k", "\xff\xf0\x00");
-      expect(call("BITCOUNT", "k", 0)).toEqual(SYNTAX);
+      expect([0, 1, -2, 9].map((start) => call("BITCOUNT", "k", start))).toEqual([12, 4, 4, 0]);
       expect(call("BITCOUNT", "k", 0, -1, "bite")).toEqual(SYNTAX);
       expect(call("BITCOUNT", "k", 0, "x")).toEqual(NUMBER);
       expect(call("BITCOUNT", "missing", "x", "y", "z", "w")).toBe(0);

@@ -143,7 +143,9 @@ for (const { name, start } of builds) {
       }
       expect(call("HPEXPIREAT", "h", "70368744177663", "FIELDS", 1, "a")).toEqual([-2]);
       expect(call("HEXPIRE", "h", 1, "FIELD", 1, "a")).toEqual(mandatory);
-      expect(call("HEXPIRE", "h", 1, "NX", "XX", "FIELDS", 1, "a")).toEqual(mandatory);
+      expect(call("HEXPIRE", "h", 1, "NX", "XX", "FIELDS", 1, "a")).toEqual(
+        error("Multiple condition flags specified"),
+      );
       const positive = error("Parameter `numFields` should be greater than 0");
       for (const count of ["0", "-1", "x"]) {
         expect(call("HEXPIRE", "h", 1, "FIELDS", count, "a")).toEqual(positive);
