@@ -120,15 +120,18 @@ function hasExpiry(argument: u32, at: i64): bool {
   );
 }
 
-/** Journals a HPEXPIREAT with the fields that have received the expiry time. */
+/**
+ * Journals a HPEXPIREAT with the fields that have received the expiry time, or for 0 a HPERSIST. Other fields are left
+ * out, because a replica would revive one that has expired.
+ */
 function journalExpiry(database: Database, at: i64): void {
   if (!journalOn) return;
   let count: u32 = 0;
   for (let i = FieldOptions.first; i < FieldOptions.end; i++) if (hasExpiry(i, at)) count++;
-  if (count == 0 || !Journal.begin(database.index, count + 5)) return;
-  Journal.word("HPEXPIREAT");
+  if (count == 0 || !Journal.begin(database.index, count + (at == 0 ? 4 : 5))) return;
+  Journal.word(at == 0 ? "HPERSIST" : "HPEXPIREAT");
   Journal.bytes(Arg.ptr(1), Arg.length(1));
-  Journal.int(at);
+  if (at != 0) Journal.int(at);
   Journal.word("FIELDS");
   Journal.int(count);
   for (let i = FieldOptions.first; i < FieldOptions.end; i++) {
@@ -192,12 +195,7 @@ function persistFields(database: Database, e: usize, withValues: bool): void {
   if (changed == 0) return;
   DirtyCount.increment();
   notify(Notify.Hash, "hpersist", database.index, Arg.ptr(1), Arg.length(1));
-  if (!Journal.begin(database.index, 4 + end - first)) return;
-  Journal.word("HPERSIST");
-  Journal.bytes(Arg.ptr(1), Arg.length(1));
-  Journal.word("FIELDS");
-  Journal.int(end - first);
-  for (let i = first; i < end; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
+  journalExpiry(database, 0);
 }
 
 export function hGetEx(): void {

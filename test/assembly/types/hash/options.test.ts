@@ -69,3 +69,11 @@ testJournaled("a time of the primary beyond the limit becomes the limit", (sessi
     [`HPEXPIREAT h ${2 ** 50} FIELDS 1 a`, undefined, `HPEXPIREAT h ${2 ** 46 - 1} FIELDS 1 a`],
   ]);
 });
+
+testJournaled("HPERSIST does not pass on a field that has expired", (session) => {
+  session.call("HSETEX", "h", "PX", 5, "FIELDS", 1, "a", 1);
+  session.call("HSETEX", "h", "PX", 50, "FIELDS", 1, "b", 1);
+  writes(session);
+  session.nowMs += 10;
+  expectSteps(session, [["HPERSIST h FIELDS 2 a b", [-2, 1], "HPERSIST h FIELDS 1 b"]]);
+});
