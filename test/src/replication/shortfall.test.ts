@@ -146,7 +146,7 @@ for (const [name, commands] of Object.entries({
   "an unknown option in a transaction": [
     ["MULTI"],
     ["SET", "b", "1"],
-    ["SET", "a", "1", "IFEQ", "0"],
+    ["SET", "a", "1", "NOSUCH", "0"],
     ["EXEC"],
   ],
   "an unknown command after an error that clients may cause": [
