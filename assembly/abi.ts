@@ -60,7 +60,9 @@ export enum Frame {
   BlockedTimeout = 18,
   /** f64: the command must run again in so many milliseconds, even if no key is ready; infinity: never. */
   BlockedRetry = 20,
-  Size = 22,
+  /** After `Yield.Host`: the `statIndex` of the command, or of its subcommand. */
+  HostRow = 22,
+  Size = 24,
 }
 
 export enum RedirectKind {
@@ -133,6 +135,11 @@ export enum Stat {
   TrackedItems = 21,
   /** 1: memory was too short for an invalidation. The host must invalidate everything, and reset this. */
   InvalidationLost = 22,
+  /** Clients that watch keys, and the different keys that they watch. */
+  WatchingClients = 29,
+  WatchedKeys = 30,
+  /** The part of `TableMemory` that is freed when the tables that are being resized are done. */
+  ResizeMemory = 31,
   Size = 32,
 }
 

@@ -323,6 +323,7 @@ function checkAndRun(state: ClientState): i32 {
 
 export function yieldToHost(row: CommandRow): i32 {
   noteHostKeys(row);
+  setFrame(Frame.HostRow, row.stat);
   return Yield.Host;
 }
 

@@ -261,6 +261,7 @@ function beginMove(table: SlotTable, bucketCount: u32): void {
   firstMove = changetype<usize>(move);
   table.buckets = changetype<usize>(move);
   table.bucketCount = MOVING;
+  Stats.add(Stat.ResizeMemory, <f64>move.oldCount * <f64>BUCKET);
   Stats.add(Stat.TableMemory, <f64>bucketCount * <f64>BUCKET);
 }
 
@@ -269,6 +270,7 @@ function endMove(table: SlotTable, isDone: bool): void {
   const move = table.move;
   table.buckets = isDone ? move.fresh : move.old;
   table.bucketCount = isDone ? move.freshCount : move.oldCount;
+  Stats.add(Stat.ResizeMemory, -(<f64>move.oldCount * <f64>BUCKET));
   const removed = isDone ? move.oldCount : move.freshCount;
   free(isDone ? move.old : move.fresh);
   Stats.add(Stat.TableMemory, -(<f64>removed * <f64>BUCKET));

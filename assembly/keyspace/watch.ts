@@ -4,11 +4,12 @@
  * already. Snapshots set their functions with `onSnapshotWrite`. For all other purposes the host reads the key events
  * after the call.
  */
-import { ClientFlag, Interest } from "../abi";
+import { ClientFlag, Interest, Stat } from "../abi";
 import { bytesEqual, copyBytes } from "../base/bytes";
 import { ClientState } from "../base/client";
 import { client, now, setClient } from "../base/frame";
 import { alloc, free } from "../base/memory";
+import { Stats } from "../base/stats";
 import { Database, databaseAt, databaseExists, find, SLOT_COUNT } from "./database";
 import { Entry } from "./entry";
 import { MovingKeys } from "./moving-keys";
@@ -138,6 +139,15 @@ function hasExpired(e: usize): bool {
   return Entry.expires(e) && Entry.expireAt(e) < now;
 }
 
+/** Returns whether the list of a slot has the key. */
+function isWatched(first: usize, key: usize, length: u32): bool {
+  for (let ptr = first; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {
+    const watched = WatchedKey.at(ptr);
+    if (watched.keyLength == length && bytesEqual(watched.key, key, length)) return true;
+  }
+  return false;
+}
+
 /** Adds a key to those that the current client watches. */
 export function watchKey(slot: u32, key: usize, length: u32): void {
   const state = ClientState.at(client);
@@ -162,6 +172,8 @@ export function watchKey(slot: u32, key: usize, length: u32): void {
   watched.expired = e != 0 && hasExpired(e) ? 1 : 0;
   watched.keyLength = length;
   copyBytes(watched.key, key, length);
+  if (!isWatched(facts.watchers, key, length)) Stats.add(Stat.WatchedKeys, 1);
+  if (state.watchCount == 0) Stats.add(Stat.WatchingClients, 1);
   watched.slotPrevious = 0;
   watched.slotNext = facts.watchers;
   if (facts.watchers != 0) WatchedKey.at(facts.watchers).slotPrevious = ptr;
@@ -175,6 +187,7 @@ export function watchKey(slot: u32, key: usize, length: u32): void {
 export function unwatchAll(ptr: usize): void {
   const state = ClientState.at(ptr);
   let node = state.watched;
+  if (node != 0) Stats.add(Stat.WatchingClients, -1);
   while (node != 0) {
     const watched = WatchedKey.at(node);
     const next = watched.clientNext;
@@ -187,6 +200,7 @@ export function unwatchAll(ptr: usize): void {
       facts.watchers = watched.slotNext;
       if (facts.watchers == 0) database.table(watched.slot).interest &= ~(<u32>Interest.Watch);
     }
+    if (!isWatched(facts.watchers, watched.key, watched.keyLength)) Stats.add(Stat.WatchedKeys, -1);
     free(node);
     node = next;
   }

@@ -6,7 +6,8 @@ const copiedMax = 256;
 
 /** A byte buffer that grows by doubling. */
 export class ByteSink {
-  protected buffer = new Uint8Array(256);
+  /** Its first `length` bytes are in use. */
+  buffer: Uint8Array = new Uint8Array(256);
   length = 0;
 
   byte(value: number): void {
@@ -40,7 +41,7 @@ export class ByteSink {
     return length <= copiedMax ? buffer.slice(0, length) : buffer.subarray(0, length);
   }
 
-  private reserve(length: number): void {
+  protected reserve(length: number): void {
     const end = this.length + length;
     if (end <= this.buffer.length) return;
     // Leaves space after a long text for what follows it.

@@ -80,7 +80,7 @@ export const bulks = (texts: readonly Text[]): ReplyValue => array(texts.map(bul
 
 /** A map whose keys are bulk strings, in the order of the entries. */
 export const bulkMap = (entries: readonly (readonly [Text, ReplyValue])[]): ReplyValue =>
-  map(entries.map(([key, value]) => [bulk(key), value] as const));
+  map(entries.map((entry) => [bulk(entry[0]), entry[1]] as const));
 
 /** Encodes one reply. The result is not shared with other replies. */
 export function encodeReply(value: ReplyValue, protocol: Protocol): Uint8Array {
@@ -89,6 +89,23 @@ export function encodeReply(value: ReplyValue, protocol: Protocol): Uint8Array {
   write(sink, value, protocol);
   return sink.bytes();
 }
+
+/** Encodes replies into one buffer, for a caller that copies each one before it encodes the next. */
+export class ReplyEncoder {
+  private sink = new ReplySink();
+
+  encode(value: ReplyValue, protocol: Protocol): Pick<ByteSink, "buffer" | "length"> {
+    if (value.kind === "encoded") return { buffer: value.bytes, length: value.bytes.length };
+    const { sink } = this;
+    sink.length = 0;
+    write(sink, value, protocol);
+    if (sink.buffer.length > keptBytesMax) this.sink = new ReplySink();
+    return sink;
+  }
+}
+
+/** A larger buffer is not kept for the next reply. */
+const keptBytesMax = 32 * 1024;
 
 /**
  * Returns the shortest text that parses to the same double, in the format of Redis 7.2 (fpconv): `1.5e+30` when plain
@@ -189,8 +206,8 @@ function writeItems(
   protocol: Protocol,
 ): void {
   sink.line(mark, String(items.length));
-  const again = new RepeatedItems(sink, protocol);
-  for (const item of items) again.write(item);
+  let places: Places | undefined;
+  for (const item of items) places = writeItem(sink, item, protocol, places);
 }
 
 function writePairs(
@@ -198,41 +215,38 @@ function writePairs(
   pairs: readonly (readonly [ReplyValue, ReplyValue])[],
   protocol: Protocol,
 ): void {
-  const again = new RepeatedItems(sink, protocol);
-  for (const [key, item] of pairs) {
-    write(sink, key, protocol);
-    again.write(item);
+  let places: Places | undefined;
+  for (const pair of pairs) {
+    write(sink, pair[0], protocol);
+    places = writeItem(sink, pair[1], protocol, places);
   }
 }
 
+/** Where the arrays and maps of a list have been written. */
+type Places = Map<ReplyValue, readonly [start: number, end: number]>;
+
 /**
- * Writes the items of a list. An array or map that occurs several times as the same object is encoded once and then
- * copied.
+ * Writes an item of a list. An array or map that occurs several times as the same object is encoded once and then
+ * copied. Returns the places for the next item.
  */
-class RepeatedItems {
-  private places: Map<ReplyValue, readonly [start: number, end: number]> | undefined;
-
-  constructor(
-    private readonly sink: ReplySink,
-    private readonly protocol: Protocol,
-  ) {}
-
-  write(item: ReplyValue): void {
-    const { sink } = this;
-    if (item.kind !== "array" && item.kind !== "map") {
-      write(sink, item, this.protocol);
-      return;
-    }
-    this.places ??= new Map();
-    const place = this.places.get(item);
-    if (place !== undefined) {
-      sink.repeat(...place);
-      return;
-    }
-    const start = sink.length;
-    write(sink, item, this.protocol);
-    this.places.set(item, [start, sink.length]);
+function writeItem(
+  sink: ReplySink,
+  item: ReplyValue,
+  protocol: Protocol,
+  places: Places | undefined,
+): Places | undefined {
+  if ((item.kind !== "array" && item.kind !== "map") || item === emptyArray) {
+    write(sink, item, protocol);
+    return places;
   }
+  const place = places?.get(item);
+  if (place !== undefined) {
+    sink.repeat(...place);
+    return places;
+  }
+  const start = sink.length;
+  write(sink, item, protocol);
+  return (places ?? new Map()).set(item, [start, sink.length]);
 }
 
 /** Replaces line breaks in an error's text by spaces, as Redis does: they would break the protocol. */
@@ -244,15 +258,20 @@ function oneLine(text: Text): Text {
 
 class ReplySink extends ByteSink {
   line(mark: string, text: Text): void {
-    this.append(mark);
+    this.byte(mark.charCodeAt(0));
+    this.endLine(text);
+  }
+
+  private endLine(text: Text): void {
     this.append(text);
-    this.append("\r\n");
+    this.reserve(2);
+    this.buffer[this.length++] = 0x0d;
+    this.buffer[this.length++] = 0x0a;
   }
 
   blob(mark: string, text: Text, prefix = ""): void {
     this.line(mark, String(prefix.length + text.length));
-    this.append(prefix);
-    this.append(text);
-    this.append("\r\n");
+    if (prefix !== "") this.append(prefix);
+    this.endLine(text);
   }
 }

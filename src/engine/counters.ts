@@ -40,6 +40,12 @@ export class EngineCounters {
     return this.modules.memory.floats[at] as number;
   }
 
+  /** Returns the counters of the first `count` commands, valid until the next call into the engine. */
+  commandStatsView(count: number): Float64Array {
+    const { floats } = this.modules.memory;
+    return floats.subarray(this.commandStats, this.commandStats + count * CommandStat.Size);
+  }
+
   addCommandStat(id: number, stat: CommandStat, amount: number): void {
     const { floats } = this.modules.memory;
     const at = this.commandStats + id * CommandStat.Size + stat;

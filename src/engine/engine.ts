@@ -348,6 +348,17 @@ export class Engine {
     return this.memory.text(this.argumentAddress(index), this.argumentLength(index));
   }
 
+  /** Returns all arguments in that form. */
+  argumentTexts(): string[] {
+    const { memory } = this;
+    const { words } = memory;
+    const texts = new Array<string>(this.argumentCount);
+    for (let index = 0, at = this.argumentPair(0); index < texts.length; index++, at += 2) {
+      texts[index] = memory.text(words[at] as number, words[at + 1] as number);
+    }
+    return texts;
+  }
+
   /** Returns argument `index`, decoded as UTF-8. */
   argumentText(index: number): string {
     return utf8Text(this.argument(index));
@@ -381,10 +392,10 @@ export class Engine {
   }
 
   /** Appends bytes in RESP to the current client's replies. Returns false when memory cannot grow. */
-  reply(bytes: Uint8Array): boolean {
-    const target = this.wasm.replyReserve(bytes.length) >>> 0;
+  reply(bytes: Uint8Array, length = bytes.length): boolean {
+    const target = this.wasm.replyReserve(length) >>> 0;
     if (target === 0) return false;
-    this.memory.write(target, bytes);
+    this.memory.write(target, bytes, length);
     return true;
   }
 

@@ -63,12 +63,12 @@ export class EngineMemory {
     return this.bytes.subarray(start, start + length);
   }
 
-  write(address: number, bytes: Uint8Array): void {
+  /** Writes the first `length` of the bytes. */
+  write(address: number, bytes: Uint8Array, length = bytes.length): void {
     const target = address >>> 0;
     const memory = this.bytes;
-    const { length } = bytes;
     if (length > loopBytesMax) {
-      memory.set(bytes, target);
+      memory.set(length === bytes.length ? bytes : bytes.subarray(0, length), target);
       return;
     }
     for (let at = 0; at < length; at++) memory[target + at] = bytes[at] as number;

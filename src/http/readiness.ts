@@ -10,6 +10,6 @@ export function whyNotReady({ node }: HttpModules): string | undefined {
   if (shortfall !== undefined) return `lacks data: ${shortfall.replace(/key ".*", /, "")}`;
   if (node.cluster !== undefined && node.cluster.core.queries.state !== "ok")
     return "the cluster is down";
-  const isLinkDown = node.replication.infoLines().includes("master_link_status:down");
+  const isLinkDown = node.replication.infoText().includes("\nmaster_link_status:down");
   return isLinkDown ? "not in sync with the primary" : undefined;
 }

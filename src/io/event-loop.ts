@@ -1,5 +1,8 @@
+import type { LoopCounts } from "../node/system.ts";
+
 /** Runs actions later in this process. */
 export interface EventLoop {
+  readonly counts?: LoopCounts;
   /** Runs `action` in the next turn, after the input that has arrived by then. */
   soon(action: () => void): void;
   /**

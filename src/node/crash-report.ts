@@ -4,6 +4,7 @@ import { latin1Text } from "../base/bytes.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { quote } from "../config/quoting.ts";
 import type { BareNode } from "./bare-node.ts";
+import { linesOf } from "./info/fields.ts";
 import type { Section } from "./info/sections.ts";
 import { shorten } from "./stats/command-log.ts";
 import { withoutSecrets } from "./stats/redact.ts";
@@ -19,8 +20,8 @@ const partsWith = <Parts extends BareNode>(
   "CURRENT COMMAND": currentCommand,
   "ENGINE REGISTERS": registers,
   INFO: function* (node, nowMs) {
-    for (const { name, lines } of sections) {
-      if (infoSections.includes(name)) yield* lines(node, nowMs);
+    for (const { name, text } of sections) {
+      if (infoSections.includes(name)) yield* linesOf(text(node, nowMs));
     }
   },
   CLIENTS: ({ clients }) =>

@@ -130,6 +130,8 @@ export class Cron {
     stats.operations.sample(engine.counters.stat(Stat.Commands), nowMs);
     stats.input.sample(stats.netInputBytes, nowMs);
     stats.output.sample(stats.netOutputBytes, nowMs);
+    stats.turns.sample(stats.loop.turns, nowMs);
+    stats.busyMicroseconds.sample(stats.loop.busyMs * 1000, nowMs);
     this.node.diagnostics.memoryWatch.check(this.node.journal.stream.isReplica);
   }
 
@@ -148,6 +150,7 @@ export class Cron {
       const { stats } = this.node.diagnostics;
       stats.inputPeak.note(engine.clientWord(client.handle, Field.QueryCapacity), nowMs);
       stats.outputPeak.note(client.link.pendingBytes, nowMs);
+      clients.sampleMemory(client);
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
       if (timeoutMs > 0) this.closeIdle(client, timeoutMs);
     }

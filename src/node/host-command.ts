@@ -31,6 +31,8 @@ export interface HostCommand {
   readonly row: CommandRow;
   /** Starts with the command's own name. */
   readonly argv: readonly Uint8Array[];
+  /** The same with one character for each byte, if they are known in this form. Then `argv` is made on demand. */
+  readonly texts?: readonly string[] | undefined;
   /** True inside a transaction: the reply must come at once. */
   readonly insideExec: boolean;
   /** Wall clock time of the call, in milliseconds. */

@@ -19,6 +19,11 @@ export interface NodeSystem {
   /** Replaces the process by a new run of the same command line. */
   restart(): void;
   usage(): ProcessUsage;
+  /** Returns the size of the process in memory, at most a millisecond ago. */
+  residentBytes(): number;
+  readonly totalMemoryBytes: number;
+  /** Stays at 0 where the runtime's loop serves the clients. */
+  readonly loopCounts: LoopCounts;
   /**
    * Replaces a file atomically (temporary file, fsync, rename, fsync of the directory). Returns the reason if that
    * fails.
@@ -40,9 +45,13 @@ export interface NodeSystem {
     | undefined;
 }
 
+/** The turns of the event loop, and their time without the waiting. */
+export interface LoopCounts {
+  turns: number;
+  busyMs: number;
+}
+
 export interface ProcessUsage {
-  readonly residentBytes: number;
-  readonly totalMemoryBytes: number;
   readonly userSeconds: number;
   readonly systemSeconds: number;
   readonly mainUserSeconds: number;

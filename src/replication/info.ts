@@ -107,7 +107,7 @@ function upstreamLines(context: ReplicationContext, replica: ReplicaSide): strin
 function linkLines(context: ReplicationContext, primary: PrimarySide): string[] {
   return [...primary.links.values()].map(
     (link, index) =>
-      `slave${index}:ip=${linkIp(link)},port=${link.traits.listeningPort},` +
+      `slave${index}:ip=${printable(linkIp(link))},port=${link.traits.listeningPort},` +
       `state=${linkStateText(link.state)},offset=${link.ackOffset},` +
       `lag=${linkLagSeconds(link, context.nowMs)}`,
   );

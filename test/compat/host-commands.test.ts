@@ -214,6 +214,15 @@ RESET x
   .filter((line) => line !== "")
   .map((line) => line.split(" ").map((word) => (word === "~" ? "" : word)));
 
+/** Fields of INFO that Redis 8 and Valkey 9 have, and 7.0 has not. */
+const laterFields =
+  `listener0 pubsub_clients watching_clients total_watched_keys total_blocking_keys
+  total_blocking_keys_on_nokey allocator_muzzy mem_overhead_db_hashtable_rehashing evicted_scripts
+  io_threaded_total_prefetch_batches io_threaded_total_prefetch_entries
+  client_query_buffer_limit_disconnections client_output_buffer_limit_disconnections
+  eventloop_cycles eventloop_duration_sum eventloop_duration_cmd_sum
+  instantaneous_eventloop_cycles_per_sec instantaneous_eventloop_duration_usec`.split(/\s+/);
+
 /** Fields of INFO that only one of the servers has. Each has an entry in docs/differences.md. */
 const onlyOurs = ["maxmemory_source", "atoll_version"];
 const onlyTheirs: string[] = [];
@@ -266,6 +275,7 @@ describeWithRedis("host commands as redis-server answers them", () => {
           (name) => !/^(cmdstat|errorstat|latency_perc|db\d|disk_written|acl_access)/.test(name),
         )
         .filter((name) => !onlyOurs.includes(name) && !onlyTheirs.includes(name))
+        .filter((name) => !laterFields.includes(name))
         .join("\n");
     };
     const [ours, theirs] = await both(names);
@@ -297,6 +307,7 @@ describeWithRedis("host commands as redis-server answers them", () => {
           )
           // Without `maxmemory` Atoll shows its ceiling, and what sets it.
           .filter(([name]) => name !== "maxmemory" && name !== "maxmemory_source")
+          .filter(([name]) => !laterFields.includes(name))
           .map(([name, value]) => `${name}:${value}`)
           .join("\n")
       );

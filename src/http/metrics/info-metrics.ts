@@ -1,4 +1,5 @@
 /** Metrics from the fields of INFO, so that both always show the same numbers. */
+import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
@@ -24,8 +25,8 @@ const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0
 /** Returns the lines of a data server's INFO and CLUSTER INFO that become metrics. */
 export function serverLines(node: Node): string[] {
   const nowMs = node.clock.nowMs();
-  const lines = sections.flatMap(({ name, lines }) =>
-    tableSections.includes(name) ? [] : lines(node, nowMs),
+  const lines = sections.flatMap(({ name, text }) =>
+    tableSections.includes(name) ? [] : linesOf(text(node, nowMs)),
   );
   return [...lines, ...(node.cluster?.core.queries.info().split("\r\n") ?? [])];
 }

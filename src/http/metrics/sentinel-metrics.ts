@@ -1,4 +1,5 @@
 /** The page `/metrics` of a sentinel, with the names and labels that redis_exporter has for one. */
+import { linesOf } from "../../node/info/fields.ts";
 import { sharedSections } from "../../node/info/sections.ts";
 import { checkQuorum } from "../../sentinel/commands/commands.ts";
 import { infoLines, statusOf } from "../../sentinel/commands/report.ts";
@@ -30,7 +31,7 @@ export function sentinelMetricsText(modules: SentinelHttpModules, isReady: boole
   const nowMs = node.clock.nowMs();
   const output = new Exposition();
   addProcess(output, modules, isReady);
-  const shared = Object.values(sharedSections).flatMap(({ lines }) => lines(node, nowMs));
+  const shared = Object.values(sharedSections).flatMap(({ text }) => linesOf(text(node, nowMs)));
   addInfoMetrics(output, [...shared, ...infoLines(context)]);
   addGroups(output, context);
   return output.text();

@@ -64,6 +64,7 @@ export class PolledLoop implements EventLoop {
   /** How many of `actions` have run. */
   private actionsDone = 0;
   readonly outbox: Outbox;
+  readonly counts = { turns: 0, busyMs: 0 };
   private readonly epoll: number;
   /** Number of descriptors that the last `wait` found ready, and how many of them have been served. */
   private readyCount = 0;
@@ -196,10 +197,12 @@ export class PolledLoop implements EventLoop {
           this.runtimeWaits = true;
         }
       }
+      const wokeMs = performance.now();
       this.serveWithOutbox();
-      nowMs = this.runActions();
-      this.runTimers(nowMs);
+      nowMs = this.runTimers(this.runActions());
       drainMicrotasks();
+      this.counts.turns++;
+      this.counts.busyMs += nowMs - wokeMs;
       if (this.closed) return;
       if (this.runtimeWaits || nowMs >= handOverMs) break;
     }
@@ -327,11 +330,15 @@ export class PolledLoop implements EventLoop {
     if (at >= 0) timers.splice(at, 1)[0]?.action();
   }
 
-  private runTimers(nowMs: number): void {
+  /** Runs the timers that are due. Returns the time. */
+  private runTimers(nowMs: number): number {
     const { timers } = this;
+    let hasRun = false;
     while (timers.length > 0 && (timers[timers.length - 1] as Timer).earliestMs <= nowMs) {
       timers.pop()?.action();
+      hasRun = true;
     }
+    return hasRun ? performance.now() : nowMs;
   }
 }
 

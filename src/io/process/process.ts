@@ -41,6 +41,9 @@ export function nodeSystem(options: {
     abort: () => process.removeAllListeners("SIGABRT").kill(process.pid, "SIGABRT"),
     restart: () => runAgain(options.startDirectory),
     usage: processUsage,
+    residentBytes: residentBytesReader(),
+    totalMemoryBytes: totalmem(),
+    loopCounts: loop.counts ?? { turns: 0, busyMs: 0 },
     replaceFile: (path, text) => replaceFile(path, latin1(text)),
     soon: (action) => loop.soon(action),
     after: (milliseconds, action) => loop.after(milliseconds, action),
@@ -61,26 +64,27 @@ function machineName(): string {
 }
 
 function processUsage(): ProcessUsage {
+  // The thread is read first, so that its time never exceeds that of the process.
+  const main = process.threadCpuUsage();
   const whole = process.cpuUsage();
-  const main = mainThreadTicks();
   return {
-    residentBytes: process.memoryUsage.rss(),
-    totalMemoryBytes: totalmem(),
     userSeconds: whole.user / 1e6,
     systemSeconds: whole.system / 1e6,
-    mainUserSeconds: main.user / 100,
-    mainSystemSeconds: main.system / 100,
+    mainUserSeconds: main.user / 1e6,
+    mainSystemSeconds: main.system / 1e6,
   };
 }
 
-/** Returns the CPU time of the main thread in clock ticks of 10 ms (proc(5), fields 14 and 15). */
-function mainThreadTicks(): { user: number; system: number } {
-  try {
-    const fields = statFields(`/proc/self/task/${process.pid}/stat`);
-    return { user: Number(fields[14 - 3]), system: Number(fields[15 - 3]) };
-  } catch {
-    return { user: 0, system: 0 };
-  }
+/** The runtime reads a file for this number, which takes as long as the rest of INFO. */
+function residentBytesReader(): () => number {
+  let bytes = 0;
+  let validUntilMs = 0;
+  return () => {
+    if (performance.now() < validUntilMs) return bytes;
+    bytes = process.memoryUsage.rss();
+    validUntilMs = performance.now() + 1;
+    return bytes;
+  };
 }
 
 /** Returns the fields of a stat file from the third on. The second may contain spaces. */

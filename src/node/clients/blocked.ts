@@ -45,6 +45,10 @@ export class BlockedClients {
   private readonly byClient = new Map<Client, BlockedClient>();
   /** By database and key. A set keeps the order in which clients blocked. */
   private readonly byKey = new Map<string, Set<BlockedClient>>();
+  /** For the same names, how many of the clients wait in XREADGROUP. */
+  private readonly groupReaders = new Map<string, number>();
+  /** Number of clients that wait with a timeout. */
+  timedCount = 0;
   private ready: ReadyKey[] = [];
   private readonly deadlines = new DeadlineHeap<BlockedClient>();
   private readonly retries = new DeadlineHeap<Retry>();
@@ -55,11 +59,14 @@ export class BlockedClients {
     return this.byClient.size;
   }
 
-  /** Number of clients that wait with a timeout. */
-  get timedCount(): number {
-    let count = 0;
-    for (const { deadlineMs } of this.byClient.values()) if (deadlineMs !== Infinity) count++;
-    return count;
+  /** Number of keys that clients wait for. */
+  get keyCount(): number {
+    return this.byKey.size;
+  }
+
+  /** Number of keys whose deletion ends a client's wait. */
+  get neededKeyCount(): number {
+    return this.groupReaders.size;
   }
 
   get(client: Client): BlockedClient | undefined {
@@ -105,6 +112,7 @@ export class BlockedClients {
       else waiting.add(blocked);
     }
     if (blocked.deadlineMs !== Number.POSITIVE_INFINITY) this.deadlines.add(blocked);
+    this.count(blocked, 1);
     this.retryIn(blocked, engine.blockedRetryMs, nowMs);
   }
 
@@ -117,12 +125,23 @@ export class BlockedClients {
     this.retries.add(blocked.retry);
   }
 
+  private count({ command, keys, deadlineMs }: BlockedClient, change: 1 | -1): void {
+    if (deadlineMs !== Number.POSITIVE_INFINITY) this.timedCount += change;
+    if (command !== Command.XReadGroup) return;
+    for (const name of keys.keys()) {
+      const readers = (this.groupReaders.get(name) ?? 0) + change;
+      if (readers === 0) this.groupReaders.delete(name);
+      else this.groupReaders.set(name, readers);
+    }
+  }
+
   /** Ends a client's wait, for any reason. Returns false if it was not waiting. */
   remove(client: Client): boolean {
     const blocked = this.byClient.get(client);
     if (blocked === undefined) return false;
     blocked.done = true;
     if (blocked.retry !== undefined) blocked.retry.done = true;
+    this.count(blocked, -1);
     this.byClient.delete(client);
     for (const name of blocked.keys.keys()) {
       const waiting = this.byKey.get(name);

@@ -72,6 +72,7 @@ export interface TrackingState extends TrackingOptions {
 
 /** The host's record of a client. The engine's own record is at `handle`. */
 export class Client {
+  /** Changed only by `ClientRegistry.setState`. */
   state: ClientState = ClientState.Ready;
   /** The engine keeps the rest of its input, which `resume` continues. */
   parked = false;
@@ -83,6 +84,8 @@ export class Client {
   hasTracked = false;
   /** Its share of the total that `ClientLimits` keeps, in bytes. */
   countedBytes = 0;
+  /** Its share of `ClientRegistry.sampledBytes`. */
+  sampledBytes = 0;
   name = "";
   /** Its ACL user; undefined for clients of the server itself, to which no rules apply. */
   user: string | undefined = "default";

@@ -6,7 +6,7 @@ import { versionNumber } from "../../base/version.ts";
 import { reportedVersion } from "../../config/reported-version.ts";
 import type { NodeModules } from "../modules.ts";
 import { BlockedClients } from "./blocked.ts";
-import { type Client, type ClientKind, ClientState } from "./client.ts";
+import { type Client, ClientState } from "./client.ts";
 import { CurrentCall } from "./current-call.ts";
 import { ClientMemory } from "./memory.ts";
 import { Waits } from "./waits.ts";
@@ -25,6 +25,11 @@ export class ClientRegistry {
   readonly blocked: BlockedClients;
   readonly waits = new Waits();
   readonly memory: ClientMemory;
+  readonly replicas = new Set<Client>();
+  /** Number of clients that are blocked or paused. */
+  blockedCount = 0;
+  /** The memory of all clients but replicas. The cron samples each client once a second, as in Redis. */
+  sampledBytes = 0;
   private readonly byId = new Map<number, Client>();
   private lastId = 0;
 
@@ -45,10 +50,15 @@ export class ClientRegistry {
 
   add(client: Client): void {
     this.byId.set(client.id, client);
+    client.sampledBytes = clientRecordBytes;
+    this.sampledBytes += clientRecordBytes;
   }
 
   remove(client: Client): void {
+    this.setState(client, ClientState.Closed);
     this.byId.delete(client.id);
+    this.replicas.delete(client);
+    this.sampleMemory(client);
   }
 
   /** Closes a connection without sending pending replies. */
@@ -69,16 +79,24 @@ export class ClientRegistry {
     return this.byId.size;
   }
 
-  count(kind: ClientKind): number {
-    let count = 0;
-    for (const client of this.byId.values()) if (client.kind === kind) count++;
-    return count;
+  setState(client: Client, state: ClientState): void {
+    if (isBlocked(client)) this.blockedCount--;
+    client.state = state;
+    if (isBlocked(client)) this.blockedCount++;
   }
 
-  get blockedCount(): number {
-    let count = 0;
-    for (const client of this.byId.values()) if (isBlocked(client)) count++;
-    return count;
+  /** A client stays a replica until it is closed. */
+  makeReplica(client: Client): void {
+    client.kind = "replica";
+    if (!client.closed) this.replicas.add(client);
+    this.sampleMemory(client);
+  }
+
+  /** Updates the client's share of `sampledBytes`. */
+  sampleMemory(client: Client): void {
+    const bytes = client.closed || client.kind === "replica" ? 0 : this.memoryBytes(client);
+    this.sampledBytes += bytes - client.sampledBytes;
+    client.sampledBytes = bytes;
   }
 
   /**

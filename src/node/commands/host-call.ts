@@ -2,7 +2,7 @@
 
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
-import { latin1, latin1Text, untilZero } from "../../base/bytes.ts";
+import { latin1, latin1Part, latin1Text, untilZero } from "../../base/bytes.ts";
 import { parseInteger } from "../../base/integer.ts";
 import { error, type Protocol, type ReplyValue } from "../../base/reply.ts";
 import { helpReply } from "../../commands/introspect.ts";
@@ -17,28 +17,32 @@ export class HostCall<Parts extends BareNode = Node> implements HostCommand {
   readonly client: Client;
   readonly id: Command;
   readonly row: CommandRow;
-  readonly argv: readonly Uint8Array[];
   readonly insideExec: boolean;
   readonly nowMs: number;
 
   constructor(
     readonly node: Parts,
-    command: HostCommand,
+    private readonly command: HostCommand,
   ) {
     this.client = command.client;
     this.id = command.id;
     this.row = command.row;
-    this.argv = command.argv;
     this.insideExec = command.insideExec;
     this.nowMs = command.nowMs;
   }
 
+  get argv(): readonly Uint8Array[] {
+    return this.command.argv;
+  }
+
   get count(): number {
-    return this.argv.length;
+    return (this.command.texts ?? this.argv).length;
   }
 
   /** Returns argument `index` as Latin-1 text, one code unit per byte; empty if there is none. */
   text(index: number): string {
+    const { texts } = this.command;
+    if (texts !== undefined) return texts[index] ?? "";
     const argument = this.argv[index];
     return argument === undefined ? "" : latin1Text(argument);
   }
@@ -48,7 +52,10 @@ export class HostCall<Parts extends BareNode = Node> implements HostCommand {
    * option.
    */
   word(index: number): string {
-    return latin1Text(this.bytes(index).subarray(0, wordBytesMax)).toLowerCase();
+    const text = this.command.texts?.[index];
+    if (text !== undefined) return text.slice(0, wordBytesMax).toLowerCase();
+    const bytes = this.bytes(index);
+    return latin1Part(bytes, 0, Math.min(bytes.length, wordBytesMax)).toLowerCase();
   }
 
   bytes(index: number): Uint8Array {

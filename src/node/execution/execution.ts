@@ -57,7 +57,7 @@ export class Execution {
     this.turnShare = parking.turnShare;
     this.blocking = new Blocking(node, parts);
     this.hostCommands = new HostCommands(node, parts);
-    this.quick = new QuickCalls(node, call, timing, replies);
+    this.quick = new QuickCalls(node, timing, replies);
   }
 
   /** Called once, by the cluster. */
@@ -193,7 +193,7 @@ export class Execution {
         default:
           unreachable(yielded);
       }
-      const { endedMs } = this.quick;
+      const endedMs = this.timing.hostEndedMs;
       const hasTime = yielded === Yield.Host && endedMs > call.segmentStartMs;
       call.segmentStartMs = hasTime ? endedMs : this.node.clock.monotonicMs();
       const isOver =
@@ -248,7 +248,7 @@ export class Execution {
     this.engine.park(client.handle);
     this.call.suspended = client;
     if (client.closed) return;
-    client.state = ClientState.Congested;
+    this.node.clients.setState(client, ClientState.Congested);
     client.link.pauseReading();
   }
 
@@ -268,7 +268,7 @@ export class Execution {
   endSuspension(client: Client): void {
     this.call.suspended = undefined;
     if (client.closed) return;
-    client.state = ClientState.Ready;
+    this.node.clients.setState(client, ClientState.Ready);
     this.parking.unparkLater(client);
   }
 

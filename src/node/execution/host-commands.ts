@@ -1,8 +1,8 @@
 import { Frame, RedirectKind } from "../../../assembly/abi.ts";
-import { type Command, CommandFlag } from "../../../assembly/command-ids.ts";
+import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes.ts";
-import type { CommandTable } from "../../commands/table.ts";
+import type { CommandRow } from "../../commands/row.ts";
 import type { Engine } from "../../engine/engine.ts";
 import { type Client, ClientState } from "../clients/client.ts";
 import type { CurrentCall } from "../clients/current-call.ts";
@@ -14,6 +14,7 @@ import type { Router } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
+import { YieldedCommand } from "./yielded-command.ts";
 
 /** Runs commands that the engine leaves to the host: those that do not access data. */
 export class HostCommands {
@@ -36,25 +37,17 @@ export class HostCommands {
   run(client: Client): boolean {
     const { engine, node } = this;
     const { call, timing, replies } = this.parts;
-    const id = engine.frameWord(Frame.CommandId) as Command;
-    const insideExec = engine.frameWord(Frame.InsideExec) === 1;
-    const argv = engine.arguments();
-    const started = node.clock.monotonicMs();
-    const resolved = this.resolve(id, argv);
-    if ("error" in resolved) {
-      node.diagnostics.commandStats.of(node.commands.rowOf(id)?.fullName ?? "").rejected++;
-      replies.addReply(client, { kind: "error", text: resolved.error });
-      return true;
-    }
-    const { row } = resolved;
+    // The engine has found the subcommand, and checked the number of arguments.
+    const row = node.commands.rowOf(engine.frameWord(Frame.HostRow)) as CommandRow;
+    const command = new YieldedCommand(engine, client, row, call.nowMs);
+    const started = timing.beginHost(client);
     // Earlier key events are published before the effects of this command.
     if (engine.eventsLength > 0) replies.takeEvents();
-    const command: HostCommand = { client, id, row, argv, insideExec, nowMs: call.nowMs };
     client.hostCommand = row.fullName;
     const isMonitored = node.monitors.isActive;
     // The commands of a script are shown after the script.
     if (isMonitored && (row.flags & CommandFlag.SkipMonitor) !== 0) {
-      node.monitors.show(client, row, argv);
+      node.monitors.show(client, row, command.argv);
     }
     const repliedBefore = replies.totalBytes(client);
     const reply = node.handlers.run(command);
@@ -76,12 +69,6 @@ export class HostCommands {
     if ((row.flags & (CommandFlag.SkipMonitor | CommandFlag.Admin)) !== 0) return;
     if (client.isMonitor) this.parts.replies.flushOutput(client);
     this.node.monitors.show(client, row, argv);
-  }
-
-  private resolve(id: Command, argv: readonly Uint8Array[]): ReturnType<CommandTable["resolve"]> {
-    const row = this.node.commands.rowOf(id);
-    if (row !== undefined && row.subcommands.length === 0) return { row };
-    return this.node.commands.resolve(argv);
   }
 
   /** Returns true when the command was the client's last one. */

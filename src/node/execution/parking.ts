@@ -74,7 +74,7 @@ export class Parking {
   /** Called when all input of the client has been executed. */
   afterRun(client: Client): void {
     if (!client.closed && isCongested(client)) {
-      client.state = ClientState.Congested;
+      this.node.clients.setState(client, ClientState.Congested);
       client.parked = false;
       client.link.resumeReading();
     }
@@ -85,7 +85,7 @@ export class Parking {
     this.engine.park(client.handle);
     this.parts.replies.flushOutput(client);
     if (client.closed) return;
-    client.state = state;
+    this.node.clients.setState(client, state);
     client.parked = true;
     // A client that only waits for the next turn is not read meanwhile. All others are read: only then is a closed
     // connection noticed, and a peer may send all its commands before it reads replies.
@@ -129,7 +129,7 @@ export class Parking {
   private unpark(client: Client, measuredCommands = 0, skips = false): void {
     if (client.closed || client.state === ClientState.Closing) return;
     const { call, running } = this.parts;
-    client.state = ClientState.Ready;
+    this.node.clients.setState(client, ClientState.Ready);
     if (client.parked) {
       client.parked = false;
       call.beginSegment();
@@ -187,7 +187,7 @@ export class Parking {
   /** Closes the connection after the last reply; no more input is read. */
   closeAfterReplies(client: Client): void {
     if (client.closed) return;
-    client.state = ClientState.Closing;
+    this.node.clients.setState(client, ClientState.Closing);
     client.link.closeAfterSending();
   }
 
@@ -216,7 +216,7 @@ export class Parking {
     this.parts.replies.addReply(client, reply);
     this.parts.replies.flushOutput(client);
     if (client.closed) return;
-    client.state = ClientState.Closing;
+    this.node.clients.setState(client, ClientState.Closing);
     this.closeWhenQuiet(client, lingerChecksMax);
   }
 
@@ -233,6 +233,7 @@ export class Parking {
   private dropForInput(client: Client): void {
     const description = this.node.clients.describeForLog(client);
     this.node.log.warning(`Closing client that reached max query buffer length: ${description}`);
+    this.node.diagnostics.stats.clientsClosedForInput++;
     this.node.clients.drop(client);
   }
 }

@@ -6,7 +6,6 @@ import { memoize } from "../../base/memoize.ts";
 import type { ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Client } from "../clients/client.ts";
-import type { CurrentCall } from "../clients/current-call.ts";
 import { commandBytes } from "../clients/registry.ts";
 import { type ScriptRun, writtenReply } from "../scripts/script-run.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
@@ -16,21 +15,19 @@ import type { ExecutionParts, Router } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import { listenerCountsReply } from "./subscription-counts.ts";
 import { sampleEvery, type Timing, timedCallsMin } from "./timing.ts";
+import { requestBytesMax } from "./yielded-command.ts";
 
 /**
  * Host commands that are frequent and cheap (PUBLISH, PUBSUB NUMSUB, EVAL and its like). They run without the objects
  * that other host commands need.
  */
 export class QuickCalls {
-  /** Monotonic time at the end of the last call that was measured. */
-  endedMs = 0;
   private readonly diagnostics: Diagnostics;
   /** Its PUBLISH has a handler of its own. */
   private readonly isSentinel: boolean;
 
   constructor(
     private readonly node: ExecutionParts,
-    private readonly call: CurrentCall,
     private readonly timing: Timing,
     private readonly replies: Replies,
   ) {
@@ -43,6 +40,9 @@ export class QuickCalls {
     const { engine } = this.node;
     const id = engine.frameWord(Frame.CommandId);
     if (engine.argumentCount > manyArguments) this.node.system.expectLoad?.();
+    const isScript = id >= Command.Eval && id <= Command.FCall_Ro;
+    const publishes = id === Command.Publish || id === Command.SPublish;
+    if (!isScript && !publishes && id !== Command.PubSub) return false;
     if (this.node.monitors.isActive || this.diagnostics.slotUsage.isEnabled) return false;
     if (id !== Command.PubSub && this.mayBeLarge()) return false;
     const repliedBefore = this.replies.totalBytes(client);
@@ -55,10 +55,7 @@ export class QuickCalls {
 
   /** Returns true if the request may belong in COMMANDLOG. The general path measures it exactly. */
   private mayBeLarge(): boolean {
-    const { engine } = this.node;
-    const { largeRequests } = this.diagnostics;
-    const framingBytes = (engine.argumentCount + 1) * framingBytesMax;
-    return framingBytes + engine.argumentBytes >= largeRequests.threshold;
+    return requestBytesMax(this.node.engine) >= this.diagnostics.largeRequests.threshold;
   }
 
   private logIfLarge(client: Client): void {
@@ -88,9 +85,8 @@ export class QuickCalls {
     const { engine } = this.node;
     if (id === Command.PubSub) return this.countListeners(client);
     if (id >= Command.Eval && id <= Command.FCall_Ro) return this.runScript(client, id);
-    const publishes = id === Command.Publish || id === Command.SPublish;
     // With replicas PUBLISH must be replicated, which the general path does.
-    if (!publishes || engine.argumentCount !== 3 || this.node.journal.feedsReplicas) return false;
+    if (engine.argumentCount !== 3 || this.node.journal.feedsReplicas) return false;
     return this.publish(client, id === Command.SPublish, router);
   }
 
@@ -162,9 +158,7 @@ export class QuickCalls {
     const { engine } = node;
     const keyCount = this.keyCount();
     if (keyCount === undefined || !this.isPlain(client, ClientFlag.Executing)) return false;
-    // Reading the clock takes a thirtieth of a short script. After another host command the last reading is still good.
-    const startedMs =
-      client.hostCommand === "" ? node.clock.monotonicMs() : this.call.segmentStartMs;
+    const startedMs = this.timing.beginHost(client);
     if (engine.eventsLength > 0) this.replies.takeEvents();
     const row = node.commands.rowOf(id) as CommandRow;
     client.hostCommand = row.fullName;
@@ -223,9 +217,10 @@ export class QuickCalls {
     if (weight === 0) return;
     const { node, timing } = this;
     const { engine } = node;
-    this.endedMs = node.clock.monotonicMs();
-    const elapsed = (this.endedMs - startedMs) * 1000;
+    timing.hostEndedMs = node.clock.monotonicMs();
+    const elapsed = (timing.hostEndedMs - startedMs) * 1000;
     stat.microseconds += elapsed * weight;
+    this.diagnostics.stats.commandMicroseconds += elapsed * weight;
     if (this.diagnostics.tracksLatency) stat.latency.add(elapsed, weight);
     timing.noteLatency(node.commands.rowOf(engine.frameWord(Frame.CommandId)), elapsed);
     if (!timing.isSlow(elapsed)) return;
@@ -236,8 +231,6 @@ export class QuickCalls {
 
 /** With more arguments than this, a single host command is worth compiling its code. */
 const manyArguments = 5000;
-/** RESP adds at most this many bytes to an argument. */
-const framingBytesMax = 16;
 
 const smallIntegerReply = memoize((value: number) => latin1(`:${value}\r\n`));
 

@@ -1,7 +1,7 @@
 import { ClientFlag, Client as Field, Frame, KeyEvent } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
-import { encodeReply, type Protocol, type ReplyValue } from "../../base/reply.ts";
+import { type Protocol, ReplyEncoder, type ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -23,6 +23,7 @@ import type { ExecutionParts } from "./parts.ts";
 export class Replies {
   /** FLUSHALL has deleted all data, and has not been answered yet. The value is true inside EXEC. */
   readonly flushed = new Observers<boolean>();
+  private readonly encoder = new ReplyEncoder();
   private readonly engine: Engine;
   private readonly diagnostics: Diagnostics;
 
@@ -161,6 +162,7 @@ export class Replies {
     }
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) return;
     const protocol: Protocol = engine.clientWord(client.handle, Field.Protocol) === 3 ? 3 : 2;
-    if (!engine.reply(encodeReply(reply, protocol))) this.node.clients.drop(client);
+    const { buffer, length } = this.encoder.encode(reply, protocol);
+    if (!engine.reply(buffer, length)) this.node.clients.drop(client);
   }
 }

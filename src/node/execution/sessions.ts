@@ -30,10 +30,9 @@ export class Sessions {
   close(client: Client): void {
     if (client.closed) return;
     const { clients, pauses, publisher, monitors, tracking, limits } = this.node;
-    client.state = ClientState.Closed;
+    clients.remove(client);
     clients.memory.add(-client.held.bytes);
     client.held.clear();
-    clients.remove(client);
     clients.blocked.remove(client);
     pauses.forget(client);
     publisher.forget(client);

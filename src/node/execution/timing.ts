@@ -13,6 +13,7 @@ import type { HostCommand } from "../host-command.ts";
 import { commandsIn } from "../stats/commands-in.ts";
 import type { Diagnostics } from "../stats/diagnostics.ts";
 import { redactedArguments } from "../stats/redact.ts";
+import type { YieldedCommand } from "./yielded-command.ts";
 
 /**
  * Once a quick command has run `timedCallsMin` times, one call in `sampleEvery` is measured and counts for all of them.
@@ -37,6 +38,8 @@ const quickBytesMax = 16 * 1024;
 
 /** Measures commands for INFO commandstats and latencystats, and for the slow log. */
 export class Timing {
+  /** Monotonic time at the end of the last host command that was measured. */
+  hostEndedMs = 0;
   /** Quick commands since the last one that was measured. */
   private untimed = 0;
   private readonly engine: Engine;
@@ -64,6 +67,7 @@ export class Timing {
     if (weight === 0) return;
     const elapsed = (this.node.clock.monotonicMs() - call.segmentStartMs) * 1000;
     engine.counters.addCommandStat(id, CommandStat.Microseconds, elapsed * weight);
+    diagnostics.stats.commandMicroseconds += elapsed * weight;
     diagnostics.slotUsage.engineMicroseconds = elapsed / count;
     if (diagnostics.tracksLatency) diagnostics.latencies.add(id, elapsed / count, count * weight);
     if (diagnostics.latencyMonitor.thresholdMs > 0)
@@ -115,6 +119,7 @@ export class Timing {
     client.blockedMicroseconds = elapsed / (engine.frameWord(Frame.CommandCount) + 1);
     const id = engine.frameWord(Frame.CommandId);
     engine.counters.addCommandStat(id, CommandStat.Microseconds, client.blockedMicroseconds);
+    this.diagnostics.stats.commandMicroseconds += client.blockedMicroseconds;
     this.noteLatency(this.node.commands.rowOf(id), elapsed);
   }
 
@@ -126,10 +131,16 @@ export class Timing {
   ): void {
     const total = client.blockedMicroseconds + elapsed;
     this.engine.counters.addCommandStat(command, CommandStat.Microseconds, total);
+    this.diagnostics.stats.commandMicroseconds += elapsed;
     if (this.diagnostics.tracksLatency) this.diagnostics.latencies.add(command, total, 1);
     this.diagnostics.slotUsage.engineMicroseconds = total;
     this.diagnostics.latencyMonitor.add("command-unblocking", elapsed / 1000);
     if (this.isSlow(total)) this.logSlow(client, total, argv);
+  }
+
+  /** Returns the time at which a host command starts. After another one, the last reading of the clock is still good. */
+  beginHost(client: Client): number {
+    return client.hostCommand === "" ? this.node.clock.monotonicMs() : this.call.segmentStartMs;
   }
 
   /**
@@ -139,10 +150,12 @@ export class Timing {
   measureHost(command: HostCommand, startedMs: number, blocks: boolean): number {
     const { clock } = this.node;
     const { client, row } = command;
-    const elapsed = (clock.monotonicMs() - startedMs) * 1000;
+    this.hostEndedMs = clock.monotonicMs();
+    const elapsed = (this.hostEndedMs - startedMs) * 1000;
     const stat = this.diagnostics.commandStats.of(row.fullName);
     stat.calls++;
     stat.microseconds += elapsed;
+    this.diagnostics.stats.commandMicroseconds += elapsed;
     this.noteLatency(row, elapsed);
     if (blocks) client.blockedMicroseconds = elapsed;
     else if (this.diagnostics.tracksLatency) stat.latency.add(elapsed, 1);
@@ -167,8 +180,12 @@ export class Timing {
    * Counts a host command for its slot, and adds it to COMMANDLOG if it or its reply is large. The engine reports its own
    * commands.
    */
-  measureSizes({ client, row, argv }: HostCommand, microseconds: number, replyBytes: number): void {
+  measureSizes(yielded: YieldedCommand, microseconds: number, replyBytes: number): void {
     const { largeRequests, largeReplies, slotUsage } = this.diagnostics;
+    const isSmall =
+      yielded.requestBytesMax < largeRequests.threshold && replyBytes < largeReplies.threshold;
+    if (isSmall && !slotUsage.isEnabled) return;
+    const { client, row, argv } = yielded;
     const requestBytes = encodedBytes(argv);
     const key = slotUsage.isEnabled ? findKeys(row.keys, argv)?.[0] : undefined;
     if (key !== undefined) {

@@ -1,11 +1,13 @@
 /** INFO commandstats, errorstats and latencystats. */
 import { CommandStat } from "../../../assembly/abi.ts";
 import type { Histogram } from "../../base/histogram.ts";
+import { memoize } from "../../base/memoize.ts";
 import { doubleText } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
-import { statIndex } from "../../commands/table.ts";
+import { type CommandTable, statCount, statIndex } from "../../commands/table.ts";
 import type { Commons } from "../commons.ts";
 import { safeName } from "../stats/format.ts";
+import { textOf } from "./fields.ts";
 
 interface Row {
   readonly name: string;
@@ -16,12 +18,28 @@ interface Row {
   readonly latency: Histogram | undefined;
 }
 
+/** The commands and subcommands of a table, each with the index of its counters. */
+const countedRows = memoize((table: CommandTable) =>
+  table.rows
+    .flatMap((row) => [row, ...row.subcommands])
+    .map((row) => ({ row, index: statIndex(row) })),
+);
+
 /** Returns the counters of all engine and host commands that were called or refused at least once. */
 export function commandRows(node: Commons): Row[] {
-  const known = node.commands.rows.flatMap((row) => [row, ...row.subcommands]);
-  return known
-    .map((row) => (row.host ? hostRow(node, row) : engineRow(node, row)))
-    .filter(({ calls, rejected, failed }) => calls + rejected + failed > 0);
+  const known = countedRows(node.commands);
+  const counts = node.engine.counters.commandStatsView(statCount);
+  const { Size, Calls, Rejected, Failed } = CommandStat;
+  const rows: Row[] = [];
+  for (let at = 0; at < known.length; at++) {
+    const { row, index } = known[at]!;
+    const first = index * Size;
+    const isUsed = counts[first + Calls]! + counts[first + Rejected]! + counts[first + Failed]! > 0;
+    if (!isUsed && !(row.host && node.diagnostics.commandStats.has(row.fullName))) continue;
+    const found = row.host ? hostRow(node, row) : engineRow(node, row);
+    if (found.calls + found.rejected + found.failed > 0) rows.push(found);
+  }
+  return rows;
 }
 
 function engineRow(node: Commons, row: CommandRow): Row {
@@ -37,38 +55,49 @@ function engineRow(node: Commons, row: CommandRow): Row {
   };
 }
 
-/** Calls that the engine refused did not reach the host, so both counters are added. */
+/** Only the engine refuses calls. The host counts the others. */
 function hostRow(node: Commons, row: CommandRow): Row {
   const stat = node.diagnostics.commandStats.of(row.fullName);
   const refused = node.engine.counters.commandStat(statIndex(row), CommandStat.Rejected);
   const microseconds = Math.round(stat.microseconds);
-  return { ...stat, name: row.fullName, microseconds, rejected: stat.rejected + refused };
+  const { calls, failed, latency } = stat;
+  return {
+    name: row.fullName,
+    calls,
+    microseconds,
+    rejected: refused,
+    failed,
+    latency,
+  };
 }
 
-export function commandStatistics(node: Commons): string[] {
-  return commandRows(node).map(({ name, calls, microseconds, rejected, failed }) => {
+export function commandStatistics(node: Commons): string {
+  let text = "";
+  for (const { name, calls, microseconds, rejected, failed } of commandRows(node)) {
     const each = calls === 0 ? 0 : microseconds / calls;
-    return (
-      `cmdstat_${safeName(name)}:calls=${calls},usec=${microseconds},` +
-      `usec_per_call=${each.toFixed(2)},rejected_calls=${rejected},failed_calls=${failed}`
-    );
-  });
+    text +=
+      `cmdstat_${name}:calls=${calls},usec=${microseconds},` +
+      `usec_per_call=${each.toFixed(2)},rejected_calls=${rejected},failed_calls=${failed}\r\n`;
+  }
+  return text;
 }
 
-export function errorStatistics(node: Commons): string[] {
-  return node.diagnostics
-    .errorCounts()
-    .map(([code, count]) => `errorstat_${safeName(code)}:count=${count}`);
+export function errorStatistics({ diagnostics }: Commons): string {
+  if (diagnostics.errorReplies === 0) return "";
+  return textOf(
+    diagnostics.errorCounts().map(([code, count]) => `errorstat_${safeName(code)}:count=${count}`),
+  );
 }
 
-export function latencyStatistics(node: Commons): string[] {
+export function latencyStatistics(node: Commons): string {
   const percentiles = node.configuration.get("latency-tracking-info-percentiles");
-  return commandRows(node).flatMap(({ name, latency }) => {
-    if (latency === undefined || latency.total === 0) return [];
-    const values = percentiles.map((percentile) => {
-      const microseconds = latency.percentile(percentile);
-      return `p${doubleText(percentile)}=${microseconds.toFixed(3)}`;
-    });
-    return [`latency_percentiles_usec_${safeName(name)}:${values.join(",")}`];
-  });
+  const labels = percentiles.map(doubleText);
+  let text = "";
+  for (const { name, latency } of commandRows(node)) {
+    if (latency === undefined || latency.total === 0) continue;
+    // The histogram has whole microseconds.
+    const values = percentiles.map((each, at) => `p${labels[at]}=${latency.percentile(each)}.000`);
+    text += `latency_percentiles_usec_${name}:${values.join(",")}\r\n`;
+  }
+  return text;
 }

@@ -1,6 +1,6 @@
 import { Stat } from "../../../assembly/abi.ts";
 import type { Node } from "../node.ts";
-import { humanBytes, percent, ratio } from "../stats/format.ts";
+import { fields } from "./fields.ts";
 
 /** Numbers for INFO memory and MEMORY STATS, in bytes. */
 export interface MemoryFacts {
@@ -21,15 +21,11 @@ export interface MemoryFacts {
 
 export function memoryFacts(node: Node): MemoryFacts {
   const { engine } = node;
-  let clients = 0;
   let replicas = 0;
   let backlogMax = Number.POSITIVE_INFINITY;
-  for (const client of node.clients) {
-    const bytes = node.clients.memoryBytes(client);
-    if (client.kind === "replica") {
-      replicas += bytes;
-      backlogMax = node.configuration.get("repl-backlog-size");
-    } else clients += bytes;
+  for (const client of node.clients.replicas) {
+    replicas += node.clients.memoryBytes(client);
+    backlogMax = node.configuration.get("repl-backlog-size");
   }
   // Backlog and replicas share one buffer. While there are replicas, the part above the backlog's size counts as theirs
   // (object.c).
@@ -49,81 +45,89 @@ export function memoryFacts(node: Node): MemoryFacts {
     startup,
     overhead,
     dataset: Math.max(0, used - overhead),
-    resident: node.system.usage().residentBytes,
+    resident: node.system.residentBytes(),
     active: engine.counters.stat(Stat.MemoryPages) * 65536,
-    clients,
+    clients: node.clients.sampledBytes,
     replicas: replicas + stream - backlog,
     stream,
     backlog,
   };
 }
 
-export function memory(node: Node): string[] {
+export function memory(node: Node): string {
   const facts = memoryFacts(node);
   const { used, peak, overhead, startup, dataset, resident, active, stream } = facts;
-  const total = node.system.usage().totalMemoryBytes;
+  const total = node.system.totalMemoryBytes;
   const maximum = node.diagnostics.memoryWatch.limitBytes;
-  return [
-    `used_memory:${used}`,
-    `used_memory_human:${humanBytes(used)}`,
-    `used_memory_rss:${resident}`,
-    `used_memory_rss_human:${humanBytes(resident)}`,
-    `used_memory_peak:${peak}`,
-    `used_memory_peak_human:${humanBytes(peak)}`,
-    `used_memory_peak_perc:${percent(used, peak)}`,
-    `used_memory_overhead:${overhead}`,
-    `used_memory_startup:${startup}`,
-    `used_memory_dataset:${dataset}`,
-    `used_memory_dataset_perc:${percent(dataset, Math.max(1, used - startup))}`,
-    `allocator_allocated:${used}`,
-    `allocator_active:${active}`,
-    `allocator_resident:${active}`,
-    `total_system_memory:${total}`,
-    `total_system_memory_human:${humanBytes(total)}`,
-    ...scriptLines(node),
-    `maxmemory:${maximum}`,
-    `maxmemory_human:${humanBytes(maximum)}`,
-    `maxmemory_policy:${node.configuration.get("maxmemory-policy")}`,
-    `maxmemory_source:${node.diagnostics.memoryWatch.limitSource}`,
-    `allocator_frag_ratio:${ratio(active, used)}`,
-    `allocator_frag_bytes:${active - used}`,
-    "allocator_rss_ratio:1.00",
-    "allocator_rss_bytes:0",
-    `rss_overhead_ratio:${ratio(resident, active)}`,
-    `rss_overhead_bytes:${resident - active}`,
-    `mem_fragmentation_ratio:${ratio(resident, used)}`,
-    `mem_fragmentation_bytes:${resident - used}`,
-    `mem_not_counted_for_evict:${stream}`,
-    `mem_replication_backlog:${facts.backlog}`,
-    `mem_total_replication_buffers:${stream}`,
-    `mem_clients_slaves:${facts.replicas}`,
-    `mem_clients_normal:${facts.clients}`,
-    `mem_cluster_links:${node.cluster?.bus.heldBytes ?? 0}`,
-    "mem_aof_buffer:0",
-    "mem_allocator:atoll",
-    "active_defrag_running:0",
-    `lazyfree_pending_objects:${node.engine.counters.stat(Stat.LazyfreePending)}`,
-    `lazyfreed_objects:${node.engine.counters.stat(Stat.LazyfreedKeys)}`,
-  ];
+  const sizes = fields`
+    used_memory:${used}
+    used_memory_human:${used}|human
+    used_memory_rss:${resident}
+    used_memory_rss_human:${resident}|human
+    used_memory_peak:${peak}
+    used_memory_peak_human:${peak}|human
+    used_memory_peak_perc:${share(used, peak) * 100}|0.00%
+    used_memory_overhead:${overhead}
+    used_memory_startup:${startup}
+    used_memory_dataset:${dataset}
+    used_memory_dataset_perc:${share(dataset, Math.max(1, used - startup)) * 100}|0.00%
+    allocator_allocated:${used}
+    allocator_active:${active}
+    allocator_resident:${active}
+    allocator_muzzy:0
+    total_system_memory:${total}
+    total_system_memory_human:${total}|human
+  `;
+  const details = fields`
+    maxmemory:${maximum}
+    maxmemory_human:${maximum}|human
+    maxmemory_policy:${node.configuration.get("maxmemory-policy")}
+    maxmemory_source:${node.diagnostics.memoryWatch.limitSource}
+    allocator_frag_ratio:${share(active, used)}|0.00
+    allocator_frag_bytes:${active - used}
+    allocator_rss_ratio:1.00
+    allocator_rss_bytes:0
+    rss_overhead_ratio:${share(resident, active)}|0.00
+    rss_overhead_bytes:${resident - active}
+    mem_fragmentation_ratio:${share(resident, used)}|0.00
+    mem_fragmentation_bytes:${resident - used}
+    mem_not_counted_for_evict:${stream}
+    mem_replication_backlog:${facts.backlog}
+    mem_total_replication_buffers:${stream}
+    mem_clients_slaves:${facts.replicas}
+    mem_clients_normal:${facts.clients}
+    mem_cluster_links:${node.cluster?.bus.heldBytes ?? 0}
+    mem_aof_buffer:0
+    mem_allocator:atoll
+    mem_overhead_db_hashtable_rehashing:${node.engine.counters.stat(Stat.ResizeMemory)}
+    active_defrag_running:0
+    lazyfree_pending_objects:${node.engine.counters.stat(Stat.LazyfreePending)}
+    lazyfreed_objects:${node.engine.counters.stat(Stat.LazyfreedKeys)}
+  `;
+  return sizes + scriptFields(node) + details;
 }
 
-function scriptLines({ scripts, libraries }: Node): string[] {
+function share(part: number, whole: number): number {
+  return whole === 0 ? 0 : part / whole;
+}
+
+function scriptFields({ scripts, libraries }: Node): string {
   const functions = libraries.luaBytes;
   const code = libraries.textBytes;
   const all = scripts.textBytes + code;
-  return [
-    `used_memory_lua:${scripts.luaBytes}`,
-    `used_memory_vm_eval:${scripts.luaBytes}`,
-    `used_memory_lua_human:${humanBytes(scripts.luaBytes)}`,
-    `used_memory_scripts_eval:${scripts.textBytes}`,
-    `number_of_cached_scripts:${scripts.count}`,
-    `number_of_functions:${libraries.functionCount}`,
-    `number_of_libraries:${libraries.libraries.size}`,
-    `used_memory_vm_functions:${functions}`,
-    `used_memory_vm_total:${scripts.luaBytes + functions}`,
-    `used_memory_vm_total_human:${humanBytes(scripts.luaBytes + functions)}`,
-    `used_memory_functions:${code}`,
-    `used_memory_scripts:${all}`,
-    `used_memory_scripts_human:${humanBytes(all)}`,
-  ];
+  return fields`
+    used_memory_lua:${scripts.luaBytes}
+    used_memory_vm_eval:${scripts.luaBytes}
+    used_memory_lua_human:${scripts.luaBytes}|human
+    used_memory_scripts_eval:${scripts.textBytes}
+    number_of_cached_scripts:${scripts.count}
+    number_of_functions:${libraries.functionCount}
+    number_of_libraries:${libraries.libraries.size}
+    used_memory_vm_functions:${functions}
+    used_memory_vm_total:${scripts.luaBytes + functions}
+    used_memory_vm_total_human:${scripts.luaBytes + functions}|human
+    used_memory_functions:${code}
+    used_memory_scripts:${all}
+    used_memory_scripts_human:${all}|human
+  `;
 }

@@ -34,6 +34,8 @@ export class Publisher {
   readonly channels = new Topics<Client>("channel");
   readonly patterns = new Topics<Client>("pattern");
   readonly shardChannels = new Topics<Client>("shardChannel");
+  /** The clients with a subscription of any kind. */
+  readonly subscribers = new Set<Client>();
   private readonly log = new MessageLog<Topic<Client>>();
   /**
    * For each client, the offset in the log up to which it needs nothing: it has those messages, or was not subscribed
@@ -341,6 +343,7 @@ export class Publisher {
   forget(client: Client): void {
     if (!client.closed) this.sendWaiting(client);
     this.sentUpTo.delete(client);
+    if (!this.subscribers.delete(client)) return;
     this.channels.removeAll(client);
     this.patterns.removeAll(client);
     this.shardChannels.removeAll(client);
@@ -376,6 +379,8 @@ export class Publisher {
   private updateSubscribed(client: Client): void {
     const [channels, patterns, shardChannels] = this.countsOf(client);
     const subscribed = channels + patterns + shardChannels > 0;
+    if (subscribed) this.subscribers.add(client);
+    else this.subscribers.delete(client);
     if (subscribed && client.kind === "normal") client.kind = "pubsub";
     else if (!subscribed && client.kind === "pubsub") client.kind = "normal";
     this.node.engine.setClientFlag(client.handle, ClientFlag.Subscribed, subscribed);

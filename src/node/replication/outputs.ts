@@ -64,7 +64,7 @@ export class ReplicaOutputs {
   /** Makes a client a replica: it gets no more replies from the engine. */
   attach(client: Client): void {
     this.node.execution.flushOutput(client);
-    client.kind = "replica";
+    this.node.clients.makeReplica(client);
     this.node.engine.setClientFlag(client.handle, ClientFlag.Replica, true);
     this.attached.set(client.id, client);
   }

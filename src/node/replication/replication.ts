@@ -272,11 +272,11 @@ export class NodeReplication implements ReplicationStream {
     if (this.node.journal.feedsReplicas) this.flushSoon();
   }
 
-  /** Returns the lines of INFO replication after the title. */
-  infoLines(): readonly string[] {
+  /** Returns INFO replication after the title. */
+  infoText(): string {
     this.node.journal.take();
-    const nowMs = this.node.clock.steadyMs();
-    return this.core.infoReplication(nowMs).trimEnd().split("\r\n").slice(1);
+    const text = this.core.infoReplication(this.node.clock.steadyMs());
+    return text.slice(text.indexOf("\n") + 1);
   }
 
   role(): ReplyValue {

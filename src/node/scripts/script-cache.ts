@@ -16,7 +16,7 @@ export class ScriptCache {
   private uses = 0;
 
   /** `onRemoved` is called for each script that is forgotten. */
-  constructor(private readonly onRemoved: (script: Script) => void) {}
+  constructor(private readonly onRemoved: (script: Script, isEvicted: boolean) => void) {}
 
   get size(): number {
     return this.byName.size;
@@ -67,12 +67,12 @@ export class ScriptCache {
     const { evictable } = this;
     const oldest = evictable.reduce((old, each) => (each.lastUse < old.lastUse ? each : old));
     evictable.splice(evictable.indexOf(oldest), 1);
-    this.remove(oldest);
+    this.remove(oldest, true);
   }
 
-  private remove(script: Script): void {
+  private remove(script: Script, isEvicted = false): void {
     this.byName.delete(script.name);
     this.byText.delete(script.text);
-    this.onRemoved(script);
+    this.onRemoved(script, isEvicted);
   }
 }

@@ -32,7 +32,10 @@ interface ScriptCallbacks {
 
 export class Scripts implements ScriptHost {
   private runtime: ScriptRuntime | undefined;
-  private readonly cache = new ScriptCache((script) => this.onForgotten(script));
+  private readonly cache = new ScriptCache((script, isEvicted) => {
+    if (isEvicted) this.node.diagnostics.stats.evictedScripts++;
+    this.onForgotten(script);
+  });
   private bytes = 0;
   private module: WebAssembly.Module | undefined;
   current: ScriptRun | undefined;

@@ -4,7 +4,6 @@ import { Histogram } from "../../base/histogram.ts";
 export interface HostCommandStat {
   calls: number;
   microseconds: number;
-  rejected: number;
   failed: number;
   readonly latency: Histogram;
 }
@@ -16,10 +15,14 @@ export class HostCommandStats {
   of(fullName: string): HostCommandStat {
     let stat = this.byName.get(fullName);
     if (stat === undefined) {
-      stat = { calls: 0, microseconds: 0, rejected: 0, failed: 0, latency: new Histogram() };
+      stat = { calls: 0, microseconds: 0, failed: 0, latency: new Histogram() };
       this.byName.set(fullName, stat);
     }
     return stat;
+  }
+
+  has(fullName: string): boolean {
+    return this.byName.has(fullName);
   }
 
   entries(): [string, HostCommandStat][] {

@@ -13,7 +13,7 @@ import { ServerStats } from "./stats.ts";
 
 /** What a node measures and counts about itself, for INFO, SLOWLOG, LATENCY and their like. */
 export class Diagnostics {
-  readonly stats = new ServerStats();
+  readonly stats: ServerStats;
   readonly commandStats = new HostCommandStats();
   readonly latencies = new Latencies();
   /** `latency-tracking`. */
@@ -35,6 +35,7 @@ export class Diagnostics {
   constructor(modules: NodeModules) {
     const { engine, clock, system } = modules;
     this.engine = engine;
+    this.stats = new ServerStats(system.loopCounts);
     this.latencyMonitor = new LatencyMonitor(() => clock.nowMs());
     this.hotKeys = new HotKeys(() => clock.monotonicMs());
     this.diskWrites = new DiskWrites(clock);

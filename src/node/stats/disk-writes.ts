@@ -34,6 +34,7 @@ export class DiskWrites {
 
   /** Bytes in the current hour and the 23 hours before it. */
   lastDay(use: DiskUse): number {
+    if (!this.totals.has(use)) return 0;
     this.forgetOldHours();
     return (this.hourly.get(use) as Float64Array).reduce((sum, bytes) => sum + bytes, 0);
   }

@@ -9,15 +9,6 @@ export function humanBytes(bytes: number): string {
   return `${bytes}B`;
 }
 
-/** Formats a share in percent with two decimals: `12.34%`. */
-export function percent(part: number, whole: number): string {
-  return `${(whole === 0 ? 0 : (part / whole) * 100).toFixed(2)}%`;
-}
-
-export function ratio(part: number, whole: number): string {
-  return (whole === 0 ? 0 : part / whole).toFixed(2);
-}
-
 /** Replaces characters of a name that would break the lines of INFO commandstats and errorstats by `_`. */
 export function safeName(name: string): string {
   return name.replace(/[#:\n\r]/g, "_");

@@ -2,6 +2,7 @@ import { latin1Part } from "../../base/bytes.ts";
 import { errorCodesMax, metricPeriodMs, metricSamples } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import type { Text } from "../../base/reply.ts";
+import type { LoopCounts } from "../system.ts";
 
 /** Redis looks no further for the end of an error's code. */
 const errorCodeBytesMax = 30;
@@ -29,7 +30,11 @@ export class ServerStats {
   expireTimeCapReached = 0;
   expireCycleMs = 0;
   clientsClosedForOutput = 0;
+  clientsClosedForInput = 0;
   evictedClients = 0;
+  evictedScripts = 0;
+  /** Time of all commands together. */
+  commandMicroseconds = 0;
   /** Largest query and output buffers of the last seconds, in bytes. */
   readonly inputPeak = new RecentPeak();
   readonly outputPeak = new RecentPeak();
@@ -38,6 +43,8 @@ export class ServerStats {
   readonly output = new InstantMetric();
   readonly replicationInput = new InstantMetric();
   readonly replicationOutput = new InstantMetric();
+  readonly turns = new InstantMetric();
+  readonly busyMicroseconds = new InstantMetric();
   private readonly errors = new Map<string, number>();
   /** Error replies that the host has written. */
   hostErrors = 0;
@@ -45,6 +52,8 @@ export class ServerStats {
   migrationConnections = 0;
   /** Commands of our primary that failed here. */
   unexpectedErrors = 0;
+
+  constructor(readonly loop: LoopCounts = { turns: 0, busyMs: 0 }) {}
 
   /**
    * Counts an error reply of the host by its code. Codes that look the same count together. Scripts may make theirs from
@@ -78,7 +87,14 @@ export class ServerStats {
     this.hostErrors = 0;
     this.unexpectedErrors = 0;
     this.clientsClosedForOutput = 0;
+    this.clientsClosedForInput = 0;
     this.evictedClients = 0;
+    this.evictedScripts = 0;
+    this.commandMicroseconds = 0;
+    this.loop.turns = 0;
+    this.loop.busyMs = 0;
+    this.turns.reset();
+    this.busyMicroseconds.reset();
     this.errors.clear();
     this.operations.reset();
     this.input.reset();
@@ -94,6 +110,8 @@ export class InstantMetric {
   private next = 0;
   private lastMs = -1;
   private lastCount = 0;
+  /** Undefined until it is needed after a sample. */
+  private mean: number | undefined;
 
   sample(count: number, nowMs: number): void {
     const elapsedMs = nowMs - this.lastMs;
@@ -110,16 +128,17 @@ export class InstantMetric {
     }
     this.lastMs = nowMs;
     this.lastCount = count;
+    this.mean = undefined;
   }
 
   get perSecond(): number {
-    let sum = 0;
-    for (const sample of this.samples) sum += sample;
-    return sum / metricSamples;
+    this.mean ??= this.samples.reduce((sum, sample) => sum + sample) / metricSamples;
+    return this.mean;
   }
 
   reset(): void {
     this.samples.fill(0);
+    this.mean = 0;
     this.lastMs = -1;
     this.lastCount = 0;
   }

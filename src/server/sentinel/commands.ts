@@ -12,6 +12,7 @@ import { info } from "../../node/commands/info.ts";
 import { pubSubHandlers } from "../../node/commands/pubsub.ts";
 import { commandHandler, noShutdown, parseShutdown } from "../../node/commands/server.ts";
 import type { HostReply } from "../../node/host-command.ts";
+import { textOf } from "../../node/info/fields.ts";
 import { type Section, sharedSections } from "../../node/info/sections.ts";
 import { infoLines, roleReply } from "../../sentinel/commands/report.ts";
 import type { Context } from "../../sentinel/context.ts";
@@ -41,7 +42,12 @@ export function sentinelHandlers(
 export function sentinelSections(context: Context): Section<BareNode>[] {
   return [
     ...Object.values(sharedSections),
-    { name: "sentinel", title: "Sentinel", byDefault: true, lines: () => infoLines(context) },
+    {
+      name: "sentinel",
+      title: "Sentinel",
+      byDefault: true,
+      text: () => textOf(infoLines(context)),
+    },
   ];
 }
 

@@ -43,6 +43,25 @@ describe("INFO", () => {
     expect(Number(fields.get("used_memory_rss"))).toBeGreaterThan(1_000_000);
   });
 
+  test("turns of the event loop, and their time", async () => {
+    await shared.call("CONFIG", "RESETSTAT");
+    await shared.call("EVAL", "for i = 1, 100000 do end", "0");
+    await shared.call("PING");
+    const fields = await shared.info("stats");
+    const [turns, all, commands] = ["cycles", "duration_sum", "duration_cmd_sum"].map((name) =>
+      Number(fields.get(`eventloop_${name}`)),
+    );
+    expect(turns).toBeGreaterThanOrEqual(2);
+    expect(commands).toBeGreaterThan(0);
+    expect(all).toBeGreaterThan(0);
+    await until(async () => {
+      const later = await shared.info("stats");
+      return ["cycles_per_sec", "duration_usec"].every(
+        (name) => Number(later.get(`instantaneous_eventloop_${name}`)) > 0,
+      );
+    });
+  });
+
   test("instantaneous rates follow the load", async () => {
     const commands = Array.from({ length: 500 }, (_, i) => ["SET", `k${i}`, "v"]);
     const rate = async () => Number((await shared.info()).get("instantaneous_ops_per_sec"));

@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { linesOf } from "../../../../src/node/info/fields.ts";
 import { statistics } from "../../../../src/node/info/statistics.ts";
 import { linkClient, wholeNode } from "../../../support/bare-node.ts";
 
@@ -11,7 +12,8 @@ test("the totals of bytes include those of replication, until CONFIG RESETSTAT",
     replicationInputBytes: 30,
     replicationOutputBytes: 40,
   });
-  const totals = (): string[] => statistics(node).filter((line) => line.startsWith("total_net_"));
+  const totals = (): string[] =>
+    linesOf(statistics(node)).filter((line) => line.startsWith("total_net_"));
   expect(totals()).toEqual([
     "total_net_input_bytes:31",
     "total_net_output_bytes:42",

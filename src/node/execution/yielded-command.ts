@@ -1,0 +1,47 @@
+import { Frame } from "../../../assembly/abi.ts";
+import type { Command } from "../../../assembly/command-ids.ts";
+import { latin1 } from "../../base/bytes.ts";
+import type { CommandRow } from "../../commands/row.ts";
+import type { Engine } from "../../engine/engine.ts";
+import type { Client } from "../clients/client.ts";
+import type { HostCommand } from "../host-command.ts";
+
+/** Larger commands are copied as bytes. */
+const textBytesMax = 512;
+/** RESP adds at most this many bytes to an argument. */
+const framingBytesMax = 16;
+
+/** Returns an upper bound of the length of the engine's current command in RESP. */
+export function requestBytesMax(engine: Engine): number {
+  return (engine.argumentCount + 1) * framingBytesMax + engine.argumentBytes;
+}
+
+/**
+ * A copy of the command that the engine has left to the host. Most handlers need their arguments only as texts. These
+ * repeat from call to call, so the engine has them ready, while each array of bytes would be a new object.
+ */
+export class YieldedCommand implements HostCommand {
+  readonly id: Command;
+  readonly insideExec: boolean;
+  readonly texts: string[] | undefined;
+  readonly requestBytesMax: number;
+  private bytes: readonly Uint8Array[] | undefined;
+
+  constructor(
+    engine: Engine,
+    readonly client: Client,
+    readonly row: CommandRow,
+    readonly nowMs: number,
+  ) {
+    this.id = engine.frameWord(Frame.CommandId);
+    this.insideExec = engine.frameWord(Frame.InsideExec) === 1;
+    this.requestBytesMax = requestBytesMax(engine);
+    if (this.requestBytesMax > textBytesMax) this.bytes = engine.arguments();
+    else this.texts = engine.argumentTexts();
+  }
+
+  get argv(): readonly Uint8Array[] {
+    this.bytes ??= (this.texts as string[]).map(latin1);
+    return this.bytes;
+  }
+}
