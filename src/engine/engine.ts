@@ -3,6 +3,7 @@ import {
   type ClientFlag,
   EvictionResult,
   Frame,
+  Region,
   Stat,
   type ValueType,
   type Yield,
@@ -31,6 +32,9 @@ import { TrackingTable } from "./tracking-table.ts";
  */
 const purgePagesMin = 256;
 const purgePagesMax = 1024;
+
+/** Maximum length of one read of commands, so that all clients are served. */
+const directBytesMax = 64 * 1024;
 
 /** Address of the engine's record of a client. */
 export type ClientHandle = number;
@@ -80,7 +84,7 @@ export class Engine {
     this.frame = this.wasm.framePtr() >>> 2;
     this.slotStates = this.wasm.slotStatesPtr() >>> 0;
     this.scratch = this.wasm.scratchPtr() >>> 0;
-    this.inputRegion = new InputRegion(this.memory, this.wasm.inputPtr() >>> 0);
+    this.inputRegion = new InputRegion(this.memory, this.wasm.inputPtr() >>> 0, directBytesMax);
     const { wasm, memory } = this;
     const output = new OutputRegion(memory, this.frame);
     this.output = output;
@@ -215,15 +219,30 @@ export class Engine {
       : this.inputRegion.offset;
   }
 
-  private holdsInput(client: ClientHandle): boolean {
+  /** Returns true if the client has an incomplete command. */
+  holdsInput(client: ClientHandle): boolean {
     const { words } = this.memory;
     const at = client >>> 2;
     return words[at + Client.QueryPtr] !== 0 || words[at + Client.PendingBulkLength] !== 0;
   }
 
-  /** Returns the region for the input of `executeDirect`; undefined if the client already has an incomplete command. */
+  /**
+   * Returns the region for the input of `executeDirect`: the shared one, or the rest of a large argument. Undefined if the
+   * client has another incomplete command.
+   */
   directInput(client: ClientHandle): InputRegion | undefined {
-    return this.holdsInput(client) ? undefined : this.inputRegion;
+    return this.holdsInput(client) ? this.restOfArgument(client) : this.inputRegion;
+  }
+
+  private restOfArgument(client: ClientHandle): InputRegion | undefined {
+    const announced = this.clientWord(client, Client.PendingBulkLength);
+    if (announced < Region.BigArgument) return undefined;
+    // A line end follows the argument.
+    const length = Math.min(announced + 2 - this.arrivedBytes(client), Region.Input);
+    // A short rest is read together with the commands that follow it.
+    if (length < Region.BigArgument) return undefined;
+    const address = this.wasm.inputReserve(client, length) >>> 0;
+    return address === 0 ? undefined : new InputRegion(this.memory, address, length);
   }
 
   /** Returns the first `length` bytes of the input region. */
@@ -231,7 +250,7 @@ export class Engine {
     return this.inputRegion.view(length);
   }
 
-  /** Does the same as `execute` with `length` bytes that are in the input region. */
+  /** Does the same as `execute` with `length` bytes that are in the region from `directInput`. */
   executeDirect(client: ClientHandle, length: number, nowMs: number): Yield | -1 {
     return this.wasm.execute(client, length, nowMs);
   }

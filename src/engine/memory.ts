@@ -1,4 +1,3 @@
-import { Region } from "../../assembly/abi.ts";
 import { RecentTexts } from "../base/recent-texts.ts";
 
 /** Up to this length a loop, which is compiled inline, is faster than a call of `set`. */
@@ -75,13 +74,12 @@ export class EngineMemory {
   }
 }
 
-/** The region of the engine's memory that input is written to: at most `lengthMax` bytes at `offset` of `bytes`. */
+/** A region of the engine's memory that input is written to: at most `lengthMax` bytes at `offset` of `bytes`. */
 export class InputRegion {
-  readonly lengthMax = Region.Input;
-
   constructor(
     private readonly memory: EngineMemory,
     readonly offset: number,
+    readonly lengthMax: number,
   ) {}
 
   /** Must be read again after each call into the engine. */

@@ -9,7 +9,7 @@ const readBytesMax = 64 * 1024;
 const drainReadsMax = 64;
 
 /** Longer writes are sent at once: copying them would cost more than it saves. */
-const writeBytesMax = 4096;
+const writeBytesMax = 8192;
 const outboxBytes = 64 * 1024;
 const writesMax = 1024;
 
@@ -86,7 +86,7 @@ export class PolledSocket implements AcceptedSocket {
     if (events === undefined || this.paused || this.closed) return 0;
     const { system } = this.loop;
     const direct = events.directInput;
-    const wanted = direct === undefined ? readBytesMax : Math.min(direct.lengthMax, readBytesMax);
+    const wanted = direct === undefined ? readBytesMax : direct.lengthMax;
     const length =
       direct === undefined
         ? system.receive(fd, readBuffer, 0, wanted)
@@ -100,7 +100,7 @@ export class PolledSocket implements AcceptedSocket {
       return length;
     }
     this.readable = false;
-    if (length === 0 || !isTemporary(system.errno)) this.close();
+    if (length === 0 || !isTemporary(system.errno)) this.close(false);
     else {
       this.readUntilEmpty = false;
       this.ended = false;
@@ -190,13 +190,13 @@ export class PolledSocket implements AcceptedSocket {
     this.loop.soon(() => this.close());
   }
 
-  private close(): void {
+  private close(mayHaveInput = true): void {
     if (this.closed) return;
     this.closed = true;
     const { loop, fd } = this;
     loop.unwatch(fd);
     // Closing a socket with unread input resets the connection, and the peer may lose our last reply.
-    for (let reads = 0; reads < drainReadsMax; reads++) {
+    for (let reads = 0; mayHaveInput && reads < drainReadsMax; reads++) {
       if (loop.system.receive(fd, wasteBuffer, 0, readBytesMax) <= 0) break;
     }
     loop.system.close(fd);

@@ -94,6 +94,8 @@ export class Execution {
 
   /** Does the same as `receive` with `length` bytes that were read into the region from `directInput`. */
   receiveDirect(client: Client, length: number): void {
+    // The shared region has the input of others then, which the slow log must not show.
+    if (this.engine.holdsInput(client.handle)) this.call.chunk = noCommands;
     this.beginRead(client, length);
     this.run(client, this.engine.executeDirect(client.handle, length, this.call.nowMs));
     this.endTurn();
@@ -312,3 +314,4 @@ export class Execution {
 }
 
 const newline = 0x0a;
+const noCommands = new Uint8Array(0);

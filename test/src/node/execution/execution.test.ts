@@ -1,5 +1,6 @@
 /** A pipeline's way through the engine, the host and back. */
 import { expect, test } from "bun:test";
+import { latin1 } from "../../../../src/base/bytes.ts";
 import { linkClient, wholeNode } from "../../../support/bare-node.ts";
 
 test("replies of the engine, of host commands and of quick calls keep their order", () => {
@@ -41,4 +42,38 @@ test("every call is counted, also when only some are timed", () => {
   const info = say("INFO commandstats");
   expect(info).toContain("cmdstat_get:calls=1000,");
   expect(info).toContain("cmdstat_publish:calls=1000,");
+});
+
+test("short and long arguments of host commands keep their bytes", () => {
+  const { say } = linkClient(wholeNode());
+  for (const name of ["\xff", "ab\xe9", "a".repeat(64), "b".repeat(65), "\xfe".repeat(600)]) {
+    expect(say(`SUBSCRIBE ${name}`)).toContain(`$${name.length}\r\n${name}\r\n`);
+    say("UNSUBSCRIBE");
+    expect(say(`COMMAND GETKEYS get ${name}`)).toBe(`*1\r\n$${name.length}\r\n${name}\r\n`);
+  }
+});
+
+test("the rest of a large argument is read directly into its place", () => {
+  const node = wholeNode();
+  const [writer, other] = [linkClient(node), linkClient(node)];
+  other.say("CONFIG SET slowlog-log-slower-than 0");
+  const value = "0123456789".repeat(70_000);
+  node.execution.receive(
+    writer.client,
+    latin1(`*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${value.length}\r\n`),
+  );
+  other.say("*2\r\n$4\r\nECHO\r\n$6\r\nothers");
+  const lengths = [];
+  for (let rest = latin1(`${value}\r\n`); rest.length > 0; ) {
+    const { bytes, offset, lengthMax } = node.execution.directInput(writer.client);
+    bytes.set(rest.subarray(0, lengthMax), offset);
+    node.execution.receiveDirect(writer.client, lengthMax);
+    rest = rest.subarray(lengthMax);
+    lengths.push(lengthMax);
+  }
+  expect(lengths).toEqual([524_288, 700_002 - 524_288]);
+  expect(writer.say()).toBe("+OK\r\n");
+  // The shared region still has the other client's command.
+  expect(other.say("SLOWLOG GET 1")).toContain("*1\r\n$3\r\nset\r\n");
+  expect(other.say("GET k")).toBe(`$${value.length}\r\n${value}\r\n`);
 });
