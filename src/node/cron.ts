@@ -151,6 +151,7 @@ export class Cron {
       stats.inputPeak.note(engine.clientWord(client.handle, Field.QueryCapacity), nowMs);
       stats.outputPeak.note(client.link.pendingBytes, nowMs);
       clients.sampleMemory(client);
+      client.link.noteLasting?.();
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
       if (timeoutMs > 0) this.closeIdle(client, timeoutMs);
     }

@@ -1,4 +1,5 @@
 import { FFIType, type Pointer, ptr, read } from "bun:ffi";
+import { latin1Part } from "../../base/bytes.ts";
 import { systemFunctions } from "../system-library.ts";
 
 /** Constants of the Linux interface, the same on x64 and arm64. */
@@ -83,12 +84,15 @@ export class SystemCalls {
   private readonly dataWord = process.arch === "x64" ? 1 : 2;
   private readonly events = new Uint32Array(SystemCalls.eventsMax * this.eventWords);
   private readonly eventsPtr = ptr(this.events);
-  // Has its own ArrayBuffer, because the memory of a small typed array may move.
+  // These have their own ArrayBuffer, because the memory of a small typed array may move.
   private readonly event = new Uint32Array(new ArrayBuffer(this.eventWords * 4));
   private readonly eventPtr = ptr(this.event);
-  private readonly option = new Int32Array(1);
-  private readonly name = new Uint8Array(128);
-  private readonly nameLength = new Uint32Array(1);
+  private readonly option = new Int32Array(new ArrayBuffer(4));
+  private readonly optionPtr = ptr(this.option);
+  private readonly name = new Uint8Array(new ArrayBuffer(128));
+  private readonly namePtr = ptr(this.name);
+  private readonly nameLength = new Uint32Array(new ArrayBuffer(4));
+  private readonly nameLengthPtr = ptr(this.nameLength);
   private readonly text = new Uint8Array(INET6_ADDRSTRLEN);
   private readonly errnoPtr: Pointer;
   private heldMemory: Uint8Array = new Uint8Array(1);
@@ -161,8 +165,8 @@ export class SystemCalls {
     this.nameLength[0] = this.name.length;
     return this.library.accept4(
       listener,
-      ptr(this.name),
-      ptr(this.nameLength),
+      this.namePtr,
+      this.nameLengthPtr,
       SOCK_NONBLOCK | SOCK_CLOEXEC,
     );
   }
@@ -174,19 +178,18 @@ export class SystemCalls {
 
   localName(descriptor: number): SocketAddress {
     this.nameLength[0] = this.name.length;
-    this.library.getsockname(descriptor, ptr(this.name), ptr(this.nameLength));
+    this.library.getsockname(descriptor, this.namePtr, this.nameLengthPtr);
     return this.nameText();
   }
 
   private nameText(): SocketAddress {
     const { name } = this;
     const family = (name[0] as number) | ((name[1] as number) << 8);
-    const at = family === AF_INET ? 4 : family === AF_INET6 ? 8 : 0;
-    if (at === 0) return { address: "", port: 0 };
+    if (family !== AF_INET && family !== AF_INET6) return { address: "", port: 0 };
     const port = ((name[2] as number) << 8) | (name[3] as number);
-    this.library.inet_ntop(family, ptr(name, at), ptr(this.text), this.text.length);
-    const address = Buffer.from(this.text.subarray(0, this.text.indexOf(0))).toString("latin1");
-    return { address, port };
+    if (family === AF_INET) return { address: `${name[4]}.${name[5]}.${name[6]}.${name[7]}`, port };
+    this.library.inet_ntop(family, ptr(name, 8), ptr(this.text), this.text.length);
+    return { address: latin1Part(this.text, 0, this.text.indexOf(0)), port };
   }
 
   /** Reads up to `length` bytes to `offset` of `memory`. Returns 0 when the peer has stopped sending. */
@@ -231,7 +234,7 @@ export class SystemCalls {
 
   private setOption(descriptor: number, level: number, name: number, value: number): void {
     this.option[0] = value;
-    this.library.setsockopt(descriptor, level, name, ptr(this.option), 4);
+    this.library.setsockopt(descriptor, level, name, this.optionPtr, 4);
   }
 
   /**

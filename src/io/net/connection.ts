@@ -13,6 +13,8 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   /** The length of `unsent`. A field, because it is read after each reply. */
   pendingBytes = 0;
   readonly fileDescriptor: number;
+  /** Called at the first `noteLasting`. */
+  onLasting: (() => void) | undefined;
   private readonly unsent = new SendQueue();
   /** The part of the pending bytes that is in the host's `pendingMemory`. */
   private countedBytes = 0;
@@ -75,6 +77,11 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     const counted = Math.max(change, -this.countedBytes);
     this.countedBytes += counted;
     if (counted !== 0) memory.add(counted);
+  }
+
+  noteLasting(): void {
+    if (!this.socketClosed) this.onLasting?.();
+    this.onLasting = undefined;
   }
 
   pauseReading(): void {

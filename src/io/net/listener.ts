@@ -181,11 +181,11 @@ export class Listener<Client> {
     const { host } = this;
     const { configuration, log } = this.modules;
     const unixSocket = ends.kind === "unix";
-    const path = `${this.unixPath}:0`;
+    const path = unixSocket ? `${this.unixPath}:0` : "";
     const remote = unixSocket ? path : endpoint(ends.remote.address, ends.remote.port);
     const local = unixSocket ? path : endpoint(ends.local.address, ends.local.port);
     this.acceptedCount++;
-    log.verbose(`Accepted ${remote}`);
+    if (log.shows("verbose")) log.verbose(`Accepted ${remote}`);
     const refusal = this.refusal(ends);
     // The reason can only be sent after a handshake. As in Redis, a server with too many clients does not start one.
     if (ends.kind === "TLS" ? this.isFull : refusal !== undefined) {
@@ -214,8 +214,9 @@ export class Listener<Client> {
     if (tls === undefined) host.stats.connectionsReceived++;
     if (unixSocket) return connection;
     socket.setNoDelay(true);
-    const keepAliveSeconds = configuration.get("tcp-keepalive");
-    if (keepAliveSeconds > 0) socket.setKeepAlive(true, keepAliveSeconds * 1000);
+    const keepAliveMs = configuration.get("tcp-keepalive") * 1000;
+    // This takes four system calls, which a connection for a single request does not need.
+    if (keepAliveMs > 0) connection.onLasting = () => socket.setKeepAlive(true, keepAliveMs);
     tls?.open(connection);
     return tls ?? connection;
   }

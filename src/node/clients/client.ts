@@ -21,6 +21,8 @@ export interface ClientLink {
   send(memory: Uint8Array, offset: number, length: number): void;
   /** Sends what the transport accepts now and returns the number of bytes. Keeps nothing. */
   offer(memory: Uint8Array, offset: number, length: number): number;
+  /** The cron calls this about once a second, so most short connections never get the call. */
+  noteLasting?(): void;
   pauseReading(): void;
   resumeReading(): void;
   /** Drops replies that have not left the process. */
