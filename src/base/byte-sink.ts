@@ -17,14 +17,26 @@ export class ByteSink {
 
   /** Appends bytes, or a text with one character for each byte. Some replies have hundreds of thousands of short ones. */
   append(text: string | Uint8Array): void {
-    this.reserve(text.length);
+    if (typeof text === "string") this.appendText(text);
+    else this.appendBytes(text);
+  }
+
+  private appendText(text: string): void {
+    const count = text.length;
+    this.reserve(count);
     const { buffer, length } = this;
-    if (typeof text === "string") {
-      if (text.length > shortMax) writeLatin1(buffer, text, length);
-      else for (let at = 0; at < text.length; at++) buffer[length + at] = text.charCodeAt(at);
-    } else if (text.length > shortMax) buffer.set(text, length);
-    else for (let at = 0; at < text.length; at++) buffer[length + at] = text[at] as number;
-    this.length = length + text.length;
+    if (count > shortMax) writeLatin1(buffer, text, length);
+    else for (let at = 0; at < count; at++) buffer[length + at] = text.charCodeAt(at);
+    this.length = length + count;
+  }
+
+  private appendBytes(bytes: Uint8Array): void {
+    const count = bytes.length;
+    this.reserve(count);
+    const { buffer, length } = this;
+    if (count > shortMax) buffer.set(bytes, length);
+    else for (let at = 0; at < count; at++) buffer[length + at] = bytes[at] as number;
+    this.length = length + count;
   }
 
   /** Appends a copy of the bytes from `start` to `end`. */

@@ -15,14 +15,16 @@ export class RecentTexts {
 
   /** Returns the same as `latin1Part`. `data` and `bytes` show the same memory. */
   decode(bytes: Uint8Array, data: DataView, start: number, length: number): string {
-    if (length < wordBytes || length > wordsMax * wordBytes)
+    if (length === 0 || length > wordsMax * wordBytes || start + wordBytes > bytes.length)
       return latin1Part(bytes, start, start + length);
     const { words, texts } = this;
-    const last = start + length - wordBytes;
-    const place = (bytes[start]! * 7 + bytes[last + 3]! + length) % placeCount;
+    const last = start + Math.max(0, length - wordBytes);
+    // Removes what follows a text that is shorter than a word.
+    const shift = 8 * Math.max(0, wordBytes - length);
+    const place = (bytes[start]! * 7 + bytes[start + length - 1]! + length) % placeCount;
     let difference = texts[place]!.length ^ length;
     for (let at = start, index = place * wordsMax; at < start + length; at += wordBytes, index++) {
-      const word = data.getInt32(Math.min(at, last), true);
+      const word = data.getInt32(Math.min(at, last), true) << shift;
       difference |= words[index]! ^ word;
       words[index] = word;
     }

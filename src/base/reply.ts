@@ -147,7 +147,7 @@ function write(sink: ReplySink, value: ReplyValue, protocol: Protocol): void {
       else sink.blob("$", value.text);
       break;
     case "integer":
-      sink.line(":", String(value.value));
+      sink.number(":", value.value);
       break;
     case "bignumber":
       writeNumber(sink, "(", String(value.value), modern);
@@ -175,12 +175,12 @@ function write(sink: ReplySink, value: ReplyValue, protocol: Protocol): void {
       writeItems(sink, modern ? ">" : "*", value.items, protocol);
       break;
     case "map":
-      sink.line(modern ? "%" : "*", String(modern ? value.pairs.length : 2 * value.pairs.length));
+      sink.number(modern ? "%" : "*", modern ? value.pairs.length : 2 * value.pairs.length);
       writePairs(sink, value.pairs, protocol);
       break;
     case "attribute":
       if (modern) {
-        sink.line("|", String(value.pairs.length));
+        sink.number("|", value.pairs.length);
         writePairs(sink, value.pairs, protocol);
       }
       write(sink, value.value, protocol);
@@ -205,7 +205,7 @@ function writeItems(
   items: readonly ReplyValue[],
   protocol: Protocol,
 ): void {
-  sink.line(mark, String(items.length));
+  sink.number(mark, items.length);
   let places: Places | undefined;
   for (const item of items) places = writeItem(sink, item, protocol, places);
 }
@@ -262,6 +262,23 @@ class ReplySink extends ByteSink {
     this.endLine(text);
   }
 
+  /** Most numbers are short lengths, whose digits are written without a string. */
+  number(mark: string, value: number | bigint): void {
+    if (typeof value !== "number" || (value & 63) !== value) {
+      this.line(mark, String(value));
+      return;
+    }
+    this.reserve(5);
+    const { buffer } = this;
+    let at = this.length;
+    buffer[at++] = mark.charCodeAt(0);
+    if (value >= 10) buffer[at++] = 0x30 + ((value / 10) | 0);
+    buffer[at++] = 0x30 + (value % 10);
+    buffer[at++] = 0x0d;
+    buffer[at++] = 0x0a;
+    this.length = at;
+  }
+
   private endLine(text: Text): void {
     this.append(text);
     this.reserve(2);
@@ -270,7 +287,7 @@ class ReplySink extends ByteSink {
   }
 
   blob(mark: string, text: Text, prefix = ""): void {
-    this.line(mark, String(prefix.length + text.length));
+    this.number(mark, prefix.length + text.length);
     if (prefix !== "") this.append(prefix);
     this.endLine(text);
   }

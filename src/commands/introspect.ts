@@ -34,7 +34,7 @@ export function commandInfo(table: CommandTable, names: readonly string[]): Repl
 }
 
 export function commandCount(table: CommandTable): ReplyValue {
-  return integer(table.rows.length);
+  return integer(table.size);
 }
 
 /** Returns the reply of COMMAND DOCS. Unknown names are left out. */

@@ -120,6 +120,11 @@ export class CommandTable {
     return this.byIndex[index];
   }
 
+  /** Number of top-level commands. */
+  get size(): number {
+    return this.byName.size;
+  }
+
   /** Top-level rows, in the order of the table. */
   get rows(): readonly CommandRow[] {
     return [...this.byName.values()];

@@ -63,7 +63,7 @@ const withoutCluster: Handler = (call) => (isSlotNotice(call) ? simple("OK") : c
 
 const handlers: Readonly<Record<string, ClusterHandler>> = {
   // Queries.
-  info: (cluster) => verbatim(cluster.core.queries.info()),
+  info: (cluster, call, layout) => layout.get(call, () => verbatim(cluster.core.queries.info())),
   myid: (cluster) => bulk(cluster.core.queries.myId),
   myshardid: (cluster) => bulk(cluster.core.queries.shardId),
   "slot-stats": slotStats,

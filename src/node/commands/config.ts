@@ -19,8 +19,8 @@ export const configHandler: Handler = container({
 });
 
 function get(call: HostCall): ReplyValue {
-  const pairs = call.node.configuration.matching(call.argv.slice(2).map(latin1Text));
-  return bulkMap(pairs.map(([name, value]) => [latin1(name), bulk(latin1(value))] as const));
+  const pairs = call.node.configuration.matching(call.textsFrom(2));
+  return bulkMap(pairs.map(([name, value]) => [name, bulk(value)] as const));
 }
 
 function set(call: HostCall): ReplyValue {

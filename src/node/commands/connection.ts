@@ -92,18 +92,18 @@ const helloNeedsAuth = error(
 function greeting(call: HostCall<AnyNode>): ReplyValue {
   const { node, client } = call;
   const zone = node.configuration.get("availability-zone");
-  return bulkMap([
+  const entries: [string, ReplyValue][] = [
     ["server", bulk("redis")],
     ["version", bulk(reportedVersion(node.configuration))],
     ["proto", integer(call.protocol)],
     ["id", integer(client.id)],
     ["mode", bulk(node.configuration.mode)],
-    ...(node.replication
-      ? [["role", bulk(node.replication.isReplica ? "replica" : "master")] as const]
-      : []),
-    ["modules", emptyArray],
-    ...(zone === "" ? [] : [["availability_zone", bulk(latin1(zone))] as const]),
-  ]);
+  ];
+  if (node.replication)
+    entries.push(["role", bulk(node.replication.isReplica ? "replica" : "master")]);
+  entries.push(["modules", emptyArray]);
+  if (zone !== "") entries.push(["availability_zone", bulk(zone)]);
+  return bulkMap(entries);
 }
 
 function quit(call: HostCall<AnyNode>): ReplyValue {

@@ -14,21 +14,29 @@ import type { Node } from "../node.ts";
 
 /** One call of a host command: the client and its arguments. */
 export class HostCall<Parts extends BareNode = Node> implements HostCommand {
-  readonly client: Client;
-  readonly id: Command;
-  readonly row: CommandRow;
-  readonly insideExec: boolean;
-  readonly nowMs: number;
-
   constructor(
     readonly node: Parts,
     private readonly command: HostCommand,
-  ) {
-    this.client = command.client;
-    this.id = command.id;
-    this.row = command.row;
-    this.insideExec = command.insideExec;
-    this.nowMs = command.nowMs;
+  ) {}
+
+  get client(): Client {
+    return this.command.client;
+  }
+
+  get id(): Command {
+    return this.command.id;
+  }
+
+  get row(): CommandRow {
+    return this.command.row;
+  }
+
+  get insideExec(): boolean {
+    return this.command.insideExec;
+  }
+
+  get nowMs(): number {
+    return this.command.nowMs;
   }
 
   get argv(): readonly Uint8Array[] {
@@ -45,6 +53,11 @@ export class HostCall<Parts extends BareNode = Node> implements HostCommand {
     if (texts !== undefined) return texts[index] ?? "";
     const argument = this.argv[index];
     return argument === undefined ? "" : latin1Text(argument);
+  }
+
+  /** Returns the arguments from `index` on in that form. */
+  textsFrom(index: number): string[] {
+    return this.command.texts?.slice(index) ?? this.argv.slice(index).map(latin1Text);
   }
 
   /**
@@ -149,6 +162,8 @@ export const notAnInteger: ReplyValue = error("ERR value is not an integer or ou
  * Parses an integer of up to 64 bits. Beyond 2^53 the result is the nearest double. Returns undefined if it is none.
  */
 export function parseNumber(text: string): number | undefined {
+  // Most numbers are small, and need no BigInt.
+  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   const value = parseInteger(text);
   return value === undefined ? undefined : Number(value);
 }

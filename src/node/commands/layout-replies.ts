@@ -9,7 +9,8 @@ import type { HostCall } from "./host-call.ts";
  */
 export class LayoutReplies {
   private validFor = -1;
-  private readonly replies = new Map<string, ReplyValue>();
+  /** For each subcommand, its reply to each kind of client. */
+  private readonly replies = new Map<string, ReplyValue[]>();
 
   constructor(private readonly core: { readonly eventCount: number }) {}
 
@@ -20,11 +21,13 @@ export class LayoutReplies {
     this.validFor = eventCount;
     const { protocol } = call;
     const origin = originOf(call.client, call.node.configuration);
-    const key = `${call.row.fullName} ${protocol} ${origin} ${call.client.link.usesTls}`;
-    const known = this.replies.get(key);
-    if (known !== undefined) return known;
-    const reply: ReplyValue = { kind: "encoded", bytes: encodeReply(make(origin), protocol) };
-    this.replies.set(key, reply);
-    return reply;
+    const kind =
+      4 * origins.indexOf(origin) + 2 * (protocol - 2) + (call.client.link.usesTls ? 1 : 0);
+    const replies = this.replies.get(call.row.fullName) ?? [];
+    if (replies.length === 0) this.replies.set(call.row.fullName, replies);
+    replies[kind] ??= { kind: "encoded", bytes: encodeReply(make(origin), protocol) };
+    return replies[kind];
   }
 }
+
+const origins: readonly Origin[] = ["ipv4", "ipv6", "internal"];

@@ -33,7 +33,7 @@ export const pubSubHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
 ]);
 
 function subscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
-  for (const name of call.argv.slice(1)) call.node.publisher.subscribe(call.client, kind, name);
+  for (const name of call.textsFrom(1)) call.node.publisher.subscribe(call.client, kind, name);
   return noReply;
 }
 
@@ -48,7 +48,7 @@ function sSubscribe(call: HostCall<AnyNode>): HostReply {
 function unsubscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
   const { client, node } = call;
   if (call.count === 1) node.publisher.unsubscribeAll(client, kind);
-  for (const name of call.argv.slice(1)) node.publisher.unsubscribe(client, kind, name);
+  for (const name of call.textsFrom(1)) node.publisher.unsubscribe(client, kind, name);
   return noReply;
 }
 

@@ -45,9 +45,9 @@ function scriptHandler(): Handler {
     },
     exists: (call) =>
       array(
-        call.argv
-          .slice(2)
-          .map((_, at) => integer(call.node.scripts.find(call.text(at + 2)) === undefined ? 0 : 1)),
+        call
+          .textsFrom(2)
+          .map((name) => integer(call.node.scripts.find(name) === undefined ? 0 : 1)),
       ),
     flush: (call) => {
       const mode = call.count === 3 ? call.word(2) : "async";

@@ -7,7 +7,15 @@ import {
   routeNameBytesMax,
   routesMax,
 } from "../../base/limits.ts";
-import { bulk, encodeReply, integer, nullValue, type Protocol, push } from "../../base/reply.ts";
+import {
+  bulk,
+  encodeReply,
+  integer,
+  nullValue,
+  type Protocol,
+  push,
+  ReplyEncoder,
+} from "../../base/reply.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import { MessageLog } from "./message-log.ts";
@@ -46,6 +54,7 @@ export class Publisher {
   private copiedBytes = 0;
   private flushDue = false;
   private readonly batch = new Uint8Array(batchBytes);
+  private readonly encoder = new ReplyEncoder();
   private readonly routes = new Map<string, Route>();
   private routesVersion = 0;
   private lastRoute: Route = { name: new Uint8Array(0), channel: undefined, patterns: [] };
@@ -316,24 +325,24 @@ export class Publisher {
 
   // Subscriptions.
 
-  subscribe(client: Client, kind: TopicKind, name: Uint8Array): void {
+  subscribe(client: Client, kind: TopicKind, name: string): void {
     this.sendWaiting(client);
-    this.topics(kind).add(latin1Text(name), client);
+    this.topics(kind).add(name, client);
     this.updateSubscribed(client);
     this.confirm(client, pushWords[kind].begin, name, this.countFor(client, kind));
   }
 
-  unsubscribe(client: Client, kind: TopicKind, name: Uint8Array): void {
+  unsubscribe(client: Client, kind: TopicKind, name: string): void {
     // Messages that were published before the end of a subscription are sent first.
     this.sendWaiting(client);
-    this.topics(kind).remove(latin1Text(name), client);
+    this.topics(kind).remove(name, client);
     this.confirm(client, pushWords[kind].end, name, this.countFor(client, kind));
     this.updateSubscribed(client);
   }
 
   unsubscribeAll(client: Client, kind: TopicKind): void {
     const names = this.topics(kind).listOf(client);
-    for (const name of names) this.unsubscribe(client, kind, latin1(name));
+    for (const name of names) this.unsubscribe(client, kind, name);
     if (names.length > 0) return;
     this.confirm(client, pushWords[kind].end, null, this.countFor(client, kind));
     this.updateSubscribed(client);
@@ -358,9 +367,8 @@ export class Publisher {
    */
   unsubscribeSlots(slots: ReadonlySet<number>): void {
     for (const { name, listeners } of [...this.shardChannels]) {
-      const bytes = latin1(name);
-      if (!slots.has(this.node.engine.slotOfKey(bytes))) continue;
-      for (const client of [...listeners]) this.unsubscribe(client, "shardChannel", bytes);
+      if (!slots.has(this.node.engine.slotOfKey(latin1(name)))) continue;
+      for (const client of [...listeners]) this.unsubscribe(client, "shardChannel", name);
     }
   }
 
@@ -372,13 +380,12 @@ export class Publisher {
 
   /** Returns the count for the reply: shard channels are counted separately. */
   private countFor(client: Client, kind: TopicKind): number {
-    const [channels, patterns, shardChannels] = this.countsOf(client);
-    return kind === "shardChannel" ? shardChannels : channels + patterns;
+    if (kind === "shardChannel") return this.shardChannels.countOf(client);
+    return this.channels.countOf(client) + this.patterns.countOf(client);
   }
 
   private updateSubscribed(client: Client): void {
-    const [channels, patterns, shardChannels] = this.countsOf(client);
-    const subscribed = channels + patterns + shardChannels > 0;
+    const subscribed = this.countFor(client, "channel") + this.countFor(client, "shardChannel") > 0;
     if (subscribed) this.subscribers.add(client);
     else this.subscribers.delete(client);
     if (subscribed && client.kind === "normal") client.kind = "pubsub";
@@ -387,18 +394,21 @@ export class Publisher {
   }
 
   /** Sends a confirmation. Pushes are sent whatever CLIENT REPLY is set to. */
-  private confirm(client: Client, word: string, name: Uint8Array | null, count: number): void {
+  private confirm(client: Client, word: string, name: string | null, count: number): void {
     const { node } = this;
     const items = [bulk(word), name === null ? nullValue : bulk(name), integer(count)];
-    const bytes = encodeReply(push(items), this.protocolOf(client));
+    const reply = push(items);
+    const protocol = this.protocolOf(client);
     const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
     const muted = (node.engine.clientFlags(client.handle) & silent) !== 0;
     if (node.clients.call.isCurrent(client) && !muted) {
-      if (!node.engine.reply(bytes)) node.clients.drop(client);
+      const { buffer, length } = this.encoder.encode(reply, protocol);
+      if (!node.engine.reply(buffer, length)) node.clients.drop(client);
       return;
     }
     if (node.clients.call.isCurrent(client)) this.flushReplies(client);
     this.flushTo(client);
+    const bytes = encodeReply(reply, protocol);
     this.write(client, bytes, 0, bytes.length);
   }
 }

@@ -13,6 +13,7 @@ test("texts that share a place are told apart", () => {
     "aaaaab",
     "aaaaaaa",
     "",
+    ...["abc", "axc", "abc", "ab", "a", "\0", "\0\0"],
     "x".repeat(100),
   ]) {
     const bytes = latin1(`<${text}>`);

@@ -17,6 +17,7 @@ import {
   nullValue,
   ok,
   push,
+  ReplyEncoder,
   type ReplyValue,
   set,
   simple,
@@ -104,4 +105,20 @@ test("doubles have the shortest digits, formatted as in Redis 7.2", () => {
     [Number.NaN, "nan"],
   ];
   for (const [value, text] of expected) expect(doubleText(value)).toBe(text);
+});
+
+test("an encoder keeps its buffer for the next reply, unless that has become large", () => {
+  const encoder = new ReplyEncoder();
+  const encode = (value) => {
+    const { buffer, length } = encoder.encode(value, 2);
+    return { buffer, text: utf8Text(buffer.subarray(0, length)) };
+  };
+  const first = encode(integer(1));
+  for (const number of [-1, 0, 9, 10, 63, 64, 2 ** 32 + 1, 5n]) {
+    expect(encode(integer(number)).text).toBe(`:${number}\r\n`);
+  }
+  expect(encode(integer(2)).buffer).toBe(first.buffer);
+  const long = "x".repeat(100_000);
+  expect(encode(bulk(long)).text).toBe(`$100000\r\n${long}\r\n`);
+  expect(encode(integer(2)).buffer.length).toBeLessThan(1000);
 });
