@@ -16,7 +16,6 @@ const SIZES = [100, 1000];
 /** Calls in one round, unless it has no time for them. They touch a fifth of each value's elements. */
 const CALLS = 4000;
 const ROUND_MICROS = 10_000;
-const WARM_UP_ROUNDS = 4;
 const RATIO_MAX = 1.5;
 /** How much faster than the better peer's a cost may grow with the size. It counts if Atoll ends up behind. */
 const GROWTH_MAX = 1.5;
@@ -42,9 +41,16 @@ export async function measureEveryCommand(choice: Choice, programs: Programs): P
     await withField(programs, group.cluster ? "cluster" : "standalone", async (field) => {
       for (const each of NAMES) await pour(field[each], preparation);
       for (const call of calls) {
-        const figures = [];
-        for (const size of SIZES) figures.push(await costOf({ group, call, size }, field, choice));
-        rows.push([`${name}: ${call.replace(/^[-!]/, "")}`.slice(0, 60), ...cellsOf(figures)]);
+        const measure = async (rounds: number): Promise<string[]> => {
+          const figures = [];
+          for (const size of SIZES)
+            figures.push(await costOf({ group, call, size }, field, rounds));
+          return cellsOf(figures);
+        };
+        let cells = await measure(1);
+        // At first the runtime may still be compiling the command's code.
+        if (cells.at(-1) !== "") cells = await measure(choice.rounds);
+        rows.push([`${name}: ${call.replace(/^[-!]/, "")}`.slice(0, 60), ...cells]);
       }
     });
   }
@@ -69,7 +75,7 @@ function cellsOf(figures: readonly Each<number>[]): string[] {
   return [...cells, marks.filter(Boolean).join(", ")];
 }
 
-async function costOf(sample: Sample, field: Field, choice: Choice): Promise<Each<number>> {
+async function costOf(sample: Sample, field: Field, rounds: number): Promise<Each<number>> {
   const mark = /^[-!]/.exec(sample.call)?.[0];
   const countMax = mark === "!" ? keyCount(sample) : CALLS;
   const runners: Partial<Each<() => Promise<number>>> = {};
@@ -93,8 +99,8 @@ async function costOf(sample: Sample, field: Field, choice: Choice): Promise<Eac
   }
   const names = NAMES.filter((name) => name in runners);
   const measure = (name: Contender) => (runners[name] as () => Promise<number>)();
-  await inTurns(WARM_UP_ROUNDS, measure, names);
-  return await inTurns(choice.rounds, measure, names);
+  await inTurns(rounds + 1, measure, names);
+  return await inTurns(rounds, measure, names);
 }
 
 /** Replaces all data by the keys of the sample. */

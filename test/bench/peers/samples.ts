@@ -196,3 +196,21 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
 export function callsOf(group: SampleGroup): string[] {
   return group.calls.split(/[|\n]/).map((call) => call.trim());
 }
+
+/** The commands without a sample, by the reason. */
+export const unmeasured: Readonly<Record<string, string>> = {
+  "measured by the tests sync, rdb, aof, saving, failover, stops and migration": `psync sync replconf replicaof slaveof
+    save bgsave bgrewriteaof failover shutdown migrate restore-asking flushall trimslots cluster|failover cluster|setslot
+    cluster|syncslots cluster|migrateslots cluster|cancelslotmigrations`,
+  "changes the cluster, or needs a second node": `cluster|addslots cluster|addslotsrange cluster|delslots
+    cluster|delslotsrange cluster|flushslots cluster|flushslot cluster|bumpepoch cluster|set-config-epoch cluster|meet
+    cluster|forget cluster|replicate cluster|replicas cluster|slaves cluster|reset cluster|count-failure-reports`,
+  "writes or reads a file": "cluster|saveconfig config|rewrite acl|save acl|load",
+  "ends, holds or takes over connections and scripts":
+    "quit monitor client|pause script|kill function|kill",
+  "replaces code, once for each deployment":
+    "script|flush function|load function|delete function|flush function|restore",
+  "does other work in each server": `debug pfdebug pfselftest lolwut latency|doctor latency|graph memory|doctor
+    memory|malloc-stats memory|purge hotkeys|get hotkeys|reset script|debug module|load module|loadex module|unload`,
+  "needs a setting or a primary's link": "object|freq client|import-source xidmprecord",
+};
