@@ -9,6 +9,7 @@ import { LpElement, lpRead } from "../structures/listpack-element";
 import { QueuedId } from "../structures/stream/deliveries";
 import { Consumer, Group, Nack } from "../structures/stream/group";
 import { Names } from "../structures/stream/names";
+import { entriesOf } from "../structures/stream/node";
 import { Stream } from "../structures/stream/stream";
 import { StreamWalk } from "../structures/stream/walk";
 import { RdbType } from "./format";
@@ -76,8 +77,7 @@ export function saveStream(cursor: SaveCursor): bool {
     switch (cursor.step) {
       case Part.Begin:
         cursor.soonest = streamRdbType(cursor.encoding, cursor.ptr);
-        RdbWriter.length(stream.nodesCount);
-        enterTree(cursor, stream.nodes, Part.Nodes, Part.Facts);
+        beginNodes(cursor, stream);
         break;
       case Part.Nodes:
         TreeCursor.leaf = cursor.node;
@@ -127,6 +127,14 @@ function stepInTree(cursor: SaveCursor, following: Part): void {
   if (!treeNext()) cursor.step = following;
   cursor.node = TreeCursor.leaf;
   cursor.index = TreeCursor.index;
+}
+
+/** Trimming by MINID may leave the first node without entries. It is left out, because Redis 8 refuses it. */
+function beginNodes(cursor: SaveCursor, stream: Stream): void {
+  enterTree(cursor, stream.nodes, Part.Nodes, Part.Facts);
+  const skips = stream.nodesCount != 0 && entriesOf(TreeCursor.value) == 0;
+  if (skips) stepInTree(cursor, Part.Facts);
+  RdbWriter.length(stream.nodesCount - (skips ? 1 : 0));
 }
 
 function saveFacts(stream: Stream, groupCount: u32): void {

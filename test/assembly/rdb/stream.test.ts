@@ -56,6 +56,17 @@ for (const instance of await startEngines()) {
       expect(sound(instance)).toBe(true);
     });
 
+    test("a node that trimming has left without entries is not saved", () => {
+      const session = open(instance, 2);
+      for (let i = 1; i <= 3; i++) session.call("XADD", "s", `${i}-0`, "f", "v");
+      session.call("XDEL", "s", "2-0");
+      session.call("XTRIM", "s", "MINID", "2-0");
+      const payload = Buffer.from(session.call("DUMP", "s") as string, "latin1");
+      expect([...payload.subarray(0, 2)]).toEqual([19, 1]);
+      expect(session.call("RESTORE", "t", "0", payload)).toBe("OK");
+      expect(session.call("XRANGE", "t", "-", "+")).toEqual([["3-0", ["f", "v"]]]);
+    });
+
     test("damaged payloads do no harm", () => {
       const session = open(instance, 4);
       for (let i = 1; i <= 9; i++) session.call("XADD", "s", `${i}-0`, "f", `${i}`, "g", "x");
