@@ -5,15 +5,15 @@
 import { Vector } from "./vector";
 
 const PRIME32_1: u64 = 0x9e3779b1;
-const PRIME32_2: u64 = 0x85ebca77;
+export const PRIME32_2: u64 = 0x85ebca77;
 const PRIME32_3: u64 = 0xc2b2ae3d;
-const PRIME64_1: u64 = 0x9e3779b185ebca87;
-const PRIME64_2: u64 = 0xc2b2ae3d27d4eb4f;
+export const PRIME64_1: u64 = 0x9e3779b185ebca87;
+export const PRIME64_2: u64 = 0xc2b2ae3d27d4eb4f;
 const PRIME64_3: u64 = 0x165667b19e3779f9;
-const PRIME64_4: u64 = 0x85ebca77c2b2ae63;
+export const PRIME64_4: u64 = 0x85ebca77c2b2ae63;
 const PRIME64_5: u64 = 0x27d4eb2f165667c5;
 const PRIME_MX1: u64 = 0x165667919e3779f9;
-const PRIME_MX2: u64 = 0x9fb21c651e98df25;
+export const PRIME_MX2: u64 = 0x9fb21c651e98df25;
 
 const SECRET: usize = memory.data<u64>([
   0xbe4ba423396cfeb8, 0x1cad21f72c81017c, 0xdb979083e96dd4de, 0x1f67b3b7a4a44072,
@@ -49,25 +49,29 @@ export function xxh3(ptr: usize, length: u32): u64 {
 }
 
 /** Returns the XOR of the two words of the secret that begin at this offset. */
-function secretPair(offset: usize): u64 {
+export function secretPair(offset: usize): u64 {
   return load<u64>(SECRET + offset) ^ load<u64>(SECRET + offset, 8);
 }
 
-function avalanche(value: u64): u64 {
+export function avalanche(value: u64): u64 {
   value = (value ^ (value >> 37)) * PRIME_MX1;
   return value ^ (value >> 32);
 }
 
-/** Returns the XOR of both halves of the product, which has 128 bits. */
-function foldedProduct(a: u64, b: u64): u64 {
+/** Returns the upper half of the product, which has 128 bits. */
+export function productHigh(a: u64, b: u64): u64 {
   const low: u64 = 0xffffffff;
   const first = (a >> 32) * (b & low) + (((a & low) * (b & low)) >> 32);
   const second = (a & low) * (b >> 32) + (first & low);
-  return (a * b) ^ ((a >> 32) * (b >> 32) + (first >> 32) + (second >> 32));
+  return (a >> 32) * (b >> 32) + (first >> 32) + (second >> 32);
+}
+
+function foldedProduct(a: u64, b: u64): u64 {
+  return (a * b) ^ productHigh(a, b);
 }
 
 /** Mixes 16 bytes with 16 bytes of the secret. */
-function mix(ptr: usize, offset: usize): u64 {
+export function mix(ptr: usize, offset: usize): u64 {
   const secret = SECRET + offset;
   const first = load<u64>(ptr) ^ load<u64>(secret);
   return foldedProduct(first, load<u64>(ptr, 8) ^ load<u64>(secret, 8));
@@ -116,7 +120,7 @@ function hashUpTo240(ptr: usize, length: u32): u64 {
   return avalanche(sum + mix(ptr + length - 16, 119));
 }
 
-function hashLong(ptr: usize, length: u32): u64 {
+export function hashLong(ptr: usize, length: u32): u64 {
   memory.copy(sums, FIRST_SUMS, 64);
   const end = ptr + length;
   for (; end - ptr > BLOCK_BYTES; ptr += BLOCK_BYTES) {
@@ -125,8 +129,12 @@ function hashLong(ptr: usize, length: u32): u64 {
   }
   Vector.addStripes(sums, ptr, ptr + ((end - ptr - 1) & ~(STRIPE_BYTES - 1)), SECRET);
   Vector.addStripes(sums, end - STRIPE_BYTES, end, SECRET + SECRET_BYTES - STRIPE_BYTES - 7);
-  let sum = <u64>length * PRIME64_1;
-  for (let at: usize = 0; at < STRIPE_BYTES; at += 16) sum += mix(sums + at, at + 11);
+  return mergeSums(<u64>length * PRIME64_1, 11);
+}
+
+/** Merges the accumulators of the last `hashLong` with the secret from this offset on. */
+export function mergeSums(sum: u64, offset: usize): u64 {
+  for (let at: usize = 0; at < STRIPE_BYTES; at += 16) sum += mix(sums + at, at + offset);
   return avalanche(sum);
 }
 
