@@ -7,12 +7,10 @@ import { words } from "../commands/flags.ts";
 
 const categories = "@array @bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
 
-const ofBoth = "xackdel xdelex";
-
 const ofRedis =
   "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset " +
-  "arnext arop arring arscan arseek arset hotkeys|start hotkeys|stop xcfgset " +
-  "xidmprecord xnack vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem " +
+  "arnext arop arring arscan arseek arset hotkeys|start hotkeys|stop " +
+  "vadd vcard vdim vemb vgetattr vinfo vismember vlinks vrandmember vrange vrem " +
   "vsetattr vsim " +
   // Since 8.10.
   "backup backup|abort backup|cleanup backup|help backup|list backup|seal backup|start backup|status " +
@@ -31,7 +29,7 @@ const ofValkey =
 const ofModules =
   /^(?:bf|cf|cms|_?ft|json|search|tdigest|timeseries|topk|ts)\.[\w.]+(?:\|[\w-]+)?$/;
 
-const names: ReadonlySet<string> = new Set([categories, ofBoth, ofRedis, ofValkey].flatMap(words));
+const names: ReadonlySet<string> = new Set([categories, ofRedis, ofValkey].flatMap(words));
 
 /** `name` is a rule without its sign, in lower case. */
 export function isLaterName(name: string): boolean {
