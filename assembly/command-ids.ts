@@ -55,6 +55,7 @@ export enum Command {
   Migrate,
   TrimSlots,
   Scan,
+  ClusterScan,
   Touch,
   Ttl,
   Type,

@@ -1,6 +1,6 @@
 /** Functions that the host calls for other purposes than running commands: start, clients, slots, expiry, counters. */
 
-import { ClientFlag, Stat } from "./abi";
+import { ClientFlag, Notify, Stat } from "./abi";
 import { BUCKET } from "./base/bucket";
 import { copyBytes } from "./base/bytes";
 import { ClientState } from "./base/client";
@@ -28,6 +28,7 @@ import { expireFields } from "./keyspace/field-expiry";
 import { endUnit, Journal } from "./keyspace/journal";
 import { deleteFound, refreshClock } from "./keyspace/keyspace";
 import { MovingKeys } from "./keyspace/moving-keys";
+import { notify } from "./keyspace/notify";
 import { continueMoves } from "./keyspace/slot-table";
 import { SnapshotMarks } from "./keyspace/snapshot-marks";
 import { SlotWalk } from "./keyspace/walk";
@@ -146,7 +147,7 @@ const DELETE_MAX: u32 = 512;
  * Deletes up to 512 keys of the slot, all from the same database, and appends a DEL for each to the journal. Returns their
  * number; 0 when no key is left, or the journal has no space.
  */
-export function deleteKeysInSlot(slot: u32, nowMs: f64): u32 {
+export function deleteKeysInSlot(slot: u32, nowMs: f64, notifies: bool): u32 {
   setNow(<i64>nowMs);
   let index: u32 = 0;
   while (index < countDatabases() && countKeysInSlot(slot, index) == 0) index++;
@@ -169,6 +170,7 @@ export function deleteKeysInSlot(slot: u32, nowMs: f64): u32 {
       Journal.word("DEL");
       Journal.bytes(key, length);
     }
+    if (notifies) notify(Notify.Generic, "del", index, key, length);
     deleteFound(database, slot, e);
     Stats.add(Stat.Dirty, 1);
   }

@@ -15,7 +15,6 @@ export {
 export { isMemoryLimited, limitMemory, purgeLength, takePurgeable } from "./base/pages";
 export { commandStatsPtr, errorStatsPtr, resetErrorStats, statsPtr } from "./base/stats";
 export { addCommand, clearCommands } from "./command-table";
-export { slotStatesPtr } from "./execution/checks";
 export { execute, resume, serveBlocked, skipBlocked } from "./execution/dispatch";
 export { park } from "./execution/input";
 export {
@@ -67,6 +66,7 @@ export {
   setJournalTargets,
 } from "./keyspace/journal";
 export { journalOfSlots } from "./keyspace/journal-slots";
+export { slotStatesPtr } from "./keyspace/slot-states";
 export { trackingSweep, trackingSwitch, trackingTrim } from "./keyspace/tracking";
 export { keySlot } from "./protocol/crc16";
 export { inputLackedMemory, inputReserve } from "./protocol/query";

@@ -27,6 +27,7 @@ import { CommandRow } from "../command-table";
 import { databaseAt, find, PrefetchedKey } from "../keyspace/database";
 import { evict } from "../keyspace/eviction";
 import { isExpired, slotOf } from "../keyspace/keyspace";
+import { slotState } from "../keyspace/slot-states";
 import {
   discardTransaction,
   QueuedCommand,
@@ -37,6 +38,7 @@ import { keySlot } from "../protocol/crc16";
 import { endError, errorText, replyError, replySimple } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate, Setting } from "../settings";
+import { ClusterCursor } from "../types/keys/cluster-cursor";
 import { databaseOfArgument, hasOneDatabase } from "../types/keys/databases";
 import { Keys, lastKeyOf } from "./command-keys";
 import { denyCommand } from "./denials";
@@ -236,12 +238,6 @@ function queue(row: CommandRow): Verdict {
 
 // Slots: to which one a command belongs, and whether this node serves it (Redis 7.0 cluster.c, getNodeByQuery).
 
-const slotStatesPointer: usize = memory.data(16384, 16);
-
-export function slotStatesPtr(): usize {
-  return slotStatesPointer;
-}
-
 export function slotOfArgument(index: u32): u32 {
   const key = Arg.ptr(index);
   return key == PrefetchedKey.key ? PrefetchedKey.slot : keySlot(key, <i32>Arg.length(index));
@@ -255,7 +251,7 @@ export function isSingleOwnedKey(row: CommandRow): bool {
   if ((gates & Gate.ClusterDown) != 0 || (row.flags & CommandFlag.MovableKeys) != 0) return false;
   const last = lastKeyOf(row);
   if (last != row.firstKey) return false;
-  return load<u8>(slotStatesPointer + slot) == SlotState.Owned;
+  return slotState(slot) == SlotState.Owned;
 }
 
 /** Results for the keys that were examined so far. */
@@ -277,9 +273,18 @@ let searchedDatabase: i32 = -1;
 
 /** Examines the keys of the current command. */
 function addKeys(row: CommandRow): void {
+  if (row.id == Command.ClusterScan) return addCursor();
   Keys.of(row);
   for (let i = Keys.first; i > 0 && i <= Keys.last; i += Keys.step) addKey(i);
   if (Keys.extra > 0) addKey(Keys.extra);
+}
+
+/** The cursor of CLUSTERSCAN counts as a key, which is missing in a moving slot when the walk has reached the target. */
+function addCursor(): void {
+  if (ClusterCursor.isStart() || !ClusterCursor.parse()) return;
+  const missing = keysMissing;
+  addKey(1);
+  keysMissing = missing + (ClusterCursor.isForTarget() ? 1 : 0);
 }
 
 function addKey(index: i32): void {
@@ -293,7 +298,7 @@ function addKey(index: i32): void {
   } else if (firstSlot != slot) crossSlot = true;
   else if (compareBytes(firstKey, firstKeyLength, key, length) != 0) severalKeys = true;
   keysSeen++;
-  const state = <u32>load<u8>(slotStatesPointer + slot);
+  const state = slotState(slot);
   if ((state & (SlotState.Migrating | SlotState.Importing)) == 0 || keysAreChannels) return;
   if (searchedDatabase < 0) {
     const own = ClientState.at(client);
@@ -388,7 +393,7 @@ export function slotFaultOf(row: CommandRow): SlotFault {
     });
   } else addKeys(row);
   if (firstSlot < 0) return SlotFault.None;
-  const state = <u32>load<u8>(slotStatesPointer + firstSlot);
+  const state = slotState(firstSlot);
   if ((state & SlotState.Unbound) != 0) return SlotFault.Unbound;
   if (crossSlot) return SlotFault.CrossSlot;
   if ((gates & Gate.ClusterDown) != 0) {

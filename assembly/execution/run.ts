@@ -16,6 +16,7 @@ import { asking, echo, ping, readOnly } from "../types/connection";
 import { runGeo } from "../types/geo/geo";
 import { runHash } from "../types/hash/hash";
 import { runHyperLogLog } from "../types/hyperloglog/hyperloglog";
+import { clusterScan } from "../types/keys/cluster-scan";
 import { dbSize, flushCommand, randomKey, select, swapDb } from "../types/keys/databases";
 import { dump } from "../types/keys/dump";
 import { expire, persist, ttl } from "../types/keys/expire";
@@ -155,6 +156,8 @@ export function run(row: CommandRow): void {
       return move();
     case Command.Keys:
       return keys();
+    case Command.ClusterScan:
+      return clusterScan();
     case Command.Scan:
       return scan();
     case Command.RandomKey:

@@ -35,6 +35,8 @@ export function noteHostKeys(row: CommandRow): void {
 
 /** Called after the engine has run a command. */
 export function noteUsedKeys(row: CommandRow): void {
+  // Its cursor is routed as a key, but is none.
+  if (row.id == Command.ClusterScan) return;
   Keys.of(row);
   if (isCached(row)) trackKeys();
   if (sampledPercent == 0 || row.id == Command.Object) return;

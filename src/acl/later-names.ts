@@ -20,7 +20,7 @@ const ofRedis =
   "zmovemember";
 
 const ofValkey =
-  "client|import-source cluster|flushslot clusterscan " +
+  "client|import-source " +
   // Since 9.2.
   "acl|delrole acl|digest acl|getrole acl|roles acl|setrole phdel phget phgetall phmget phmset " +
   "phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset";

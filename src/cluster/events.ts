@@ -40,6 +40,7 @@ export type AdminCommand =
   /** `dbEmpty`: no slot has keys. */
   | { readonly kind: "replicate"; readonly nodeId: string; readonly dbEmpty: boolean }
   | { readonly kind: "failover"; readonly mode: "normal" | "force" | "takeover" }
+  | { readonly kind: "replicateNoOne" }
   | { readonly kind: "reset"; readonly hard: boolean; readonly dbEmpty: boolean }
   /** ADDSLOTS / DELSLOTS: one or more slot numbers as text. */
   | { readonly kind: "addSlots"; readonly slots: readonly string[] }

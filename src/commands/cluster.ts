@@ -1,4 +1,5 @@
 /** Commands for cluster membership, slots and redirection. */
+import { key } from "./key-specs.ts";
 import { family, helpRow } from "./row.ts";
 
 export const clusterCommands = family({ group: "cluster", categories: "", host: true }, [
@@ -21,6 +22,19 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
     complexity: "O(N) where N is the number of keys in these slots",
     summary: "Deletes the keys of slots that this node does not serve",
     syntax: "RANGES ranges(numranges:integer slots(startslot:integer endslot:integer)...)",
+  },
+  {
+    name: "clusterscan",
+    arity: -2,
+    flags: "readonly",
+    categories: "keyspace",
+    host: false,
+    keys: [key(1, "not_key")],
+    tips: "nondeterministic_output request_policy:special response_policy:special",
+    since: "9.1.0",
+    complexity: "O(1) per call, O(N) for a whole walk over N keys",
+    summary: "Iterates over the keys of all nodes in small steps",
+    syntax: "cursor [MATCH pattern:pattern] [COUNT count:integer] [TYPE type] [SLOT slot:integer]",
   },
   {
     name: "cluster",
@@ -101,6 +115,16 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
         complexity: "O(1)",
         summary: "Makes this replica take its master's place",
         syntax: "[options(FORCE | TAKEOVER)]",
+      },
+      {
+        name: "flushslot",
+        arity: -3,
+        flags: "write admin no_async_loading",
+        categories: "keyspace",
+        since: "9.0.0",
+        complexity: "O(N) where N is the number of keys in the slot",
+        summary: "Deletes the keys of a slot in all databases",
+        syntax: "slot:integer [flush-type(ASYNC | SYNC)]",
       },
       {
         name: "flushslots",
@@ -261,12 +285,13 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
       },
       {
         name: "replicate",
-        arity: 3,
+        arity: -3,
         flags: "admin stale no_async_loading",
         since: "3.0.0",
         complexity: "O(1)",
-        summary: "Makes this node a replica of a master",
-        syntax: "node-id",
+        summary: "Makes this node a replica of a master, or an empty master",
+        history: ["9.0.0: `NO ONE`."],
+        syntax: "master(node-id | no-one(NO ONE)@9.0.0)",
       },
       {
         name: "reset",
@@ -379,6 +404,10 @@ MIGRATION IMPORT <start slot> <end slot> [<start slot> <end slot> ...]
     Move slots with their keys to this node, all at once. Returns the id of the task.
 MIGRATION (STATUS [ID <task-id>|ALL]|CANCEL (ID <task-id>|ALL))
     Show or cancel such tasks.
+FLUSHSLOT <slot> [ASYNC|SYNC]
+    Delete the keys of the slot.
+REPLICATE NO ONE
+    Turn this replica into a master without slots and keys.
 MYSHARDID
     Return the id that all nodes of this shard share.
 SETSLOT <slot> <action> [<node-id>] TIMEOUT <milliseconds>

@@ -500,8 +500,8 @@ export class Engine {
   }
 
   /** Deletes keys of the slot and appends a DEL for each to the journal. Returns how many it deleted. */
-  deleteKeysInSlot(slot: number, nowMs: number): number {
-    return this.wasm.deleteKeysInSlot(slot, nowMs);
+  deleteKeysInSlot(slot: number, nowMs: number, notifies = false): number {
+    return this.wasm.deleteKeysInSlot(slot, nowMs, notifies ? 1 : 0);
   }
 
   // Keyspace.

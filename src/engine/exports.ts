@@ -123,7 +123,7 @@ export interface EngineExports {
    * memory is short.
    */
   listKeysInSlot(slot: number, database: number, max: number): number;
-  deleteKeysInSlot(slot: number, nowMs: number): number;
+  deleteKeysInSlot(slot: number, nowMs: number, notifies: number): number;
   /** Empties one database, or all if `database` is -1. */
   flush(database: number, lazily: number): void;
   /** Runs one slice of active expiry, which checks up to `budget` keys. Returns how many it deleted. */

@@ -94,7 +94,7 @@ export function parseScanOptions(first: u32, allowType: bool): bool {
     } else if (Arg.is(i, "match")) {
       ScanOptions.pattern = matchesAll(Arg.ptr(i + 1), Arg.length(i + 1)) ? 0 : i + 1;
     } else if (allowType && Arg.is(i, "type")) ScanOptions.type = i + 1;
-    else {
+    else if (commandId != <u32>Command.ClusterScan || !Arg.is(i, "slot")) {
       replySyntaxError();
       return false;
     }

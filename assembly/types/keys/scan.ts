@@ -51,42 +51,62 @@ const SCAN_EFFORT: u64 = 10;
 
 export function scan(): void {
   if (!parseScanCursor(1) || !parseScanOptions(2, true)) return;
-  const database = currentDatabase();
-  const found = Streams.output;
-  found.length = 0;
-  let seen: u64 = 0;
-  let buckets: u64 = 0;
-  const wanted = ScanOptions.count;
-  const cursorSlot = ScanOptions.cursor >> 32;
-  let at = cursorSlot < SLOT_COUNT ? <u32>cursorSlot : SLOT_COUNT;
-  let hash = <u32>ScanOptions.cursor;
-  while (at < SLOT_COUNT && seen < wanted && buckets < wanted * SCAN_EFFORT) {
-    const occupied = HiddenSlots.next(database, at);
-    if (occupied != at) {
-      at = occupied;
-      hash = 0;
-      continue;
-    }
-    const count = scanBucket(database.table(at), hash, cellsPointer);
-    const bytes = (<usize>count) << 2;
-    // Without more memory, reply what was found so far.
-    if (!found.canHold(bytes)) break;
-    memory.copy(found.spaceFor(bytes), cellsPointer, bytes);
-    found.length += bytes;
-    seen += count;
-    buckets++;
-    hash = scanNext;
-    if (hash == 0) at++;
-  }
-  replyScan(at < SLOT_COUNT ? ((<u64>at) << 32) | hash : 0);
-  found.clear();
+  KeyScan.begin(<u32>min<u64>(ScanOptions.cursor >> 32, SLOT_COUNT), <u32>ScanOptions.cursor);
+  KeyScan.collect(SLOT_COUNT);
+  replyScanCursor(KeyScan.slot < SLOT_COUNT ? ((<u64>KeyScan.slot) << 32) | KeyScan.hash : 0);
+  KeyScan.reply();
 }
 
-/** Replies the cursor, and those of the collected keys that pass the filters. */
-function replyScan(cursor: u64): void {
+/** One call of SCAN or CLUSTERSCAN, with `ScanOptions`. It collects entries in the output region. */
+export class KeyScan {
+  /** Where the walk continues. */
+  static slot: u32 = 0;
+  static hash: u32 = 0;
+  private static buckets: u64 = 0;
+
+  static begin(slot: u32, hash: u32): void {
+    KeyScan.slot = slot;
+    KeyScan.hash = hash;
+    KeyScan.buckets = 0;
+    Streams.output.length = 0;
+  }
+
+  /** Walks up to the slot `end`. Returns false if the call has done enough before that. */
+  static collect(end: u32): bool {
+    const database = currentDatabase();
+    const found = Streams.output;
+    const wanted = ScanOptions.count;
+    while (KeyScan.slot < end) {
+      if (<u64>(found.length >> 2) >= wanted || KeyScan.buckets / SCAN_EFFORT >= wanted)
+        return false;
+      const occupied = min(HiddenSlots.next(database, KeyScan.slot), end);
+      if (occupied != KeyScan.slot) {
+        KeyScan.slot = occupied;
+        KeyScan.hash = 0;
+        continue;
+      }
+      const bytes = (<usize>scanBucket(database.table(occupied), KeyScan.hash, cellsPointer)) << 2;
+      // Without more memory, reply what was found so far.
+      if (!found.canHold(bytes)) return false;
+      memory.copy(found.spaceFor(bytes), cellsPointer, bytes);
+      found.length += bytes;
+      KeyScan.buckets++;
+      KeyScan.hash = scanNext;
+      if (scanNext == 0) KeyScan.slot++;
+    }
+    return true;
+  }
+
+  static reply(): void {
+    replyCollected();
+    Streams.output.clear();
+  }
+}
+
+/** Replies those of the collected keys that pass the filters. */
+function replyCollected(): void {
   const database = currentDatabase();
   const found = Streams.output;
-  replyScanCursor(cursor);
   const gap = openReplyGap();
   let count: u32 = 0;
   for (let at: usize = 0; at < found.length; at += 4) {

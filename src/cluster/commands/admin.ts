@@ -41,6 +41,8 @@ function run(context: ClusterContext, command: AdminCommand): AdminReply {
       return forget(context, command.nodeId);
     case "replicate":
       return replicateNode(context, command.nodeId, command.dbEmpty);
+    case "replicateNoOne":
+      return replicateNoOne(context);
     case "failover":
       return failover(context, command.mode);
     case "reset":
@@ -118,6 +120,18 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
     return refuse("To set a master the node must be empty and without assigned slots.");
   }
   setPrimary(context, node);
+  return okReply;
+}
+
+/** CLUSTER REPLICATE NO ONE of Valkey 9.0: a replica becomes an empty primary, in a shard of its own. */
+function replicateNoOne(context: ClusterContext): AdminReply {
+  if (context.myself.isPrimary) return okReply;
+  context.log("notice", "Leaving the shard to become an empty primary (user request).");
+  context.state.shardId = context.makeNodeId();
+  becomePrimary(context);
+  context.addLocalEffect({ kind: "flushData" });
+  resetManualFailover(context);
+  broadcastPong(context, "all");
   return okReply;
 }
 

@@ -26,6 +26,7 @@ import type { AdminCommand } from "../../cluster/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
 import type { HostReply } from "../host-command.ts";
+import { flushSlot } from "./flush-slot.ts";
 import {
   container,
   type Handler,
@@ -59,7 +60,10 @@ export function clusterHandlers(
 }
 
 /** A single server may follow a node of a cluster, or load its files. */
-const withoutCluster: Handler = (call) => (isSlotNotice(call) ? simple("OK") : clusterDisabled);
+function withoutCluster(call: HostCall): HostReply {
+  if (call.row.name === "flushslot" && call.client.kind === "master") return flushSlot(call);
+  return isSlotNotice(call) ? simple("OK") : clusterDisabled;
+}
 
 const handlers: Readonly<Record<string, ClusterHandler>> = {
   // Queries.
@@ -118,14 +122,14 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     };
   },
   forget: (cluster, call) => admin(cluster, { kind: "forget", nodeId: call.text(2) }),
-  replicate: (cluster, call) =>
-    admin(cluster, { kind: "replicate", nodeId: call.text(2), dbEmpty: isEmpty(cluster) }),
+  replicate,
   failover,
   reset,
   addslots: (cluster, call) => admin(cluster, { kind: "addSlots", slots: texts(call, 2) }),
   delslots: (cluster, call) => admin(cluster, { kind: "delSlots", slots: texts(call, 2) }),
   addslotsrange: (cluster, call) => ranges(cluster, call, "addSlotsRange"),
   delslotsrange: (cluster, call) => ranges(cluster, call, "delSlotsRange"),
+  flushslot: (_cluster, call) => flushSlot(call),
   flushslots: (cluster) => admin(cluster, { kind: "flushSlots", dbEmpty: isEmpty(cluster) }),
   setslot: setSlot,
   "set-config-epoch": (cluster, call) =>
@@ -162,6 +166,14 @@ function ranges(
     return error(`ERR wrong number of arguments for '${call.row.fullName}' command`);
   }
   return admin(cluster, { kind, bounds: texts(call, 2) });
+}
+
+function replicate(cluster: ClusterRuntime, call: HostCall): ReplyValue {
+  if (call.count === 3) {
+    return admin(cluster, { kind: "replicate", nodeId: call.text(2), dbEmpty: isEmpty(cluster) });
+  }
+  const isNoOne = call.count === 4 && call.word(2) === "no" && call.word(3) === "one";
+  return isNoOne ? admin(cluster, { kind: "replicateNoOne" }) : subcommandSyntaxError(call);
 }
 
 function failover(cluster: ClusterRuntime, call: HostCall): ReplyValue {

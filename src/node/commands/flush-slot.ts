@@ -1,0 +1,69 @@
+/**
+ * CLUSTER FLUSHSLOT of Valkey 9.0. The journal gets a DEL for each key, which every version reads. Many keys are deleted
+ * in slices. Writes are paused meanwhile, so that none of them is deleted with the old keys; reads continue.
+ */
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { slotDeletionMs } from "../../base/limits.ts";
+import { error, ok, type ReplyValue } from "../../base/reply.ts";
+import type { HostReply } from "../host-command.ts";
+import type { Node } from "../node.ts";
+import { type HostCall, outOfMemory, subcommandSyntaxError, syntaxError } from "./host-call.ts";
+
+export function flushSlot(call: HostCall): HostReply {
+  if (call.count > 4) return subcommandSyntaxError(call);
+  const slot = call.integer(2) ?? -1;
+  if (slot < 0 || slot >= SLOT_COUNT) return error("ERR Invalid or out of range slot");
+  if (call.count === 4 && !["sync", "async"].includes(call.word(3))) return syntaxError;
+  const { node, client } = call;
+  const obeys = client.kind === "master";
+  const refusal = obeys ? undefined : node.cluster?.migrations.refusalOfChange(slot);
+  if (refusal !== undefined) return error(refusal);
+  // A transaction, a script and the stream of a primary cannot wait.
+  const reply = deleteKeys(node, slot, obeys || call.insideExec ? Infinity : slotDeletionMs);
+  return reply ?? { kind: "later", begin: (answer) => continueInSlices(call, slot, answer) };
+}
+
+/** Returns the reply, or undefined if the time is over and keys are left. */
+function deleteKeys(
+  { engine, clock, journal }: Node,
+  slot: number,
+  limitMs: number,
+): ReplyValue | undefined {
+  const endMs = clock.monotonicMs() + limitMs;
+  while (engine.countKeysInSlot(slot) > 0) {
+    if (clock.monotonicMs() >= endMs) return undefined;
+    // This frees space in the journal.
+    journal.take();
+    if (engine.deleteKeysInSlot(slot, clock.nowMs(), true) === 0) return outOfMemory;
+  }
+  return ok;
+}
+
+const interrupted = error(
+  "ERR The slot is being moved, or this node has become a replica. Only some of its keys are deleted.",
+);
+
+function continueInSlices(
+  { node, client }: HostCall,
+  slot: number,
+  answer: (reply: ReplyValue) => void,
+): void {
+  const { pauses, replication, system } = node;
+  const step = (): void => {
+    const isLost =
+      replication.isReplica || node.cluster?.migrations.refusalOfChange(slot) !== undefined;
+    // These promise that no data changes.
+    const mustWait = pauses.has("client") || pauses.has("failover");
+    if (mustWait && !isLost) return void system.after(pausePollMs, step);
+    const reply = isLost ? interrupted : deleteKeys(node, slot, slotDeletionMs);
+    node.execution.afterChanges();
+    if (reply === undefined) return void system.soon(step);
+    client.writeOffset = replication.updateOffset();
+    pauses.end("flush");
+    answer(reply);
+  };
+  pauses.begin("flush", "write", Number.MAX_SAFE_INTEGER);
+  system.soon(step);
+}
+
+const pausePollMs = 10;
