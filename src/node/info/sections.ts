@@ -70,12 +70,13 @@ function server(node: AnyNode, nowMs: number): string {
   const { configuration, clock, system } = node;
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - node.diagnostics.startedMs) / 1000));
   const hz = configuration.get("hz");
+  const version = reportedVersion(configuration);
   const zone = configuration.get("availability-zone");
   const shutdownMs = node.shutdown?.leftMs(clock.steadyMs());
   // The lowest 24 bits of the time in seconds, as in an object's header.
   const lruClock = Math.floor(nowMs / 1000) & 0xffffff;
   let text = fields`
-    redis_version:${reportedVersion(configuration)}
+    redis_version:${version}
     redis_git_sha1:${gitSha}
     redis_git_dirty:${gitDirty}
     redis_build_id:0
@@ -102,7 +103,8 @@ function server(node: AnyNode, nowMs: number): string {
   `;
   if (shutdownMs !== undefined)
     text += fields`shutdown_in_milliseconds:${Math.floor(shutdownMs)}\n`;
-  text += listeners(configuration);
+  // Parsers from before Redis 7.2 fail at the colons of an IPv6 address.
+  if (Number.parseFloat(version) >= 7.2) text += listeners(configuration);
   if (zone !== "") text += fields`availability_zone:${zone}\n`;
   return text + fields`atoll_version:${atollVersion}\n`;
 }

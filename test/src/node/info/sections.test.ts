@@ -106,6 +106,13 @@ test("the old row of a table counts until it is resized", () => {
   expect(bytes()).toBe(0);
 });
 
+test("a server that reports an older version shows no listeners", () => {
+  const { say, field } = start();
+  expect(field("listener0")).toBeDefined();
+  say("CONFIG SET reported-redis-version 7.0.15");
+  expect(field("listener0")).toBeUndefined();
+});
+
 test("listeners", () => {
   const { node, field } = start();
   const listeners = () => ["listener0", "listener1", "listener2"].map(field);
