@@ -55,10 +55,10 @@ export class ClientRegistry {
   }
 
   remove(client: Client): void {
-    this.setState(client, ClientState.Closed);
     this.byId.delete(client.id);
     this.replicas.delete(client);
-    this.sampleMemory(client);
+    this.sampledBytes -= client.sampledBytes;
+    client.sampledBytes = 0;
   }
 
   /** Closes a connection without sending pending replies. */

@@ -30,6 +30,7 @@ export class Sessions {
   close(client: Client): void {
     if (client.closed) return;
     const { clients, pauses, publisher, monitors, tracking, limits } = this.node;
+    clients.setState(client, ClientState.Closed);
     clients.remove(client);
     clients.memory.add(-client.held.bytes);
     client.held.clear();
