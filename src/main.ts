@@ -6,12 +6,10 @@
 // This must be the first import, because it starts to compile the engine.
 import "./io/wasm/engine-module.ts";
 import { existsSync } from "node:fs";
-import { basename } from "node:path";
 import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
 import { atollVersion, defaultReportedVersion, gitDirty, gitSha } from "./base/version.ts";
 import { testMemory } from "./cli/test-memory.ts";
 import { engineModule } from "./io/wasm/engine-module.ts";
-import { serve } from "./server/server.ts";
 
 /** An exit code, or undefined if the program continues to run. */
 type Outcome = number | undefined;
@@ -64,20 +62,19 @@ const linkNames: Readonly<Record<string, string>> = {
   "redis-check-rdb": "check-rdb",
 };
 
-function runServer(words: readonly string[], name: string): Outcome | Promise<Outcome> {
+async function runServer(words: readonly string[], name: string): Promise<Outcome> {
   const [first = ""] = words;
   if (words.some((word) => /^--sentinel\s*$/i.test(word))) return runSentinel(words, name);
   if (first === "-v" || first === "--version") return print(versionLine());
   if (first === "--help" || (first === "-h" && words.length === 1)) {
-    return import("./cli/help.ts").then(({ serverUsage }) =>
-      print(serverUsage(shown(name, "server"))),
-    );
+    return print((await import("./cli/help.ts")).serverUsage(shown(name, "server")));
   }
   if (/^(?:-[hpacun]|--cluster)$/.test(first)) {
-    return import("./cli/help.ts").then(({ reportClientOption }) => reportClientOption(first));
+    return (await import("./cli/help.ts")).reportClientOption(first);
   }
   if (first === "--test-memory") return testMemory(words.slice(1));
   if (first === "--check-system") return print("[system check] No problem was found.\n");
+  const { serve } = await import("./server/server.ts");
   return serve({ words, name, engineModule: engineModule() });
 }
 
@@ -124,7 +121,7 @@ function versionLine(): string {
 
 /** Returns the name by which the program was called. `bun` itself does not count. */
 function calledAs(): string {
-  const name = basename(process.argv0);
+  const name = process.argv0.slice(process.argv0.lastIndexOf("/") + 1);
   return name === "" || name.startsWith("bun") || name === "node" ? "atoll" : name;
 }
 

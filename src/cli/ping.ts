@@ -1,5 +1,6 @@
 /** `atoll ping`: checks whether a server responds. Containers use it as their health check. */
 
+import { writeSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes.ts";
 import { PORT_MAX } from "../base/ip.ts";
@@ -50,7 +51,8 @@ export async function ping(argv: readonly string[]): Promise<number> {
     values.user === undefined ? [password].filter(Boolean) : [values.user, password];
   const problem = await ask(values.host, port, credentials, tls);
   if (problem !== undefined) return reportError("ping", problem);
-  process.stdout.write("PONG\n");
+  // To create `process.stdout` takes as long as all the rest.
+  writeSync(1, "PONG\n");
   return 0;
 }
 

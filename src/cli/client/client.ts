@@ -1,8 +1,9 @@
 /** `atoll cli`, also called `redis-cli` or `valkey-cli`: a client for the command line. */
-import { isatty } from "node:tty";
+
 import { toByteText } from "../../base/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
 import { clientVariable } from "../shared/environment.ts";
+import { isTerminal } from "../shared/terminal.ts";
 import { byteArguments } from "./arguments.ts";
 import { Exit } from "./exit.ts";
 import { readLine } from "./input.ts";
@@ -53,7 +54,7 @@ async function run(options: Options, output: Output): Promise<number> {
     if (!session.interrupt()) process.exit(1);
   });
   await session.connect();
-  if (!isatty(0) || isPlainTerminal()) return readAndRun(session, plainLines(output));
+  if (!isTerminal(0) || isPlainTerminal()) return readAndRun(session, plainLines(output));
   return (await import("./terminal/interactive.ts")).interact(session);
 }
 
@@ -69,7 +70,7 @@ async function runCluster(options: Options, output: Output): Promise<number> {
 
 /** From a terminal the password is read without showing it, else it is the first line of standard input. */
 async function readPassword(prompt: string, output: Output): Promise<string> {
-  if (!isatty(0)) return readLine();
+  if (!isTerminal(0)) return readLine();
   return (await import("./terminal/interactive.ts")).askPassword(prompt, output);
 }
 
@@ -81,7 +82,7 @@ function isPlainTerminal(): boolean {
 /** Lines that are not edited here. Only a terminal gets a prompt. */
 function plainLines(output: Output): LineSource {
   const lines = new PipedLines((text) => output.printError(text));
-  const hasPrompt = isatty(0);
+  const hasPrompt = isTerminal(0);
   return {
     next: (prompt) => {
       if (hasPrompt) output.print(prompt);

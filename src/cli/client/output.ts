@@ -3,9 +3,9 @@
  * values can be any bytes.
  */
 import { writeSync } from "node:fs";
-import { isatty } from "node:tty";
 import { latin1 } from "../../base/bytes.ts";
 import { systemText } from "../shared/system-text.ts";
+import { isTerminal } from "../shared/terminal.ts";
 import { visible } from "../shared/visible.ts";
 import { Exit } from "./exit.ts";
 import type { OutputFormat } from "./format.ts";
@@ -20,7 +20,7 @@ export class Output {
 
   /** `file` is 1 for standard output, or 2 for standard error. */
   constructor(private readonly file: 1 | 2 = 1) {
-    this.isTerminal = isatty(file);
+    this.isTerminal = isTerminal(file);
   }
 
   /** A terminal gets control characters as escapes. */
@@ -47,7 +47,7 @@ export class Output {
 
   printError(text: string): void {
     this.flush();
-    writeAll(2, latin1(isatty(2) ? visible(text) : text));
+    writeAll(2, latin1(isTerminal(2) ? visible(text) : text));
   }
 
   flush(): void {

@@ -1,9 +1,9 @@
 /** Asks for the password of an encrypted private key, as programs with OpenSSL do. */
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
-import { isatty, ReadStream } from "node:tty";
 import { attempt } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { pathBytes } from "../../io/files/path.ts";
+import { isTerminal } from "./terminal.ts";
 import { visible } from "./visible.ts";
 
 /** OpenSSL takes no more. */
@@ -16,8 +16,9 @@ const CODE_AFTER_SIGINT = 130;
  */
 export function keyPassword(path: string): string {
   if (!isEncrypted(path)) return "";
-  const terminal = attempt(() => openSync(isatty(0) ? "/proc/self/fd/0" : "/dev/tty", "r+"));
+  const terminal = attempt(() => openSync(isTerminal(0) ? "/proc/self/fd/0" : "/dev/tty", "r+"));
   if (terminal === undefined) return readSecret(0);
+  const { ReadStream } = process.getBuiltinModule("node:tty");
   const stream = new ReadStream(terminal).setRawMode(true);
   let password: string | undefined;
   try {
@@ -49,7 +50,7 @@ function readSecret(file: number): string {
     const char = readByte(file);
     if (char === "\x03") return char;
     if (char === "" || char === "\n" || char === "\x04") break;
-    if (char === "\r" && isatty(file)) break;
+    if (char === "\r" && isTerminal(file)) break;
     // Backspace removes all bytes of a character.
     if (char === "\x7f" || char === "\b") line = line.replace(/[^\x80-\xbf]?[\x80-\xbf]*$/, "");
     else line = char === "\x15" ? "" : line + char;
