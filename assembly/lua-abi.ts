@@ -39,9 +39,11 @@ export enum LuaWord {
   InServer = 6,
   /** 1 while clients are in MONITOR mode. */
   IsMonitored = 7,
+  /** The entry of the function table for the iterators of `string.gmatch`. */
+  NextMatch = 8,
 }
 
-/** Places of constant strings in the registry. The host puts them there. */
+/** Places of constants in the registry. The host puts them there. */
 export enum LuaName {
   // The fields that give a table a meaning in a reply, in the order in which they are looked for.
   Err = 1,
@@ -58,6 +60,42 @@ export enum LuaName {
   Counted = 10,
   Keys = 11,
   Argv = 12,
+  /** The field of a metatable that makes its table an array in JSON. */
+  JsonArray = 13,
+  /** The error for a write to a read-only table. */
+  ReadOnly = 14,
+  /** The function `next`. All others are strings. */
+  Next = 15,
+}
+
+/** What the watchdog counts for looking at one value of Lua. A step is about the work for one byte. */
+export const valueSteps = 20;
+
+/** Indexes of the words that hold the options of `cjson`. */
+export enum JsonOption {
+  /** Whether a very sparse array becomes an object. Otherwise it is an error. */
+  SparseConvert = 0,
+  /** An array is very sparse if its last index is more than this many times its length; 0: never. */
+  SparseRatio = 1,
+  /** Up to this index, an array is never too sparse. */
+  SparseSafe = 2,
+  EncodeDepthMax = 3,
+  EncodeInvalidNumbers = 4,
+  Precision = 5,
+  /** All functions share one buffer; the option is only remembered. */
+  KeepsBuffer = 6,
+  DecodeDepthMax = 7,
+  /** Whether NaN, infinity, hexadecimal numbers and leading zeros are accepted. */
+  DecodeInvalidNumbers = 8,
+  /** Whether decoded arrays get a metatable, so that empty ones are encoded as arrays again. */
+  MarksArrays = 9,
+}
+
+/** What `cjson.encode` does with NaN and infinity: an error, as they are, or null. */
+export enum InvalidNumbers {
+  Off = 0,
+  On = 1,
+  Null = 2,
 }
 
 /** How the keys and arguments of a call reach the code. */

@@ -27,7 +27,7 @@ const i32Load = (offset: number): Code => [0x28, 2, offset];
 const i32Load8 = (offset: number): Code => [0x2d, 0, offset];
 const i64Store: Code = [0x37, 0, 0];
 const ifThen = (...body: Code): Code => [0x04, 0x40, ...body, 0x0b];
-const [i32IsZero, i32Equal, i32Add, i32ShiftRight, i64Add] = [0x45, 0x46, 0x6a, 0x76, 0x7c];
+const [i32IsZero, i32Add, i32ShiftRight, i64Add] = [0x45, 0x6a, 0x76, 0x7c];
 const [f64FromI32, f64FromI64, f64Subtract] = [0xb7, 0xb9, 0xa1];
 const f64One: Code = [0x44, ...new Uint8Array(Float64Array.of(1).buffer)];
 /** These two give the nearest integer for a number that is out of range. */
@@ -83,13 +83,6 @@ const patches: readonly Patch[] = [
       ...[...call(sprintf), ...localGet(4), ...i32Load(0), i32IsZero],
       ...ifThen(...localGet(3), ...i64Const(textWord("(nil)")), ...i64Store),
     ],
-  },
-  // When `strtod` stops at an "x", Lua tries `strtoul`, and the packaged one takes "0x" for 0. `strtod` reads all
-  // hexadecimal numbers itself, so the letter is replaced by a value that never matches.
-  {
-    target: ["luaO_str2d", 320],
-    old: [...i32Const(0x78), i32Equal],
-    new: [...i32Const(-1), i32Equal],
   },
   // Positions have 64 bits in Redis: `text:sub(2, 9999999999)` is the rest of the text.
   {

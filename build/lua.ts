@@ -23,11 +23,19 @@ const features = [
   "sign-ext",
 ].map((name) => `--enable-${name}`);
 
-/** Lua's data begins at 1024. Below lie the words of `LuaWord`, then the bridge's data. */
+/**
+ * Lua's data ends below 32 KiB. Its C stack follows, and grows down from 4 MiB. The bridge's data takes the far end of
+ * that stack, which Lua's limit of 200 nested C calls keeps out of reach.
+ */
 const bridgeFlags = [
-  ...["-O3", "--noAssert", "--runtime", "stub", "--use", "abort="],
-  ...["--importMemory", "--noExportMemory", "--memoryBase", "64", "--lowMemoryLimit", "1024"],
+  ...["-O1", "--noAssert", "--runtime", "stub", "--use", "abort="],
+  ...["--importMemory", "--noExportMemory", "--zeroFilledMemory", "--memoryBase", "32768"],
 ];
+
+/** Functions of Lua, by their numbers as in `lua-patches.ts`, and those of the bridge that take their place. */
+const replaced = { 205: "runProtected", 320: "readNumber" };
+/** Functions that the bridge needs, and the package does not export. */
+const exposed = { 471: "sprintf" };
 
 export async function linkLua(output: string): Promise<void> {
   const sources = join(root, "assembly", "lua");
@@ -43,7 +51,7 @@ export async function linkLua(output: string): Promise<void> {
       "-o",
       bridge,
     );
-    writeFileSync(lua, await withImportedMemory(patchedLua(readFileSync(packagedLua))));
+    writeFileSync(lua, await prepared(patchedLua(readFileSync(packagedLua))));
     // Imports find their module by its name. Lua's come from "env", the bridge's are named after its files.
     const parts = [env, "env", lua, "api", bridge, "bridge"];
     await runTool("binaryen", "wasm-merge", ...parts, ...features, "-o", output);
@@ -52,11 +60,18 @@ export async function linkLua(output: string): Promise<void> {
   }
 }
 
-/** Imported memories come before those that a module defines, and Lua's must be the first. */
-async function withImportedMemory(code: Buffer): Promise<Uint8Array> {
+/** Gives Lua's module the imports and exports by which it is linked. */
+async function prepared(code: Buffer): Promise<Uint8Array> {
   const { default: binaryen } = await import("binaryen");
   const module = binaryen.readBinary(code);
+  // Imported memories come before those that a module defines, and Lua's must be the first.
   module.addMemoryImport("0", "env", "memory");
   module.removeExport("memory");
+  for (const [number, name] of Object.entries(exposed)) module.addFunctionExport(number, name);
+  for (const [number, name] of Object.entries(replaced)) {
+    const { params, results } = binaryen.getFunctionInfo(module.getFunction(number));
+    module.removeFunction(number);
+    module.addFunctionImport(number, "bridge", name, params, results);
+  }
   return module.emitBinary();
 }

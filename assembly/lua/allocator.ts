@@ -2,6 +2,7 @@
  * Lua's allocator (`lua_Alloc`). Scripts create and drop small strings and tables all the time, so freed blocks of these
  * sizes wait in lists, and do not go back to `malloc`.
  */
+import { copyBytes } from "../base/bytes";
 import { free, realloc } from "./api";
 
 /** Class `n` has `8 * n + 4` bytes, which is what `malloc` rounds to. */
@@ -27,7 +28,16 @@ export function allocate(_data: usize, block: usize, oldSize: usize, size: usize
     if (block != 0) release(block, oldSize);
     return 0;
   }
-  if (block != 0 || size > SMALL_MAX) return resize(block, size);
+  // Lua expects that shrinking never fails.
+  if (size > SMALL_MAX || size < oldSize) return resize(block, size);
+  const fresh = takeSmall(size);
+  if (block == 0 || fresh == 0) return fresh;
+  copyBytes(fresh, block, <u32>oldSize);
+  release(block, oldSize);
+  return fresh;
+}
+
+function takeSmall(size: usize): usize {
   const list = listOf(size);
   const first = load<usize>(list);
   if (first == 0) return resize(0, size);

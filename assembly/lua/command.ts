@@ -1,11 +1,12 @@
 /** `redis.call` and `redis.pcall`: they run the command on the stack in the engine, and push its reply. */
 import { Frame, Region } from "../abi";
 import { CallProblem, LuaType, LuaWord } from "../lua-abi";
-import { INT64_TEXT_MAX, writeInt64 } from "../protocol/number";
-import { LuaState, lua_error, lua_replace } from "./api";
+import { writeDouble17 } from "../protocol/double";
+import { LuaState } from "./api";
 import { scriptCall, scriptReserve } from "./engine";
 import { copyToEngine, engineByte, setEngineWord } from "./env";
-import { pushNumberText, pushProblem, runHostCommand, takeEvents } from "./host";
+import { pushProblem, runHostCommand, takeEvents } from "./host";
+import { raise } from "./jumps";
 import { Mark } from "./marks";
 import { pushReply } from "./replies";
 import { frameWord, isInScript } from "./script";
@@ -13,16 +14,16 @@ import { pop, Shared, stackSize, Value } from "./values";
 
 /** The most bytes in the arguments of one command. One string may be given thousands of times. */
 const ARGUMENT_BYTES_MAX: u64 = 512 << 20;
-const TWO_TO_53: f64 = 9007199254740992;
+const NUMBER_TEXT_MAX: i32 = 24;
 
 const digits: usize = memory.data(32, 16);
 
 export function redisCall(state: LuaState): i32 {
-  return runCommand(state) ? 1 : lua_error(state);
+  return runCommand(state) ? 1 : raise(state);
 }
 
 export function redisPcall(state: LuaState): i32 {
-  return runCommand(state) || isInScript ? 1 : lua_error(state);
+  return runCommand(state) || isInScript ? 1 : raise(state);
 }
 
 /** Returns false if what it has pushed is an error. */
@@ -56,29 +57,16 @@ function refuse(state: LuaState, problem: CallProblem): bool {
   return false;
 }
 
-/**
- * Returns enough bytes for the arguments; -1 if one has a wrong type. Numbers that are not plain integers become
- * strings.
- */
+/** Returns enough bytes for the arguments; -1 if one has a wrong type. */
 function measureArguments(state: LuaState, count: i32): i64 {
   let bytes: i64 = 0;
   for (let index = 1; index <= count; index++) {
-    let value = Value.at(state, index);
-    if (value.type == LuaType.Number && !isPlainInteger(value.number)) {
-      pushNumberText(state, value.number);
-      lua_replace(state, index);
-      value = Value.at(state, index);
-    }
+    const value = Value.at(state, index);
     if (value.type == LuaType.String) bytes += value.length;
-    else if (value.type == LuaType.Number) bytes += INT64_TEXT_MAX;
+    else if (value.type == LuaType.Number) bytes += NUMBER_TEXT_MAX;
     else return -1;
   }
   return bytes;
-}
-
-/** Compares the bits, so that -0 is none. */
-function isPlainInteger(value: f64): bool {
-  return abs(value) < TWO_TO_53 && reinterpret<u64>(<f64>(<i64>value)) == reinterpret<u64>(value);
 }
 
 /** Returns the address of the reply in the engine; 0 if memory is short. */
@@ -91,7 +79,7 @@ function runInEngine(state: LuaState, count: i32, bytes: usize): usize {
   for (let index = 1; index <= count; index++, pair += 8) {
     const value = Value.at(state, index);
     const isString = value.type == LuaType.String;
-    const length = isString ? value.length : <usize>writeInt64(digits, <i64>value.number);
+    const length = isString ? value.length : <usize>writeDouble17(digits, value.number);
     copyToEngine(at, isString ? value.text : digits, length);
     setEngineWord(pair, <u32>at);
     setEngineWord(pair + 4, <u32>length);

@@ -6,7 +6,7 @@ export declare function setEngineWord(at: usize, value: u32): void;
 /** Both copies may write up to `COPY_SLACK` bytes too many. */
 export declare function copyFromEngine(to: usize, from: usize, length: usize): void;
 export declare function copyToEngine(to: usize, from: usize, length: usize): void;
-/** Calls an entry of the function table. Returns false if it was left by `longjmp`. */
-export declare function tryCall(fn: usize, state: usize, data: usize): bool;
+/** Calls an entry of the function table. It returns also if that is left by `longjmp`. */
+export declare function tryCall(fn: usize, state: usize, data: usize): void;
 
 export const COPY_SLACK: usize = 16;

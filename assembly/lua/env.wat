@@ -4,24 +4,20 @@
   (import "host" "memory" (memory $lua 256 32768))
   (import "engine" "memory" (memory $engine 1 65536))
   (import "api" "__indirect_function_table" (table $functions 1 funcref))
-  (import "bridge" "invoke" (func $invoke (param i32 i32 i32)))
   (tag $jump)
 
   ;; Imports of Lua's module, which Emscripten would provide in JavaScript.
   (export "memory" (memory $lua))
-  (export "invoke_vii" (func $invoke))
   (func (export "_emscripten_throw_longjmp")
     (throw $jump))
   (func (export "emscripten_memcpy_js") (param $to i32) (param $from i32) (param $length i32)
     (memory.copy $lua $lua (local.get $to) (local.get $from) (local.get $length)))
 
   ;; Imports of the bridge: see env.ts.
-  (func (export "tryCall") (param $fn i32) (param $state i32) (param $data i32) (result i32)
+  (func (export "tryCall") (param $fn i32) (param $state i32) (param $data i32)
     (block $jumped
       (try_table (catch $jump $jumped)
-        (call_indirect $functions (param i32 i32) (local.get $state) (local.get $data) (local.get $fn)))
-      (return (i32.const 1)))
-    (i32.const 0))
+        (call_indirect $functions (param i32 i32) (local.get $state) (local.get $data) (local.get $fn)))))
 
   (func (export "engineByte") (param $at i32) (result i32)
     (i32.load8_u $engine (local.get $at)))

@@ -9,10 +9,8 @@ export declare function pushProblem(state: LuaState, problem: CallProblem): void
 /** Runs the current command of the engine. Returns the address of its reply in the engine; 0 if memory is short. */
 export declare function runHostCommand(): usize;
 export declare function takeEvents(): void;
-/** Reports that this many values were looked at. Other clients may be served meanwhile. */
-export declare function spend(state: LuaState, values: u32): void;
-/** Pushes a number as the text that a command gets. */
-export declare function pushNumberText(state: LuaState, value: f64): void;
+/** The host's watchdog: it may serve other clients, or end the script. */
+export declare function check(state: LuaState): void;
 /** Reads a double of RESP3 from the engine's memory. */
 export declare function readDouble(from: usize, end: usize): f64;
 /** Appends a double to the output, as a reply. */

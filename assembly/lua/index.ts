@@ -1,10 +1,44 @@
 /**
  * The bridge between Lua and the engine. It is no part of the engine: `build/lua.ts` links it into Lua's module, so it
  * works in Lua's memory. It carries a script's arguments, commands, replies and result across, which in the host would
- * cost more than a short script itself.
+ * cost more than a short script itself. For the same reason it has the library functions that scripts call most.
  */
 export { allocate } from "./allocator";
+export {
+  assertTrue,
+  checkWritable,
+  insert,
+  isProtected,
+  pairs,
+  protectedCall,
+  raiseError,
+  rawGet,
+  unpack,
+} from "./base-library";
+export {
+  arshift,
+  band,
+  bnot,
+  bor,
+  bxor,
+  byteSwap,
+  lshift,
+  rol,
+  ror,
+  rshift,
+  tobit,
+  tohex,
+} from "./bit";
 export { redisCall, redisPcall } from "./command";
-export { checkSoon, invoke } from "./jumps";
+export { format } from "./format";
+export { jsonDecode } from "./json-decode";
+export { jsonEncode } from "./json-encode";
+export { checkSoon, runProtected } from "./jumps";
+export { messagePack } from "./message-pack";
+export { messageUnpack, messageUnpackLimit, messageUnpackOne } from "./message-unpack";
+export { readNumber, toNumber } from "./numbers";
 export { growOutput } from "./output";
+export { find, firstMatch, gmatch, gsub, nextMatch } from "./pattern-functions";
 export { callScript, initBridge } from "./script";
+export { structPack, structSize, structUnpack } from "./struct";
+export { spend } from "./watchdog";

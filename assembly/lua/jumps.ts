@@ -1,11 +1,14 @@
-/** Lua raises errors, and leaves coroutines, with `longjmp`. In WebAssembly that is an exception. */
+/**
+ * Protected calls, and the ways out of them. Lua raises errors with `longjmp`, which in WebAssembly is an exception. The
+ * offsets are those of `lua_State` and `lua_longjmp` in Lua 5.1.
+ */
 import { LuaWord } from "../lua-abi";
 import {
   LuaState,
+  lua_error,
   lua_gethook,
   lua_gethookmask,
   lua_sethook,
-  setThrew,
   stackRestore,
   stackSave,
 } from "./api";
@@ -13,25 +16,62 @@ import { tryCall } from "./env";
 import { Shared } from "./values";
 
 const ENTRIES_PER_CHECK: u32 = 64;
+/** The number of nested calls from C to Lua. */
+const DEPTH_OFFSET: usize = 52;
+const JUMP_OFFSET: usize = 112;
+const HANDLER_OFFSET: usize = 116;
+const STATUS_OFFSET: usize = 160;
+const RUNTIME_ERROR: i32 = 2;
+/** The entry of the function table that `lua_pcall` runs: `f_call`. */
+const PLAIN_CALL: usize = 1;
+/** What a C function returns to leave the interpreter, as `lua_yield` does. */
+const LEAVE: i32 = -1;
+
+/** Lua writes an error's status here. One record serves all calls, because the innermost one reads it at once. */
+const jump: usize = memory.data(<i32>STATUS_OFFSET + 4, 8);
 
 /** The state whose code runs; 0 outside of Lua. */
 let running: LuaState = 0;
 let coroutineEntries: u32 = 0;
+/** The depth of the code that the innermost protected call runs itself; -1 if that is no `lua_pcall`. */
+let protectedDepth: i32 = -1;
 
-/** Calls a function of Lua's module, and catches a jump out of it: this is C's `setjmp`. */
-export function invoke(fn: usize, state: LuaState, data: usize): void {
+/** Takes the place of `luaD_rawrunprotected`: calls a function of Lua's module, and returns the status of its error. */
+export function runProtected(state: LuaState, fn: usize, data: usize): i32 {
   const outer = running;
+  const outerDepth = protectedDepth;
+  const outerJump = load<usize>(state, JUMP_OFFSET);
   const stack = stackSave();
   const outputLength = Shared.get(LuaWord.OutputLength);
   running = state;
+  protectedDepth = fn == PLAIN_CALL ? <i32>load<u16>(state, DEPTH_OFFSET) + 1 : -1;
+  store<usize>(state, jump, JUMP_OFFSET);
   // Each coroutine counts its own instructions, and short ones never reach the count for a check.
   if (outer != 0 && outer != state && ++coroutineEntries % ENTRIES_PER_CHECK == 0) checkSoon();
-  if (!tryCall(fn, state, data)) {
+  tryCall(fn, state, data);
+  const status = load<i32>(jump, STATUS_OFFSET);
+  if (status != 0) {
+    store<i32>(jump, 0, STATUS_OFFSET);
     stackRestore(stack);
-    setThrew(1, 0);
     Shared.set(LuaWord.OutputLength, outputLength);
   }
+  store<usize>(state, outerJump, JUMP_OFFSET);
+  protectedDepth = outerDepth;
   running = outer;
+  return status;
+}
+
+/**
+ * Raises the value on top of the stack. The function that Lua has called must return the result at once.
+ *
+ * An exception takes as long as ten commands. It is not needed if only functions in Lua lie between here and `pcall`, and
+ * there is no error handler: the interpreter then returns as for a yield, and `lua_pcall` finds the status.
+ */
+export function raise(state: LuaState): i32 {
+  const isDirect = <i32>load<u16>(state, DEPTH_OFFSET) == protectedDepth;
+  if (!isDirect || load<usize>(state, HANDLER_OFFSET) != 0) return lua_error(state);
+  store<i32>(jump, RUNTIME_ERROR, STATUS_OFFSET);
+  return LEAVE;
 }
 
 /** Gives control to the host's watchdog after the next instruction of Lua. */

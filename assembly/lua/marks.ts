@@ -15,7 +15,7 @@ export enum Mark {
   Attribute = 0x7c, // |
 }
 
-/** Other characters of replies. */
+/** Other characters of replies, formats and JSON. */
 export enum Char {
   True = 0x74, // t
   False = 0x66, // f
@@ -25,4 +25,16 @@ export enum Char {
   Space = 0x20,
   Return = 0x0d,
   Newline = 0x0a,
+  Tab = 0x09,
+  Plus = 0x2b,
+  Point = 0x2e,
+  Comma = 0x2c,
+  Percent = 0x25,
+  Quote = 0x22,
+  Slash = 0x2f,
+  Backslash = 0x5c,
+  OpenBracket = 0x5b,
+  CloseBracket = 0x5d,
+  OpenBrace = 0x7b,
+  CloseBrace = 0x7d,
 }

@@ -3,13 +3,16 @@
  * memory, which limits it: a few tables that contain each other can mean a huge reply.
  */
 import { copyBytes } from "../base/bytes";
-import { CallEnd, LuaName, LuaType, LuaWord } from "../lua-abi";
+import { CallEnd, LuaName, LuaType, LuaWord, valueSteps } from "../lua-abi";
 import { INT64_TEXT_MAX, writeInt64 } from "../protocol/number";
 import { LuaState, lua_checkstack, lua_next, lua_pushnil, lua_pushvalue, lua_rawgeti } from "./api";
-import { spend, writeDouble } from "./host";
+import { toLong } from "./arguments";
+import { lengthUntilZero } from "./characters";
+import { writeDouble } from "./host";
 import { Char, Mark } from "./marks";
-import { outputSpace, setOutputEnd } from "./output";
+import { outputSpace, setOutputEnd, writeByte } from "./output";
 import { pop, pushField, Shared, Value } from "./values";
+import { spend } from "./watchdog";
 
 /** Tables may be nested this deep in a reply. Clients accept less. */
 const DEPTH_MAX: u32 = 1000;
@@ -17,7 +20,8 @@ const DEPTH_MAX: u32 = 1000;
 const STACK_PLACES: i32 = 8;
 const FORMAT_BYTES: usize = 3;
 const CRLF: u16 = 0x0a0d;
-const TWO_TO_63: f64 = 9.223372036854776e18;
+/** How many fields are looked for in each table. */
+const FIELD_COUNT: i32 = LuaName.Set;
 
 /** The client's RESP version. */
 let protocol: u32 = 2;
@@ -45,8 +49,7 @@ function writeValue(state: LuaState, depth: u32): void {
     writeHeader(Mark.Bulk, value.length);
     writeBytes(value.text, value.length);
   } else if (type == LuaType.Number) {
-    // What does not fit becomes the smallest integer, as on x86-64.
-    writeHeader(Mark.Integer, abs(value.number) < TWO_TO_63 ? <i64>value.number : i64.MIN_VALUE);
+    writeHeader(Mark.Integer, toLong(value.number));
   } else if (type == LuaType.Table) writeTable(state, depth + 1);
   else if (type == LuaType.Boolean) writeBoolean(value.isTrue);
   else writeNull();
@@ -63,12 +66,6 @@ function writeHeader(mark: Mark, value: i64): void {
   const at = outputSpace(INT64_TEXT_MAX + 3);
   store<u8>(at, mark);
   endLine(at + 1 + writeInt64(at + 1, value));
-}
-
-function writeByte(byte: u32): void {
-  const at = outputSpace(1);
-  store<u8>(at, byte);
-  setOutputEnd(at + 1);
 }
 
 /** Writes bytes and the end of the line. */
@@ -92,12 +89,6 @@ function writeBoolean(isTrue: bool): void {
   writeByte(Mark.Boolean);
   writeByte(isTrue ? Char.True : Char.False);
   endLine(outputSpace(2));
-}
-
-function lengthUntilZero(text: usize): usize {
-  let length: usize = 0;
-  while (load<u8>(text + length) != 0) length++;
-  return length;
 }
 
 /** Writes a string with spaces for line ends. */
@@ -124,7 +115,7 @@ function writeTable(state: LuaState, depth: u32): void {
   }
   let count = 0;
   while (hasElement(state, count + 1)) count++;
-  spend(state, count + 1);
+  spend(state, (count + 1 + FIELD_COUNT) * valueSteps);
   writeHeader(Mark.Array, count);
   for (let index = 1; index <= count; index++) {
     lua_rawgeti(state, -1, index);
@@ -187,7 +178,7 @@ function writeFormat(format: usize): void {
 function writeEntries(state: LuaState, isMap: bool, depth: u32): void {
   let count = 0;
   for (lua_pushnil(state); lua_next(state, -2) != 0; count++) pop(state);
-  spend(state, count + 1);
+  spend(state, (count + 1 + FIELD_COUNT) * valueSteps);
   if (protocol == 3) writeHeader(isMap ? Mark.Map : Mark.Set, count);
   else writeHeader(Mark.Array, isMap ? 2 * count : count);
   lua_pushnil(state);

@@ -8,6 +8,14 @@ import { LuaState, lua_rawget, lua_rawgeti } from "./api";
 const TOP_OFFSET: usize = 8;
 const BASE_OFFSET: usize = 12;
 const VALUE_BYTES: usize = 16;
+/** A `Node` of a table's hash part is a value and its key. */
+const NODE_BYTES: usize = 32;
+const NODE_BITS_OFFSET: usize = 7;
+/** The most places of the stack that a C function may use. */
+export const STACK_MAX: i32 = 8000;
+
+/** Holds the key of an element of an array part. */
+const indexKey: usize = memory.data(<i32>VALUE_BYTES, 8);
 
 /** `TString`. Its bytes and a zero byte follow. */
 @unmanaged
@@ -16,6 +24,10 @@ export class LuaString {
   marks: u32;
   hash: u32;
   length: usize;
+
+  @inline get text(): usize {
+    return changetype<usize>(this) + offsetof<LuaString>();
+  }
 }
 
 /** A place on a stack (`TValue`). Whatever makes the stack grow moves it. */
@@ -38,12 +50,15 @@ export class Value {
   @inline get object(): usize {
     return load<usize>(changetype<usize>(this));
   }
+  @inline get string(): LuaString {
+    return changetype<LuaString>(this.object);
+  }
   /** The address of a string's bytes, which a zero byte follows. */
   @inline get text(): usize {
-    return this.object + offsetof<LuaString>();
+    return this.string.text;
   }
   @inline get length(): usize {
-    return changetype<LuaString>(this.object).length;
+    return this.string.length;
   }
   @inline get table(): Table {
     return changetype<Table>(this.object);
@@ -68,11 +83,67 @@ export class Table {
     return this.hashPart == Table.emptyHashPart;
   }
 
-  clearArray(): void {
-    for (let index = 0; index < this.arrayLength; index++) {
-      changetype<Value>(this.array + index * VALUE_BYTES).type = LuaType.Nil;
-    }
+  /** The places of the array part, then those of the hash part: the order of `pairs`. Empty ones have the value nil. */
+  @inline get placeCount(): i32 {
+    return this.arrayLength + (1 << (<i32>load<u8>(changetype<usize>(this), NODE_BITS_OFFSET)));
   }
+
+  valueAt(place: i32): Value {
+    if (place < this.arrayLength) return changetype<Value>(this.array + place * VALUE_BYTES);
+    return changetype<Value>(this.hashPart + (place - this.arrayLength) * NODE_BYTES);
+  }
+
+  /** The result is valid until the next call. */
+  keyAt(place: i32): Value {
+    if (place >= this.arrayLength) {
+      return changetype<Value>(changetype<usize>(this.valueAt(place)) + VALUE_BYTES);
+    }
+    const key = changetype<Value>(indexKey);
+    key.type = LuaType.Number;
+    key.number = place + 1;
+    return key;
+  }
+
+  /** Returns the value of an index from 1 on. It is valid until the next push. */
+  element(state: LuaState, index: i32): Value {
+    if (index <= this.arrayLength) return this.valueAt(index - 1);
+    pushTable(state, this);
+    lua_rawgeti(state, -1, index);
+    const value = Value.top(state);
+    pop(state, 2);
+    return value;
+  }
+
+  count(): i32 {
+    let count = 0;
+    for (let place = 0; place < this.placeCount; place++) {
+      if (this.valueAt(place).type != LuaType.Nil) count++;
+    }
+    return count;
+  }
+
+  /** Returns the largest key, or 0 for an empty table; -1 if a key is no index from 1 on that fits C's `int`. */
+  lastIndex(): i32 {
+    let last = 0;
+    for (let place = 0; place < this.placeCount; place++) {
+      if (this.valueAt(place).type == LuaType.Nil) continue;
+      const key = this.keyAt(place);
+      const index = key.type == LuaType.Number ? key.number : 0;
+      if (index < 1 || index > i32.MAX_VALUE || index != trunc(index)) return -1;
+      last = max(last, <i32>index);
+    }
+    return last;
+  }
+
+  clearArray(): void {
+    for (let place = 0; place < this.arrayLength; place++) this.valueAt(place).type = LuaType.Nil;
+  }
+}
+
+export function pushTable(state: LuaState, table: Table): void {
+  pop(state, -1);
+  store<Table>(changetype<usize>(Value.top(state)), table);
+  Value.top(state).type = LuaType.Table;
 }
 
 export function stackSize(state: LuaState): i32 {

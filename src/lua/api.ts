@@ -16,20 +16,36 @@ export enum LuaStatus {
   InHandler = 5,
 }
 
+/** The functions for scripts that `assembly/lua/index.ts` exports. */
+type LibraryFunctions = Readonly<
+  Record<
+    | ("assertTrue" | "pairs" | "protectedCall" | "raiseError" | "rawGet" | "toNumber" | "unpack")
+    | ("insert" | "format" | "jsonDecode" | "jsonEncode")
+    | ("find" | "firstMatch" | "gmatch" | "nextMatch" | "gsub")
+    | ("tobit" | "tohex" | "bnot" | "band" | "bor" | "bxor" | "byteSwap")
+    | ("lshift" | "rshift" | "arshift" | "rol" | "ror")
+    | ("messagePack" | "messageUnpack" | "messageUnpackOne" | "messageUnpackLimit")
+    | ("structPack" | "structUnpack" | "structSize"),
+    LuaFunction
+  >
+>;
+
 /** The functions that are used here, by their names in the manual. */
-export interface LuaApi {
+export interface LuaApi extends LibraryFunctions {
   readonly __indirect_function_table: WebAssembly.Table;
   // From `assembly/lua/index.ts`.
   readonly allocate: CallableFunction;
   checkSoon(): void;
   growOutput(bytes: number): void;
+  spend(state: LuaState, steps: number): void;
+  isProtected(state: LuaState, index: number): number;
+  checkWritable(state: LuaState): void;
   // From Lua.
   __wasm_call_ctors(): void;
   malloc(size: number): number;
   lua_newstate(allocator: number, data: number): LuaState;
   lua_gettop(state: LuaState): number;
   lua_settop(state: LuaState, index: number): void;
-  lua_checkstack(state: LuaState, extra: number): number;
   lua_pushvalue(state: LuaState, index: number): void;
   lua_remove(state: LuaState, index: number): void;
   lua_insert(state: LuaState, index: number): void;
@@ -52,7 +68,6 @@ export interface LuaApi {
   lua_pushlightuserdata(state: LuaState, pointer: number): void;
   lua_pushcclosure(state: LuaState, fn: number, upvalues: number): void;
   lua_createtable(state: LuaState, elements: number, fields: number): void;
-  lua_gettable(state: LuaState, index: number): void;
   lua_rawget(state: LuaState, index: number): void;
   lua_rawset(state: LuaState, index: number): void;
   lua_rawgeti(state: LuaState, index: number, element: number): void;
@@ -75,7 +90,6 @@ export interface LuaApi {
   luaL_checktype(state: LuaState, index: number, type: LuaType): void;
   luaL_checkany(state: LuaState, index: number): void;
   luaL_checknumber(state: LuaState, index: number): number;
-  luaL_optinteger(state: LuaState, index: number, standard: number): number;
   luaL_argerror(state: LuaState, index: number, text: number): never;
   luaL_getmetafield(state: LuaState, index: number, field: number): number;
   luaopen_base(state: LuaState): number;

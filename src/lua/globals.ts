@@ -4,40 +4,20 @@
  * replaced. The memory safety of `assembly/lua/young-strings.ts` depends on this: no script may keep a value.
  */
 
-import {
-  globalsIndex,
-  type LuaFunction,
-  type LuaState,
-  LuaStatus,
-  LuaType,
-  registryIndex,
-} from "./api.ts";
-import { bitLibrary } from "./bit.ts";
-import {
-  checkInsertPosition,
-  guardedLoop,
-  guardedSort,
-  guardedUnpack,
-  repeatString,
-} from "./guards.ts";
+import { LuaName, LuaWord } from "../../assembly/lua-abi.ts";
+import { globalsIndex, type LuaFunction, type LuaState, LuaType, registryIndex } from "./api.ts";
+import { bridgeLibraries } from "./bridge-libraries.ts";
+import { guardedLoop, guardedSort, repeatString } from "./guards.ts";
 import { pushJson } from "./json.ts";
 import { type LuaLibrary, pushLibrary, setConstants } from "./library.ts";
 import { loadFunctions } from "./load.ts";
-import { longFormat, longToNumber } from "./long-integers.ts";
-import { messagePackLibrary } from "./message-pack.ts";
-import { patternFunctions } from "./pattern-functions.ts";
 import { randomFunctions } from "./random.ts";
-import { structLibrary } from "./struct.ts";
-import type { LuaVm } from "./vm.ts";
-
-const readOnlyText = "Attempt to modify a readonly table";
+import { type LuaVm, luaNames } from "./vm.ts";
 
 /** Functions of Lua that scripts do not get, because they read files, write to the terminal or change other functions. */
 const removed = ["dofile", "loadfile", "print", "newproxy", "getfenv", "setfenv"];
 
 export class LuaGlobals {
-  /** The reference to the real table, by the address of the empty one. */
-  private readonly realTables = new Map<number, number>();
   private readonly onWrite: number;
   private readonly onMissing: number;
   /** References to what `getmetatable` returns for strings and for `_G`. */
@@ -61,7 +41,7 @@ export class LuaGlobals {
     }
     this.replaceFunctions();
     const [onWrite = 0, onMissing = 0] = vm.addFunctions([
-      (state) => vm.fail(state, readOnlyText),
+      (state) => vm.fail(state, luaNames[LuaName.ReadOnly]),
       (state) =>
         vm.fail(
           state,
@@ -72,12 +52,7 @@ export class LuaGlobals {
     this.onMissing = onMissing;
     pushJson(vm, main);
     vm.setField(main, "cjson");
-    const all = {
-      bit: bitLibrary(vm),
-      struct: structLibrary(vm),
-      cmsgpack: messagePackLibrary(vm),
-      ...libraries,
-    };
+    const all = { ...bridgeLibraries(api), ...libraries };
     for (const [name, library] of Object.entries(all)) {
       pushLibrary(vm, main, library);
       vm.setField(main, name);
@@ -118,28 +93,36 @@ export class LuaGlobals {
     this.addFunctions({
       ...this.replacements(),
       ...loadFunctions(vm),
-      unpack: guardedUnpack(vm, original("unpack")),
-      tonumber: longToNumber(vm, original("tonumber")),
+      assert: api.assertTrue,
+      error: api.raiseError,
+      pairs: api.pairs,
+      pcall: api.protectedCall,
+      rawget: api.rawGet,
+      tonumber: api.toNumber,
+      unpack: api.unpack,
     });
+    vm.getField(main, 1, "next");
+    api.lua_rawseti(main, registryIndex, LuaName.Next);
     vm.getField(main, 1, "math");
     this.addFunctions(randomFunctions(vm));
     vm.getField(main, 1, "string");
+    const [nextMatch = 0] = vm.addFunctions([api.nextMatch]);
+    vm.words[LuaWord.NextMatch] = nextMatch;
     this.addFunctions({
-      ...patternFunctions(vm),
-      format: longFormat(vm, original("format")),
+      find: api.find,
+      match: api.firstMatch,
+      gmatch: api.gmatch,
+      gfind: api.gmatch,
+      gsub: api.gsub,
+      format: api.format,
       rep: repeatString(vm),
     });
     vm.getField(main, 1, "table");
-    const insert = original("insert");
     this.addFunctions({
       foreach: guardedLoop(vm, original("foreach")),
       foreachi: guardedLoop(vm, original("foreachi")),
       sort: guardedSort(vm, original("sort")),
-      insert: (state) => {
-        if (this.isProtected(state, 1)) this.refuseWrite(state);
-        checkInsertPosition(vm, state);
-        return insert(state);
-      },
+      insert: api.insert,
     });
     api.lua_settop(main, 1);
   }
@@ -157,15 +140,18 @@ export class LuaGlobals {
   /** Replaces the table on top of the stack by an empty one that shows its content and refuses changes. */
   private protect(state: LuaState): void {
     const { api } = this.vm;
-    const real = api.luaL_ref(state, registryIndex);
     api.lua_createtable(state, 0, 0);
     api.lua_createtable(state, 0, 2);
-    api.lua_rawgeti(state, registryIndex, real);
+    api.lua_pushvalue(state, -3);
     this.vm.setField(state, "__index");
     this.vm.pushFunction(state, this.onWrite);
     this.vm.setField(state, "__newindex");
     api.lua_setmetatable(state, -2);
-    this.realTables.set(api.lua_topointer(state, -1), real);
+    // The registry leads from the empty table to the real one.
+    api.lua_insert(state, -2);
+    api.lua_pushvalue(state, -2);
+    api.lua_insert(state, -2);
+    api.lua_rawset(state, registryIndex);
   }
 
   /** `("x"):rep(3)` finds its functions in the metatable of strings, which must lead to the protected library, too. */
@@ -221,28 +207,9 @@ export class LuaGlobals {
     if (set === undefined) api.lua_pushvalue(main, 1);
     else api.lua_rawgeti(main, registryIndex, set);
     vm.getField(main, -1, library);
-    this.unwrap(main, api.lua_gettop(main));
+    api.lua_rawget(main, registryIndex);
     setConstants(vm, main, constants);
     api.lua_settop(main, -3);
-  }
-
-  isProtected(state: LuaState, index: number): boolean {
-    return this.realTables.has(this.vm.api.lua_topointer(state, index));
-  }
-
-  /** Replaces a protected table on the stack by the real one. */
-  private unwrap(state: LuaState, index: number): boolean {
-    const { api } = this.vm;
-    const real = this.realTables.get(api.lua_topointer(state, index));
-    if (real === undefined) return false;
-    api.lua_rawgeti(state, registryIndex, real);
-    api.lua_replace(state, index);
-    return true;
-  }
-
-  private refuseWrite(state: LuaState): never {
-    this.vm.pushText(state, readOnlyText);
-    this.vm.raise(state);
   }
 
   /** Lua's functions that would go around the metatables. */
@@ -256,7 +223,7 @@ export class LuaGlobals {
         if (api.lua_type(state, 1) === LuaType.String) {
           api.lua_rawgeti(state, registryIndex, this.metatables.string);
         } else if (isGlobals) api.lua_rawgeti(state, registryIndex, this.metatables.globals);
-        else if (this.isProtected(state, 1) || api.lua_getmetatable(state, 1) === 0) {
+        else if (api.isProtected(state, 1) === 1 || api.lua_getmetatable(state, 1) === 0) {
           api.lua_pushnil(state);
         } else api.luaL_getmetafield(state, 1, vm.text("__metatable"));
         return 1;
@@ -267,7 +234,7 @@ export class LuaGlobals {
         if (type !== LuaType.Nil && type !== LuaType.Table) {
           vm.failArgument(state, 2, "nil or table expected");
         }
-        if (this.isProtected(state, 1)) this.refuseWrite(state);
+        api.checkWritable(state);
         if (api.luaL_getmetafield(state, 1, vm.text("__metatable")) !== 0) {
           vm.fail(state, "cannot change a protected metatable");
         }
@@ -275,73 +242,15 @@ export class LuaGlobals {
         api.lua_setmetatable(state, 1);
         return 1;
       },
-      rawget: (state) => {
-        api.luaL_checktype(state, 1, LuaType.Table);
-        api.luaL_checkany(state, 2);
-        api.lua_settop(state, 2);
-        this.unwrap(state, 1);
-        api.lua_rawget(state, 1);
-        return 1;
-      },
       rawset: (state) => {
         api.luaL_checktype(state, 1, LuaType.Table);
         api.luaL_checkany(state, 2);
         api.luaL_checkany(state, 3);
         api.lua_settop(state, 3);
-        if (this.isProtected(state, 1)) this.refuseWrite(state);
+        api.checkWritable(state);
         api.lua_rawset(state, 1);
         return 1;
       },
-      pairs: this.pairs(),
-      pcall: (state) => this.protectedCall(state),
     };
-  }
-
-  /** `pairs` of a protected table goes through a copy, so that scripts never get the real one. */
-  private pairs(): LuaFunction {
-    const { vm } = this;
-    const { api } = vm;
-    vm.getField(vm.main, -1, "next");
-    const next = api.luaL_ref(vm.main, registryIndex);
-    return (state) => {
-      api.luaL_checktype(state, 1, LuaType.Table);
-      api.lua_settop(state, 1);
-      if (this.unwrap(state, 1)) {
-        api.lua_createtable(state, 0, 0);
-        api.lua_pushnil(state);
-        while (api.lua_next(state, 1) !== 0) {
-          api.lua_pushvalue(state, -2);
-          api.lua_insert(state, -2);
-          api.lua_rawset(state, 2);
-        }
-        api.lua_replace(state, 1);
-      }
-      api.lua_rawgeti(state, registryIndex, next);
-      api.lua_pushvalue(state, 1);
-      api.lua_pushnil(state);
-      return 3;
-    };
-  }
-
-  /** Errors are tables since Redis 7.0. Scripts that were written before get their text, as in Redis. */
-  private protectedCall(state: LuaState): number {
-    const { vm } = this;
-    const { api } = vm;
-    api.luaL_checkany(state, 1);
-    api.lua_pushboolean(state, 1);
-    api.lua_insert(state, 1);
-    if (api.lua_pcall(state, api.lua_gettop(state) - 2, allResults, 0) === LuaStatus.Ok) {
-      return api.lua_gettop(state);
-    }
-    api.lua_remove(state, 1);
-    if (api.lua_type(state, -1) === LuaType.Table) {
-      vm.getField(state, -1, "err");
-      if (api.lua_isstring(state, -1) === 1) api.lua_replace(state, -2);
-    }
-    api.lua_pushboolean(state, 0);
-    api.lua_insert(state, 1);
-    return api.lua_gettop(state);
   }
 }
-
-const allResults = -1;

@@ -1,35 +1,10 @@
 /** Guards for functions of Lua's own libraries that some arguments make fail badly, or run for hours without a check. */
-import { globalsIndex, type LuaFunction, type LuaState, LuaType } from "./api.ts";
+import { valueSteps } from "../../assembly/lua-abi.ts";
+import { globalsIndex, type LuaFunction, LuaType } from "./api.ts";
 import type { LuaVm } from "./vm.ts";
-import { valueSteps } from "./watchdog.ts";
 
-/** More than Lua's stack takes. */
-const resultsMax = 1_000_000;
-/** `table.insert` moves all indexes from its position to the length, also those without a value. */
-const movesMax = 2 ** 25;
 /** Tables up to this length are sorted without checks. */
 const quickSortMax = 32;
-
-/** Lua's own check of the range overflows (CVE-2025-46817). */
-export function guardedUnpack(vm: LuaVm, original: LuaFunction): LuaFunction {
-  const { api } = vm;
-  return (state) => {
-    api.luaL_checktype(state, 1, LuaType.Table);
-    const first = api.luaL_optinteger(state, 2, 1);
-    const last = api.luaL_optinteger(state, 3, api.lua_objlen(state, 1));
-    if (last - first >= resultsMax) vm.fail(state, "too many results to unpack");
-    return original(state);
-  };
-}
-
-export function checkInsertPosition(vm: LuaVm, state: LuaState): void {
-  const { api } = vm;
-  if (api.lua_gettop(state) !== 3) return;
-  api.luaL_checktype(state, 1, LuaType.Table);
-  const moves = api.lua_objlen(state, 1) - api.luaL_optinteger(state, 2, 1);
-  if (moves > movesMax) vm.failArgument(state, 2, "position out of bounds");
-  vm.watchdog.spend(state, Math.max(0, moves));
-}
 
 /** `string.rep`. Lua's own one appends byte by byte, and notices late that memory is short. */
 export function repeatString(vm: LuaVm): LuaFunction {
@@ -75,7 +50,7 @@ export function guardedSort(vm: LuaVm, original: LuaFunction): LuaFunction {
   const [isLess = 0] = vm.addFunctions([
     (state) => {
       const length = api.lua_type(state, 1) === LuaType.String ? api.lua_objlen(state, 1) : 0;
-      vm.watchdog.spend(state, valueSteps + length);
+      api.spend(state, valueSteps + length);
       api.lua_pushboolean(state, api.lua_lessthan(state, 1, 2));
       return 1;
     },

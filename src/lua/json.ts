@@ -1,52 +1,42 @@
-/** The library `cjson` (https://github.com/mpx/lua-cjson, version 2.1.0). */
-
+/**
+ * The library `cjson` (https://github.com/mpx/lua-cjson, version 2.1.0) and its options. `encode` and `decode` are in the
+ * bridge: see `assembly/lua/json-options.ts`.
+ */
+import { InvalidNumbers, JsonOption } from "../../assembly/lua-abi.ts";
 import { globalsIndex, type LuaFunction, type LuaState, LuaType } from "./api.ts";
-import { type JsonDecodeOptions, JsonDecoder } from "./json-decode.ts";
-import { type JsonEncodeOptions, JsonEncoder } from "./json-encode.ts";
-import type { LuaLibrary } from "./library.ts";
-import { setConstants } from "./library.ts";
+import { type LuaLibrary, setConstants } from "./library.ts";
 import type { LuaVm } from "./vm.ts";
 
 const integerMax = 2 ** 31 - 1;
-const upvalueBytes = 4096;
 
-interface JsonOptions {
-  readonly encoding: JsonEncodeOptions;
-  readonly decoding: JsonDecodeOptions;
-  keepsBuffer: boolean;
-}
-
-function defaultOptions(): JsonOptions {
-  return {
-    encoding: {
-      sparseConvert: false,
-      sparseRatio: 2,
-      sparseSafe: 10,
-      maxDepth: 1000,
-      invalidNumbers: "off",
-      precision: 14,
-    },
-    decoding: { maxDepth: 1000, invalidNumbers: true },
-    keepsBuffer: true,
-  };
-}
+const defaultOptions: Readonly<Record<JsonOption, number>> = {
+  [JsonOption.SparseConvert]: 0,
+  [JsonOption.SparseRatio]: 2,
+  [JsonOption.SparseSafe]: 10,
+  [JsonOption.EncodeDepthMax]: 1000,
+  [JsonOption.EncodeInvalidNumbers]: InvalidNumbers.Off,
+  [JsonOption.Precision]: 14,
+  [JsonOption.KeepsBuffer]: 1,
+  [JsonOption.DecodeDepthMax]: 1000,
+  [JsonOption.DecodeInvalidNumbers]: 1,
+  [JsonOption.MarksArrays]: 0,
+};
 
 /**
  * Pushes the library as a table. `cjson.new` makes more, each with its own options. The functions of one table share an
- * upvalue, whose address leads to the options. It is large, so that there are few entries however many tables are made.
+ * upvalue that holds them.
  */
 export function pushJson(vm: LuaVm, main: LuaState): void {
   const { api } = vm;
-  const options = new Map<number, JsonOptions>();
-  const placeOf = (address: number): number => Math.floor(address / upvalueBytes);
-  const optionsOf = (state: LuaState): JsonOptions =>
-    options.get(placeOf(api.lua_topointer(state, globalsIndex - 1))) as JsonOptions;
-  const functions = { ...jsonFunctions(vm, optionsOf), new: pushTable };
+  const coding = { encode: api.jsonEncode, decode: api.jsonDecode };
+  const functions = { ...coding, ...optionFunctions(vm), new: pushTable };
   const numbers = vm.addFunctions(Object.values(functions));
   pushTable(main);
 
   function pushTable(state: LuaState): number {
-    options.set(placeOf(api.lua_newuserdata(state, upvalueBytes)), defaultOptions());
+    const words = Object.values(defaultOptions);
+    const address = api.lua_newuserdata(state, 4 * words.length);
+    vm.words.set(words, address >>> 2);
     api.lua_createtable(state, 0, numbers.length);
     for (const [at, name] of Object.keys(functions).entries()) {
       api.lua_pushvalue(state, -2);
@@ -61,111 +51,69 @@ export function pushJson(vm: LuaVm, main: LuaState): void {
   }
 }
 
-function jsonFunctions(
-  vm: LuaVm,
-  optionsOf: (state: LuaState) => JsonOptions,
-): LuaLibrary["functions"] {
+/** One argument of a function that sets options. */
+interface Parameter {
+  readonly option: JsonOption;
+  read(state: LuaState, index: number): number;
+  push(state: LuaState, value: number): void;
+}
+
+function optionFunctions(vm: LuaVm): LuaLibrary["functions"] {
   const { api } = vm;
-  const atMost = (state: LuaState, count: number): void => {
-    if (api.lua_gettop(state) > count) {
-      vm.failArgument(state, count + 1, "found too many arguments");
-    }
-    api.lua_settop(state, count);
-  };
-  /** Sets a number if there is an argument, and pushes it. */
-  const number = (
-    state: LuaState,
-    index: number,
-    range: readonly [number, number],
-    old: number,
-  ): number => {
-    let value = old;
-    if (api.lua_type(state, index) !== LuaType.Nil) {
-      value = Math.trunc(api.luaL_checknumber(state, index));
-      const [least, most] = range;
-      if (!(value >= least && value <= most)) {
-        vm.failArgument(state, 1, `expected integer between ${least} and ${most}`);
-      }
-    }
-    api.lua_pushnumber(state, value);
-    return value;
-  };
-  /** Sets one of several words if there is an argument, and pushes it: `off` and `on` as booleans. */
-  const word = <Word extends string>(
-    state: LuaState,
-    index: number,
-    words: readonly Word[],
-    old: Word,
-  ): Word => {
-    let value = old;
-    if (api.lua_type(state, index) === LuaType.Boolean) {
-      value = words[api.lua_toboolean(state, index)] as Word;
-    } else if (api.lua_type(state, index) !== LuaType.Nil) {
-      if (api.lua_isstring(state, index) === 0) api.luaL_checktype(state, index, LuaType.String);
+  const number = (option: JsonOption, least: number, most = integerMax): Parameter => ({
+    option,
+    read: (state, index) => {
+      const value = Math.trunc(api.luaL_checknumber(state, index));
+      if (value >= least && value <= most) return value;
+      return vm.failArgument(state, 1, `expected integer between ${least} and ${most}`);
+    },
+    push: (state, value) => api.lua_pushnumber(state, value),
+  });
+  /** The value is the index of a word. Booleans stand for the first two. */
+  const word = (option: JsonOption, words = ["off", "on"]): Parameter => ({
+    option,
+    read: (state, index) => {
+      if (api.lua_type(state, index) === LuaType.Boolean) return api.lua_toboolean(state, index);
+      vm.checkString(state, index);
       const text = vm.textAt(state, index);
-      if (!words.includes(text as Word)) {
-        vm.failArgument(state, index, `invalid option '${text}'`);
-      }
-      value = text as Word;
-    }
-    if (value === "on" || value === "off") api.lua_pushboolean(state, value === "on" ? 1 : 0);
-    else vm.pushText(state, value);
-    return value;
-  };
-  const flag = (state: LuaState, index: number, old: boolean): boolean =>
-    word(state, index, ["off", "on"], old ? "on" : "off") === "on";
-  const option = (
-    count: number,
-    apply: (state: LuaState, options: JsonOptions) => void,
-  ): LuaFunction => {
+      if (!words.includes(text)) vm.failArgument(state, index, `invalid option '${text}'`);
+      return words.indexOf(text);
+    },
+    push: (state, value) => {
+      if (value < 2) api.lua_pushboolean(state, value);
+      else vm.pushText(state, words[value] as string);
+    },
+  });
+  /** The function sets the options that have an argument, and returns all of them. */
+  const sets = (...parameters: readonly Parameter[]): LuaFunction => {
+    const count = parameters.length;
     return (state) => {
-      atMost(state, count);
-      apply(state, optionsOf(state));
+      if (api.lua_gettop(state) > count) {
+        vm.failArgument(state, count + 1, "found too many arguments");
+      }
+      api.lua_settop(state, count);
+      const first = api.lua_topointer(state, globalsIndex - 1) >>> 2;
+      for (const [at, { option, read, push }] of parameters.entries()) {
+        const isGiven = api.lua_type(state, at + 1) !== LuaType.Nil;
+        const value = isGiven ? read(state, at + 1) : (vm.words[first + option] as number);
+        vm.words[first + option] = value;
+        push(state, value);
+      }
       return count;
     };
   };
-  const one = (state: LuaState): void => {
-    if (api.lua_gettop(state) !== 1) vm.failArgument(state, 1, "expected 1 argument");
-  };
-
   return {
-    encode: (state) => {
-      one(state);
-      new JsonEncoder(vm, state, optionsOf(state).encoding).encode();
-      return 1;
-    },
-    decode: (state) => {
-      one(state);
-      const from = vm.checkString(state, 1);
-      // Lua's strings end with a zero byte.
-      const source = vm.bytes.slice(from, from + vm.length + 1);
-      new JsonDecoder(vm, state, source, optionsOf(state).decoding).decode();
-      return 1;
-    },
-    encode_sparse_array: option(3, (state, { encoding }) => {
-      encoding.sparseConvert = flag(state, 1, encoding.sparseConvert);
-      encoding.sparseRatio = number(state, 2, [0, integerMax], encoding.sparseRatio);
-      encoding.sparseSafe = number(state, 3, [0, integerMax], encoding.sparseSafe);
-    }),
-    encode_max_depth: option(1, (state, { encoding }) => {
-      encoding.maxDepth = number(state, 1, [1, integerMax], encoding.maxDepth);
-    }),
-    decode_max_depth: option(1, (state, { decoding }) => {
-      decoding.maxDepth = number(state, 1, [1, integerMax], decoding.maxDepth);
-    }),
-    encode_number_precision: option(1, (state, { encoding }) => {
-      encoding.precision = number(state, 1, [1, 14], encoding.precision);
-    }),
-    // All functions share one buffer; the option is only remembered.
-    encode_keep_buffer: option(1, (state, options) => {
-      options.keepsBuffer = flag(state, 1, options.keepsBuffer);
-    }),
-    encode_invalid_numbers: option(1, (state, { encoding }) => {
-      const words = ["off", "on", "null"] as const;
-      encoding.invalidNumbers = word(state, 1, words, encoding.invalidNumbers);
-    }),
-    decode_invalid_numbers: option(1, (state, { decoding }) => {
-      decoding.invalidNumbers = flag(state, 1, decoding.invalidNumbers);
-    }),
+    encode_sparse_array: sets(
+      word(JsonOption.SparseConvert),
+      number(JsonOption.SparseRatio, 0),
+      number(JsonOption.SparseSafe, 0),
+    ),
+    encode_max_depth: sets(number(JsonOption.EncodeDepthMax, 1)),
+    decode_max_depth: sets(number(JsonOption.DecodeDepthMax, 1)),
+    encode_number_precision: sets(number(JsonOption.Precision, 1, 14)),
+    encode_keep_buffer: sets(word(JsonOption.KeepsBuffer)),
+    encode_invalid_numbers: sets(word(JsonOption.EncodeInvalidNumbers, ["off", "on", "null"])),
+    decode_invalid_numbers: sets(word(JsonOption.DecodeInvalidNumbers)),
+    decode_array_with_array_mt: sets(word(JsonOption.MarksArrays)),
   };
 }

@@ -14,7 +14,6 @@ import {
   LuaType,
   registryIndex,
 } from "./api.ts";
-import { toLong } from "./number-text.ts";
 import { LuaOutput } from "./output.ts";
 import { trampolines } from "./trampolines.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -34,7 +33,6 @@ export class LuaVm {
   readonly main: LuaState;
   bytes = new Uint8Array();
   words = new Uint32Array();
-  view = new DataView(new ArrayBuffer());
   readonly output: LuaOutput;
   readonly watchdog: Watchdog;
   private readonly memory = new WebAssembly.Memory(pages);
@@ -58,7 +56,7 @@ export class LuaVm {
     const instance = new WebAssembly.Instance(module, {
       ...this.environment(module, memoryMax),
       ...imports,
-      host: { ...imports["host"], memory: this.memory, outOfMemory },
+      host: { ...imports["host"], memory: this.memory, outOfMemory, check },
     });
     this.api = instance.exports as unknown as LuaApi;
     this.refreshViews();
@@ -131,7 +129,6 @@ export class LuaVm {
   private refreshViews(): void {
     this.bytes = new Uint8Array(this.memory.buffer);
     this.words = new Uint32Array(this.memory.buffer);
-    this.view = new DataView(this.memory.buffer);
   }
 
   /** Makes functions of the host callable. Returns their numbers, for `pushFunction`. */
@@ -196,7 +193,9 @@ export class LuaVm {
 
   /** Returns an argument as an integer of 64 bits. `| 0` makes it C's `int`. */
   long(state: LuaState, index: number): number {
-    return toLong(this.api.luaL_checknumber(state, index));
+    const value = this.api.luaL_checknumber(state, index);
+    // What does not fit becomes the smallest integer, as on x86-64.
+    return Math.abs(value) < 2 ** 63 ? Math.trunc(value) : -(2 ** 63);
   }
 
   optionalLong(state: LuaState, index: number, standard: number): number {
@@ -326,6 +325,10 @@ export const luaNames: Readonly<Record<LuaName, string>> = {
   [LuaName.Counted]: "ignore_error_stats_update",
   [LuaName.Keys]: "KEYS",
   [LuaName.Argv]: "ARGV",
+  [LuaName.JsonArray]: "__is_cjson_array",
+  [LuaName.ReadOnly]: "Attempt to modify a readonly table",
+  // `LuaGlobals` puts the function in its place.
+  [LuaName.Next]: "next",
 };
 const typeNames = [
   "nil",

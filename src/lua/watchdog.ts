@@ -1,6 +1,6 @@
 /**
  * Makes sure that the host gets control regularly, whatever a script does. Lua calls a hook after a number of
- * instructions. Functions of the host that loop report their work here.
+ * instructions. Functions that loop report their work to `spend` in `assembly/lua/watchdog.ts`.
  */
 import type { LuaApi, LuaState } from "./api.ts";
 import { trampolines } from "./trampolines.ts";
@@ -10,15 +10,10 @@ import { trampolines } from "./trampolines.ts";
  * instructions lie between two checks: from 512 down to 16.
  */
 const bytesPerCheck = 2 ** 33;
-/** A step is about the work for one byte. */
-const stepsPerCheck = 100_000;
-/** The steps for looking at one value of Lua. */
-export const valueSteps = 20;
 const countMask = 8;
 
 export class Watchdog {
   private readonly hook: number;
-  private steps = 0;
 
   /** `check` may throw to end the script. */
   constructor(
@@ -38,12 +33,5 @@ export class Watchdog {
   watch(state: LuaState): void {
     const count = bytesPerCheck / this.vm.bytes.length;
     this.vm.api.lua_sethook(state, this.hook, countMask, count);
-  }
-
-  spend(state: LuaState, steps: number): void {
-    this.steps += steps;
-    if (this.steps < stepsPerCheck) return;
-    this.steps = 0;
-    this.check(state);
   }
 }

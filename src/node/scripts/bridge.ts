@@ -24,8 +24,6 @@ export type BridgeHost = {
   pushProblem(state: LuaState, problem: CallProblem): void;
   runHostCommand(): number;
   takeEvents(): void;
-  spend(state: LuaState, values: number): void;
-  pushNumberText(state: LuaState, value: number): void;
   readDouble(from: number, end: number): number;
   writeDouble(value: number, protocol: 2 | 3): void;
 };

@@ -57,7 +57,8 @@ export function redisLibrary(runtime: ScriptCommands, vm: LuaVm, host: ScriptHos
       },
       sha1hex: (state) => {
         if (api.lua_gettop(state) !== 1) runtime.fail(state, "ERR wrong number of arguments");
-        vm.pushText(state, sha1(vm.bytesAt(state, 1)));
+        const from = vm.stringAt(state, 1);
+        vm.pushText(state, sha1(vm.bytes.subarray(from, from === 0 ? 0 : from + vm.length)));
         return 1;
       },
       error_reply: (state) => {
@@ -176,5 +177,5 @@ export function logFunction(
 
 /** Returns the SHA-1 of the bytes, in hexadecimal digits. */
 export function sha1(bytes: Uint8Array): string {
-  return new Bun.CryptoHasher("sha1").update(bytes).digest("hex");
+  return Bun.SHA1.hash(bytes, "hex");
 }

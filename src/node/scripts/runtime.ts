@@ -16,9 +16,7 @@ import { double, encodeReply, error, type ReplyValue } from "../../base/reply.ts
 import type { ClientHandle } from "../../engine/engine.ts";
 import { LuaOutOfMemory, type LuaState, LuaStatus, LuaType, registryIndex } from "../../lua/api.ts";
 import { LuaGlobals } from "../../lua/globals.ts";
-import { numberText } from "../../lua/number-text.ts";
 import { LuaVm, luaNames } from "../../lua/vm.ts";
-import { valueSteps } from "../../lua/watchdog.ts";
 import type { Bridge, BridgeHost } from "./bridge.ts";
 import { osLibrary, redisLibrary } from "./redis-library.ts";
 import { type ScriptHost, type ScriptRun, writtenReply } from "./script-run.ts";
@@ -244,7 +242,7 @@ export class ScriptRuntime {
   private addPlace(state: LuaState): number {
     const { vm } = this;
     const { api } = vm;
-    if (api.lua_type(state, 1) !== LuaType.Table || this.globals.isProtected(state, 1)) {
+    if (api.lua_type(state, 1) !== LuaType.Table || api.isProtected(state, 1) === 1) {
       this.pushError(state, `ERR ${this.textOfError(state)}`, false);
       api.lua_replace(state, 1);
     }
@@ -307,8 +305,6 @@ export class ScriptRuntime {
         return host.engine.scripts.reply(encodeReply(reply, protocol));
       },
       takeEvents: () => host.takeEvents(),
-      spend: (state, values) => this.vm.watchdog.spend(state, (values + tableFields) * valueSteps),
-      pushNumberText: (state, value) => this.vm.pushText(state, numberText(value, 17)),
       readDouble: (from, end) => {
         const text = latin1Part(host.engine.memory.bytes, from >>> 0, end >>> 0);
         return Number(text.replace("inf", "Infinity"));
@@ -333,8 +329,6 @@ export class ScriptRuntime {
   }
 }
 
-/** How many fields are looked for in each table of a result. */
-const tableFields = LuaName.Set;
 const warningLevel = 3;
 const outOfMemory = "OOM command not allowed when used memory > 'maxmemory'.";
 const problemTexts: Readonly<Record<CallProblem, string>> = {

@@ -54,6 +54,25 @@ local t = {} for i = 1, 500 do t[i] = {} end table.sort(t)
 return table.foreach({'a'}, tostring)
 local t = {} table.insert(t, -3, 'a') return t[-3]
 return table.insert(1, 2)
+local n = 0 local function f(d) local up = d n = function() return up end if d == 0 then error('x') end f(d - 1) end return {select(2, pcall(f, 50)), n()}
+return {pcall(function() return error('tail') end)}
+return {pcall(pcall, error, 'x')}
+return {pcall(function() pcall(error, 'x') return 1 end)}
+return {pcall(function() for _ in error, 'x' do end return 'went on' end)}
+return {pcall(function() table.sort({1, 2}, function() error('x') end) return 'went on' end)}
+return {pcall(function() local _ = setmetatable({}, {__index = function() error('x') end}).a return 'went on' end)}
+return {pcall(function() ('a'):gsub('a', error) return 'went on' end)}
+return {pcall(function() coroutine.wrap(error)('x') return 'went on' end)}
+return {coroutine.wrap(function() local _, e = pcall(error, 'x') coroutine.yield(e) end)()}
+return {xpcall(function() error('x') end, function(e) return e .. select(2, pcall(error, '!')) end)}
+local n = 0 for i = 1, 3000 do if not pcall(assert, false, 'x' .. i) then n = n + 1 end end return n
+return {('ab'):gsub('.', function(c) pcall(cjson.decode, '["a\\n') return (c:gsub('.', '%0%0')) end)}
+return {select(2, pcall(assert, nil)), select(2, pcall(assert, false, 12)), select(2, pcall(error, 12))}
+local j = cjson.new() j.decode_max_depth(1e5) return j.decode(('['):rep(20000))
+local j, t = cjson.new(), {} j.encode_max_depth(1e5) for i = 1, 9000 do t = {t} end return j.encode(t)
+return #cmsgpack.unpack(string.char(145):rep(7000) .. 'a')
+local j, r = cjson.new(), {} for p = 1, 14 do j.encode_number_precision(p) r[p] = j.encode({2.5, 100, 1234.5, 0.00015, 1e10, 1/3, 1e14 - 1}) end return r
+local j, r = cjson.new(), {} j.decode_invalid_numbers(false) for i, t in ipairs({'01', '-inf', '0x1', '+1', 'nan', '-', '-0.5'}) do r[i] = tostring(select(2, pcall(j.decode, t))) end return r
 return {cjson.encode({[1700000000000] = 1}), cjson.encode({'a', [2^31] = 1})}
 return cjson.encode({[2^31 - 1] = 1})
 return struct.pack('>LLLLL', 2^64 + 2^20, -2^64 - 2^20, 2^63 + 2^20, 1/0, -1)

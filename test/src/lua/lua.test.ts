@@ -2,10 +2,12 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { commands } from "../../support/commands.ts";
+import { effort } from "../../support/effort.ts";
 import { describeWithTools } from "../../support/oracle.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
 import { edgeCases } from "./edge-cases.ts";
+import { randomCall } from "./random-calls.ts";
 import { scripts } from "./scripts.ts";
 
 describeWithTools(["redis-server"], "the same as from redis-server", () => {
@@ -49,6 +51,15 @@ describeWithTools(["redis-server"], "the same as from redis-server", () => {
       );
     }
   });
+
+  test("random calls of the libraries", async () => {
+    const random = new Prng(Number(process.env["ATOLL_SEED"] ?? 1));
+    for (let round = 0; round < effort(600, 5000); round++) {
+      const [script, argument] = randomCall(random);
+      const call = ["EVAL", script, "0", argument];
+      expect(await atoll.rawCall(...call), call.join(" ")).toBe(await redis.rawCall(...call));
+    }
+  }, 60_000);
 
   test("patterns", async () => {
     const seed = Number(process.env["ATOLL_SEED"] ?? 1);
