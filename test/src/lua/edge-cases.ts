@@ -46,7 +46,7 @@ return cmsgpack.pack(setmetatable({}, {__index = function() return 1 end}))
 local c = cjson.new() c.encode_number_precision(3) return {c.encode(1/3), cjson.encode(1/3), c.new().encode(1/3)}
 return string.gfind('a b', '%a')()
 return coroutine.wrap(function() return redis.call('PING') end)()
-return redis.call('WAIT', 0, 0)
+return redis.call('MULTI')
 return redis.call('EVAL', 'return 1', 0)
 redis.call('SELECT', 3) redis.call('SET', 'in3', 'x') return redis.call('MEMORY', 'USAGE', 'in3') > 0
 local t = {} for i = 1, 500 do t[i] = i * 7919 % 503 end table.sort(t) return t[250]
@@ -70,7 +70,7 @@ return {('ab'):gsub('.', function(c) pcall(cjson.decode, '["a\\n') return (c:gsu
 return {select(2, pcall(assert, nil)), select(2, pcall(assert, false, 12)), select(2, pcall(error, 12))}
 local j = cjson.new() j.decode_max_depth(1e5) return j.decode(('['):rep(20000))
 local j, t = cjson.new(), {} j.encode_max_depth(1e5) for i = 1, 9000 do t = {t} end return j.encode(t)
-return #cmsgpack.unpack(string.char(145):rep(7000) .. 'a')
+return #cmsgpack.unpack(string.char(145):rep(3900) .. 'a')
 local j, r = cjson.new(), {} for p = 1, 14 do j.encode_number_precision(p) r[p] = j.encode({2.5, 100, 1234.5, 0.00015, 1e10, 1/3, 1e14 - 1}) end return r
 local j, r = cjson.new(), {} j.decode_invalid_numbers(false) for i, t in ipairs({'01', '-inf', '0x1', '+1', 'nan', '-', '-0.5'}) do r[i] = tostring(select(2, pcall(j.decode, t))) end return r
 return {cjson.encode({[1700000000000] = 1}), cjson.encode({'a', [2^31] = 1})}

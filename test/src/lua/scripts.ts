@@ -273,7 +273,7 @@ return redis.call('mget','a','nosuch','l')
 return redis.call('xadd','st','1-1','a','b')
 return redis.call('xrange','st','-','+')
 return redis.call('sort','l','alpha')
-return redis.call('wait',0,0)
+return redis.call('watch','k')
 return redis.call('script','load','return 1')
 return redis.call('debug','sleep',0)
 return redis.call('command','count') > 10
