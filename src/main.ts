@@ -3,13 +3,10 @@
  * The entry point of the executable: `atoll <subcommand> ...`, or called through a link with a name such as
  * `redis-server`. It has no top-level await, because bytecode cannot be compiled with one.
  */
-// This must be the first import, because it starts to compile the engine.
-import "./io/wasm/engine-module.ts";
 import { existsSync } from "node:fs";
 import { isCalledAsTool, toolNames } from "./base/tool-names.ts";
 import { atollVersion, defaultReportedVersion, gitDirty, gitSha } from "./base/version.ts";
 import { testMemory } from "./cli/test-memory.ts";
-import { engineModule } from "./io/wasm/engine-module.ts";
 
 /** An exit code, or undefined if the program continues to run. */
 type Outcome = number | undefined;
@@ -74,8 +71,9 @@ async function runServer(words: readonly string[], name: string): Promise<Outcom
   }
   if (first === "--test-memory") return testMemory(words.slice(1));
   if (first === "--check-system") return print("[system check] No problem was found.\n");
-  const { serve } = await import("./server/server.ts");
-  return serve({ words, name, engineModule: engineModule() });
+  return startWith(async (engineModule) =>
+    (await import("./server/server.ts")).serve({ words, name, engineModule }),
+  );
 }
 
 async function runSentinel(words: readonly string[], name: string): Promise<Outcome> {
@@ -85,8 +83,16 @@ async function runSentinel(words: readonly string[], name: string): Promise<Outc
   if (first === "-v" || first === "--version") return print(versionLine());
   if (first === "--help" || first === "-h")
     return print((await import("./cli/help.ts")).sentinelUsage(shown(name, "sentinel")));
-  const { serveSentinel } = await import("./server/sentinel/sentinel.ts");
-  return serveSentinel({ words, name, engineModule: engineModule() });
+  return startWith(async (engineModule) =>
+    (await import("./server/sentinel/sentinel.ts")).serveSentinel({ words, name, engineModule }),
+  );
+}
+
+/** Other threads compile the engine while `start` loads the rest of the program, which takes about as long. */
+async function startWith(
+  start: (engineModule: Promise<WebAssembly.Module>) => Promise<Outcome>,
+): Promise<Outcome> {
+  return start((await import("./io/wasm/engine-module.ts")).engineModule());
 }
 
 /** `atoll help [subcommand]`. Only `cluster` has topics of its own: to `cli`, more words would be a command. */

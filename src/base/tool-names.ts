@@ -15,7 +15,7 @@ export const toolNames = [
   "help",
 ] as const;
 
-/** Returns true when the program was not called as a server, so that it needs no engine. */
+/** Returns true when the program was not called as a server. */
 export function isCalledAsTool(
   programName: string,
   firstWord: string | undefined,

@@ -108,13 +108,18 @@ function readSingle(line: string, start: number): Word | undefined {
   return undefined;
 }
 
-/** What stands for each byte in double quotes. */
-export const quotedBytes = Array.from({ length: 256 }, (_, byte) => {
-  const char = String.fromCharCode(byte);
-  const isPrintable = char >= " " && char <= "~";
-  const code = isPrintable ? char : escapeByte(char);
-  return escapeNames[char] ?? code;
-});
+/** Filled on demand: to compute all would delay each start of the tools by a millisecond. */
+const quotedBytes: (string | undefined)[] = new Array(256);
+
+/** Returns what stands for a byte in double quotes. */
+export function quotedByte(byte: number): string {
+  quotedBytes[byte] ??= quotedCharacter(String.fromCharCode(byte));
+  return quotedBytes[byte];
+}
+
+function quotedCharacter(char: string): string {
+  return escapeNames[char] ?? (char >= " " && char <= "~" ? char : escapeByte(char));
+}
 
 /** Returns the text in double quotes, in a form that `splitArguments` converts back. */
 export function quote(text: string): string {
@@ -129,7 +134,7 @@ export function asArgument(text: string): string {
 
 function escapeRun(run: string): string {
   let escaped = "";
-  for (let at = 0; at < run.length; at++) escaped += quotedBytes[run.charCodeAt(at) & 0xff];
+  for (let at = 0; at < run.length; at++) escaped += quotedByte(run.charCodeAt(at) & 0xff);
   return escaped;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The modules that a server loads before its first reply: each large module of the runtime would delay it by
- * milliseconds.
+ * The modules that a server loads before its first reply, and a health probe before its request: each large module of the
+ * runtime would delay them by milliseconds.
  */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
@@ -27,13 +27,22 @@ function foreignImports(path: string, seen = new Set<string>()): Set<string> {
   return foreign;
 }
 
+/** What `src/main.ts` and these files of `src/` import. */
+function loadedWith(...paths: readonly string[]): string[] {
+  const found = ["main.ts", ...paths].flatMap((path) => [
+    ...foreignImports(join(root, "src", path)),
+  ]);
+  return [...new Set(found)].filter((name) => name !== "bun").sort();
+}
+
 test("a server starts without the runtime's large modules", () => {
-  const found = [...foreignImports(join(root, "src", "main.ts"))].filter((name) => name !== "bun");
-  expect(found.sort()).toEqual([...expected, "zod/mini"]);
+  expect(loadedWith("io/wasm/engine-module.ts", "server/server.ts")).toEqual([
+    ...expected,
+    "zod/mini",
+  ]);
 });
 
-test("other threads compile the engine while the rest of the program is evaluated", () => {
-  const source = readFileSync(join(root, "src", "main.ts"), "utf8");
-  const [first] = new Bun.Transpiler({ loader: "ts" }).scan(source).imports;
-  expect(first?.path).toBe("./io/wasm/engine-module.ts");
+test("health probes load neither the server nor TLS", () => {
+  expect(loadedWith("cli/client/client.ts")).toEqual(["node:fs"]);
+  expect(loadedWith("cli/ping.ts")).toEqual(["node:fs", "node:util"]);
 });

@@ -11,8 +11,7 @@ import { evaluateFile, runCommand, withInput } from "./one-command.ts";
 import type { Options } from "./options.ts";
 import { Output } from "./output.ts";
 import { parseOptions } from "./parse-options.ts";
-import { PipedLines } from "./piped-lines.ts";
-import { type LineSource, readAndRun } from "./read-eval.ts";
+import type { LineSource } from "./read-eval.ts";
 import { Session } from "./session.ts";
 import { usage } from "./usage.ts";
 
@@ -54,7 +53,9 @@ async function run(options: Options, output: Output): Promise<number> {
     if (!session.interrupt()) process.exit(1);
   });
   await session.connect();
-  if (!isTerminal(0) || isPlainTerminal()) return readAndRun(session, plainLines(output));
+  if (!isTerminal(0) || isPlainTerminal()) {
+    return (await import("./read-eval.ts")).readAndRun(session, await plainLines(output));
+  }
   return (await import("./terminal/interactive.ts")).interact(session);
 }
 
@@ -80,7 +81,8 @@ function isPlainTerminal(): boolean {
 }
 
 /** Lines that are not edited here. Only a terminal gets a prompt. */
-function plainLines(output: Output): LineSource {
+async function plainLines(output: Output): Promise<LineSource> {
+  const { PipedLines } = await import("./piped-lines.ts");
   const lines = new PipedLines((text) => output.printError(text));
   const hasPrompt = isTerminal(0);
   return {

@@ -1,5 +1,6 @@
 /** Asks for the password of an encrypted private key, as programs with OpenSSL do. */
 import { closeSync, openSync, readFileSync, readSync, statSync, writeSync } from "node:fs";
+import { ReadStream } from "node:tty";
 import { attempt } from "../../base/attempt.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { pathBytes } from "../../io/files/path.ts";
@@ -18,7 +19,6 @@ export function keyPassword(path: string): string {
   if (!isEncrypted(path)) return "";
   const terminal = attempt(() => openSync(isTerminal(0) ? "/proc/self/fd/0" : "/dev/tty", "r+"));
   if (terminal === undefined) return readSecret(0);
-  const { ReadStream } = process.getBuiltinModule("node:tty");
   const stream = new ReadStream(terminal).setRawMode(true);
   let password: string | undefined;
   try {

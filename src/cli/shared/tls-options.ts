@@ -1,7 +1,5 @@
 /** The TLS options of redis-cli, which all tools share. */
-import { createTlsContext } from "../../tls/context.ts";
 import type { OpenSession, TlsContext, TlsSettings } from "../../tls/session.ts";
-import { keyPassword } from "./key-password.ts";
 
 export const tlsUsage = `  --tls              Use TLS. With it:
     --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
@@ -63,6 +61,11 @@ export class TlsOptions {
     if (!this.isOn) return undefined;
     const { caFile, caDirectory, certFile, keyFile, serverName } = this.settings;
     if (!certFile !== !keyFile) throw new Error("--cert and --key must be given together");
+    // A health probe without TLS should not wait for these modules.
+    const { keyPassword }: typeof import("./key-password.ts") = require("./key-password.ts");
+    const {
+      createTlsContext,
+    }: typeof import("../../tls/context.ts") = require("../../tls/context.ts");
     if (keyFile) this.settings.keyPassword ??= keyPassword(keyFile);
     this.context ??= createTlsContext({
       ...this.settings,

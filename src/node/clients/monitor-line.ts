@@ -1,5 +1,5 @@
 import { monitorPieceBytes } from "../../base/limits.ts";
-import { quotedBytes } from "../../config/quoting.ts";
+import { quotedByte } from "../../config/quoting.ts";
 
 /** Takes the first `length` bytes, which are valid only during the call. */
 type Send = (bytes: Uint8Array, length: number) => void;
@@ -17,7 +17,7 @@ export class MonitorLine {
     for (const argument of argv) {
       this.append(' "', send);
       for (let at = 0; at < argument.length; at++)
-        this.append(quotedBytes[argument[at] as number] as string, send);
+        this.append(quotedByte(argument[at] as number), send);
       this.append('"', send);
     }
     this.append("\r\n", send);
