@@ -54,6 +54,10 @@ local t = {} for i = 1, 500 do t[i] = {} end table.sort(t)
 return table.foreach({'a'}, tostring)
 local t = {} table.insert(t, -3, 'a') return t[-3]
 return table.insert(1, 2)
+return select('#', struct.unpack(('h'):rep(700), ('ab'):rep(700)))
+return {cmsgpack.pack(2^63, -2^63, 2^64), select(2, pcall(cmsgpack.unpack, string.char(219, 255, 255, 255, 250, 1)))}
+return {select(2, pcall(struct.pack, 'c4294967297', 'a')), select(2, pcall(struct.unpack, 'c2147483647', 'a', 2))}
+return {redis.call('ECHO', '18446744073709551617'), redis.call('ECHO', 2^53 + 2), redis.call('ECHO', -1.2345e-300)}
 local n = 0 local function f(d) local up = d n = function() return up end if d == 0 then error('x') end f(d - 1) end return {select(2, pcall(f, 50)), n()}
 return {pcall(function() return error('tail') end)}
 return {pcall(pcall, error, 'x')}
