@@ -135,6 +135,8 @@ export enum Stat {
   TrackedItems = 21,
   /** 1: memory was too short for an invalidation. The host must invalidate everything, and reset this. */
   InvalidationLost = 22,
+  /** 1: a command that `Setting.OlderReplicas` lack was journaled. The host logs that, and resets this. */
+  LaterEffect = 27,
   /** Clients that watch keys, and the different keys that they watch. */
   WatchingClients = 29,
   WatchedKeys = 30,

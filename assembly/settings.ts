@@ -75,6 +75,8 @@ export enum Setting {
   SlotStats = 43,
   /** The `Family` of DUMP payloads (file-family). */
   FileFamily = 62,
+  /** 1: a replica has connected that may lack the stream commands of Redis 8.8. */
+  OlderReplicas = 61,
   Size = 64,
 }
 

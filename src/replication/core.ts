@@ -14,8 +14,9 @@ import { StreamHistory } from "./history.ts";
 import { infoReplication, type RoleReply, roleReply } from "./info.ts";
 import { CRON_PERIOD_MS } from "./limits.ts";
 import { PrimarySide } from "./primary.ts";
+import { mayLackLaterCommands } from "./readers.ts";
 import { ReplicaSide } from "./replica.ts";
-import { linkLag, type ReplicaLag } from "./replica-link.ts";
+import { linkLag, linkName, type ReplicaLag } from "./replica-link.ts";
 
 export interface ReplicationStart {
   readonly options: ReplicationOptions;
@@ -88,6 +89,11 @@ export class ReplicationCore {
     if (primary !== null)
       this.replicaSide.startAsReplicaOf(primary.host, primary.port, primary.nodeId);
     if (restored !== null) this.endLoading(restored);
+  }
+
+  /** Returns the names of the replicas that may not know the stream commands of Redis 8.8. */
+  olderReplicas(): string[] {
+    return [...this.primarySide.links.values()].filter(mayLackLaterCommands).map(linkName);
   }
 
   /** Returns the names of the snapshot's replicas that have not told their version. */

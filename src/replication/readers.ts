@@ -29,6 +29,11 @@ export function isUnknownReader({ traits }: ReplicaLink): boolean {
   return traits.version === "" && !traits.isLaterRedis;
 }
 
+/** Returns true for a replica that may not know XIDMPRECORD, XCFGSET and XNACK. */
+export function mayLackLaterCommands({ traits }: ReplicaLink): boolean {
+  return !traits.isLaterRedis && !traits.rdbOnly;
+}
+
 export function lacksExpiringFields(link: ReplicaLink): boolean {
   return isValkey(link) && Number.parseInt(link.traits.version, 10) < valkeyWithExpiringFields;
 }

@@ -1,8 +1,8 @@
 /** Idempotent producers: the IDMP and IDMPAUTO of XADD, XIDMPRECORD and XCFGSET. Behaviour: Redis 8.8 t_stream.c. */
-import { ClientFlag, ValueType } from "../../abi";
-import { Arg, argc, clientFlags, isScripting, slot } from "../../base/frame";
+import { ValueType } from "../../abi";
+import { Arg, argc, slot } from "../../base/frame";
 import { Database } from "../../keyspace/database";
-import { beginUnit, endUnit, Journal } from "../../keyspace/journal";
+import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { beforeQuietWrite } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
@@ -35,6 +35,7 @@ import { idGiven, isReplayed, messageArgument, producerArgument } from "./add-op
 import { CONTENT_KEY_BYTES, contentKey } from "./content-key";
 import { beginEffect, journalId } from "./effects";
 import { ParsedId, parseId, refuse } from "./ids";
+import { isolateLaterEffect } from "./later-effects";
 import { streamOf } from "./lookup";
 
 /** The key of the current command's message. */
@@ -102,24 +103,15 @@ function countDuplicate(database: Database, e: usize): void {
   Producers.at(streamOf(e).producers).duplicates++;
 }
 
-/**
- * Remembers the message of `isNewMessage`, and journals that as XIDMPRECORD. A replica of Redis 7.0 or Valkey refuses
- * this command, and with it the whole transaction. So it has none if possible, and such a replica keeps the entry.
- */
+/** Remembers the message of `isNewMessage`, and journals that as XIDMPRECORD. */
 export function recordMessage(database: Database, stream: Stream, ms: u64, seq: u64): void {
   rememberMessage(stream, producerArgument, ms, seq);
-  const standsAlone = !isScripting && (clientFlags & ClientFlag.Executing) == 0;
-  if (standsAlone) splitUnit();
+  isolateLaterEffect();
   if (!beginEffect(database, "XIDMPRECORD", 5)) return;
   Journal.bytes(Arg.ptr(producerArgument), Arg.length(producerArgument));
   Journal.bytes(messageKey, messageLength);
   journalId(ms, seq);
-  if (standsAlone) splitUnit();
-}
-
-function splitUnit(): void {
-  endUnit();
-  beginUnit();
+  isolateLaterEffect();
 }
 
 /** Returns the entry of the stream at argument 1, or 0 after an error reply. */
@@ -229,9 +221,11 @@ export function xCfgSet(): void {
   producers.seconds = seconds;
   producers.sizeMax = sizeMax;
   DirtyCount.increment();
+  isolateLaterEffect();
   if (!beginEffect(database, "XCFGSET", 6)) return;
   Journal.word("IDMP-DURATION");
   Journal.int(seconds);
   Journal.word("IDMP-MAXSIZE");
   Journal.int(sizeMax);
+  isolateLaterEffect();
 }

@@ -22,6 +22,7 @@ import { findEntry } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
 import { signalClaimers } from "./claimable";
 import { IdList, ParsedId, parseId, refuse } from "./ids";
+import { isolateLaterEffect } from "./later-effects";
 import { errorArgument, groupOrReply, streamOf } from "./lookup";
 
 /** What happens to the count of deliveries. */
@@ -101,7 +102,9 @@ export function xNack(): void {
   }
   if (count > 0) {
     DirtyCount.add(count);
+    isolateLaterEffect();
     Journal.verbatim(database.index);
+    isolateLaterEffect();
   }
   replyInt(count);
 }

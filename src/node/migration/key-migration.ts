@@ -153,6 +153,11 @@ export class KeyMigration {
     const length = parts.reduce((sum, part) => sum + part.length, 0);
     const pieces = encodeAround([name, key, String(ttl)], parts, replaces ? ["REPLACE"] : []);
     for (const piece of pieces) this.target.send(piece);
+    if (this.misread.has(key) && parts[0]?.[0] === oldStreamType) {
+      node.log.warning(
+        `MIGRATE: ${this.target.address} has neither idempotent XADD nor XNACK, and is sent a stream without this state`,
+      );
+    }
     this.parts = [];
     this.sent.push({ key, moving, bytes: length });
     this.aheadBytes += length;
@@ -256,6 +261,8 @@ export class KeyMigration {
   }
 }
 
+/** The first byte of a stream's payload in the format of Redis 7.0. */
+const oldStreamType = 19;
 const badFormat = "ERR Bad data format";
 const becameReplica =
   "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)";

@@ -1,4 +1,5 @@
-import { Family, SnapshotForm } from "../../../assembly/abi.ts";
+import { Family, SnapshotForm, Stat } from "../../../assembly/abi.ts";
+import { Setting } from "../../../assembly/settings.ts";
 import { unreachable } from "../../base/assert.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../replication/events.ts";
@@ -31,6 +32,8 @@ export class Downstream {
   private call: HostCommand | undefined;
   /** Id of the running snapshot for replicas; 0 if there is none. */
   private snapshotId = 0;
+  /** The replicas that `warnOfLaterCommands` has named last. */
+  private warnedOf = "";
 
   constructor(
     private readonly node: BareNode,
@@ -40,6 +43,7 @@ export class Downstream {
       readonly dispatch: (event: ReplicationEvent) => void;
       /** Called when a replica can take more of the stream. */
       readonly onDrained: () => void;
+      readonly olderReplicas: () => readonly string[];
       readonly unknownReaders: (snapshotId: number) => readonly string[];
       readonly streamDatabase: () => number;
     },
@@ -122,6 +126,22 @@ export class Downstream {
   private attach(clientId: number): void {
     const client = this.node.clients.get(clientId);
     if (client !== undefined) this.outputs.attach(client);
+    // This stays on when the replica has left: it may return, and continue from the backlog.
+    if (this.modules.olderReplicas().length > 0)
+      this.node.engine.setSetting(Setting.OlderReplicas, 1);
+  }
+
+  /** Called regularly. */
+  warnOfLaterCommands(): void {
+    const { engine, log } = this.node;
+    if (engine.counters.stat(Stat.LaterEffect) === 0) return;
+    engine.counters.resetStat(Stat.LaterEffect);
+    const names = this.modules.olderReplicas().join(", ");
+    if (names === "" || names === this.warnedOf) return;
+    this.warnedOf = names;
+    log.warning(
+      `Clients use idempotent XADD, XCFGSET or XNACK, which only Atoll and Redis 8.8 have. These replicas may lack that state of streams, but get their entries: ${names}`,
+    );
   }
 
   private close(clientId: number, afterOutput: boolean): void {

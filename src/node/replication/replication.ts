@@ -95,6 +95,7 @@ export class NodeReplication implements ReplicationStream {
       ...modules,
       dispatch,
       onDrained: () => this.flushSoon(),
+      olderReplicas: () => this.core.olderReplicas(),
       unknownReaders: (snapshotId) => this.core.unknownReaders(snapshotId),
       streamDatabase: () => this.streamDatabase,
     });
@@ -316,6 +317,7 @@ export class NodeReplication implements ReplicationStream {
     stats.replicationInput.sample(stats.replicationInputBytes, nowMs);
     stats.replicationOutput.sample(stats.replicationOutputBytes, nowMs);
     if (this.outputs.count > 0) this.outputs.check();
+    this.downstream.warnOfLaterCommands();
     this.handle({ kind: "tick" });
     // Sends acknowledgement requests that a pause held back.
     if (this.ackRequestDue) this.flushSoon();

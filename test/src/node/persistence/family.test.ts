@@ -44,6 +44,14 @@ for (const diskless of ["yes", "no"]) {
         "HINCRBY new a 1",
         "HINCRBYFLOAT new b 0.25",
         "HPERSIST h3 FIELDS 1 f0",
+        "HGETEX h3 EX 9000 FIELDS 1 f1",
+        "HGETDEL h3 FIELDS 1 f2",
+        "HSETEX other NX EX 9000 FIELDS 1 a 1",
+        "MSETEX 2 a 1 b 2 EX 9000",
+        "SET a 3 IFNE 2",
+        "INCREX b BYINT 2 EX 9000",
+        "BITOP DIFF c a b",
+        "DELIFEQ a 3",
         "HEXPIRE h600 0 FIELDS 1 f0",
       ]) {
         await atoll.client.must(...command.split(" "));
@@ -135,3 +143,37 @@ test("a file has the signature of Valkey only while a field expires", async () =
   await client.must("HPEXPIRE", "h", 1, "FIELDS", 1, "a");
   await until(async () => (await client.must("DBSIZE")) === 0);
 });
+
+testWithLater(
+  ["valkey9"],
+  "Valkey gets the entries of streams with IDMP and XNACK, and the log says what it lacks",
+  async () => {
+    const [atoll, replica, target] = await Promise.all([
+      peers.start("atoll"),
+      peers.start("valkey9"),
+      peers.start("valkey9"),
+    ]);
+    const run = async (...commands: string[]): Promise<void> => {
+      for (const command of commands) await atoll.client.must(...command.split(" "));
+    };
+    await run("XADD s IDMP p 1 * a b", "XGROUP CREATE s g 0", "XREADGROUP GROUP g c STREAMS s >");
+    const [[id]] = (await atoll.client.must("XRANGE", "s", "-", "+")) as [[string]];
+    await run(`XNACK s g FAIL IDS 1 ${id}`);
+    await follow(replica, atoll);
+    await settled(atoll, replica);
+    await atoll.server.untilLogged("Streams that are written without this state: 1.");
+    await run("MULTI", "INCR n", "XCFGSET s IDMP-MAXSIZE 5", "INCR n", "XADD s IDMP p 2 * a b");
+    await run("INCR n", `XNACK s g FAIL IDS 1 ${id}`, "INCR n", "EXEC");
+    const script =
+      "redis.call('XADD', KEYS[1], 'IDMPAUTO', 'p', '*', 'c', 'd') redis.call('INCR', 'n')";
+    await atoll.client.must("EVAL", script, 1, "s");
+    await settled(atoll, replica);
+    const expected = await contentsOf(atoll.client);
+    expect(await contentsOf(replica.client)).toEqual(expected);
+    await atoll.server.untilLogged(`get their entries: 127.0.0.1:${replica.server.port}`);
+    await run(`MIGRATE 127.0.0.1 ${target.server.port} s 0 5000`);
+    expect(await contentsOf(target.client)).toEqual({ s: expected["s"] });
+    expect(await target.client.must("XPENDING", "s", "g")).toContain(id);
+    await atoll.server.untilLogged("is sent a stream without this state");
+  },
+);
