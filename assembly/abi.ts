@@ -187,6 +187,8 @@ export enum ClientFlag {
   Closing = 262144,
   /** Set by CLIENT CAPA redirect: a replica outside of a cluster sends the client to its primary. */
   Redirects = 524288,
+  /** Set by CLIENT IMPORT-SOURCE: see `keyspace/import-mode.ts`. */
+  ImportSource = 1048576,
   /** CLIENT TRACKING is on. */
   Tracking = 16777216,
   /** The keys that the client reads are remembered. */

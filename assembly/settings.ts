@@ -73,6 +73,8 @@ export enum Setting {
   ScriptsCallAll = 42,
   /** 1: each command with keys is reported for CLUSTER SLOT-STATS (cluster-slot-stats-enabled). */
   SlotStats = 43,
+  /** import-mode. */
+  ImportMode = 51,
   /** The `Family` of DUMP payloads (file-family). */
   FileFamily = 62,
   /** 1: a replica has connected that may lack the stream commands of Redis 8.8. */

@@ -153,7 +153,12 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
   }
   const from = ClientState.at(callerPtr);
   const state = ClientState.at(clientPtr);
-  const kept = ClientFlag.ReadOnly | ClientFlag.Asking | ClientFlag.Primary | ClientFlag.Internal;
+  const kept =
+    ClientFlag.ReadOnly |
+    ClientFlag.Asking |
+    ClientFlag.Primary |
+    ClientFlag.Internal |
+    ClientFlag.ImportSource;
   const tracking = from.flags & (ClientFlag.Tracking | ClientFlag.TracksReads | ClientFlag.Caching);
   hasUntrackedKeys = tracking != 0;
   state.flags = (from.flags & kept) | tracking | ClientFlag.Executing;

@@ -3,6 +3,7 @@
  * limit. As in Redis, the policy decides which keys are the best candidates. A few keys are sampled at a time, and a pool
  * keeps the best candidates of all samples so far.
  */
+
 import { ClientFlag, EvictionResult, Notify, Stat } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { exceedsCeiling, isAsLoaded } from "../base/ceiling";
@@ -17,6 +18,7 @@ import { countDatabases, Database, databaseAt, databaseExists, find } from "./da
 import { Entry } from "./entry";
 import { freeSomeGarbage } from "./flush";
 import { HiddenSlots } from "./hidden-slots";
+import { isImportMode } from "./import-mode";
 import { Journal } from "./journal";
 import { deleteFound, lfuDecayed, lfuPolicy, slotOf } from "./keyspace";
 import { freeGarbage, hasGarbage } from "./lazy-free";
@@ -82,6 +84,7 @@ function overLimit(): bool {
 }
 
 function hasEvictionPolicy(): bool {
+  if (isImportMode()) return false;
   return <u32>Settings.value(Setting.MaxMemoryPolicy) != <u32>MaxMemoryPolicy.NoEviction;
 }
 
@@ -131,7 +134,7 @@ export function evict(): EvictionResult {
       if (left-- == 0) return EvictionResult.Running;
       continue;
     }
-    if (policy == <u32>MaxMemoryPolicy.NoEviction) return EvictionResult.Nothing;
+    if (!hasEvictionPolicy()) return EvictionResult.Nothing;
     if (left-- == 0) return EvictionResult.Running;
     if (!evictOne(policy)) return EvictionResult.Nothing;
   }

@@ -3,6 +3,7 @@
  * accesses them, and in its expiry cycle; replicas receive an HDEL. A replica deletes them only for its own writing
  * clients. Commands of its primary see all fields.
  */
+
 import { ClientFlag, Notify, Stat } from "../abi";
 import { Bucket } from "../base/bucket";
 import { clientFlags, isReplica, now } from "../base/frame";
@@ -18,6 +19,7 @@ import { Database, databaseAt, fieldTick, find, noteFieldExpiry, SLOT_COUNT } fr
 import { Entry, setPointer } from "./entry";
 import { ExpiryWalks } from "./expiry-walk";
 import { HiddenSlots } from "./hidden-slots";
+import { isImportMode, isImportSource } from "./import-mode";
 import { Journal } from "./journal";
 import { deleteFound, isPaused, willChange } from "./keyspace";
 import { notify } from "./notify";
@@ -29,11 +31,11 @@ import { ReplicaExpiry, ReplicaKey } from "./writable-replica-keys";
 let removed: u32 = 0;
 
 /**
- * Returns whether the current client sees expired fields, which only the link to the primary and the host's internal
- * clients do.
+ * Returns whether the current client sees expired fields, which only the link to the primary, the source of an
+ * import and the host's internal clients do.
  */
 function seesExpired(): bool {
-  if ((clientFlags & ClientFlag.Internal) != 0) return true;
+  if ((clientFlags & ClientFlag.Internal) != 0 || isImportSource()) return true;
   return isReplica && (clientFlags & ClientFlag.Primary) != 0;
 }
 
@@ -65,7 +67,7 @@ export function findField(
 ): bool {
   if (CurrentHash.ptr == 0 || !CurrentHash.find(field, length)) return false;
   if (isVisible(CurrentHash.found)) return true;
-  if (!forWrite && (isReplica || isPaused())) return false;
+  if (!forWrite && (isReplica || isImportMode() || isPaused())) return false;
   if (!forWrite && !Journal.reserve(<usize>length + Entry.keyLength(e))) return false;
   if (!forWrite && mustBeSavedFirst(database, slot, e)) return false;
   willChange(database, slot, e);

@@ -2,6 +2,7 @@
  * Reads the keys of the RDB file that `load.ts` is loading. They are stored directly in the databases, which the host has
  * emptied before.
  */
+
 import { LoadMode, LoadStatus } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { isReplica, Settings } from "../base/frame";
@@ -18,6 +19,7 @@ import {
   removeFound,
 } from "../keyspace/database";
 import { freeEntry } from "../keyspace/entry";
+import { isImportMode } from "../keyspace/import-mode";
 import { Journal } from "../keyspace/journal";
 import { journalExpired } from "../keyspace/keyspace";
 import { beforeAddition, beforeRemoval } from "../keyspace/watch";
@@ -171,7 +173,7 @@ export function endValue(): bool {
 function putEntry(key: usize, length: u32, e: usize): bool {
   let stored = true;
   // A stream of commands follows the file.
-  const isContinued = isReplica || (mode & LoadMode.KeepExpired) != 0;
+  const isContinued = isReplica || isImportMode() || (mode & LoadMode.KeepExpired) != 0;
   if (ImportingSlots.any && !isContinued && ImportingSlots.has(keySlot(key, <i32>length))) {
     LeftOut.importing++;
     freeEntry(e);

@@ -19,9 +19,8 @@ const ofRedis =
   "saddex sexpire sexpireat sexpiretime spersist spexpire spexpireat spexpiretime spttl sttl zmove " +
   "zmovemember";
 
+// Since 9.2.
 const ofValkey =
-  "client|import-source " +
-  // Since 9.2.
   "acl|delrole acl|digest acl|getrole acl|roles acl|setrole phdel phget phgetall phmget phmset " +
   "phpathcount phpathdel phpathexists phpathscan phprefixes phscan phset";
 

@@ -77,6 +77,15 @@ export const connectionCommands = family(defaults, [
         summary: "Returns the ID of this connection",
       },
       {
+        name: "import-source",
+        arity: 3,
+        flags: "noscript loading stale",
+        since: "8.1.0",
+        complexity: "O(1)",
+        summary: "Lets this connection see expired keys while import-mode is on",
+        syntax: "enabled(ON | OFF)",
+      },
+      {
         name: "info",
         arity: 2,
         flags: "noscript loading stale",
@@ -280,6 +289,8 @@ SETINFO <option> <value>
     * LIB-VER: the client lib version.
 CAPA <capability> [<capability> ...]
     Declare what the client understands. With REDIRECT, a replica sends it to its master.
+IMPORT-SOURCE (ON|OFF)
+    While import-mode is on, let this connection see expired keys.
 (KILL|LIST) <filter> <value> [<filter> <value> ...]
     Both take the options of KILL, and these:
     * ID <id> [<id> ...], NAME <name>, IP <ip>, DB <index>

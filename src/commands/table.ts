@@ -63,7 +63,10 @@ export function originalRow(fullName: string): CommandRow | undefined {
 /** Returns the top-level rows of a sentinel: those of Redis 7.0, whose version it reports. */
 export function sentinelRows(): CommandRow[] {
   const shared = dataServerRows.filter(({ name }) => namesSharedWithSentinel.includes(name));
-  return [...shared.map((row) => row.without("capa", "no-touch", "setinfo")), ...sentinelCommands];
+  return [
+    ...shared.map((row) => row.without("capa", "import-source", "no-touch", "setinfo")),
+    ...sentinelCommands,
+  ];
 }
 
 /** Returns the rows of all commands and subcommands, of a data server and of a sentinel. */

@@ -174,6 +174,7 @@ export class Cron {
     if (!this.activeExpire || this.sliceScheduled) return;
     // During a pause the data set must not change.
     if (node.pauses.isInForce) return;
+    if (node.configuration.get("import-mode")) return;
     const effort = node.configuration.get("active-expire-effort") - 1;
     const share = (cpuShareBase + 2 * effort) / 100;
     const acceptable = (acceptableStaleBase - effort) / 100;

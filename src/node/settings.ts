@@ -24,6 +24,7 @@ const engineSettings = [
   ["cluster-allow-pubsubshard-when-down", Setting.ClusterAllowPubSubWhenDown],
   ["maxmemory-eviction-tenacity", Setting.EvictionTenacity],
   ["lazyfree-lazy-eviction", Setting.LazyEviction],
+  ["import-mode", Setting.ImportMode],
   ["replica-ignore-maxmemory", Setting.ReplicaIgnoreMaxMemory],
   ["hash-max-listpack-entries", Setting.HashMaxListpackEntries],
   ["hash-max-listpack-value", Setting.HashMaxListpackValue],

@@ -65,13 +65,6 @@ const warnings: readonly Check[] = [
 
 const refusals: readonly Check[] = [
   {
-    names: ["import-mode"],
-    text(configuration) {
-      if (!configuration.get("import-mode")) return undefined;
-      return "'import-mode yes' is not available: keys would expire and be evicted during the import.";
-    },
-  },
-  {
     names: ["cluster-bus-port-protected-mode", "tls-cluster"],
     text(configuration) {
       const isOpen = configuration.get("cluster-enabled") && !configuration.get("tls-cluster");

@@ -2,8 +2,9 @@
  * The arguments of the commands that name their fields after FIELDS. Options may precede or follow the fields, as in
  * Redis 8.8. The parsers return false after an error reply.
  */
-import { ClientFlag } from "../../abi";
-import { Arg, argc, clientFlags, isReplica, now } from "../../base/frame";
+
+import { Arg, argc, now } from "../../base/frame";
+import { keepsPastTimes } from "../../keyspace/import-mode";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
@@ -68,7 +69,7 @@ export function parseTime(argument: u32, base: i64, seconds: bool, name: string)
 
 /** Returns whether this expiry time deletes a field at once. On replicas and in files, a later command does that. */
 export function hasPassed(at: i64): bool {
-  return at <= now && !isReplica && (clientFlags & ClientFlag.Internal) == 0;
+  return at <= now && !keepsPastTimes();
 }
 
 // HEXPIRE, HTTL, HGETDEL and the like.

@@ -1,8 +1,10 @@
 /** Expiry times of keys: the EXPIRE and TTL commands, and PERSIST. Behaviour: Redis 7.0 expire.c. */
-import { ClientFlag, Notify } from "../../abi";
+
+import { Notify } from "../../abi";
 import { equalsWord } from "../../base/bytes";
-import { Arg, argc, clientFlags, isReplica, now, Settings, slot } from "../../base/frame";
+import { Arg, argc, now, Settings, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
+import { keepsPastTimes } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import {
   currentDatabase,
@@ -91,7 +93,7 @@ export function expire(base: i64, seconds: bool, name: string): void {
     return;
   }
   DirtyCount.increment();
-  if (at <= now && !isReplica && (clientFlags & ClientFlag.Internal) == 0) {
+  if (at <= now && !keepsPastTimes()) {
     deleteFound(database, slot, e);
     notify(Notify.Generic, "del", database.index, Arg.ptr(1), Arg.length(1));
     Journal.keyed(

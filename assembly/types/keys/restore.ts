@@ -4,11 +4,13 @@
  * A large value is read in slices, so that other clients need not wait. The command runs again in each slice, and
  * continues at `Restoring`. There is one such value at a time; another RESTORE waits for it.
  */
+
 import { ClientFlag, LoadStatus, Notify } from "../../abi";
-import { Arg, argc, client, clientFlags, isReplica, now, Settings, slot } from "../../base/frame";
+import { Arg, argc, client, clientFlags, now, Settings, slot } from "../../base/frame";
 import { LongCommand } from "../../base/long-command";
 import { Database, find } from "../../keyspace/database";
 import { Entry, freeEntry } from "../../keyspace/entry";
+import { keepsPastTimes } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, deleteFound, insertEntry, lookupWrite } from "../../keyspace/keyspace";
 import { notify, notifyRefused } from "../../keyspace/notify";
@@ -214,7 +216,7 @@ function readElements(): bool {
 function put(database: Database, e: usize, expires: bool, expireAt: i64): void {
   const key = Entry.keyPtr(e);
   const length = Entry.keyLength(e);
-  const obeys = isReplica || (clientFlags & ClientFlag.Internal) != 0;
+  const obeys = keepsPastTimes();
   const hasExpired = expires && expireAt <= now && !obeys;
   if (!hasExpired && !prepareRestoreJournal(e)) {
     freeEntry(e);

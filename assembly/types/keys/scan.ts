@@ -1,10 +1,12 @@
 /** KEYS and SCAN. */
+
 import { Stat } from "../../abi";
 import { Arg, closeReplyGap, openReplyGap, Streams } from "../../base/frame";
 import { Stats } from "../../base/stats";
 import { SLOT_COUNT } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
 import { HiddenSlots } from "../../keyspace/hidden-slots";
+import { isImportSource } from "../../keyspace/import-mode";
 import { currentDatabase, isExpired, lookupNoStats, slotOf } from "../../keyspace/keyspace";
 import { SCAN_MAX, SlotWalk, scanBucket, scanNext } from "../../keyspace/walk";
 import { globMatch } from "../../protocol/glob";
@@ -35,7 +37,7 @@ export function keys(): void {
       const key = Entry.keyPtr(e);
       const keyLength = Entry.keyLength(e);
       if (!all && !globMatch(pattern, length, key, keyLength, false)) continue;
-      if (isExpired(e)) continue;
+      if (isExpired(e) && !isImportSource()) continue;
       replyBulk(key, keyLength);
       count++;
     }
@@ -121,7 +123,7 @@ function replyCollected(): void {
       const name = typeName(Entry.type(e));
       if (!Arg.is(wanted, name)) continue;
     }
-    if (isExpired(e)) {
+    if (isExpired(e) && !isImportSource()) {
       // This deletes the key where the node may do so.
       lookupNoStats(database, slotOf(key, length), key, length);
       continue;

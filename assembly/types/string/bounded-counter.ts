@@ -2,9 +2,11 @@
  * INCREX: an increment within bounds that may also change the expiry time. It replies the new value and what was really
  * added. Behaviour: Redis 8.8 t_string.c.
  */
+
 import { Notify, ValueType } from "../../abi";
-import { Arg, argc, isReplica, now, slot } from "../../base/frame";
+import { Arg, argc, now, slot } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
+import { keepsPastTimes } from "../../keyspace/import-mode";
 import { currentDatabase, expiryOf, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import {
   StringView,
@@ -205,7 +207,7 @@ function storeText(e: usize, length: u32): void {
   const hadExpiry = e != 0 && Entry.expires(e);
   const persists = lifetime == <u32>Option.Persist;
   const at = onlyFirstExpiry && hadExpiry ? -1 : expireAt;
-  if (at >= 0 && at <= now && !isReplica && !isReplayed()) {
+  if (at >= 0 && at <= now && !keepsPastTimes() && !isReplayed()) {
     if (e != 0) deleteKey(database, e);
     return;
   }

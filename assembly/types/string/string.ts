@@ -1,9 +1,11 @@
 /** String commands. Behaviour: Redis 7.0 t_string.c. */
+
 import { ClientFlag, Encoding, Notify, ValueType } from "../../abi";
-import { Arg, argc, clientFlags, isReplica, now, Settings, slot } from "../../base/frame";
+import { Arg, argc, clientFlags, now, Settings, slot } from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { Database, find } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
+import { keepsPastTimes } from "../../keyspace/import-mode";
 import { Journal } from "../../keyspace/journal";
 import {
   addEntry,
@@ -179,7 +181,7 @@ export function getEx(): void {
  */
 function applyExpiry(database: Database, slot: u32, e: usize, expireAt: i64, absolute: bool): void {
   DirtyCount.increment();
-  if (absolute && expireAt <= now && !isReplica) {
+  if (absolute && expireAt <= now && !keepsPastTimes()) {
     deleteFound(database, slot, e);
     notifyKey(Notify.Generic, "del", database);
     Journal.keyed(

@@ -240,5 +240,6 @@ export function flagLetters(client: Client, flags: number): string {
   if (flags & ClientFlag.ReadOnly) letters += "r";
   if (flags & ClientFlag.NoEvict) letters += "e";
   if (flags & ClientFlag.NoTouch) letters += "T";
+  if (flags & ClientFlag.ImportSource) letters += "I";
   return letters === "" ? "N" : letters;
 }

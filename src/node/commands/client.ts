@@ -36,6 +36,7 @@ export const clientHandler: Handler<BareNode> = container({
   reply: replyMode,
   "no-evict": (call) => switchFlag(call, ClientFlag.NoEvict),
   "no-touch": (call) => switchFlag(call, ClientFlag.NoTouch),
+  "import-source": importSource,
   pause,
   unpause,
   unblock,
@@ -127,6 +128,13 @@ function switchFlag(call: BareCall, flag: ClientFlag): ReplyValue {
   if (word !== "on" && word !== "off") return syntaxError;
   call.node.engine.setClientFlag(call.client.handle, flag, word === "on");
   return ok;
+}
+
+function importSource(call: BareCall): ReplyValue {
+  const isAllowed = call.node.configuration.get("import-mode") || call.word(2) === "off";
+  return isAllowed
+    ? switchFlag(call, ClientFlag.ImportSource)
+    : error("ERR Server is not in import mode");
 }
 
 function pause(call: BareCall): ReplyValue {

@@ -74,7 +74,7 @@ test("log-format applies from the first line on, and a client cannot forge a lin
   expect(server.log).not.toContain("unheard");
 });
 
-test("zone, limits of the slow log, lrm, and what CONFIG SET refuses", async () => {
+test("zone, limits of the slow log, and lrm", async () => {
   const [client] = await start(
     "availability-zone hall-2\nslowlog-log-slower-than 0\nmaxmemory-policy allkeys-lrm",
   );
@@ -123,9 +123,6 @@ test("zone, limits of the slow log, lrm, and what CONFIG SET refuses", async () 
     expect(await logged(...command)).toEqual(command);
   }
 
-  expect(String(await client.call("CONFIG", "SET", "import-mode", "yes"))).toContain(
-    "not available",
-  );
   await client.must("CONFIG", "SET", "maxmemory", 1);
   await until(async () => (await client.must("DBSIZE")) === 0);
 });

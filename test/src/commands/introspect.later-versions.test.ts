@@ -5,7 +5,13 @@ import { testWithLater } from "../../support/later-servers.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer } from "../../support/server.ts";
 
-const added = ["client|capa", "cluster|flushslot", "clusterscan", "waitaof"];
+const added = [
+  "client|capa",
+  "client|import-source",
+  "cluster|flushslot",
+  "clusterscan",
+  "waitaof",
+];
 
 /** Returns name, arity, flags, keys and categories, and the tokens of the syntax. */
 async function factsOf(client: RespClient, name: string) {

@@ -26,7 +26,6 @@ test("loadmodule stops the start", () => {
 });
 
 test.each([
-  ["", ["import-mode", "yes"], "would expire"],
   ["cluster-enabled yes", ["cluster-bus-port-protected-mode", "yes"], "tls-cluster is disabled"],
   [
     "cluster-enabled yes\ntls-cluster yes\ncluster-bus-port-protected-mode yes",
@@ -108,11 +107,7 @@ describe("directives without effect", () => {
     // DEBUG only shows its value.
     const shown = ["list-compress-depth"];
     const listed = [...withoutEffect, ...alwaysOn];
-    const onlyChecked = [
-      "cluster-bus-port-protected-mode",
-      "import-mode",
-      "locale-collate",
-    ] as const;
+    const onlyChecked = ["cluster-bus-port-protected-mode", "locale-collate"] as const;
     expect([...listed.filter((name) => !shown.includes(name)), ...onlyChecked].sort()).toEqual(
       unread.sort(),
     );

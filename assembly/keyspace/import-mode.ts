@@ -1,0 +1,21 @@
+/**
+ * `import-mode` of Valkey 8.1: a tool copies the writes of another primary to this one. That primary decides when its keys
+ * expire and are evicted, so this node deletes none of its own accord. The tool's connection (CLIENT IMPORT-SOURCE) sees
+ * expired keys, as the link to a primary does. Other clients do not.
+ */
+import { ClientFlag } from "../abi";
+import { clientFlags, isReplica, Settings } from "../base/frame";
+import { Setting } from "../settings";
+
+export function isImportMode(): bool {
+  return Settings.isOn(Setting.ImportMode);
+}
+
+export function isImportSource(): bool {
+  return (clientFlags & ClientFlag.ImportSource) != 0 && isImportMode();
+}
+
+/** Returns whether a time in the past is stored: the commands that follow in a stream or a file may extend it. */
+export function keepsPastTimes(): bool {
+  return isReplica || (clientFlags & ClientFlag.Internal) != 0 || isImportSource();
+}
