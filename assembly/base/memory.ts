@@ -6,7 +6,7 @@
  * whatever order its objects were freed. Larger objects are runs. All bookkeeping is in the page table, so objects have
  * no header, and `free` needs only the address.
  *
- *   classes: 8, 16, ... 128 (every 8), 144, 160, ... 512 (every 16), then four per doubling: 640, 768 ... 16 384
+ *   classes: 8, 12, ... 64 (every 4), 72 ... 128 (every 8), 144 ... 512 (every 16), then eight per doubling: 576 ... 16 384
  *
  * The steps are small up to the largest size of small hashes, lists and sorted sets: for these, rounding costs as much
  * memory as all other overhead together.
@@ -37,14 +37,14 @@ import {
 } from "./pages";
 
 const SMALL_MAX: usize = 16384;
-const CLASS_COUNT: u32 = 60;
+const CLASS_COUNT: u32 = 87;
 /** The largest number of pages in a slab. */
 const SLAB_PAGES_MAX: u32 = 32;
 /** Bytes that `canAllocate` always keeps free, for small objects that are allocated without a check. */
 const SLACK: usize = 2 << 20;
 
 /** Per class, the first page of the first slab with free objects; 0: none. */
-const classHeads: usize = memory.data(60 * 4, 16);
+const classHeads: usize = memory.data(87 * 4, 16);
 
 let usedBytes: usize = 0;
 let peakBytes: usize = 0;
@@ -74,18 +74,20 @@ export function notePeak(): void {
 }
 
 function classOf(size: usize): u32 {
-  if (size <= 128) return size == 0 ? 0 : <u32>((size + 7) >> 3) - 1;
-  if (size <= 512) return <u32>((size + 15) >> 4) + 7;
+  if (size <= 64) return size <= 8 ? 0 : <u32>((size + 3) >> 2) - 2;
+  if (size <= 128) return <u32>((size + 7) >> 3) + 6;
+  if (size <= 512) return <u32>((size + 15) >> 4) + 14;
   const last = <u32>size - 1;
   const log = 31 - clz(last);
-  return 40 + ((log - 9) << 2) + ((last >> (log - 2)) & 3);
+  return 47 + ((log - 9) << 3) + ((last >> (log - 3)) & 7);
 }
 
 function classSize(sizeClass: u32): usize {
-  if (sizeClass < 16) return (sizeClass + 1) << 3;
-  if (sizeClass < 40) return (sizeClass - 7) << 4;
-  const log = 9 + ((sizeClass - 40) >> 2);
-  return (1 << log) + ((((sizeClass - 40) & 3) + 1) << (log - 2));
+  if (sizeClass < 15) return (sizeClass + 2) << 2;
+  if (sizeClass < 23) return (sizeClass - 6) << 3;
+  if (sizeClass < 47) return (sizeClass - 14) << 4;
+  const log = 9 + ((sizeClass - 47) >> 3);
+  return (1 << log) + ((((sizeClass - 47) & 7) + 1) << (log - 3));
 }
 
 /** Returns how many bytes an allocation of `size` takes after rounding. */
@@ -242,7 +244,7 @@ function newSlab(sizeClass: u32): u32 {
 }
 
 /**
- * Allocates at least `size` bytes, 8-aligned (64-aligned where the class is a multiple of 64). The content is
+ * Allocates at least `size` bytes, 4-aligned (8- or 64-aligned where the class is such a multiple). The content is
  * undefined. Traps when memory is exhausted.
  */
 export function alloc(size: usize): usize {

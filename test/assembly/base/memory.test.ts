@@ -95,7 +95,9 @@ test("50 000 random calls against a model keep contents and invariants, and free
         const ptr = heap.alloc(size);
         if (words.length === 0) words = heap.words;
         const block = { ptr, size, mark: random() };
-        if (ptr % 8 !== 0 || heap.usable(ptr) < size) throw new Error(`${where}: bad block`);
+        const alignment = heap.usable(ptr) % 8 === 0 ? 8 : 4;
+        if (ptr % alignment !== 0 || heap.usable(ptr) < size)
+          throw new Error(`${where}: bad block`);
         expectedUse += heap.usable(ptr);
         stamp(words, block);
         blocks.push(block);
@@ -132,6 +134,21 @@ test("50 000 random calls against a model keep contents and invariants, and free
     }
     expect(heap.check()).toBe(true);
     expect(heap.used()).toBe(before);
+  }
+});
+
+test("rounding adds less than 4 bytes to the smallest objects, and at most an eighth to others", async () => {
+  for (const heap of await heaps()) {
+    const wrong: number[] = [];
+    for (let size = 8; size <= 16_384; size++) {
+      const ptr = heap.alloc(size);
+      const added = heap.usable(ptr) - size;
+      const isAligned = size % 64 !== 0 || ptr % 64 === 0;
+      if (added < 0 || added > (size <= 64 ? 3 : size / 8) || !isAligned) wrong.push(size);
+      heap.free(ptr);
+    }
+    expect(wrong).toEqual([]);
+    expect(heap.check()).toBe(true);
   }
 });
 
