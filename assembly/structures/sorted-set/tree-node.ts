@@ -1,7 +1,7 @@
 /**
- * Members in the order of (score, bytes), with ranks: a B+ tree. Leaves hold {score, record}. An inner node holds for
- * each child its smallest {score, record}, its address, and the number of records below it. Records are allocations
- * of the caller; the tree only points to them:
+ * Members in the order of (score, bytes), with ranks: a B+ tree. Leaves hold only the addresses of records: a second copy
+ * of each score would add a quarter to the set's memory. An inner node holds for each child its smallest {score, record},
+ * its address, and the number of records below it. Records are allocations of the caller; the tree only points to them:
  *
  *   record   u32 member length | f64 score | member bytes
  *
@@ -12,7 +12,7 @@
 import { alloc } from "../../base/memory";
 
 /*
- *  Node header, 16 bytes; then in a leaf      f64 scores[62], u32 records[62]
+ *  Node header, 16 bytes; then in a leaf      u32 records[60]
  *                       and in an inner node  f64 scores[50], u32 records[50], u32 children[50], u32 counts[50]
  */
 @unmanaged
@@ -30,11 +30,11 @@ export class MemberNode {
 }
 
 const SCORES: usize = 16;
-export const LEAF_MAX: u32 = 62;
+export const LEAF_MAX: u32 = 60;
 export const INNER_MAX: u32 = 50;
-export const LEAF_RECORDS: usize = SCORES + 62 * 8;
-export const LEAF_BYTES: usize = 768;
-export const INNER_RECORDS: usize = SCORES + 50 * 8;
+const LEAF_RECORDS: usize = 16;
+export const LEAF_BYTES: usize = 256;
+const INNER_RECORDS: usize = SCORES + 50 * 8;
 const CHILDREN: usize = INNER_RECORDS + 50 * 4;
 const COUNTS: usize = CHILDREN + 50 * 4;
 export const INNER_BYTES: usize = 1024;
@@ -67,6 +67,7 @@ export class MemberRecord {
 }
 
 export class NodeEntry {
+  /** Only for inner nodes. */
   @inline static score(node: usize, at: u32): f64 {
     return load<f64>(node + ((<usize>at) << 3), SCORES);
   }
@@ -117,11 +118,11 @@ function moveArray(
 /** Copies entries within a node, or between nodes of the same level. The caller updates the nodes' counts. */
 export function moveEntries(target: usize, to: u32, source: usize, from: u32, count: u32): void {
   if (count == 0) return;
-  moveArray(target, to, source, from, count, SCORES, 3);
   if (MemberNode.at(source).level == 0) {
     moveArray(target, to, source, from, count, LEAF_RECORDS, 2);
     return;
   }
+  moveArray(target, to, source, from, count, SCORES, 3);
   moveArray(target, to, source, from, count, INNER_RECORDS, 2);
   moveArray(target, to, source, from, count, CHILDREN, 2);
   moveArray(target, to, source, from, count, COUNTS, 2);
@@ -152,10 +153,16 @@ export function split(node: usize, keep: u32): usize {
   return right;
 }
 
-export function putLeaf(leaf: usize, at: u32, score: f64, record: usize): void {
+export function putLeaf(leaf: usize, at: u32, record: usize): void {
   openGap(leaf, at);
-  store<f64>(leaf + ((<usize>at) << 3), score, SCORES);
   store<usize>(leaf + ((<usize>at) << 2), record, LEAF_RECORDS);
+}
+
+/** Returns the index of a record that is in the leaf. Unlike a search by order, this reads no records. */
+export function indexInLeaf(leaf: usize, record: usize): u32 {
+  let at: u32 = 0;
+  while (NodeEntry.leafRecord(leaf, at) != record) at++;
+  return at;
 }
 
 export function recordCount(node: usize): u32 {
@@ -172,15 +179,20 @@ export function firstRecord(node: usize): usize {
     : NodeEntry.innerRecord(node, 0);
 }
 
-/** Updates the smallest entry of a child. */
+function setFirst(node: usize, at: u32, record: usize): void {
+  store<f64>(node + ((<usize>at) << 3), MemberRecord.score(record), SCORES);
+  store<usize>(node + ((<usize>at) << 2), record, INNER_RECORDS);
+}
+
+/** Updates the smallest entry of a child. A record's score does not change while it is in the tree. */
 export function updateFirst(node: usize, at: u32, child: usize): void {
-  store<f64>(node + ((<usize>at) << 3), NodeEntry.score(child, 0), SCORES);
-  store<usize>(node + ((<usize>at) << 2), firstRecord(child), INNER_RECORDS);
+  const record = firstRecord(child);
+  if (record != NodeEntry.innerRecord(node, at)) setFirst(node, at, record);
 }
 
 export function putChild(node: usize, at: u32, child: usize): void {
   openGap(node, at);
-  updateFirst(node, at, child);
+  setFirst(node, at, firstRecord(child));
   store<usize>(node + ((<usize>at) << 2), child, CHILDREN);
   NodeEntry.setBelow(node, at, recordCount(child));
 }

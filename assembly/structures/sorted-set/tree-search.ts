@@ -1,8 +1,7 @@
 /** Searching the B+ tree of members (sorted-set/tree-node.ts): by score, by member, by rank. */
 import { compareBytes } from "../../base/bytes";
 import {
-  INNER_RECORDS,
-  LEAF_RECORDS,
+  indexInLeaf,
   MemberNode,
   MemberRecord,
   NodeEntry,
@@ -58,17 +57,30 @@ export function isBeforeBound(score: f64, record: usize): bool {
   return order < 0 || (order == 0 && boundPassesEqual);
 }
 
-/** Returns how many entries of the node are before the bound. */
-export function countBeforeBound(node: usize, records: usize): u32 {
+/** Returns how many records of the leaf are before the bound. */
+export function leafCountBeforeBound(leaf: usize): u32 {
   let low: u32 = 0;
-  let high = MemberNode.at(node).count;
+  let high = MemberNode.at(leaf).count;
   while (low < high) {
     const middle = (low + high) >> 1;
-    const record = load<usize>(node + records + ((<usize>middle) << 2));
-    if (isBeforeBound(NodeEntry.score(node, middle), record)) low = middle + 1;
+    const record = NodeEntry.leafRecord(leaf, middle);
+    if (isBeforeBound(MemberRecord.score(record), record)) low = middle + 1;
     else high = middle;
   }
   return low;
+}
+
+/** Returns the index of the last child that begins before the bound, or 0. */
+function childAtBound(node: usize): u32 {
+  let low: u32 = 1;
+  let high = MemberNode.at(node).count;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    const record = NodeEntry.innerRecord(node, middle);
+    if (isBeforeBound(NodeEntry.score(node, middle), record)) low = middle + 1;
+    else high = middle;
+  }
+  return low - 1;
 }
 
 export function setBoundToRecord(score: f64, record: usize): void {
@@ -84,8 +96,7 @@ function descend(root: usize): usize {
   Path.depth = 0;
   let node = root;
   while (MemberNode.at(node).level != 0) {
-    const count = countBeforeBound(node, INNER_RECORDS);
-    const index: u32 = count == 0 ? 0 : count - 1;
+    const index = childAtBound(node);
     Path.push(node, index);
     node = NodeEntry.child(node, index);
   }
@@ -104,18 +115,21 @@ export function descendToRecord(root: usize, record: usize, passEqual: bool): us
   return leaf;
 }
 
+/** Returns how many records lie before the leaf of the last descent. */
+function rankOfPath(): u32 {
+  let rank: u32 = 0;
+  for (let depth: u32 = 0; depth < Path.depth; depth++) {
+    const node = Path.node(depth);
+    for (let i = Path.index(depth); i > 0; i--) rank += NodeEntry.below(node, i - 1);
+  }
+  return rank;
+}
+
 /** Returns the rank of the first entry that is not before the bound. */
 function rankOfBound(root: usize): u32 {
   if (root == 0) return 0;
-  let rank: u32 = 0;
-  let node = root;
-  while (MemberNode.at(node).level != 0) {
-    const count = countBeforeBound(node, INNER_RECORDS);
-    const index: u32 = count == 0 ? 0 : count - 1;
-    for (let i: u32 = 0; i < index; i++) rank += NodeEntry.below(node, i);
-    node = NodeEntry.child(node, index);
-  }
-  return rank + countBeforeBound(node, LEAF_RECORDS);
+  const leaf = descend(root);
+  return rankOfPath() + leafCountBeforeBound(leaf);
 }
 
 /** Returns how many members have a score below `score`, or with `passEqual`, not above it. */
@@ -137,8 +151,8 @@ export function rankOfLex(set: OrderedSet, ptr: usize, length: u32, passEqual: b
 
 /** Returns the rank of a record of the set. */
 export function rankOfRecord(set: OrderedSet, record: usize): u32 {
-  setBoundToRecord(MemberRecord.score(record), record);
-  return rankOfBound(set.root);
+  const leaf = descendToRecord(set.root, record, true);
+  return rankOfPath() + indexInLeaf(leaf, record);
 }
 
 /** A place in a set, set by `seekRank`. Callers that continue from it later must keep copies. */

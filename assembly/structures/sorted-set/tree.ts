@@ -5,9 +5,9 @@ import {
   firstRecord,
   INNER_BYTES,
   INNER_MAX,
+  indexInLeaf,
   LEAF_BYTES,
   LEAF_MAX,
-  LEAF_RECORDS,
   MemberNode,
   MemberRecord,
   moveEntries,
@@ -22,10 +22,10 @@ import {
   updateFirst,
 } from "./tree-node";
 import {
-  countBeforeBound,
   descendToRank,
   descendToRecord,
   isBeforeBound,
+  leafCountBeforeBound,
   Path,
   setBoundToRecord,
   TreePlace,
@@ -33,24 +33,23 @@ import {
 
 /** Adds a record that is not in the set. The record contains its score. */
 export function insertRecord(set: OrderedSet, record: usize): void {
-  const score = MemberRecord.score(record);
   set.count++;
   if (set.root == 0) {
     set.root = newMemberNode(0);
-    putLeaf(set.root, 0, score, record);
+    putLeaf(set.root, 0, record);
     return;
   }
   const leaf = descendToRecord(set.root, record, false);
-  const at = countBeforeBound(leaf, LEAF_RECORDS);
+  const at = leafCountBeforeBound(leaf);
   let right: usize = 0;
-  if (MemberNode.at(leaf).count < LEAF_MAX) putLeaf(leaf, at, score, record);
+  if (MemberNode.at(leaf).count < LEAF_MAX) putLeaf(leaf, at, record);
   else {
     let keep = LEAF_MAX >> 1;
     if (at == LEAF_MAX && MemberNode.at(leaf).next == 0) keep = LEAF_MAX;
     else if (at == 0 && MemberNode.at(leaf).previous == 0) keep = 0;
     right = split(leaf, keep);
-    if (at > keep || keep == LEAF_MAX) putLeaf(right, at - keep, score, record);
-    else putLeaf(leaf, at, score, record);
+    if (at > keep || keep == LEAF_MAX) putLeaf(right, at - keep, record);
+    else putLeaf(leaf, at, record);
   }
   grow(set, leaf, right);
 }
@@ -93,7 +92,7 @@ function grow(set: OrderedSet, child: usize, right: usize): void {
 /** Removes a record from the set, but does not free it. */
 export function removeRecord(set: OrderedSet, record: usize): void {
   const leaf = descendToRecord(set.root, record, true);
-  removeAt(set, leaf, countBeforeBound(leaf, LEAF_RECORDS));
+  removeAt(set, leaf, indexInLeaf(leaf, record));
 }
 
 /** Removes the record with this rank from the set and returns it. */
@@ -226,7 +225,6 @@ function checkNode(node: usize, level: u32): i64 {
   if (level == 0) {
     for (let i: u32 = 0; i < header.count; i++) {
       const record = NodeEntry.leafRecord(node, i);
-      if (MemberRecord.score(record) != NodeEntry.score(node, i)) return -1;
       if (lastSeen != 0) {
         setBoundToRecord(MemberRecord.score(record), record);
         if (!isBeforeBound(MemberRecord.score(lastSeen), lastSeen)) return -1;
@@ -240,7 +238,7 @@ function checkNode(node: usize, level: u32): i64 {
     const child = NodeEntry.child(node, i);
     if (MemberNode.at(child).level != level - 1 || MemberNode.at(child).count == 0) return -1;
     if (firstRecord(child) != NodeEntry.innerRecord(node, i)) return -1;
-    if (NodeEntry.score(child, 0) != NodeEntry.score(node, i)) return -1;
+    if (MemberRecord.score(firstRecord(child)) != NodeEntry.score(node, i)) return -1;
     const below = checkNode(child, level - 1);
     if (below != <i64>NodeEntry.below(node, i)) return -1;
     sum += below;

@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { type Reply, Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { limits } from "../../../support/engine/sorted-sets.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
 import { seeded } from "../../../support/seed.ts";
 
 for (const instance of await startEngines()) {
@@ -24,6 +25,17 @@ for (const instance of await startEngines()) {
     for (let i = 0; i < 30_000; i += 2) call("ZREM", "down", `m${i}`);
     expect(call("ZCARD", "down")).toBe(15_000);
     expect(sound(instance)).toBe(true);
+    call("FLUSHALL");
+  });
+
+  test(`a member of 12 bytes takes less than 42 (${instance.name})`, () => {
+    const random = seeded(6);
+    const usedAfter = (from: number, to: number): number => {
+      for (let i = from; i < to; i++) call("ZADD", "z", random(), `player${100_000 + i}`);
+      return entry(instance.build, "usedMemory")();
+    };
+    const before = usedAfter(0, 500);
+    expect((usedAfter(500, 4500) - before) / 4000).toBeLessThan(42);
     call("FLUSHALL");
   });
 }
