@@ -53,16 +53,14 @@ export {
   lpFind,
   lpFirst,
   lpInsert,
-  lpLast,
   lpNext,
   lpPrepend,
-  lpPrev,
   lpReplaceInteger,
   lpSeek,
   lpValid,
   newListpack,
 } from "./structures/listpack";
-export { lpEntryBytes, lpEquals } from "./structures/listpack-element";
+export { entryBefore, lpEntryBytes, lpEquals } from "./structures/listpack-element";
 
 /** Returns the high half of the identifier at which the last search or step in a tree has ended. */
 export function treeHigh(): u64 {

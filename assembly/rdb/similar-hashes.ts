@@ -7,7 +7,7 @@ import { alloc } from "../base/memory";
 import { addNameUse, Name } from "../structures/hash/field-names";
 import { Packed } from "../structures/hash/small-hash";
 import { LP_HEADER, lpAfterValidEntry, lpCount, lpValid } from "../structures/listpack";
-import { NAME_ENTRY, nameAt, writeName } from "../structures/listpack-element";
+import { nameAt, writeName } from "../structures/listpack-element";
 
 const FIELDS_MAX: u32 = 64;
 const BYTES_MAX: u32 = 2048;
@@ -43,9 +43,9 @@ export function copyIfExpected(source: usize, length: u32, fieldsMax: f64): usiz
     const value = afterField(from, end, name);
     from = value == 0 ? 0 : lpAfterValidEntry(value, end);
     if (from == 0) return 0;
-    writeName(to, name);
-    copyBytes(to + NAME_ENTRY, value, <u32>(from - value));
-    to += from - value + <usize>NAME_ENTRY;
+    to = writeName(to, name);
+    copyBytes(to, value, <u32>(from - value));
+    to += from - value;
   }
   if (from != end) return 0;
   const bytes = <u32>(to - converted) + 1;

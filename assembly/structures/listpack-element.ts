@@ -8,6 +8,7 @@
  *     0xf0 u32            string of n bytes
  *     0xf1 .. 0xf4        integers of 16, 24, 32, 64 bits, little-endian
  *     0xf5 u16            in memory only, and in hashes only: a name (field-names.ts)
+ *     0xf6 .. 0xfe n8     the same with a low number, and without a backlen: hashes are only walked forwards
  *   the backlen has 7 bits per byte, the highest first; all bytes but the first have their high bit set.
  *
  * A text is stored as a 64-bit integer if it is exactly the decimal text of this integer.
@@ -20,8 +21,8 @@ import { replyBulk, replyBulkInt } from "../protocol/reply";
 import { Name } from "./hash/field-names";
 
 const NAME: u32 = 0xf5;
-/** Size of a name's element in bytes. */
-export const NAME_ENTRY: u32 = 4;
+const SHORT_NAME: u32 = 0xf6;
+const SHORT_NAME_COUNT: u32 = (0xff - SHORT_NAME) << 8;
 
 /** Results of the last call that read or changed an element. */
 export class LpElement {
@@ -83,6 +84,7 @@ export function encodedSize(p: usize): u32 {
     case NAME:
       return 3;
     default:
+      // The second byte of a short name takes the place of the backlen.
       return 1;
   }
 }
@@ -138,7 +140,7 @@ function getWide(p: usize, first: u32): void {
     LpElement.length = load<u32>(p, 1);
     return;
   }
-  if (first == NAME) {
+  if (first >= NAME) {
     LpElement.ptr = Name.text(nameAt(p));
     LpElement.length = Name.length(nameAt(p));
     return;
@@ -333,11 +335,21 @@ export function writeInteger(at: usize, bytes: u32, value: i64): void {
 
 /** Returns the number of the name at `p`, or 0 when the element is not a name. */
 export function nameAt(p: usize): u32 {
-  return <u32>load<u8>(p) == NAME ? <u32>load<u16>(p, 1) : 0;
+  const first = <u32>load<u8>(p);
+  if (first >= SHORT_NAME) return ((first - SHORT_NAME) << 8) | <u32>load<u8>(p, 1);
+  return first == NAME ? <u32>load<u16>(p, 1) : 0;
 }
 
-export function writeName(at: usize, number: u32): void {
-  store<u32>(at, NAME | (number << 8) | (3 << 24));
+/** Returns the size of the entry for the name with this number. */
+export function nameEntryBytes(number: u32): u32 {
+  return number < SHORT_NAME_COUNT ? 2 : 4;
+}
+
+/** Writes a name and returns the end of its entry. */
+export function writeName(at: usize, number: u32): usize {
+  if (number < SHORT_NAME_COUNT) store<u16>(at, bswap<u16>(<u16>((SHORT_NAME << 8) + number)));
+  else store<u32>(at, NAME | (number << 8) | (3 << 24));
+  return at + nameEntryBytes(number);
 }
 
 /** Writes the text of a name, which has less than 64 bytes, as an element. Returns the end of its entry. */

@@ -11,13 +11,12 @@ import { alloc, resize, roundedSize, usableSize } from "../base/memory";
 import { parsedInt64, parseInt64 } from "../protocol/number";
 import {
   backlenSize,
-  entryBefore,
   isValidBacklen,
   LpElement,
   lpEntryBytes,
   lpEntrySize,
   lpEqualsParsed,
-  NAME_ENTRY,
+  nameEntryBytes,
   planInteger,
   validEntrySize,
   writeName,
@@ -76,16 +75,11 @@ function countByWalk(lp: usize): u32 {
   return count;
 }
 
-// Walking. 0 means before the first element or after the last one.
+// Walking. 0 means after the last element.
 
 export function lpFirst(lp: usize): usize {
   const p = lp + LP_HEADER;
   return load<u8>(p) == END ? 0 : p;
-}
-
-export function lpLast(lp: usize): usize {
-  const end = lp + lpBytes(lp) - 1;
-  return end == lp + LP_HEADER ? 0 : entryBefore(end);
 }
 
 export function lpNext(_lp: usize, p: usize): usize {
@@ -93,25 +87,10 @@ export function lpNext(_lp: usize, p: usize): usize {
   return load<u8>(next) == END ? 0 : next;
 }
 
-export function lpPrev(lp: usize, p: usize): usize {
-  return p == lp + LP_HEADER ? 0 : entryBefore(p);
-}
-
-/** Returns the element at `index`, or 0 when there is none. A negative index counts from the end. */
-export function lpSeek(lp: usize, index: i32): usize {
-  const known = <i32>load<u16>(lp, 4);
-  if (known != <i32>COUNT_UNKNOWN) {
-    if (index < 0) index += known;
-    if (index < 0 || index >= known) return 0;
-    if (index > known >> 1) index -= known;
-  }
-  if (index >= 0) {
-    let p = lpFirst(lp);
-    for (; index > 0 && p != 0; index--) p = lpNext(lp, p);
-    return p;
-  }
-  let p = lpLast(lp);
-  for (; index < -1 && p != 0; index++) p = lpPrev(lp, p);
+/** Returns the element at `index`, or 0 when there is none. */
+export function lpSeek(lp: usize, index: u32): usize {
+  let p = lpFirst(lp);
+  for (; index > 0 && p != 0; index--) p = lpNext(lp, p);
   return p;
 }
 
@@ -198,7 +177,7 @@ export function lpAppend(lp: usize, ptr: usize, length: u32): usize {
 /** Appends a name. The caller has already counted the use of it. */
 export function lpAppendName(lp: usize, number: u32): usize {
   const offset = lpBytes(lp) - 1;
-  lp = replaceBytes(lp, offset, 0, NAME_ENTRY);
+  lp = replaceBytes(lp, offset, 0, nameEntryBytes(number));
   LpElement.at = lp + offset;
   writeName(LpElement.at, number);
   countMore(lp, 1);

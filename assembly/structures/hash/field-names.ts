@@ -1,6 +1,6 @@
 /**
  * Field names that many small hashes have in common. Each name is stored here once. A listpack in memory holds only
- * its number, in an element that Redis does not have (`NAME` in listpack-element.ts): 4 bytes instead of the text.
+ * its number, in an element that Redis does not have (`NAME` in listpack-element.ts): 2 or 4 bytes instead of the text.
  * Only listpacks of hashes have such elements, and only for fields. Files and payloads get the texts
  * (`plainListpack`).
  *
@@ -18,8 +18,8 @@ import { dictFind, dictFree, dictInsertSearched, dictNew, dictRemoveFound } from
 import { Dict, dictCount } from "../dict/layout";
 import { dictNext } from "../dict/walk";
 
-/** Shorter texts need no more space than the element of a name. Longer ones have another encoding in a listpack. */
-const NAME_MIN: u32 = 3;
+/** Shorter texts may need less space than the element of a name. Longer ones have another encoding in a listpack. */
+const NAME_MIN: u32 = 2;
 export const NAME_MAX: u32 = 63;
 const NUMBER_MAX: u32 = 0xffff;
 /** How often a text must be seen before it becomes a name: a name takes about as much memory as three fields. */

@@ -219,7 +219,7 @@ export class CurrentHash {
     if (isPacked(CurrentHash.encoding)) {
       return lpSeek(
         CurrentHash.ptr,
-        <i32>(randomBelow(CurrentHash.count()) * elementsPerField(CurrentHash.encoding)),
+        randomBelow(CurrentHash.count()) * elementsPerField(CurrentHash.encoding),
       );
     }
     return dictRandom(dictOf(CurrentHash.encoding, CurrentHash.ptr), nextRandom64());

@@ -20,8 +20,8 @@ import {
   lpEntryBytes,
   lpEntrySize,
   lpGet,
-  NAME_ENTRY,
   nameAt,
+  nameEntryBytes,
   writeName,
   writeNameText,
 } from "../listpack-element";
@@ -69,7 +69,7 @@ export class Packed {
     width: u32,
   ): usize {
     const name = acquireName(field, fieldLength);
-    const own = name != 0 ? NAME_ENTRY : lpEntryBytes(field, fieldLength);
+    const own = name != 0 ? nameEntryBytes(name) : lpEntryBytes(field, fieldLength);
     const more = own + lpEntryBytes(value, valueLength) + 2;
     const wanted = lpBytes(lp) + more - (width == 3 ? 0 : 2);
     if (wanted > usableSize(lp)) lp = resize(lp, lpBytes(lp), wanted);
@@ -112,8 +112,7 @@ export function withNames(plain: usize, width: u32): usize {
     const isText = load<u8>(from) >> 6 == 2;
     const name = isText ? acquireName(LpElement.ptr, LpElement.length) : 0;
     if (name != 0) {
-      writeName(at, name);
-      at += NAME_ENTRY;
+      at = writeName(at, name);
       from = after;
     }
     const end = Packed.end(from, name != 0 ? width - 1 : width);
@@ -157,7 +156,7 @@ export function plainListpack(named: usize, width: u32): usize {
     const name = nameAt(from);
     if (name != 0) {
       at = writeNameText(at, name);
-      from += NAME_ENTRY;
+      from += nameEntryBytes(name);
     }
     const end = Packed.end(from, name != 0 ? width - 1 : width);
     copyBytes(at, from, <u32>(end - from));

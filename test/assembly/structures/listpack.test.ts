@@ -102,7 +102,7 @@ class Pack {
     this.lp = this.#call("lpDelete", this.lp, this.seek(index), count);
   }
   seek(index: number): number {
-    return this.#call("lpSeek", this.lp, index);
+    return this.#call("lpSeek", this.lp, index < 0 ? this.count + index : index);
   }
   find(text: string, from: number, skip: number): number {
     return this.#call("lpFind", this.lp, this.seek(from), ...this.#text(text), skip);
@@ -136,7 +136,8 @@ class Pack {
       there.push(p);
     }
     const back: number[] = [];
-    for (let p = this.#call("lpLast", this.lp); p !== 0; p = this.#call("lpPrev", this.lp, p)) {
+    for (let p = this.lp + this.bytes.length - 1; p > (there[0] as number); ) {
+      p = this.#call("entryBefore", p);
       back.push(p);
     }
     return [there, back.reverse()];

@@ -33,6 +33,7 @@ const used = (instance: Instance): number => entry(instance.build, "usedMemory")
 const names = Array.from({ length: 30 }, (_, index) => {
   if (index % 6 === 0) return String(index * 12_345);
   if (index % 7 === 0) return "f".repeat(index < 15 ? 63 : 64).slice(2) + String(index + 10);
+  if (index === 1) return "f";
   return index % 5 === 0 ? `f${index % 10}` : `field:${index}`;
 });
 
@@ -110,6 +111,27 @@ for (const instance of await startEngines()) {
       session.call("FLUSHALL");
       expect(uses(instance)).toBe(0);
       expect(used(instance) - before).toBeLessThan(table);
+      session.free();
+    });
+
+    test("a name takes two bytes, and four when there are thousands", () => {
+      const session = started(instance);
+      const growth = (prefix: string): number => {
+        const fields = [..."abcdefghijklmnop"].flatMap((letter) => [prefix + letter, "1"]);
+        // In one slot, so that the table of keys grows little.
+        for (let i = 0; i < 9; i++) session.call("HSET", `{t}${prefix}${i}`, ...fields);
+        const before = used(instance);
+        session.call("HSET", `{t}${prefix}9`, ...fields);
+        const bytes = used(instance) - before;
+        expect(session.call("HGETALL", `{t}${prefix}9`)).toEqual(fields);
+        expect(fields).toContain(session.call("HRANDFIELD", `{t}${prefix}9`) as string);
+        return bytes;
+      };
+      const low = growth("x");
+      for (let i = 0; i < 2400 * 4; i++) session.call("HSET", `h${i}`, `name${i >> 2}`, "1");
+      expect(growth("y") - low).toBe(16 * 2);
+      expect(sound(instance)).toBe(true);
+      session.call("FLUSHALL");
       session.free();
     });
 
