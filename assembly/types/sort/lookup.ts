@@ -2,12 +2,14 @@
  * Looks up what a BY or GET pattern of SORT specifies for an element: the element itself, another key's string, or a
  * hash field.
  */
+
 import { ValueType } from "../../abi";
 import { copyBytes } from "../../base/bytes";
 import { Arg } from "../../base/frame";
 import { Entry } from "../../keyspace/entry";
 import { currentDatabase, lookupRead, slotOf } from "../../keyspace/keyspace";
 import { StringView, viewString } from "../../keyspace/string-value";
+import { patternSlot } from "../../protocol/pattern-slot";
 import { cTextLength } from "../../protocol/reply";
 import { readField } from "./elements";
 import { Arena, Row } from "./rows";
@@ -47,23 +49,7 @@ export function staysInSlot(index: u32, slot: u32): bool {
   const ptr = Arg.ptr(index);
   const length = Arg.length(index);
   if (length == 1 && <u32>load<u8>(ptr) == HASH) return true;
-  let plain: u32 = 0;
-  while (plain < length && !isGlobCharacter(load<u8>(ptr + plain))) plain++;
-  return (plain == length || hasTag(ptr, plain)) && slotOf(ptr, plain) == slot;
-}
-
-/** `*`, `?`, `[` and the backslash. */
-function isGlobCharacter(byte: u32): bool {
-  return byte == STAR || byte == 0x3f || byte == 0x5b || byte == 0x5c;
-}
-
-/** Returns whether the first `{` is followed by a `}`, but not at once. */
-function hasTag(ptr: usize, length: u32): bool {
-  let open: u32 = 0;
-  while (open < length && load<u8>(ptr + open) != 0x7b) open++;
-  let close = open + 1;
-  while (close < length && load<u8>(ptr + close) != 0x7d) close++;
-  return close < length && close > open + 1;
+  return patternSlot(ptr, length) == <i32>slot;
 }
 
 /**

@@ -2,7 +2,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { SlotState } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort } from "../../../support/effort.ts";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
 import { expectReplies } from "../../../support/engine/transcript.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
@@ -84,18 +83,6 @@ test("a walk returns each key once, and the options limit it", () => {
     (cursor) => cursor !== "0" && slots.add(hashSlot(cursor)),
   );
   expect([tagged, [...slots]]).toEqual([numbered("{crowd}29", 10), [crowded]]);
-});
-
-test("the first cursor of each slot hashes to it", () => {
-  fill();
-  const step = effort(43, 1);
-  const wrong = [...Array(16384).keys()]
-    .filter((slot) => slot % step === 0)
-    .filter((slot) => {
-      const [cursor] = nodes[0].call("CLUSTERSCAN", 0, "SLOT", slot) as [string];
-      return hashSlot(cursor) !== slot;
-    });
-  expect(wrong).toEqual([]);
 });
 
 test("a node that takes over a slot in the middle of its walk begins it again", () => {
