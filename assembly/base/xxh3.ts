@@ -2,7 +2,7 @@
  * XXH3 with 64 bits, the seed 0 and the default secret, for DIGEST. Clients calculate the same hash themselves.
  * Source: "XXH3 Algorithm Overview" in https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md
  */
-import { Vector } from "./vector";
+import { Span } from "./span";
 
 const PRIME32_1: u64 = 0x9e3779b1;
 export const PRIME32_2: u64 = 0x85ebca77;
@@ -124,11 +124,11 @@ export function hashLong(ptr: usize, length: u32): u64 {
   memory.copy(sums, FIRST_SUMS, 64);
   const end = ptr + length;
   for (; end - ptr > BLOCK_BYTES; ptr += BLOCK_BYTES) {
-    Vector.addStripes(sums, ptr, ptr + BLOCK_BYTES, SECRET);
+    Span.addStripes(sums, ptr, ptr + BLOCK_BYTES, SECRET);
     scramble();
   }
-  Vector.addStripes(sums, ptr, ptr + ((end - ptr - 1) & ~(STRIPE_BYTES - 1)), SECRET);
-  Vector.addStripes(sums, end - STRIPE_BYTES, end, SECRET + SECRET_BYTES - STRIPE_BYTES - 7);
+  Span.addStripes(sums, ptr, ptr + ((end - ptr - 1) & ~(STRIPE_BYTES - 1)), SECRET);
+  Span.addStripes(sums, end - STRIPE_BYTES, end, SECRET + SECRET_BYTES - STRIPE_BYTES - 7);
   return mergeSums(<u64>length * PRIME64_1, 11);
 }
 

@@ -2,7 +2,7 @@
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc } from "../../base/frame";
 import { alloc, canAllocate } from "../../base/memory";
-import { BitRule, Vector } from "../../base/vector";
+import { BitRule, Span } from "../../base/span";
 import { Database } from "../../keyspace/database";
 import { RAW_HEADER } from "../../keyspace/entry";
 import {
@@ -122,19 +122,17 @@ function combineBytes(
   right: usize,
   length: u32,
 ): void {
-  if (operation == Operation.Or) Vector.combine(BitRule.Or, result, left, right, length);
-  else if (operation == Operation.Xor) Vector.combine(BitRule.Xor, result, left, right, length);
-  else if (operation == Operation.Not) Vector.combine(BitRule.Not, result, left, right, length);
-  else if (operation == Operation.Diff) Vector.combine(BitRule.AndNot, result, right, left, length);
-  else if (operation == Operation.Diff1)
-    Vector.combine(BitRule.AndNot, result, left, right, length);
-  else Vector.combine(BitRule.And, result, left, right, length);
+  if (operation == Operation.Or) Span.combine(BitRule.Or, result, left, right, length);
+  else if (operation == Operation.Xor) Span.combine(BitRule.Xor, result, left, right, length);
+  else if (operation == Operation.Not) Span.combine(BitRule.Not, result, left, right, length);
+  else if (operation == Operation.Diff) Span.combine(BitRule.AndNot, result, right, left, length);
+  else if (operation == Operation.Diff1) Span.combine(BitRule.AndNot, result, left, right, length);
+  else Span.combine(BitRule.And, result, left, right, length);
 }
 
 /** ONE works in blocks, so that it needs little space for the ones that it has seen more than once. */
 const BLOCK_BYTES: u32 = 8192;
 const repeated: usize = memory.data(BLOCK_BYTES, 16);
-const common: usize = memory.data(BLOCK_BYTES, 16);
 
 function keepSingleOnes(database: Database, result: usize, longest: u32): void {
   for (let offset: u32 = 0; offset < longest; offset += BLOCK_BYTES) {
@@ -145,12 +143,9 @@ function keepSingleOnes(database: Database, result: usize, longest: u32): void {
     for (let i = FIRST_SOURCE; i < argc; i++) {
       viewSource(database, i, 0);
       if (StringView.length <= offset) continue;
-      const source = StringView.ptr + offset;
       const length = min(StringView.length - offset, size);
-      combineBytes(Operation.And, common, block, source, length);
-      combineBytes(Operation.Or, repeated, repeated, common, length);
-      combineBytes(Operation.Or, block, block, source, length);
+      if (i == FIRST_SOURCE) memory.copy(block, StringView.ptr + offset, length);
+      else Span.tally(block, repeated, StringView.ptr + offset, length);
     }
-    combineBytes(Operation.Xor, block, block, repeated, size);
   }
 }

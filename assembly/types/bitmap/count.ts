@@ -1,5 +1,6 @@
 /** BITCOUNT and BITPOS, for ranges of bytes or bits of a string. */
 import { Arg, argc } from "../../base/frame";
+import { Span } from "../../base/span";
 import { StringView } from "../../keyspace/string-value";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
@@ -72,18 +73,8 @@ function onesIn(base: usize, first: i64, last: i64): i64 {
   const head: u32 = <u32>load<u8>(start) & (255 >> (<u32>first & 7));
   const tailMask: u32 = (0xff00 >> ((<u32>last & 7) + 1)) & 255;
   if (start == end) return popcnt<u32>(head & tailMask);
-  let count = <i64>popcnt<u32>(head) + <i64>popcnt<u32>(<u32>load<u8>(end) & tailMask);
-  let at = start + 1;
-  for (; at + 32 <= end; at += 32) {
-    count += <i64>(
-      (popcnt<u64>(load<u64>(at)) +
-        popcnt<u64>(load<u64>(at, 8)) +
-        popcnt<u64>(load<u64>(at, 16)) +
-        popcnt<u64>(load<u64>(at, 24)))
-    );
-  }
-  for (; at < end; at++) count += <i64>popcnt<u32>(load<u8>(at));
-  return count;
+  const atEnds = popcnt<u32>(head) + popcnt<u32>(<u32>load<u8>(end) & tailMask);
+  return <i64>Span.countOnes(start + 1, end) + <i64>atEnds;
 }
 
 export function bitPosition(): void {
@@ -128,9 +119,14 @@ function findBit(base: usize, first: i64, last: i64, one: bool): i64 {
   const end = base + <usize>(last >> 3);
   let at = base + <usize>(first >> 3);
   let bits: u32 = (<u32>load<u8>(at) ^ (<u32>flip & 255)) & (255 >> (<u32>first & 7));
+  if (bits == 0) {
+    // `at` stays the last byte that is known to lack the bit.
+    if (one) while (at + 128 <= end && Span.isUniform(at + 1, false)) at += 128;
+    else while (at + 128 <= end && Span.isUniform(at + 1, true)) at += 128;
+    while (at + 8 <= end && load<u64>(at, 1) == flip) at += 8;
+  }
   while (bits == 0) {
     if (++at > end) return -1;
-    for (; at + 8 <= end && load<u64>(at) == flip; at += 8) {}
     bits = <u32>load<u8>(at) ^ (<u32>flip & 255);
   }
   const found = ((<i64>(at - base)) << 3) + <i64>clz<u32>(bits) - 24;
