@@ -58,7 +58,10 @@ export class Span {
       if (rest != ptr) count = countOnesInBlocks(ptr, rest);
       ptr = rest;
     }
-    for (; ptr + 32 <= end; ptr += 32) count += Bits.onesInFourWords(ptr);
+    for (; ptr + 32 <= end; ptr += 32) {
+      count += popcnt<u64>(load<u64>(ptr)) + popcnt<u64>(load<u64>(ptr, 8));
+      count += popcnt<u64>(load<u64>(ptr, 16)) + popcnt<u64>(load<u64>(ptr, 24));
+    }
     for (; ptr < end; ptr++) count += <u64>popcnt<u32>(load<u8>(ptr));
     return count;
   }
@@ -155,10 +158,6 @@ class Bits {
     if (rule == BitRule.Xor) return v128.xor(left, right);
     return rule == BitRule.AndNot ? v128.andnot(left, right) : v128.not(left);
   }
-  @inline static onesInFourWords(ptr: usize): u64 {
-    const half = popcnt<u64>(load<u64>(ptr)) + popcnt<u64>(load<u64>(ptr, 8));
-    return half + popcnt<u64>(load<u64>(ptr, 16)) + popcnt<u64>(load<u64>(ptr, 24));
-  }
   @inline static onesIn(bits: v128): u64 {
     return popcnt<u64>(i64x2.extract_lane(bits, 0)) + popcnt<u64>(i64x2.extract_lane(bits, 1));
   }
@@ -175,12 +174,9 @@ class Bits {
   }
 }
 
-const COUNTED_BYTES: usize = 192;
+const COUNTED_BYTES: usize = 128;
 
-/**
- * Adds two thirds of each block into a counter of three bits per position, and counts only what overflows (the method
- * of Harley and Seal). The last third is counted word by word, which other parts of the processor do meanwhile.
- */
+/** Adds all vectors into a counter of three bits per position, and counts only what overflows (Harley and Seal). */
 function countOnesInBlocks(ptr: usize, end: usize): u64 {
   let count: u64 = 0;
   let ones = i64x2.splat(0);
@@ -209,7 +205,6 @@ function countOnesInBlocks(ptr: usize, end: usize): u64 {
     twos = Bits.sum(firstTwo, secondTwo, twos);
     count += Bits.onesIn(Bits.carry(firstFour, secondFour, fours)) << 3;
     fours = Bits.sum(firstFour, secondFour, fours);
-    count += Bits.onesInFourWords(ptr + 128) + Bits.onesInFourWords(ptr + 160);
   }
   return count + (Bits.onesIn(fours) << 2) + (Bits.onesIn(twos) << 1) + Bits.onesIn(ones);
 }
