@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../../support/cluster/field-writer.ts";
+import { effort } from "../../../support/effort.ts";
 import {
   describeWithLater,
   type LaterServer,
@@ -61,6 +62,15 @@ async function expectEqual(replica: ClusterMember, primary: ClusterMember): Prom
   await untilFollows(replica, primary);
   await replica.must("READONLY");
   expect(await contentsOf(replica)).toEqual(await contentsOf(primary));
+}
+
+async function takeOver(replica: ClusterMember, primary: ClusterMember): Promise<void> {
+  await until(async () => {
+    if ((await primary.fields("replication")).get("role") === "slave") return true;
+    await replica.call("CLUSTER", "FAILOVER");
+    return false;
+  }, 30_000);
+  await untilFollows(primary, replica);
 }
 
 /** Starts an Atoll with a copy of the member's files, and returns the keys that it has then. */
@@ -166,8 +176,7 @@ async function run(kind: LaterServer): Promise<void> {
     // The target's replica takes over in the middle.
     const keys = await keysOf(target);
     await beginHeld(100, 199);
-    await ofTarget.must("CLUSTER", "FAILOVER");
-    await until(async () => (await target.fields("replication")).get("role") === "slave", 20_000);
+    await takeOver(ofTarget, target);
     await until(async () => (await heldKeys(ofTarget)) === keys.length);
     await expectEqual(target, ofTarget);
     expect(await keysOf(ofTarget)).toEqual(keys);
@@ -176,6 +185,16 @@ async function run(kind: LaterServer): Promise<void> {
       expect(last).toContain("failed");
     }
     expect((await ofTarget.fields("stats")).get("sync_full")).toBe("0");
+    if (effort(0, 1) > 0) {
+      // So does that of the source, which keeps all its keys.
+      await takeOver(target, ofTarget);
+      const sourceKeys = await keysOf(source);
+      await beginHeld(100, 199);
+      await takeOver(ofSource, source);
+      await until(async () => (await heldKeys(ofTarget)) === keys.length, 20_000);
+      await expectEqual(source, ofSource);
+      expect(await keysOf(ofSource)).toEqual(sourceKeys);
+    }
     await writer.expectNoLoss();
   } finally {
     await Promise.all(writers.map((writer) => writer.stop()));
