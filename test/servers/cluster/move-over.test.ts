@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../support/cluster/field-writer.ts";
+import { takeOver } from "../../support/cluster/take-over.ts";
 import { effort } from "../../support/effort.ts";
 import {
   describeWithLater,
@@ -22,19 +23,10 @@ import {
 
 const TIMEOUT_MS = 120_000;
 
-const linkIsUp = async (member: ClusterMember): Promise<boolean> =>
-  (await member.fields("replication")).get("master_link_status") === "up";
-
 /** Lets a replica take over from its primary, which then stops. */
 async function replace(primary: ClusterMember, replica: ClusterMember): Promise<void> {
-  await until(() => linkIsUp(replica), 20_000);
-  await until(async () => {
-    if ((await replica.fields("replication")).get("role") === "master") return true;
-    await replica.call("CLUSTER", "FAILOVER");
-    return false;
-  }, 20_000);
   // The old primary has the data of the new one before it stops, so no write was on its way only to it.
-  await until(() => linkIsUp(primary), 20_000);
+  await takeOver(replica, primary);
   await primary.kill();
 }
 
@@ -99,10 +91,12 @@ async function moveByFailovers(kind: LaterServer): Promise<void> {
     );
     await writer.untilMore(30);
     for (const [old, atoll] of pairs) await atoll.must("CLUSTER", "REPLICATE", old.id);
+    await cluster.untilAgreed();
     for (const [old, atoll] of pairs) await replace(old, atoll);
     await writer.untilMore(30);
     for (const [old, atoll] of pairs) {
       await old.start();
+      await cluster.untilAgreed();
       await replace(atoll, old);
       expect(atoll.log.match(/Starting BGSAVE for SYNC/g)).toHaveLength(1);
     }

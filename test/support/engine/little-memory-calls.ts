@@ -3,6 +3,7 @@
 import {
   ClientFlag,
   Denial,
+  Family,
   JournalTarget,
   LoadStatus,
   MoveStatus,
@@ -152,16 +153,27 @@ function waitForKey(pressed: PressedEngine): void {
   pressed.engine.readyType(0, Buffer.from("{t}wait"));
 }
 
+const valkeyHeader = Buffer.from("VALKEY080");
+
 /** Takes a snapshot in steps, one per call, while other commands run. */
 function takeImage({ engine, prng, image, nowMs }: PressedEngine): void {
   const { snapshot } = engine;
   if (!image.running) {
-    image.running = snapshot.begin(header, nowMs);
+    const isValkey = prng.chance(0.5) && snapshot.holdsExpiringFields;
+    const family = isValkey ? Family.Valkey : Family.Redis;
+    image.running = snapshot.begin(
+      isValkey ? valkeyHeader : header,
+      nowMs,
+      undefined,
+      undefined,
+      family,
+    );
     image.parts = [];
     return;
   }
   const budget = 1 + prng.below(200_000);
   if (snapshot.savedKeys > snapshot.totalKeys) throw new Error("more keys than there were");
+  if (snapshot.laterValues.hashes > snapshot.savedKeys) throw new Error("more hashes than keys");
   const isUrgent = snapshot.hasWaitingClient || prng.chance(0.1);
   const more = isUrgent ? snapshot.nextUrgent(budget) : snapshot.next(budget);
   if (!snapshot.failed) {

@@ -5,6 +5,7 @@ import { Setting } from "../../../../assembly/settings.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
+import { entry } from "../../../support/engine/unit-module.ts";
 import { encodeCommand } from "../../../support/resp-client.ts";
 
 const text = (...commands: (string | number | Uint8Array)[][]): string =>
@@ -45,6 +46,31 @@ for (const instance of await startEngines()) {
       );
       sound(instance);
     });
+
+    if (name === "engine-verify") {
+      test("without memory for these commands, the old value stays", () => {
+        const fields = Array.from({ length: 5000 }, (_, at) => [`f${at}`, "v"]);
+        session.call("HSETEX", "large", "PX", 9, "FIELDS", fields.length, ...fields.flat());
+        const payload = Buffer.from(session.call("DUMP", "large") as string, "latin1");
+        const limit = entry(instance.build, "limitMemoryChecks");
+        session.call("SET", "k", "old");
+        session.journalText();
+        // Reading the payload asks once for each field.
+        for (let granted = fields.length; ; granted++) {
+          limit(granted);
+          const reply = session.call("RESTORE", "k", 0, payload, "REPLACE");
+          limit(0xffff_ffff);
+          if (reply === "OK") break;
+          expect([reply, session.call("GET", "k"), session.journalText()]).toEqual([
+            { error: expect.stringMatching(/^OOM/) },
+            "old",
+            "",
+          ]);
+        }
+        expect(session.journalText().match(/HPEXPIREAT/g)).toHaveLength(fields.length);
+        sound(instance);
+      });
+    }
 
     test("only a primary may leave the checksum out", () => {
       expect(session.call("RESTORE", "n", 0, signed("\x00\x01v").fill(0, 5))).toEqual({

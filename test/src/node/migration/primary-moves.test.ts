@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../../support/cluster/field-writer.ts";
+import { takeOver } from "../../../support/cluster/take-over.ts";
 import { effort } from "../../../support/effort.ts";
 import {
   describeWithLater,
@@ -62,15 +63,6 @@ async function expectEqual(replica: ClusterMember, primary: ClusterMember): Prom
   await untilFollows(replica, primary);
   await replica.must("READONLY");
   expect(await contentsOf(replica)).toEqual(await contentsOf(primary));
-}
-
-async function takeOver(replica: ClusterMember, primary: ClusterMember): Promise<void> {
-  await until(async () => {
-    if ((await primary.fields("replication")).get("role") === "slave") return true;
-    await replica.call("CLUSTER", "FAILOVER");
-    return false;
-  }, 30_000);
-  await untilFollows(primary, replica);
 }
 
 /** Starts an Atoll with a copy of the member's files, and returns the keys that it has then. */

@@ -1,0 +1,24 @@
+import { until } from "../server.ts";
+import type { ClusterMember } from "./cluster.ts";
+
+/** A manual failover gives up after five seconds. Asking earlier would start it anew. */
+const repeatMs = 6000;
+
+/** Lets a replica take over by CLUSTER FAILOVER. Returns when its former primary follows it. */
+export async function takeOver(replica: ClusterMember, primary: ClusterMember): Promise<void> {
+  const isFollowing = async (member: ClusterMember): Promise<boolean> =>
+    (await member.fields("replication")).get("master_link_status") === "up";
+  const logs = (): string => `the failover:\n${replica.log}\n--- primary\n${primary.log}`;
+  await until(() => isFollowing(replica), 20_000, logs);
+  let askedMs = 0;
+  await until(
+    async () => {
+      if (Date.now() - askedMs > repeatMs && (await replica.call("CLUSTER", "FAILOVER")) === "OK") {
+        askedMs = Date.now();
+      }
+      return isFollowing(primary);
+    },
+    40_000,
+    logs,
+  );
+}
