@@ -62,7 +62,13 @@ export enum Frame {
   BlockedRetry = 20,
   /** After `Yield.Host`: the `statIndex` of the command, or of its subcommand. */
   HostRow = 22,
-  Size = 24,
+  /**
+   * If the length is not 0, the last reply is a long value that was not copied. Its place in the replies, before their
+   * last line end, is empty. The host sends it from this address, and sets the length to 0.
+   */
+  UncopiedPtr = 23,
+  UncopiedLength = 24,
+  Size = 26,
 }
 
 export enum RedirectKind {

@@ -1,16 +1,21 @@
 /** Writes RESP2 and RESP3 replies to the reply region. RESP specification: redis.io/docs/reference/protocol-spec. */
-import { Stat } from "../abi";
+import { Frame, Region, Stat } from "../abi";
 import { copyBytes, writeText } from "../base/bytes";
 import {
+  clientFlags,
+  commandId,
   ensureLongReplySpace,
   ensureReplySpace,
+  isScripting,
   replyAt,
   replyMark,
   resp3,
   setCommandFailed,
+  setFrame,
   setReplyAt,
 } from "../base/frame";
 import { Stats } from "../base/stats";
+import { Command } from "../command-ids";
 import { writeDouble } from "./double";
 import { digitCount, textOfEight, writeInt64 } from "./number";
 
@@ -74,9 +79,20 @@ export function replyBulk(ptr: usize, length: u32): void {
     store<u16>(at, CRLF);
     at += 2;
   }
-  copyBytes(at, ptr, length);
+  if (length <= <u32>Region.FlushAt || !leaveInPlace(ptr, length)) copyBytes(at, ptr, length);
   store<u16>(at + length, CRLF);
   setReplyAt(at + length + 2);
+}
+
+/**
+ * Lets the host send a long value from its own place, if that cannot change before it is sent: the engine yields after a
+ * reply of this length, unless a script or a transaction goes on. Clients in any special state get a copy.
+ */
+function leaveInPlace(ptr: usize, length: u32): bool {
+  if (commandId != Command.Get || clientFlags != 0 || isScripting) return false;
+  setFrame(Frame.UncopiedPtr, <u32>ptr);
+  setFrame(Frame.UncopiedLength, length);
+  return true;
 }
 
 /** An integer as a bulk string. */

@@ -403,10 +403,39 @@ export class Engine {
 
   /** Returns a view of the replies to send, valid until the next call. */
   replyView(): Uint8Array {
+    const { uncopiedLength } = this;
+    if (uncopiedLength > 0) {
+      const end = this.replyAddress + this.replyLength - 2;
+      this.memory.write(
+        end - uncopiedLength,
+        this.memory.view(this.frameWord(Frame.UncopiedPtr), uncopiedLength),
+      );
+    }
     return this.memory.view(this.replyAddress, this.replyLength);
   }
 
+  /** If this is not 0, the replies lie in several places: see `replyParts`. */
+  get uncopiedLength(): number {
+    return this.frameWord(Frame.UncopiedLength);
+  }
+
+  /** Returns pairs of address and length: the replies up to a value that was not copied, that value, and its line end. */
+  replyParts(): number[] {
+    const { replyAddress, uncopiedLength } = this;
+    const headLength = this.replyLength - uncopiedLength - 2;
+    const value = this.frameWord(Frame.UncopiedPtr);
+    return [
+      replyAddress,
+      headLength,
+      value,
+      uncopiedLength,
+      replyAddress + headLength + uncopiedLength,
+      2,
+    ];
+  }
+
   clearReplies(): void {
+    this.memory.words[this.frame + Frame.UncopiedLength] = 0;
     this.wasm.clearReplies();
   }
 

@@ -121,6 +121,14 @@ export class PolledSocket implements AcceptedSocket {
     return this.taken(this.loop.system.send(this.fd, bytes, offset, length), length);
   }
 
+  writeParts(bytes: Uint8Array, parts: readonly number[]): number {
+    this.sendNow();
+    if (this.closed || this.writing) return 0;
+    let length = 0;
+    for (let at = 1; at < parts.length; at += 2) length += parts[at]!;
+    return this.taken(this.loop.system.sendParts(this.fd, bytes, parts), length);
+  }
+
   /**
    * Handles the result of a send. Returns how many bytes the system has accepted. The rest may be sent again unless the
    * socket has failed.

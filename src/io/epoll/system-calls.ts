@@ -43,6 +43,9 @@ const TCP_KEEPIDLE = 4;
 const TCP_KEEPINTVL = 5;
 const TCP_KEEPCNT = 6;
 
+/** Maximum number of pairs for `sendParts`. */
+const partsMax = 3;
+
 const { i32, i64_fast, ptr: pointer, u64_fast } = FFIType;
 
 const functions = {
@@ -51,6 +54,7 @@ const functions = {
   epoll_wait: { args: [i32, pointer, i32, i32], returns: i32 },
   accept4: { args: [i32, pointer, pointer, i32], returns: i32 },
   syscall: { args: [i32, i32, pointer, u64_fast, i32, pointer, i32], returns: i64_fast },
+  sendmsg: { args: [i32, pointer, i32], returns: i64_fast },
   close: { args: [i32], returns: i32 },
   memcpy: { args: [pointer, pointer, u64_fast], returns: FFIType.void },
   usleep: { args: [i32], returns: i32 },
@@ -93,6 +97,9 @@ export class SystemCalls {
   private readonly namePtr = ptr(this.name);
   private readonly nameLength = new Uint32Array(new ArrayBuffer(4));
   private readonly nameLengthPtr = ptr(this.nameLength);
+  /** A `struct msghdr` of seven fields, followed by its `struct iovec`s. */
+  private readonly message = new BigUint64Array(new ArrayBuffer(8 * (7 + 2 * partsMax)));
+  private readonly messagePtr = ptr(this.message);
   private readonly text = new Uint8Array(INET6_ADDRSTRLEN);
   private readonly errnoPtr: Pointer;
   private heldMemory: Uint8Array = new Uint8Array(1);
@@ -207,6 +214,18 @@ export class SystemCalls {
   sendFrom(descriptor: number, address: Pointer, length: number): number {
     const flags = MSG_NOSIGNAL | MSG_DONTWAIT;
     return this.library.syscall(SYS.sendto, descriptor, address, length, flags, null, 0) as number;
+  }
+
+  /** Sends pairs of offset and length in `memory`. Returns how many bytes the system has accepted. */
+  sendParts(descriptor: number, memory: Uint8Array, parts: readonly number[]): number {
+    const { message, messagePtr } = this;
+    message[2] = BigInt(messagePtr + 8 * 7);
+    message[3] = BigInt(parts.length / 2);
+    for (let at = 0; at < parts.length; at += 2) {
+      message[7 + at] = BigInt(this.at(memory, parts[at]!));
+      message[8 + at] = BigInt(parts[at + 1]!);
+    }
+    return this.library.sendmsg(descriptor, messagePtr, MSG_NOSIGNAL | MSG_DONTWAIT) as number;
   }
 
   /** Copies bytes without creating objects, as `set` and `subarray` would. */

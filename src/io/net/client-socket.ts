@@ -8,6 +8,8 @@ export interface ClientSocket {
   readonly fd: number;
   /** Returns how many bytes were accepted. The rest must be written again after `onDrain`. */
   write(bytes: Uint8Array, offset: number, length: number): number;
+  /** Does the same with pairs of offset and length, in one system call. Only sockets in our own loop have this. */
+  writeParts?(bytes: Uint8Array, parts: readonly number[]): number;
   /**
    * Writes a few bytes, which are sent soon, together with those of other sockets. Returns false if that is not
    * possible now. Only sockets in our own loop have this. Bytes that the system does not accept are returned through

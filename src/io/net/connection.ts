@@ -50,6 +50,20 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     this.keep(memory, offset + taken, length - taken);
   }
 
+  sendParts(memory: Uint8Array, parts: readonly number[]): void {
+    if (this.socketClosed || this.ending) return;
+    this.host.replyBarrier?.pass();
+    let taken = this.pendingBytes === 0 ? this.socket.writeParts?.(memory, parts) : undefined;
+    for (let at = 0; at < parts.length && !this.socketClosed; at += 2) {
+      const [offset, length] = [parts[at]!, parts[at + 1]!];
+      if (taken === undefined) this.send(memory, offset, length);
+      else {
+        if (taken < length) this.keep(memory, offset + taken, length - taken);
+        taken = Math.max(0, taken - length);
+      }
+    }
+  }
+
   offer(memory: Uint8Array, offset: number, length: number): number {
     if (this.socketClosed || this.ending || this.pendingBytes > 0) return 0;
     this.host.replyBarrier?.pass();

@@ -19,6 +19,8 @@ export interface ClientLink {
   readonly pendingCount: number;
   /** Sends `length` bytes at `offset` of `memory`. Bytes that cannot be sent at once are copied. */
   send(memory: Uint8Array, offset: number, length: number): void;
+  /** Does the same with pairs of offset and length. */
+  sendParts?(memory: Uint8Array, parts: readonly number[]): void;
   /** Sends what the transport accepts now and returns the number of bytes. Keeps nothing. */
   offer(memory: Uint8Array, offset: number, length: number): number;
   /** The cron calls this about once a second, so most short connections never get the call. */

@@ -60,7 +60,10 @@ export class Replies {
       // once.
       this.node.limits.closeForOutput(client);
     } else if (!client.closed) {
-      client.link.send(engine.memory.bytes, engine.replyAddress, length);
+      const { link } = client;
+      if (engine.uncopiedLength === 0) link.send(engine.memory.bytes, engine.replyAddress, length);
+      else if (link.sendParts === undefined) link.send(engine.replyView(), 0, length);
+      else link.sendParts(engine.memory.bytes, engine.replyParts());
       this.diagnostics.stats.netOutputBytes += length;
       this.diagnostics.stats.writes++;
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
