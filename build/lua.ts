@@ -29,7 +29,8 @@ const features = [
  */
 const bridgeFlags = [
   ...["-O1", "--noAssert", "--runtime", "stub", "--use", "abort="],
-  ...["--importMemory", "--noExportMemory", "--zeroFilledMemory", "--memoryBase", "32768"],
+  ...["--importMemory", "--noExportMemory", "--zeroFilledMemory"],
+  ...["--memoryBase", "32768", "--lowMemoryLimit", "262144"],
 ];
 
 /** Functions of Lua, by their numbers as in `lua-patches.ts`, and those of the bridge that take their place. */

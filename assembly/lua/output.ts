@@ -38,7 +38,7 @@ export function outputLength(): u32 {
 }
 
 /** Appends `bytes`, and returns where they must be written. */
-function extend(bytes: usize): usize {
+export function extend(bytes: usize): usize {
   const at = outputSpace(bytes);
   Shared.set(LuaWord.OutputLength, outputLength() + <u32>bytes);
   return at;

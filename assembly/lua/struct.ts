@@ -15,7 +15,7 @@ import { optionalLongAt, stringAt, toLong, toUnsignedLong, withPlainNaN } from "
 import { isDigit, lengthUntilZero } from "./characters";
 import { fail, failArgument } from "./errors";
 import { Char } from "./marks";
-import { outputLength, pushOutput, writeByte, writeBytes } from "./output";
+import { extend, outputLength, pushOutput, writeByte, writeBytes } from "./output";
 import { LuaString, pop } from "./values";
 import { spend } from "./watchdog";
 
@@ -132,9 +132,9 @@ function writeNumber(value: f64): void {
   let bits = reinterpret<u64>(value);
   if (option == Option.Float) bits = reinterpret<u32>(<f32>value);
   else if (option != Option.Double) bits = toUnsignedLong(value);
-  for (let index = 0; index < size; index++) {
-    const place = isLittle ? index : size - 1 - index;
-    writeByte(place < 8 ? <u32>(bits >> (8 * place)) : 0);
+  const to = extend(size);
+  for (let index = 0; index < size; index++, bits >>= 8) {
+    store<u8>(to + (isLittle ? index : size - 1 - index), <u8>bits);
   }
 }
 
