@@ -35,25 +35,24 @@ export function infoReplication(
   failoverState: FailoverState,
 ): string {
   const { history, options } = context;
-  const lines = ["# Replication", `role:${replica.isReplica ? "slave" : "master"}`];
-  lines.push(...upstreamLines(context, replica));
-  lines.push(`connected_slaves:${primary.links.size}`);
+  let text = `# Replication\r\nrole:${replica.isReplica ? "slave" : "master"}\r\n`;
+  if (replica.primary !== null) text += `${upstreamLines(context, replica).join("\r\n")}\r\n`;
+  text += `connected_slaves:${primary.links.size}\r\n`;
   if (options.minReplicasToWrite > 0 && options.minReplicasMaxLagMs > 0) {
-    lines.push(`min_slaves_good_slaves:${primary.goodReplicaCount}`);
+    text += `min_slaves_good_slaves:${primary.goodReplicaCount}\r\n`;
   }
-  lines.push(...linkLines(context, primary));
-  lines.push(
-    `master_failover_state:${failoverState}`,
-    `master_replid:${history.replid}`,
-    `master_replid2:${history.replid2}`,
-    `master_repl_offset:${history.offset}`,
-    `second_repl_offset:${history.secondOffset}`,
-    `repl_backlog_active:${history.backlog === null ? 0 : 1}`,
-    `repl_backlog_size:${options.backlogBytes}`,
-    `repl_backlog_first_byte_offset:${history.backlog?.firstByteOffset ?? 0}`,
-    `repl_backlog_histlen:${history.backlog?.histlen ?? 0}`,
+  if (primary.links.size > 0) text += `${linkLines(context, primary).join("\r\n")}\r\n`;
+  return (
+    `${text}master_failover_state:${failoverState}\r\n` +
+    `master_replid:${history.replid}\r\n` +
+    `master_replid2:${history.replid2}\r\n` +
+    `master_repl_offset:${history.offset}\r\n` +
+    `second_repl_offset:${history.secondOffset}\r\n` +
+    `repl_backlog_active:${history.backlog === null ? 0 : 1}\r\n` +
+    `repl_backlog_size:${options.backlogBytes}\r\n` +
+    `repl_backlog_first_byte_offset:${history.backlog?.firstByteOffset ?? 0}\r\n` +
+    `repl_backlog_histlen:${history.backlog?.histlen ?? 0}\r\n`
   );
-  return `${lines.join("\r\n")}\r\n`;
 }
 
 function upstreamLines(context: ReplicationContext, replica: ReplicaSide): string[] {

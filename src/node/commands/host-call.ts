@@ -72,7 +72,8 @@ export class HostCall<Parts extends BareNode = Node> implements HostCommand {
   }
 
   bytes(index: number): Uint8Array {
-    return this.argv[index] ?? noBytes;
+    const text = this.command.texts?.[index];
+    return text === undefined ? (this.argv[index] ?? noBytes) : latin1(text);
   }
 
   /** Returns the argument as a signed 64-bit decimal integer, as `parseNumber` does; undefined if it is none. */
