@@ -1,5 +1,5 @@
 /**
- * A stream: entries in listpacks (stream/node.ts), each stored under the identifier of its first entry, and consumer
+ * A stream: entries in nodes (stream/node.ts), each stored under the identifier of its first entry, and consumer
  * groups (stream/group.ts). An identifier is (milliseconds, sequence), 128 bits. Fields and their meaning: Redis 7.0 stream.h.
  */
 import { alloc } from "../../base/memory";
@@ -19,7 +19,7 @@ export class Stream {
   nodesCount: u32;
   groups: usize;
   groupsCount: u32;
-  /** The last listpack and its key, so that appending needs no search; 0: not known. */
+  /** The last node and its key, so that appending needs no search; 0: not known. */
   tail: usize;
   /** `Producers`; 0: the stream has never had an idempotent producer, or settings for one. */
   producers: usize;
