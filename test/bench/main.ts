@@ -28,6 +28,7 @@ import {
 } from "./pair.ts";
 import { measureCost } from "./peers/cost.ts";
 import { measureEveryCommand } from "./peers/every-command.ts";
+import { measureItems } from "./peers/items.ts";
 import { measureRdbFiles } from "./rdb-files.ts";
 import {
   BYTES_PER_KEY_MAX,
@@ -57,7 +58,7 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel
-  --only PATTERN     for cost and commands: the rows whose names match this regular expression
+  --only PATTERN     for cost, items and commands: the rows whose names match this regular expression
   --pipelines LIST   depths of the pipeline (default 1,16,100)
   --keys N           keys for memory, saving and migration; members of the set for turns (default 5000000)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
@@ -88,6 +89,7 @@ type Benchmark = (plan: Plan, programs: Programs) => Promise<void>;
 /** Those that `parsePlan` does not list take long, so they run only if `--tests` names them. */
 const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["cost", measureCost],
+  ["items", measureItems],
   ["commands", measureEveryCommand],
   ["turns", measureTurns],
   ["saving", measureSaving],
@@ -299,6 +301,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     "rdb",
     "tls",
     "cost",
+    "items",
   ];
   const tests = values.tests?.toLowerCase().split(",") ?? all;
   for (const test of tests) {

@@ -91,4 +91,5 @@ export const WORKS: readonly Work[] = [
   loop("struct", "struct.unpack('>I2i4d', struct.pack('>I2i4d', i, -i, i / 4))"),
   loop("numbers from text", "local n = tonumber('1234') + tonumber('12.5')"),
   loop("errors in pcall", "pcall(error, 'no')"),
+  loop("refused calls in pcall", "pcall(redis.call, 'INCRBY', KEYS[1], 'x')"),
 ];

@@ -1,0 +1,27 @@
+/** Compares the resident memory of an item with all three peers. */
+import { ITEM_KINDS, ITEM_RATIO_MAX, itemRows } from "../item-memory.ts";
+import { type Programs, progress, say } from "../pair.ts";
+import { table } from "../report.ts";
+import type { Choice } from "./cost.ts";
+import { CONTENDERS, type Each, FIGURES_HEADER, figureCells, startContender } from "./field.ts";
+
+const ITEMS = 1_000_000;
+
+export async function measureItems(choice: Choice, programs: Programs): Promise<void> {
+  const rows = [["item", ...FIGURES_HEADER]];
+  for (const kind of ITEM_KINDS.filter(({ name }) => choice.only.test(name))) {
+    progress(kind.name);
+    const resident = {} as Each<number>;
+    const own = {} as Each<number>;
+    for (const name of CONTENDERS) {
+      const [row] = await itemRows(() => startContender(name, programs), ITEMS, [kind]);
+      resident[name] = row.residentBytes;
+      own[name] = row.ownBytes;
+    }
+    rows.push([kind.name, ...figureCells(resident, { ratioMax: ITEM_RATIO_MAX }, 1)]);
+    rows.push(["  without pages of files", ...figureCells(own, undefined, 1)]);
+  }
+  progress("");
+  say(`\nResident bytes per item, among ${ITEMS}; the ratio is to the better later server\n`);
+  say(table(rows));
+}
