@@ -1,6 +1,6 @@
 /**
  * Operations on 16 bytes at once. The runtime has no SIMD instructions on x64 without AVX, so each operation has a scalar
- * twin with the same result. Only this file and `span.ts` may use `v128`.
+ * twin with the same result. Only this file, `span.ts` and `types/hyperloglog/dense.ts` may use `v128`.
  */
 
 const LOW_BITS: u64 = 0x0101010101010101;

@@ -2,14 +2,15 @@
  * Estimates the cardinality from the number of registers with each value. Algorithm: Otmar Ertl, "New cardinality
  * estimation algorithms for HyperLogLog sketches" (arXiv:1702.01284).
  */
+import { addCount, countValues, mergeDense } from "./dense";
 import {
   COUNTED_BITS,
   DENSE_BYTES,
-  denseGet,
   HEADER_BYTES,
   LAYOUT_AT,
   Layout,
   REGISTER_COUNT,
+  registerBytes,
   SparseRun,
 } from "./format";
 
@@ -17,30 +18,26 @@ import {
 const histogram: usize = memory.data(64 * 4, 16);
 const ALPHA_INFINITY: f64 = 0.72134752044448170368;
 
-function add(value: u32, count: i32): void {
-  const at = histogram + ((<usize>value) << 2);
-  store<i32>(at, load<i32>(at) + count);
-}
-
 function registersOf(value: u32): f64 {
   return <f64>load<i32>(histogram + ((<usize>value) << 2));
 }
 
 /** Returns the estimate for the HyperLogLog at `ptr`, or -1 when its runs do not cover all registers. */
 export function cardinalityOf(ptr: usize, length: u32): i64 {
-  memory.fill(histogram, 0, 256);
   const registers = ptr + HEADER_BYTES;
   if (<u32>load<u8>(ptr + LAYOUT_AT) == Layout.Dense) {
     if (length != DENSE_BYTES) return -1;
-    for (let i: i32 = 0; i < REGISTER_COUNT; i++) add(denseGet(registers, i), 1);
-    return estimate();
+    memory.fill(registerBytes, 0, REGISTER_COUNT);
+    mergeDense(registerBytes, registers);
+    return cardinalityOfBytes(registerBytes);
   }
+  memory.fill(histogram, 0, 256);
   const end = ptr + length;
   let covered: i64 = 0;
   for (let at = registers; at < end; at += SparseRun.bytes) {
     SparseRun.read(at, end);
     covered += <i64>SparseRun.registers;
-    add(SparseRun.value, SparseRun.registers);
+    addCount(histogram, SparseRun.value, SparseRun.registers);
   }
   return covered == <i64>REGISTER_COUNT ? estimate() : -1;
 }
@@ -48,7 +45,7 @@ export function cardinalityOf(ptr: usize, length: u32): i64 {
 /** Returns the estimate for registers of one byte each. */
 export function cardinalityOfBytes(registers: usize): i64 {
   memory.fill(histogram, 0, 256);
-  for (let i: usize = 0; i < <usize>REGISTER_COUNT; i++) add(load<u8>(registers + i), 1);
+  countValues(histogram, registers);
   return estimate();
 }
 

@@ -35,6 +35,8 @@ export const REGISTER_MAX: u32 = 63;
 const INDEX_BITS: u32 = 14;
 export const REGISTER_COUNT: i32 = 16384;
 export const DENSE_BYTES: u32 = 16 + (16384 * 6) / 8;
+/** Space after a value while it is changed: runs can become longer, and dense registers are written in whole words. */
+export const SPARE_BYTES: u32 = 8;
 /** Bits of the hash in which zeros are counted. */
 export const COUNTED_BITS: u32 = 64 - 14;
 

@@ -16,9 +16,9 @@ import { replyInt, replyOk, replyOutOfMemory } from "../../protocol/reply";
 import { DirtyCount } from "../dirty";
 import { cardinalityOf, cardinalityOfBytes } from "./count";
 import { pfDebug, pfSelfTest } from "./debug";
+import { mergeDense } from "./dense";
 import {
   CARDINALITY_AT,
-  denseGet,
   HEADER_BYTES,
   LAYOUT_AT,
   Layout,
@@ -129,12 +129,7 @@ function mergeArgument(index: u32): Merged {
     replyCorrupt();
     return Merged.Refused;
   }
-  const registers = StringView.ptr + HEADER_BYTES;
-  for (let i: i32 = 0; i < REGISTER_COUNT; i++) {
-    const value = denseGet(registers, i);
-    const at = registerBytes + <usize>i;
-    if (value > <u32>load<u8>(at)) store<u8>(at, <u8>value);
-  }
+  mergeDense(registerBytes, StringView.ptr + HEADER_BYTES);
   return Merged.Dense;
 }
 
@@ -176,10 +171,7 @@ function pfMerge(): void {
     replyCorrupt();
     return;
   }
-  for (let i: i32 = 0; i < REGISTER_COUNT; i++) {
-    const value = <u32>load<u8>(registerBytes + <usize>i);
-    if (value != 0) Sketch.raise(i, value);
-  }
+  Sketch.raiseAll(registerBytes);
   Sketch.invalidate();
   Journal.verbatim(database.index);
   notify(Notify.String, "pfadd", database.index, key, keyLength);

@@ -11,6 +11,7 @@ import {
   viewString,
 } from "../../keyspace/string-value";
 import { replyError } from "../../protocol/reply";
+import { mergeDense, writeDense } from "./dense";
 import {
   DENSE_BYTES,
   denseGet,
@@ -19,15 +20,13 @@ import {
   LAYOUT_AT,
   Layout,
   MAGIC,
+  REGISTER_COUNT,
+  SPARE_BYTES,
   STALE,
   STALE_AT,
 } from "./format";
 import { Change, checkSparsePut, denseOf, sparsePut } from "./sparse";
 
-/**
- * Space after the value while it is changed: runs can become longer, and dense registers are read two bytes at a time.
- */
-const SPARE_BYTES: u32 = 8;
 /** An empty value has one run of 16 384 zeros. */
 const EMPTY_BYTES: u32 = 16 + 2;
 const ALL_ZEROS: u16 = 0xff7f;
@@ -132,6 +131,18 @@ export class Sketch {
       }
     }
     return Sketch.makeDense() ? Sketch.raiseDense(index, value) : Change.Corrupt;
+  }
+
+  /** Raises each register to at least its byte in `bytes`, which may be changed. */
+  static raiseAll(bytes: usize): void {
+    for (let i: i32 = 0; i < REGISTER_COUNT && !Sketch.isDense; i++) {
+      const value = <u32>load<u8>(bytes + <usize>i);
+      if (value != 0) Sketch.raise(i, value);
+    }
+    if (!Sketch.isDense) return;
+    Sketch.willWrite();
+    mergeDense(bytes, Sketch.ptr + HEADER_BYTES);
+    writeDense(Sketch.ptr + HEADER_BYTES, bytes);
   }
 
   private static raiseDense(index: i32, value: u32): Change {

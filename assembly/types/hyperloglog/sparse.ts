@@ -11,6 +11,7 @@ import {
   LAYOUT_AT,
   Layout,
   REGISTER_COUNT,
+  SPARE_BYTES,
   SparseRun,
 } from "./format";
 
@@ -40,19 +41,40 @@ class Found {
   static first: i32 = 0;
 }
 
+const EACH_BYTE: u64 = 0x0101010101010101;
+
+/** Returns the number of registers in eight runs of one byte each, or 0 if one of the bytes begins a longer run. */
+function registersOfEight(runs: u64): i32 {
+  const values = (runs >> 7) & EACH_BYTE;
+  if (((runs >> 6) & EACH_BYTE & ~values) != 0) return 0;
+  const lengths = runs & (EACH_BYTE * 63 - values * 60);
+  const pairs = (lengths + (lengths >> 8)) & 0x00ff00ff00ff00ff;
+  return <i32>((pairs * 0x0001000100010001) >> 48) + 8;
+}
+
 function findRun(start: usize, end: usize, index: i32): bool {
   let first: i32 = 0;
   let previous: usize = 0;
-  for (let at = start; at < end; at += SparseRun.bytes) {
-    SparseRun.read(at, end);
-    if (index < first + SparseRun.registers) {
-      Found.at = at;
-      Found.previous = previous;
-      Found.first = first;
-      return true;
+  let at = start;
+  while (at < end) {
+    const passed = end - at >= 8 ? registersOfEight(load<u64>(at)) : 0;
+    if (passed != 0 && index >= first + passed) {
+      first += passed;
+      previous = at + 7;
+      at += 8;
+      continue;
     }
-    previous = at;
-    first += SparseRun.registers;
+    for (const stop = min(at + 8, end); at < stop; at += SparseRun.bytes) {
+      SparseRun.read(at, end);
+      if (index < first + SparseRun.registers) {
+        Found.at = at;
+        Found.previous = previous;
+        Found.first = first;
+        return true;
+      }
+      previous = at;
+      first += SparseRun.registers;
+    }
   }
   return false;
 }
@@ -177,13 +199,13 @@ export function mergeSparse(registers: usize, ptr: usize, length: u32): bool {
  * registers.
  */
 export function denseOf(ptr: usize, length: u32): usize {
-  const raw = alloc(<usize>DENSE_BYTES + RAW_HEADER + 2);
+  const raw = alloc(<usize>DENSE_BYTES + RAW_HEADER + SPARE_BYTES);
   const made = raw + RAW_HEADER;
   const registers = made + HEADER_BYTES;
   store<u32>(raw, DENSE_BYTES);
   memory.copy(made, ptr, HEADER_BYTES);
   store<u8>(made + LAYOUT_AT, <u8>Layout.Dense);
-  memory.fill(registers, 0, DENSE_BYTES - HEADER_BYTES + 2);
+  memory.fill(registers, 0, DENSE_BYTES - HEADER_BYTES + SPARE_BYTES);
   const end = ptr + length;
   let index: i32 = 0;
   for (let at = ptr + HEADER_BYTES; at < end; at += SparseRun.bytes) {

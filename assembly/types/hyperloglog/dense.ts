@@ -1,0 +1,104 @@
+/**
+ * Loops over all registers: between the dense format, with 6 bits per register, and a row of one byte per register.
+ * As in `base/vector.ts`, each has a scalar twin with the same result.
+ */
+import { REGISTER_COUNT, REGISTER_MAX } from "./format";
+
+/** Raises each of the `bytes` to at least its dense register. Reads four bytes of the header before `dense`. */
+export function mergeDense(bytes: usize, dense: usize): void {
+  const end = bytes + <usize>REGISTER_COUNT;
+  if (ASC_FEATURE_SIMD) {
+    const triples = i8x16(4, 5, 6, 6, 7, 8, 9, 9, 10, 11, 12, 12, 13, 14, 15, 15);
+    const lowPair = i32x4.splat(0xfff);
+    const highPair = i32x4.splat(0xfff0000);
+    const low = i16x8.splat(0x3f);
+    const high = i16x8.splat(0x3f00);
+    for (; bytes < end; bytes += 16, dense += 12) {
+      const fours = i8x16.swizzle(v128.load(dense - 4), triples);
+      const pairs = v128.or(v128.and(fours, lowPair), v128.and(i32x4.shl(fours, 4), highPair));
+      const values = v128.or(v128.and(pairs, low), v128.and(i16x8.shl(pairs, 2), high));
+      v128.store(bytes, i8x16.max_u(v128.load(bytes), values));
+    }
+    return;
+  }
+  for (; bytes < end; dense += 3) {
+    let four = load<u32>(dense - 1) >> 8;
+    for (const next = bytes + 4; bytes < next; bytes++, four >>= 6) {
+      store<u8>(bytes, <u8>max<u32>(load<u8>(bytes), four & REGISTER_MAX));
+    }
+  }
+}
+
+/** Sets all dense registers to the `bytes`. Overwrites up to four bytes after them. */
+export function writeDense(dense: usize, bytes: usize): void {
+  const end = bytes + <usize>REGISTER_COUNT;
+  if (ASC_FEATURE_SIMD) {
+    const triples = i8x16(0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14, 3, 3, 3, 3);
+    const low = i16x8.splat(0x3f);
+    const pairFactors = i32x4.splat(0x10000001);
+    for (; bytes < end; bytes += 16, dense += 12) {
+      const values = v128.load(bytes);
+      const pairs = v128.or(v128.and(values, low), i16x8.shr_u(v128.andnot(values, low), 2));
+      v128.store(dense, i8x16.swizzle(i32x4.dot_i16x8_s(pairs, pairFactors), triples));
+    }
+    return;
+  }
+  for (; bytes < end; bytes += 4, dense += 3) {
+    const values = load<u32>(bytes);
+    const pairs = (values & 0x3f003f) | ((values & 0x3f003f00) >> 2);
+    store<u32>(dense, (pairs & 0xfff) | ((pairs >> 16) << 12));
+  }
+}
+
+/** So few vectors that a count of one byte per lane cannot overflow. */
+const BLOCK_BYTES: usize = 2048;
+
+/** Adds the number of `bytes` with each value to that value's i32 in `histogram`. */
+export function countValues(histogram: usize, bytes: usize): void {
+  const end = bytes + <usize>REGISTER_COUNT;
+  if (ASC_FEATURE_SIMD) {
+    // Few values occur, so comparing all bytes with each of them is faster than a store for each byte.
+    for (; bytes < end; bytes += BLOCK_BYTES) {
+      let left = <i32>BLOCK_BYTES;
+      for (let value: u32 = 0; left > 0; value += 4) left -= countFour(histogram, bytes, value);
+    }
+    return;
+  }
+  for (; bytes < end; bytes++) addCount(histogram, load<u8>(bytes), 1);
+}
+
+export function addCount(histogram: usize, value: u32, count: i32): void {
+  const at = histogram + ((<usize>value) << 2);
+  store<i32>(at, load<i32>(at) + count);
+}
+
+/** Counts the four values from `value` on in one block. Returns how many bytes have one of them. */
+function countFour(histogram: usize, block: usize, value: u32): i32 {
+  const first = i8x16.splat(<i8>value);
+  const second = i8x16.splat(<i8>(value + 1));
+  const third = i8x16.splat(<i8>(value + 2));
+  const fourth = i8x16.splat(<i8>(value + 3));
+  let firsts = i8x16.splat(0);
+  let seconds = firsts;
+  let thirds = firsts;
+  let fourths = firsts;
+  for (let at = block; at < block + BLOCK_BYTES; at += 16) {
+    const values = v128.load(at);
+    // An equal lane is -1.
+    firsts = i8x16.sub(firsts, i8x16.eq(values, first));
+    seconds = i8x16.sub(seconds, i8x16.eq(values, second));
+    thirds = i8x16.sub(thirds, i8x16.eq(values, third));
+    fourths = i8x16.sub(fourths, i8x16.eq(values, fourth));
+  }
+  const two = addLanes(histogram, value, firsts) + addLanes(histogram, value + 1, seconds);
+  return two + addLanes(histogram, value + 2, thirds) + addLanes(histogram, value + 3, fourths);
+}
+
+/** Adds the sum of the 16 `counts` to the histogram, and returns it. */
+function addLanes(histogram: usize, value: u32, counts: v128): i32 {
+  const pairs = i16x8.extadd_pairwise_i8x16_u(counts);
+  const four = <u64>(i64x2.extract_lane(pairs, 0) + i64x2.extract_lane(pairs, 1));
+  const sum = <i32>((four * 0x0001000100010001) >> 48);
+  addCount(histogram, value, sum);
+  return sum;
+}
