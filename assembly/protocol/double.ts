@@ -262,6 +262,17 @@ function shortest(bits: u64): void {
   shortDigits = middle < between || (middle == between && !(below & 1)) ? below : below + 1;
 }
 
+/** Moves the zeros at the end of `shortDigits` to `shortExponent`. Each of them needs a zero bit, which is cheap to test. */
+function dropZeros(): void {
+  for (let count = 16; count > 0; count >>= 1) {
+    if (<i32>ctz(shortDigits) < count) continue;
+    const rest = shortDigits / powerOfTen(count);
+    if (rest * powerOfTen(count) != shortDigits) continue;
+    shortDigits = rest;
+    shortExponent += count;
+  }
+}
+
 /**
  * Handles decimals of few digits, by far the most common case. If v * 10^n is near an integer below 10^15, and that
  * integer divided by 10^n is v again, its digits are the result: different decimals of up to 15 digits are always
@@ -297,13 +308,8 @@ export function writeDouble(out: usize, value: f64): i32 {
   if (sign) store<u8>(out, 0x2d);
   value = abs(value);
   if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
-  let found = shortDigits;
-  let power = shortExponent;
-  while (found % 10 == 0) {
-    found /= 10;
-    power++;
-  }
-  return sign + layOut(out + <usize>sign, found, power);
+  dropZeros();
+  return sign + layOut(out + <usize>sign, shortDigits, shortExponent);
 }
 
 /** Writes NaN, the infinities and -0. Returns the length, or 0 for other numbers. */
@@ -390,12 +396,9 @@ export function writeDouble17(out: usize, value: f64): i32 {
   if (sign) store<u8>(out, 0x2d);
   out += <usize>sign;
   seventeenDigits(reinterpret<u64>(value) & LOW_63);
-  let found = shortDigits;
-  let power = shortExponent;
-  while (found % 10 == 0) {
-    found /= 10;
-    power++;
-  }
+  dropZeros();
+  const found = shortDigits;
+  const power = shortExponent;
   const count = digitCount(found);
   const scientific = count + power - 1;
   if (scientific < -4 || scientific >= 17) {
@@ -416,21 +419,36 @@ function seventeenDigits(bits: u64): void {
   // Never too large. It may be one too small; then the result has eighteen digits.
   let power = Log.ten(q + 63 - <i32>clz<u64>(c)) - 16;
   while (true) {
-    // Computes twice the quotient, so that its last bit is the half.
-    setBignum(NUMERATOR, c);
-    setBignum(DENOMINATOR, 1);
-    multiplyPowerOfFive(power < 0 ? NUMERATOR : DENOMINATOR, abs(power));
-    const shift = q + 1 - power;
-    shiftLeft(shift > 0 ? NUMERATOR : DENOMINATOR, abs(shift));
-    divide(NUMERATOR, DENOMINATOR);
-    const twice = quotientLow();
+    const twice = twiceScaled(c, q, -power);
     let found = twice >> 1;
     if (found < powerOfTen(17)) {
-      if (twice & 1 && (!bignumIsZero(NUMERATOR) || found & 1)) found++;
+      if (twice & 1 && (hasRest || found & 1)) found++;
       shortDigits = found;
       shortExponent = power;
       return;
     }
     power++;
   }
+}
+
+/** Whether `twiceScaled` has cut something off. */
+let hasRest: bool = false;
+
+/** Returns the whole part of 2 * c * 2^q * 10^places, whose last bit is therefore the half. */
+function twiceScaled(c: u64, q: i32, places: i32): u64 {
+  const shift = q + 1 + places;
+  if (<u32>places <= 19 && shift < 0 && shift > -64) {
+    // From about 0.001 to 10^15, the product has at most 128 bits.
+    const fives = powerOfTen(places) >> <u64>places;
+    const low = c * fives;
+    hasRest = low << (<u64>(64 + shift)) != 0;
+    return (multiplyHigh(c, fives) << (<u64>(64 + shift))) | (low >> <u64>-shift);
+  }
+  setBignum(NUMERATOR, c);
+  setBignum(DENOMINATOR, 1);
+  multiplyPowerOfFive(places > 0 ? NUMERATOR : DENOMINATOR, abs(places));
+  shiftLeft(shift > 0 ? NUMERATOR : DENOMINATOR, abs(shift));
+  divide(NUMERATOR, DENOMINATOR);
+  hasRest = !bignumIsZero(NUMERATOR);
+  return quotientLow();
 }

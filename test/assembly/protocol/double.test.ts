@@ -269,5 +269,14 @@ for (const build of await loadBuilds()) {
         expect(write(value, "writeDouble17")).toBe(model17(value));
       });
     });
+
+    test("%.17g is right on both sides of the range that needs no long division", () => {
+      for (let power = -16; power < 56; power++) {
+        for (const factor of [1, 1 + 2 ** -52, 1 + 2 ** -17, 1.1, 1.25, Math.SQRT2, 2 - 2 ** -52]) {
+          const value = factor * 2 ** power;
+          expect(write(value, "writeDouble17")).toBe(model17(value));
+        }
+      }
+    });
   });
 }
