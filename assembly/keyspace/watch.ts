@@ -225,6 +225,10 @@ export function watchedExpired(ptr: usize): bool {
   return false;
 }
 
+export function isAnyWatched(): bool {
+  return Stats.get(Stat.WatchingClients) != 0;
+}
+
 /**
  * Marks watched and moving keys as changed, for FLUSHDB and SWAPDB. Of the watched keys, those that exist in the database, and those that exist in
  * database `other` (-1: none). Expired keys count as missing, both before and after.
@@ -232,6 +236,7 @@ export function watchedExpired(ptr: usize): bool {
 export function touchDatabase(index: u32, other: i32): void {
   if (!databaseExists(index)) return;
   MovingKeys.noteDatabase(index);
+  if (!isAnyWatched()) return;
   const database = databaseAt(index);
   for (let slot: u32 = 0; slot < SLOT_COUNT; slot++) {
     for (let ptr = database.factsOf(slot).watchers; ptr != 0; ptr = WatchedKey.at(ptr).slotNext) {

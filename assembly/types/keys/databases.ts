@@ -16,10 +16,11 @@ import { flush } from "../../keyspace/flush";
 import { HiddenSlots } from "../../keyspace/hidden-slots";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupNoStats, slotOf } from "../../keyspace/keyspace";
+import { MovingKeys } from "../../keyspace/moving-keys";
 import { notifyFlushed } from "../../keyspace/notify";
 import { invalidateDatabase } from "../../keyspace/tracking";
 import { randomEntry } from "../../keyspace/walk";
-import { exchangeWatchers, touchDatabase } from "../../keyspace/watch";
+import { exchangeWatchers, isAnyWatched, touchDatabase } from "../../keyspace/watch";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
 import {
@@ -150,7 +151,9 @@ export function swapDb(): void {
     signalDatabase(<u32>first, true, <i32>second);
     signalDatabase(<u32>second, true, <i32>first);
     swapDatabases(<u32>first, <u32>second);
-    exchangeWatchers(databaseAt(<u32>first), databaseAt(<u32>second));
+    if (isAnyWatched() || MovingKeys.any) {
+      exchangeWatchers(databaseAt(<u32>first), databaseAt(<u32>second));
+    }
     signalDatabase(<u32>first, false, -1);
     signalDatabase(<u32>second, false, -1);
   }
