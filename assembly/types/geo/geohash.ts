@@ -100,10 +100,11 @@ export class Shape {
     const x = Shape.longitude;
     const y = Shape.latitude;
     if (Shape.isBox) {
-      const across = (Shape.width * Shape.unit) / 2;
-      if (Shape.isFarther(longitude, latitude, x, latitude, across)) return false;
+      // Along a meridian the distance needs no trigonometry, so that is tested first.
       const along = (Shape.height * Shape.unit) / 2;
       if (Shape.isFarther(longitude, latitude, longitude, y, along)) return false;
+      const across = (Shape.width * Shape.unit) / 2;
+      if (Shape.isFarther(longitude, latitude, x, latitude, across)) return false;
       Shape.distance = roughDistance(x, y, longitude, latitude);
       return true;
     }
