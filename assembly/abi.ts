@@ -85,25 +85,23 @@ export enum RedirectKind {
 export enum Inspect {
   /** `ValueType`. */
   Type = 0,
-  /** Bytes of the key, its value and its place in the table. */
-  Bytes = 1,
-  IdleSeconds = 2,
-  References = 3,
+  IdleSeconds = 1,
+  References = 2,
   /** 1: the key has an expiry. */
-  Expires = 4,
-  Address = 5,
+  Expires = 3,
+  Address = 4,
   /** Bytes of the value in an RDB file. */
-  SerializedLength = 6,
+  SerializedLength = 5,
   /** Of a list: elements, nodes, node size limit (i32), bytes of all nodes. */
-  ListElements = 7,
-  ListNodes = 8,
-  ListFill = 9,
-  ListBytes = 10,
+  ListElements = 6,
+  ListNodes = 7,
+  ListFill = 8,
+  ListBytes = 9,
   /** Of a value with a hash table: its records, segments, and places for records. Otherwise 0. */
-  TableRecords = 11,
-  TableSegments = 12,
-  TablePlaces = 13,
-  Size = 14,
+  TableRecords = 10,
+  TableSegments = 11,
+  TablePlaces = 12,
+  Size = 13,
 }
 
 /** Counters, one f64 each, from `statsPtr()` on. */

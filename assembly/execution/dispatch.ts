@@ -90,7 +90,6 @@ import {
   Verdict,
 } from "./refusals";
 import { run } from "./run";
-import { noteHostKeys } from "./used-keys";
 
 /** Adds `length` bytes of input for the client and runs all complete commands. */
 export function execute(ptr: usize, length: u32, nowMs: f64): i32 {
@@ -322,7 +321,6 @@ function checkAndRun(state: ClientState): i32 {
 }
 
 export function yieldToHost(row: CommandRow): i32 {
-  noteHostKeys(row);
   setFrame(Frame.HostRow, row.stat);
   return Yield.Host;
 }

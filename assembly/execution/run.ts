@@ -21,6 +21,7 @@ import { dbSize, flushCommand, randomKey, select, swapDb } from "../types/keys/d
 import { dump } from "../types/keys/dump";
 import { expire, persist, ttl } from "../types/keys/expire";
 import { copy, del, exists, move, rename, type } from "../types/keys/generic";
+import { memoryUsage } from "../types/keys/memory-usage";
 import { object } from "../types/keys/object";
 import { restore } from "../types/keys/restore";
 import { keys, scan } from "../types/keys/scan";
@@ -174,6 +175,8 @@ export function run(row: CommandRow): void {
       return select();
     case Command.Object:
       return object();
+    case Command.Memory:
+      return memoryUsage();
     case Command.Dump:
       return dump();
     case Command.Restore:

@@ -26,20 +26,13 @@ export function trackKeys(): void {
   }
 }
 
-/** Called before the host runs a command. MEMORY USAGE is the only one that reads a key itself. */
-export function noteHostKeys(row: CommandRow): void {
-  if (row.id != Command.Memory || !isCached(row)) return;
-  Keys.of(row);
-  trackKeys();
-}
-
 /** Called after the engine has run a command. */
 export function noteUsedKeys(row: CommandRow): void {
   // Its cursor is routed as a key, but is none.
   if (row.id == Command.ClusterScan) return;
   Keys.of(row);
   if (isCached(row)) trackKeys();
-  if (sampledPercent == 0 || row.id == Command.Object) return;
+  if (sampledPercent == 0 || row.id == Command.Object || row.id == Command.Memory) return;
   if ((clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0) return;
   for (let i = Keys.first; i > 0 && i <= Keys.last; i += Keys.step) sample(i);
   if (Keys.extra > 0) sample(Keys.extra);

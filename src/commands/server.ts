@@ -342,6 +342,7 @@ SLEEP <seconds>
       {
         name: "usage",
         arity: -3,
+        host: false,
         flags: "readonly",
         keys: [key(2, "RO")],
         since: "4.0.0",

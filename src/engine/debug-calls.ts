@@ -25,13 +25,13 @@ export class DebugCalls {
   }
 
   /**
-   * Returns facts about the key in argument `index` of the current host command, for MEMORY USAGE and DEBUG OBJECT.
+   * Returns facts about the key in argument `index` of the current host command, for DEBUG OBJECT.
    * With `serialize` they include its length in an RDB file; with `counts` the lookup counts as a hit or a miss.
    * Returns undefined if there is no such key.
    */
   inspect(index: number, options: InspectOptions = {}): KeyFacts | undefined {
-    const { serialize = false, samples = 5, counts = false } = options;
-    const found = this.modules.wasm.inspect(index, Number(serialize), samples, Number(counts));
+    const { serialize = false, counts = false } = options;
+    const found = this.modules.wasm.inspect(index, Number(serialize), Number(counts));
     return found === 0 ? undefined : keyFactsIn(this.modules.output.view());
   }
 

@@ -138,7 +138,7 @@ export interface EngineExports {
    * `Inspect`, then the name of its encoding. `serialize` adds the value's length in an RDB file. Returns 0 if there is
    * no such key.
    */
-  inspect(index: number, serialize: number, samples: number, counts: number): number;
+  inspect(index: number, serialize: number, counts: number): number;
   /** DEBUG DIGEST of all databases: writes 20 bytes to the output region. */
   digest(): number;
   /**

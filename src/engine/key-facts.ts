@@ -3,8 +3,6 @@ import { latin1Text } from "../base/bytes.ts";
 
 export interface InspectOptions {
   readonly serialize?: boolean;
-  /** How many elements of a large value are measured; 0: all. */
-  readonly samples?: number;
   readonly counts?: boolean;
 }
 
@@ -13,8 +11,6 @@ export interface KeyFacts {
   readonly type: ValueType;
   /** As in OBJECT ENCODING. */
   readonly encoding: string;
-  /** Bytes of the key, its value and its table entry. */
-  readonly bytes: number;
   readonly idleSeconds: number;
   /** The reference count that Redis would show, where small integers are shared. */
   readonly references: number;
@@ -50,7 +46,6 @@ export function keyFactsIn(output: Uint8Array): KeyFacts {
   return {
     type: word(Inspect.Type),
     encoding: latin1Text(output.subarray(Inspect.Size * 4)),
-    bytes: word(Inspect.Bytes),
     idleSeconds: word(Inspect.IdleSeconds),
     references: word(Inspect.References),
     expires: word(Inspect.Expires) === 1,

@@ -70,7 +70,8 @@ for (const instance of await startEngines()) {
       test(`${ValueType[type]} as ${Encoding[encoding]}`, () => {
         call("FLUSHALL");
         for (const command of commands) call(...command.split(" "));
-        call("MEMORY", "USAGE", "k");
+        call("DEBUG", "OBJECT", "k");
+        expect(call("MEMORY", "USAGE", "k")).toBeGreaterThan(0);
         const kinds = engine.memory.bytes[facts?.address ?? 0];
         expect(kinds, "the first byte of the entry").toBe((type << 4) | encoding);
         expect(call("OBJECT", "ENCODING", "k")).toBe(facts?.encoding);

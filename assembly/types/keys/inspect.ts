@@ -1,16 +1,12 @@
-/**
- * Provides data about one key for MEMORY USAGE and DEBUG OBJECT, which run in the host. Behaviour: Redis 7.0 debug.c,
- * object.c.
- */
+/** Provides data about one key for DEBUG OBJECT, which runs in the host. Behaviour: Redis 7.0 debug.c. */
 import { Encoding, Inspect, Stat, ValueType } from "../../abi";
 import { WIDTH } from "../../base/bucket";
 import { writeText } from "../../base/bytes";
 import { ClientState } from "../../base/client";
 import { Arg, client, publishFrame, Streams } from "../../base/frame";
-import { usableSize } from "../../base/memory";
 import { Stats } from "../../base/stats";
 import { databaseAt, find } from "../../keyspace/database";
-import { Entry, valueBytes } from "../../keyspace/entry";
+import { Entry } from "../../keyspace/entry";
 import { slotOf } from "../../keyspace/keyspace";
 import { writeValue } from "../../rdb/write-entry";
 import { RdbWriter } from "../../rdb/writer";
@@ -21,17 +17,14 @@ import { Quicklist } from "../../structures/list/quicklist";
 import { BigSortedSet } from "../../structures/sorted-set/value";
 import { encodingName, idleSeconds, referenceCount } from "./object";
 
-/** Bytes of the key's position in its slot table: a 4-byte pointer and a tag. */
-const PLACE_BYTES: u32 = 5;
 const ENCODING_NAME_MAX: u32 = 16;
 
 /**
  * Examines the key at argument `index` of the current host command, without updating its access clock. An expired key
- * counts as existing until it is deleted. The size of large values is an estimate from `samples` elements (0: all
- * elements). With `counts`, the access counts as a hit or a miss. Writes the words of `Inspect` and the name of the
- * encoding to the output region. Returns 0 when the key does not exist.
+ * counts as existing until it is deleted. With `counts`, the access counts as a hit or a miss. Writes the words of
+ * `Inspect` and the name of the encoding to the output region. Returns 0 when the key does not exist.
  */
-export function inspect(index: u32, serialize: i32, samples: u32, counts: i32): i32 {
+export function inspect(index: u32, serialize: i32, counts: i32): i32 {
   const database = databaseAt(ClientState.at(client).database);
   const key = Arg.ptr(index);
   const length = Arg.length(index);
@@ -43,7 +36,6 @@ export function inspect(index: u32, serialize: i32, samples: u32, counts: i32): 
   output.length = 0;
   const at = output.spaceFor(((<usize>Inspect.Size) << 2) + ENCODING_NAME_MAX);
   store<u32>(at, Entry.type(e), Inspect.Type << 2);
-  store<u32>(at, <u32>(usableSize(e) + valueBytes(e, samples)) + PLACE_BYTES, Inspect.Bytes << 2);
   store<u32>(at, idleSeconds(e), Inspect.IdleSeconds << 2);
   store<u32>(at, <u32>referenceCount(e), Inspect.References << 2);
   store<u32>(at, Entry.expires(e) ? 1 : 0, Inspect.Expires << 2);

@@ -1,24 +1,14 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import {
-  bulkMap,
-  double,
-  error,
-  integer,
-  nullValue,
-  ok,
-  type ReplyValue,
-  verbatim,
-} from "../../base/reply.ts";
+import { bulkMap, double, integer, ok, type ReplyValue, verbatim } from "../../base/reply.ts";
 import { type MemoryFacts, memoryFacts } from "../info/memory.ts";
 import { humanBytes } from "../stats/format.ts";
-import { container, type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
+import { container, type Handler, type HostCall } from "./host-call.ts";
 
-/** The MEMORY command. */
+/** The MEMORY command, except for USAGE, which runs in the engine. */
 export const memoryHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
   [
     Command.Memory,
     container({
-      usage,
       stats,
       doctor: (call) => verbatim(diagnosis(call)),
       "malloc-stats": (call) => verbatim(allocatorText(memoryFacts(call.node))),
@@ -26,23 +16,6 @@ export const memoryHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
     }),
   ],
 ]);
-
-/** MEMORY USAGE. The size of a string is exact; for other types it is estimated from `samples` elements. */
-function usage(call: HostCall): ReplyValue {
-  let samples = samplesByDefault;
-  for (let at = 3; at < call.count; at += 2) {
-    if (call.word(at) !== "samples" || at + 1 >= call.count) return syntaxError;
-    const given = call.integer(at + 1);
-    if (given === undefined) return notAnInteger;
-    if (given < 0) return error("ERR syntax error");
-    samples = Math.min(given, 0xffffffff);
-  }
-  const facts = call.node.engine.debug.inspect(2, { samples });
-  return facts === undefined ? nullValue : integer(facts.bytes);
-}
-
-/** OBJ_COMPUTE_SIZE_DEF_SAMPLES. */
-const samplesByDefault = 5;
 
 function stats(call: HostCall): ReplyValue {
   const { node } = call;

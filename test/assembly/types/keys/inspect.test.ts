@@ -13,7 +13,7 @@ testEngines("the host gets the facts about a key in its command's arguments", (s
     },
   });
   const inspect = (key: string): KeyFacts | undefined => {
-    asker.call("MEMORY", "USAGE", key);
+    asker.call("DEBUG", "OBJECT", key);
     return facts;
   };
   session.call("SET", "text", "x".repeat(1000), "EX", 100);
@@ -24,7 +24,6 @@ testEngines("the host gets the facts about a key in its command's arguments", (s
     expires: true,
     serializedLength: 1002,
   });
-  expect(inspect("text")?.bytes).toBeWithin(1000, 1200);
   expect(inspect("list")).toMatchObject({
     expires: false,
     list: { elements: 3, nodes: 1, fill: -2 },

@@ -1,0 +1,26 @@
+import { expect } from "bun:test";
+import { testEngines } from "../../../support/engine/transcript.ts";
+
+testEngines("MEMORY USAGE replies the size of a key, without the host", (session) => {
+  session.call("SET", "text", "x".repeat(1000));
+  expect(session.call("MEMORY", "USAGE", "text")).toBeWithin(1000, 1200);
+  expect(session.call("MEMORY", "USAGE", "missing")).toBeNull();
+});
+
+testEngines("SAMPLES 0 measures all elements, and the last SAMPLES counts", (session) => {
+  const members = Array.from({ length: 1000 }, (_, index) => `member:${index}`);
+  session.call("SADD", "set", ...members, "x".repeat(1_000_000));
+  const usage = (...options: string[]) => session.call("MEMORY", "USAGE", "set", ...options);
+  const exact = usage("SAMPLES", "0");
+  expect(exact).toBeWithin(1_000_000, 1_200_000);
+  expect(usage("SAMPLES", "1")).not.toBe(exact);
+  expect(usage("SAMPLES", "1", "samples", "4294967297")).toBe(exact);
+});
+
+testEngines("wrong options are refused, even for a missing key", (session) => {
+  const usage = (...options: string[]) => session.call("MEMORY", "USAGE", "missing", ...options);
+  for (const options of [["SAMPLES"], ["SAMPLES", "-1"], ["OTHER", "1"]]) {
+    expect(usage(...options)).toEqual({ error: "ERR syntax error" });
+  }
+  expect(usage("SAMPLES", "x")).toEqual({ error: "ERR value is not an integer or out of range" });
+});
