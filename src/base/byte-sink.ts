@@ -39,13 +39,6 @@ export class ByteSink {
     this.length = length + count;
   }
 
-  /** Appends a copy of the bytes from `start` to `end`. */
-  repeat(start: number, end: number): void {
-    this.reserve(end - start);
-    this.buffer.copyWithin(this.length, start, end);
-    this.length += end - start;
-  }
-
   /** Returns the bytes. Nothing may be appended afterwards. */
   bytes(): Uint8Array {
     const { buffer, length } = this;

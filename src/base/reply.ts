@@ -38,7 +38,26 @@ export type ReplyValue =
   | { readonly kind: "push"; readonly items: readonly ReplyValue[] }
   | { readonly kind: "map"; readonly pairs: readonly (readonly [ReplyValue, ReplyValue])[] }
   /** A reply that was encoded before, for the protocol of this client. */
-  | { readonly kind: "encoded"; readonly bytes: Uint8Array };
+  | { readonly kind: "encoded"; readonly bytes: Uint8Array }
+  | KeptReply;
+
+/** A reply that never changes. It is created and encoded when a protocol first needs it, and only its bytes are kept. */
+export class KeptReply {
+  readonly kind = "kept";
+  private resp2: Uint8Array | undefined;
+  private resp3: Uint8Array | undefined;
+
+  constructor(readonly make: () => ReplyValue) {}
+
+  bytes(protocol: Protocol): Uint8Array {
+    const known = protocol === 3 ? this.resp3 : this.resp2;
+    if (known !== undefined) return known;
+    const bytes = encodeReply(this.make(), protocol);
+    if (protocol === 3) this.resp3 = bytes;
+    else this.resp2 = bytes;
+    return bytes;
+  }
+}
 
 /** A status line such as `+OK`. The text must not contain CR or LF. */
 export const simple = (text: Text): ReplyValue => ({ kind: "simple", text });
@@ -96,6 +115,10 @@ export class ReplyEncoder {
 
   encode(value: ReplyValue, protocol: Protocol): Pick<ByteSink, "buffer" | "length"> {
     if (value.kind === "encoded") return { buffer: value.bytes, length: value.bytes.length };
+    if (value.kind === "kept") {
+      const buffer = value.bytes(protocol);
+      return { buffer, length: buffer.length };
+    }
     const { sink } = this;
     sink.length = 0;
     write(sink, value, protocol);
@@ -188,6 +211,9 @@ function write(sink: ReplySink, value: ReplyValue, protocol: Protocol): void {
     case "encoded":
       sink.append(value.bytes);
       break;
+    case "kept":
+      sink.append(value.bytes(protocol));
+      break;
     default:
       unreachable(value);
   }
@@ -206,8 +232,7 @@ function writeItems(
   protocol: Protocol,
 ): void {
   sink.number(mark, items.length);
-  let places: Places | undefined;
-  for (const item of items) places = writeItem(sink, item, protocol, places);
+  for (const item of items) write(sink, item, protocol);
 }
 
 function writePairs(
@@ -215,38 +240,10 @@ function writePairs(
   pairs: readonly (readonly [ReplyValue, ReplyValue])[],
   protocol: Protocol,
 ): void {
-  let places: Places | undefined;
   for (const pair of pairs) {
     write(sink, pair[0], protocol);
-    places = writeItem(sink, pair[1], protocol, places);
+    write(sink, pair[1], protocol);
   }
-}
-
-/** Where the arrays and maps of a list have been written. */
-type Places = Map<ReplyValue, readonly [start: number, end: number]>;
-
-/**
- * Writes an item of a list. An array or map that occurs several times as the same object is encoded once and then
- * copied. Returns the places for the next item.
- */
-function writeItem(
-  sink: ReplySink,
-  item: ReplyValue,
-  protocol: Protocol,
-  places: Places | undefined,
-): Places | undefined {
-  if ((item.kind !== "array" && item.kind !== "map") || item === emptyArray) {
-    write(sink, item, protocol);
-    return places;
-  }
-  const place = places?.get(item);
-  if (place !== undefined) {
-    sink.repeat(...place);
-    return places;
-  }
-  const start = sink.length;
-  write(sink, item, protocol);
-  return (places ?? new Map()).set(item, [start, sink.length]);
 }
 
 /** Replaces line breaks in an error's text by spaces, as Redis does: they would break the protocol. */
@@ -262,21 +259,23 @@ class ReplySink extends ByteSink {
     this.endLine(text);
   }
 
-  /** Most numbers are short lengths, whose digits are written without a string. */
+  /** Most numbers are lengths and counts, whose digits are written without a string. */
   number(mark: string, value: number | bigint): void {
-    if (typeof value !== "number" || (value & 63) !== value) {
+    if (typeof value !== "number" || (value & 0x7fffffff) !== value) {
       this.line(mark, String(value));
       return;
     }
-    this.reserve(5);
-    const { buffer } = this;
-    let at = this.length;
-    buffer[at++] = mark.charCodeAt(0);
-    if (value >= 10) buffer[at++] = 0x30 + ((value / 10) | 0);
-    buffer[at++] = 0x30 + (value % 10);
-    buffer[at++] = 0x0d;
-    buffer[at++] = 0x0a;
-    this.length = at;
+    let digits = 1;
+    for (let rest = value | 0; rest >= 10; rest = (rest / 10) | 0) digits++;
+    this.reserve(digits + 3);
+    const { buffer, length } = this;
+    buffer[length] = mark.charCodeAt(0);
+    for (let rest = value | 0, at = length + digits; at > length; rest = (rest / 10) | 0) {
+      buffer[at--] = 0x30 + (rest % 10);
+    }
+    buffer[length + digits + 1] = 0x0d;
+    buffer[length + digits + 2] = 0x0a;
+    this.length = length + digits + 3;
   }
 
   private endLine(text: Text): void {

@@ -1,5 +1,6 @@
 /** The replies of COMMAND and of the HELP subcommands, created from the command table. */
 import { globMatch } from "../base/glob.ts";
+import { memoize } from "../base/memoize.ts";
 import {
   array,
   bulk,
@@ -8,6 +9,7 @@ import {
   emptyArray,
   error,
   integer,
+  KeptReply,
   map,
   nullValue,
   type ReplyValue,
@@ -21,14 +23,27 @@ import type { CommandRow } from "./row.ts";
 import { type Argument, parseSyntax } from "./syntax.ts";
 import { arityFits, type CommandTable } from "./table.ts";
 
+/**
+ * Returns a function that describes each row or table once. Cluster clients ask for all commands when they connect, and
+ * neither rows nor tables change after the start.
+ */
+function kept<Subject>(describe: (subject: Subject) => ReplyValue): (of: Subject) => ReplyValue {
+  return memoize((subject: Subject) => new KeptReply(() => describe(subject)));
+}
+
+const keptInfo = kept(infoOf);
+const keptDocs = kept(docsOf);
+const allInfo = kept((table: CommandTable) => array(table.rows.map(infoOf)));
+const allDocs = kept((table: CommandTable) => docsByName(table.rows, docsOf));
+const allNames = kept((table: CommandTable) => namesWhere(table, () => true));
+
 /** Returns the reply of COMMAND, or of COMMAND INFO with or without names. Unknown names are null. */
 export function commandInfo(table: CommandTable, names: readonly string[]): ReplyValue {
-  if (names.length === 0) return array(table.rows.map(infoOf));
-  const info = cached(infoOf);
+  if (names.length === 0) return allInfo(table);
   return array(
     names.map((name) => {
       const row = table.lookup(name);
-      return row === undefined ? nullValue : info(row);
+      return row === undefined ? nullValue : keptInfo(row);
     }),
   );
 }
@@ -39,28 +54,18 @@ export function commandCount(table: CommandTable): ReplyValue {
 
 /** Returns the reply of COMMAND DOCS. Unknown names are left out. */
 export function commandDocs(table: CommandTable, names: readonly string[]): ReplyValue {
-  const known = names.map((name) => table.lookup(name)).filter((row) => row !== undefined);
-  const rows = names.length === 0 ? table.rows : known;
-  const docs = cached(docsOf);
-  return bulkMap(rows.map((row) => [row.fullName, docs(row)] as const));
+  if (names.length === 0) return allDocs(table);
+  const rows = names.map((name) => table.lookup(name)).filter((row) => row !== undefined);
+  return docsByName(rows, keptDocs);
 }
 
-/**
- * Caches the descriptions. One command may ask for the same name a hundred thousand times; its description is then
- * created, and encoded, only once.
- */
-function cached(describe: (row: CommandRow) => ReplyValue): (row: CommandRow) => ReplyValue {
-  const made = new Map<CommandRow, ReplyValue>();
-  return (row) => {
-    const known = made.get(row) ?? describe(row);
-    made.set(row, known);
-    return known;
-  };
+function docsByName(rows: readonly CommandRow[], docs: typeof docsOf): ReplyValue {
+  return bulkMap(rows.map((row) => [row.fullName, docs(row)] as const));
 }
 
 /** Returns the reply of COMMAND LIST. `filter` has its arguments: `FILTERBY`, a kind and a value. */
 export function commandList(table: CommandTable, filter: readonly string[]): ReplyValue {
-  if (filter.length === 0) return namesWhere(table, () => true);
+  if (filter.length === 0) return allNames(table);
   const [by = "", kind = "", value = ""] = filter;
   const syntaxError = error("ERR syntax error");
   if (filter.length !== 3 || by.toLowerCase() !== "filterby") return syntaxError;

@@ -149,9 +149,10 @@ export class CommandTable {
 
   /** Finds a row by its full name in upper or lower case: `get`, `CONFIG`, `config|get`. */
   lookup(name: string): CommandRow | undefined {
+    if (!name.includes("|")) return this.byName.get(name.toLowerCase());
     const [top = "", sub, ...rest] = name.toLowerCase().split("|");
     const row = this.byName.get(top);
-    if (sub === undefined || row === undefined) return row;
+    if (row === undefined) return undefined;
     return rest.length > 0 ? undefined : row.subcommands.find((child) => child.name === sub);
   }
 

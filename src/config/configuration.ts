@@ -75,6 +75,8 @@ export class Configuration {
   /** Lines for the log about what was loaded, but is probably not what its author meant. */
   readonly loadWarnings: string[] = [];
   readonly environment: ConfigEnvironment;
+  /** Grows whenever a value is set. */
+  changeCount = 0;
   private readonly isSentinel: boolean;
   private readonly values = new Map<DirectiveName, unknown>();
   private readonly read = new Map<DirectiveName, unknown>();
@@ -315,6 +317,7 @@ export class Configuration {
   }
 
   private put(name: DirectiveName, value: unknown): void {
+    this.changeCount++;
     this.values.set(name, value);
     this.read.set(name, directiveOf(name).read(value));
   }

@@ -2,9 +2,11 @@
 
 import { Stat } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
-import { bulk, bulkMap, error, ok, type ReplyValue } from "../../base/reply.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { memoize } from "../../base/memoize.ts";
+import { bulk, emptyArray, error, KeptReply, map, ok, type ReplyValue } from "../../base/reply.ts";
 import { statCount } from "../../commands/table.ts";
+import type { Configuration } from "../../config/configuration.ts";
 import { setFailureText } from "../../config/errors.ts";
 import { rewriteConfiguration } from "../../config/rewrite.ts";
 import { dropIgnoredPassword, userLines } from "../access/stored-users.ts";
@@ -18,14 +20,27 @@ export const configHandler: Handler = container({
   resetstat: resetStatistics,
 });
 
+/** Exporters send CONFIG GET * at each scrape, so its reply is kept until a value is set. */
+const lastOfAll = memoize((_: Configuration) => ({ changeCount: -1, reply: emptyArray }));
+
 function get(call: HostCall): ReplyValue {
-  const pairs = call.node.configuration.matching(call.textsFrom(2));
-  return bulkMap(pairs.map(([name, value]) => [name, bulk(value)] as const));
+  const { configuration } = call.node;
+  if (call.count > 3 || call.text(2) !== "*") return matching(configuration, call.textsFrom(2));
+  const last = lastOfAll(configuration);
+  if (last.changeCount !== configuration.changeCount) {
+    last.changeCount = configuration.changeCount;
+    last.reply = new KeptReply(() => matching(configuration, ["*"]));
+  }
+  return last.reply;
+}
+
+function matching(configuration: Configuration, patterns: readonly string[]): ReplyValue {
+  return map(configuration.matching(patterns).map((pair) => [bulk(pair[0]), bulk(pair[1])]));
 }
 
 function set(call: HostCall): ReplyValue {
   const { configuration, engine, log } = call.node;
-  const outcome = configuration.set(call.argv.slice(2).map(latin1Text), {
+  const outcome = configuration.set(call.textsFrom(2), {
     loading: call.node.gates.has(Gate.Loading | Gate.AsyncLoading),
     local: isLocal(call.client),
   });

@@ -1,5 +1,4 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import { bulks, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import {
   commandCount,
@@ -46,17 +45,13 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
 export function commandHandler(): Handler<BareNode> {
   const subcommands = container<BareNode>({
     count: (call) => commandCount(call.node.commands),
-    docs: (call) => commandDocs(call.node.commands, texts(call, 2)),
+    docs: (call) => commandDocs(call.node.commands, call.textsFrom(2)),
     getkeys: (call) => commandGetKeys(call.node.commands, call.argv.slice(2)),
     getkeysandflags: (call) => commandGetKeysAndFlags(call.node.commands, call.argv.slice(2)),
-    info: (call) => commandInfo(call.node.commands, texts(call, 2)),
-    list: (call) => commandList(call.node.commands, texts(call, 2)),
+    info: (call) => commandInfo(call.node.commands, call.textsFrom(2)),
+    list: (call) => commandList(call.node.commands, call.textsFrom(2)),
   });
   return (call) => (call.count === 1 ? commandInfo(call.node.commands, []) : subcommands(call));
-}
-
-function texts(call: BareCall, from: number): string[] {
-  return call.argv.slice(from).map(latin1Text);
 }
 
 function time(call: HostCall): ReplyValue {

@@ -1,6 +1,6 @@
 import { Logged } from "../../../assembly/abi.ts";
 import { concat, latin1 } from "../../base/bytes.ts";
-import { array, bulk, bulks, integer, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, bulks, integer, KeptReply, type ReplyValue } from "../../base/reply.ts";
 
 /** A command, or at least as much of it as `Logged` says. */
 export interface LoggedCommand {
@@ -48,16 +48,15 @@ export class CommandLog {
   /** Adds a command. The caller has compared `amount` with the threshold. */
   add(client: Sender, nowMs: number, amount: number, command: LoggedCommand): void {
     if (this.lengthMax === 0) return;
-    this.entries.unshift(
-      array([
-        integer(this.nextId++),
-        integer(Math.floor(nowMs / 1000)),
-        integer(Math.round(amount)),
-        bulks(shorten(command, this.limits)),
-        bulk(client.link.remoteAddress),
-        bulk(client.name),
-      ]),
-    );
+    const entry = array([
+      integer(this.nextId++),
+      integer(Math.floor(nowMs / 1000)),
+      integer(Math.round(amount)),
+      bulks(shorten(command, this.limits)),
+      bulk(client.link.remoteAddress),
+      bulk(client.name),
+    ]);
+    this.entries.unshift(new KeptReply(() => entry));
     if (this.entries.length > this.lengthMax) this.entries.pop();
   }
 

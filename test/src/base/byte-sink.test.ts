@@ -10,7 +10,6 @@ test.each([0, 32, 33, 255, 5000])(
     sink.append(text);
     sink.byte(0);
     sink.append(latin1(text));
-    sink.repeat(0, length + 1);
-    expect(latin1Text(sink.bytes())).toBe(`${text}\0${text}${text}\0`);
+    expect(latin1Text(sink.bytes())).toBe(`${text}\0${text}`);
   },
 );

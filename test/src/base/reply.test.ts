@@ -12,6 +12,7 @@ import {
   encodeReply,
   error,
   integer,
+  KeptReply,
   map,
   nullArray,
   nullValue,
@@ -64,21 +65,30 @@ for (const [name, value, resp2, resp3] of cases) {
   });
 }
 
-test("an aggregate that occurs many times in a list is encoded once", () => {
-  let encoded = 0;
-  const shared: ReplyValue = {
-    kind: "array",
-    get items() {
-      encoded++;
-      return [integer(7), bulk("seven")];
-    },
-  };
-  const text = utf8Text(encodeReply(array([shared, integer(1), shared, shared]), 2));
-  const once = "*2\r\n:7\r\n$5\r\nseven\r\n";
-  expect(text).toBe(`*4\r\n${once}:1\r\n${once}${once}`);
-  const pairs = map([1, 2].map((key) => [integer(key), shared] as const));
-  expect(utf8Text(encodeReply(pairs, 3))).toBe(`%2\r\n:1\r\n${once}:2\r\n${once}`);
-  expect(encoded).toBe(2);
+test("a kept reply is created once for each protocol, and not before it is needed", () => {
+  let created = 0;
+  const kept = new KeptReply(() => {
+    created++;
+    return set([integer(7), bulk("seven")]);
+  });
+  expect(created).toBe(0);
+  const items = "2\r\n:7\r\n$5\r\nseven\r\n";
+  const text = utf8Text(encodeReply(array([kept, integer(1), kept, kept]), 2));
+  expect(text).toBe(`*4\r\n*${items}:1\r\n*${items}*${items}`);
+  const pairs = map([1, 2].map((key) => [integer(key), kept] as const));
+  expect(utf8Text(encodeReply(pairs, 3))).toBe(`%2\r\n:1\r\n~${items}:2\r\n~${items}`);
+  const { buffer, length } = new ReplyEncoder().encode(kept, 3);
+  expect(utf8Text(buffer.subarray(0, length))).toBe(`~${items}`);
+  expect(created).toBe(2);
+});
+
+test("integers have the right digits next to each power of ten and of two", () => {
+  const powers = [2, 10].flatMap((base) => Array.from({ length: 54 }, (_, at) => base ** at));
+  for (const power of powers.filter(Number.isSafeInteger)) {
+    for (const value of [power - 1, power, power + 1, -power]) {
+      expect(utf8Text(encodeReply(integer(value), 2))).toBe(`:${value}\r\n`);
+    }
+  }
 });
 
 test("any bytes are encoded unchanged", () => {

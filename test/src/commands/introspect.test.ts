@@ -57,6 +57,7 @@ const withOtherSyntax = ["bitcount", "geosearch", "geosearchstore"];
 
 /** Removes from COMMAND DOCS the arguments and the entries of the history that are newer than Redis 7.0. */
 function asOfSeven(reply: ReplyValue): ReplyValue {
+  if (reply.kind === "kept") return asOfSeven(reply.make());
   if (reply.kind === "map") {
     return { ...reply, pairs: reply.pairs.map(([name, value]) => [name, asOfSeven(value)]) };
   }
@@ -67,6 +68,20 @@ function asOfSeven(reply: ReplyValue): ReplyValue {
   };
   return { ...reply, items: reply.items.filter((item) => !isLater(item)).map(asOfSeven) };
 }
+
+test("each table keeps its own replies about all commands, which equal those about each", () => {
+  const smaller = new CommandTable();
+  smaller.rename("flushall", "");
+  for (const each of [table, smaller]) {
+    const names = each.rows.map((row) => row.name);
+    for (const reply of [commandInfo, commandDocs]) {
+      expect(reply(each, [])).toBe(reply(each, []));
+      expect(wire(reply(each, []), 2)).toBe(wire(reply(each, names), 2));
+      expect(wire(reply(each, []), 3)).toBe(wire(reply(each, names), 3));
+    }
+    expect(wire(commandList(each, []), 2).includes("flushall")).toBe(each === table);
+  }
+});
 
 describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
   let server: TestServer;

@@ -27,6 +27,28 @@ describe("CONFIG", () => {
     await shared.call("CONFIG", "SET", "timeout", "0", "hz", "10");
   });
 
+  test("GET * follows every change of a value, in both protocols", async () => {
+    const server = await startServer();
+    const [old, modern] = [await server.connect(), await server.connect()];
+    await modern.must("HELLO", 3);
+    const shown = async (name: string): Promise<unknown[]> => {
+      const list = (await old.must("CONFIG", "GET", "*")) as Reply[];
+      const pairs = (await modern.must("CONFIG", "GET", "*")) as Map<Reply, Reply>;
+      return [list[list.indexOf(name) + 1], pairs.get(name)];
+    };
+    expect(await shown("timeout")).toEqual(["0", "0"]);
+    await old.must("CONFIG", "SET", "timeout", "500");
+    expect(await shown("timeout")).toEqual(["500", "500"]);
+    expect(String(await old.call("CONFIG", "SET", "timeout", "7", "hz", "x"))).toContain("failed");
+    expect(await shown("timeout")).toEqual(["500", "500"]);
+    const port = freePort();
+    await old.must("REPLICAOF", "127.0.0.1", port);
+    expect(await shown("replicaof")).toEqual([`127.0.0.1 ${port}`, `127.0.0.1 ${port}`]);
+    await old.must("REPLICAOF", "NO", "ONE");
+    expect(await shown("replicaof")).toEqual(["", ""]);
+    await server.stop();
+  });
+
   test("SET port moves the listener; a busy port is refused and the old one kept", async () => {
     const other = await startServer();
     const server = await startServer();
