@@ -29,7 +29,11 @@ export class Histogram {
   /** Returns the buckets that are not empty, in ascending order. */
   buckets(): Bucket[] {
     const buckets: Bucket[] = [];
-    for (let index = 0, cumulative = 0; index < this.counts.length; index++) {
+    for (
+      let index = 0, cumulative = 0;
+      cumulative < this.total && index < this.counts.length;
+      index++
+    ) {
       if (this.counts[index] === 0) continue;
       cumulative += this.counts[index] as number;
       buckets.push({
@@ -47,12 +51,14 @@ export class Histogram {
    */
   cumulative(limits: readonly number[]): [limit: number, count: number][] {
     const buckets = this.buckets();
-    const counts = limits.map(
-      (limit) => buckets.findLast(({ lowest }) => lowest <= limit)?.cumulative ?? 0,
-    );
-    return counts.flatMap((count, at) =>
-      count > (counts[at - 1] ?? 0) ? [[limits[at]!, count]] : [],
-    );
+    const steps: [limit: number, count: number][] = [];
+    let next = 0;
+    for (const limit of limits) {
+      const first = next;
+      while (next < buckets.length && buckets[next]!.lowest <= limit) next++;
+      if (next > first) steps.push([limit, buckets[next - 1]!.cumulative]);
+    }
+    return steps;
   }
 
   /** Returns the value that `percent` (0 to 100) of the values do not exceed. `round` makes their number whole. */

@@ -157,6 +157,17 @@ export class ClusterQueries {
     return slotState(this.context, slot);
   }
 
+  /** Returns the slots from `first` to `last` that this node or its primary has. */
+  slotsOfShard(first: number, last: number): number[] {
+    const { owners, myself } = this.context.state;
+    const slots: number[] = [];
+    for (let slot = first; slot <= last; slot++) {
+      const owner = owners[slot];
+      if (owner !== null && (owner === myself || owner === myself.primary)) slots.push(slot);
+    }
+    return slots;
+  }
+
   /** Returns the ID of the slot's owner; null if it has none. */
   ownerOf(slot: number): string | null {
     return this.context.state.owners[slot]?.id ?? null;
@@ -207,11 +218,10 @@ export class ClusterQueries {
   info(): string {
     const { state, myself, stats } = this.context;
     const counts = { ok: 0, pfail: 0, fail: 0 };
-    for (const owner of state.owners) {
-      if (owner === null) continue;
-      if (owner.isFailed) counts.fail++;
-      else if (owner.isSuspected) counts.pfail++;
-      else counts.ok++;
+    for (const { slotCount, isFailed, isSuspected } of state.nodes.values()) {
+      if (isFailed) counts.fail += slotCount;
+      else if (isSuspected) counts.pfail += slotCount;
+      else counts.ok += slotCount;
     }
     const shown = myself.isReplica ? (myself.primary ?? myself) : myself;
     const lines: [string, string | number][] = [

@@ -11,7 +11,7 @@ import {
   type Selector,
 } from "../../acl/selector.ts";
 import { flagsOf, hashesOf, newUser, withRules } from "../../acl/user.ts";
-import { latin1, latin1Text, untilZero } from "../../base/bytes.ts";
+import { latin1, untilZero } from "../../base/bytes.ts";
 import {
   array,
   bulk,
@@ -42,9 +42,9 @@ export const aclHandler: Handler<BareNode> = container({
   setuser: setUser,
   getuser: getUser,
   deluser: deleteUsers,
-  list: ({ node }) => bulks(aclFileLines(node.access.users()).map(latin1)),
-  users: ({ node }) => bulks(node.access.names().map(latin1)),
-  whoami: ({ client }) => (client.user === undefined ? nullValue : text(client.user)),
+  list: ({ node }) => bulks(aclFileLines(node.access.users())),
+  users: ({ node }) => bulks(node.access.names()),
+  whoami: ({ client }) => (client.user === undefined ? nullValue : bulk(client.user)),
   cat: listCategory,
   genpass: generatePassword,
   log,
@@ -53,12 +53,11 @@ export const aclHandler: Handler<BareNode> = container({
   save,
 });
 
-const text = (value: string): ReplyValue => bulk(latin1(value));
 const failure = (message: string): ReplyValue => error(latin1(`ERR ${message}`));
 
 function setUser(call: BareCall): ReplyValue {
   const { access, configuration } = call.node;
-  const [name = "", ...rules] = call.argv.slice(2).map(latin1Text);
+  const [name = "", ...rules] = call.textsFrom(2);
   if (hasBlanks(name)) return failure("Usernames can't contain spaces or null characters");
   const channelDefault = configuration.get("acl-pubsub-default");
   const user = withRules(access.user(name) ?? newUser(channelDefault), rules, channelDefault);
@@ -86,17 +85,17 @@ function getUser(call: BareCall): ReplyValue {
 /** Only users with rules for databases have Valkey's field for them. */
 function selectorFields(selector: Selector, showsDatabases: boolean): [string, ReplyValue][] {
   const fields: [string, ReplyValue][] = [
-    ["commands", text(commandRules(selector).join(" "))],
-    ["keys", text(keyRules(selector).join(" "))],
-    ["channels", text(channelRules(selector).join(" "))],
+    ["commands", bulk(commandRules(selector).join(" "))],
+    ["keys", bulk(keyRules(selector).join(" "))],
+    ["channels", bulk(channelRules(selector).join(" "))],
   ];
   if (!showsDatabases) return fields;
   const [rule = "alldbs"] = databaseRules(selector);
-  return [...fields, ["databases", text(rule === "resetdbs" ? "" : rule)]];
+  return [...fields, ["databases", bulk(rule === "resetdbs" ? "" : rule)]];
 }
 
 function deleteUsers(call: BareCall): ReplyValue {
-  const names = call.argv.slice(2).map(latin1Text);
+  const names = call.textsFrom(2);
   if (names.includes("default")) return failure("The 'default' user cannot be removed");
   return integer(names.filter((name) => call.node.access.deleteUser(name)).length);
 }
@@ -141,10 +140,10 @@ function entryReply(entry: AclLogEntry, nowMs: number): ReplyValue {
     ["count", integer(entry.count)],
     ["reason", bulk(entry.reason)],
     ["context", bulk(entry.context)],
-    ["object", text(entry.object)],
-    ["username", text(entry.username)],
+    ["object", bulk(entry.object)],
+    ["username", bulk(entry.username)],
     ["age-seconds", double(Math.floor(nowMs - entry.updatedMs) / 1000)],
-    ["client-info", text(entry.clientInfo)],
+    ["client-info", bulk(entry.clientInfo)],
     ["entry-id", integer(entry.id)],
     ["timestamp-created", integer(Math.floor(entry.createdMs))],
     ["timestamp-last-updated", integer(Math.floor(entry.updatedMs))],
@@ -165,9 +164,9 @@ function dryRun(call: BareCall): ReplyValue {
   if (refused === undefined) return ok;
   const { reason, object } = refused;
   if (reason === "database")
-    return text(`User ${name} has no permissions to access database ${object}`);
+    return bulk(`User ${name} has no permissions to access database ${object}`);
   const verb = reason === "command" ? "run" : "access";
-  return text(`This user has no permissions to ${verb} the '${untilZero(object)}' ${reason}`);
+  return bulk(`This user has no permissions to ${verb} the '${untilZero(object)}' ${reason}`);
 }
 
 const noAclFile = failure(

@@ -163,6 +163,6 @@ function trackingInfo(call: BareCall): ReplyValue {
   return bulkMap([
     ["flags", set(flags.map(bulk))],
     ["redirect", integer(state?.redirect ?? -1)],
-    ["prefixes", bulks(state?.prefixes.map(latin1) ?? [])],
+    ["prefixes", bulks(state?.prefixes ?? [])],
   ]);
 }

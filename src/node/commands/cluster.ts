@@ -1,12 +1,12 @@
 /** The CLUSTER command: converts between arguments, the cluster core, and replies. */
 
 import { Command } from "../../../assembly/command-ids.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import {
   array,
   bulk,
   bulks,
+  emptyArray,
   error,
   integer,
   map,
@@ -104,6 +104,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     }
     const { database, node } = call;
     const most = Math.min(count, cluster.slotDeletions.countKeys(slot, database));
+    if (most === 0) return emptyArray;
     const keys = node.engine.keysInSlot(slot, most, database);
     return keys === undefined ? outOfMemory : bulks(keys);
   },
@@ -125,8 +126,8 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
   replicate,
   failover,
   reset,
-  addslots: (cluster, call) => admin(cluster, { kind: "addSlots", slots: texts(call, 2) }),
-  delslots: (cluster, call) => admin(cluster, { kind: "delSlots", slots: texts(call, 2) }),
+  addslots: (cluster, call) => admin(cluster, { kind: "addSlots", slots: call.textsFrom(2) }),
+  delslots: (cluster, call) => admin(cluster, { kind: "delSlots", slots: call.textsFrom(2) }),
   addslotsrange: (cluster, call) => ranges(cluster, call, "addSlotsRange"),
   delslotsrange: (cluster, call) => ranges(cluster, call, "delSlotsRange"),
   flushslot: (_cluster, call) => flushSlot(call),
@@ -139,10 +140,6 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
   bumpepoch: (cluster) => admin(cluster, { kind: "bumpEpoch" }),
   saveconfig: (cluster) => admin(cluster, { kind: "saveConfig" }),
 };
-
-function texts(call: HostCall, from: number): string[] {
-  return call.argv.slice(from).map(latin1Text);
-}
 
 function isEmpty(cluster: ClusterRuntime): boolean {
   cluster.slotDeletions.finishAll();
@@ -165,7 +162,7 @@ function ranges(
   if (call.count % 2 === 1) {
     return error(`ERR wrong number of arguments for '${call.row.fullName}' command`);
   }
-  return admin(cluster, { kind, bounds: texts(call, 2) });
+  return admin(cluster, { kind, bounds: call.textsFrom(2) });
 }
 
 function replicate(cluster: ClusterRuntime, call: HostCall): ReplyValue {

@@ -12,7 +12,7 @@ import {
   type ReplyValue,
   verbatim,
 } from "../../base/reply.ts";
-import { commandRows } from "../info/commands.ts";
+import { commandRows, latencyOf } from "../info/commands.ts";
 import type { LatencySample, LatencySeries } from "../stats/latency-monitor.ts";
 import { container, type HostCall } from "./host-call.ts";
 import { latencyReport } from "./latency-report.ts";
@@ -57,18 +57,16 @@ export const latencyHandler = container({
 
 function histogram(call: HostCall): ReplyValue {
   const { node, count } = call;
-  const rows = commandRows(node);
   const found: [string, ReplyValue][] = [];
-  const add = (name: string): void => {
-    const latency = rows.find((row) => row.name === name)?.latency;
+  const add = (name: string, latency: Histogram | undefined): void => {
     if (latency !== undefined && latency.total > 0) found.push([name, distribution(latency)]);
   };
-  if (count === 2) for (const { name } of rows) add(name);
+  if (count === 2) for (const { name, latency } of commandRows(node)) add(name, latency);
   for (let at = 2; at < count; at++) {
     const row = node.commands.lookup(call.text(at));
     if (row === undefined) continue;
-    add(row.fullName);
-    for (const child of row.subcommands) add(child.fullName);
+    add(row.fullName, latencyOf(node, row));
+    for (const child of row.subcommands) add(child.fullName, latencyOf(node, child));
   }
   return bulkMap(found);
 }

@@ -1,6 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
-import { array, bulk, error, integer, type ReplyValue } from "../../base/reply.ts";
+import { array, bulk, bulks, error, integer, type ReplyValue } from "../../base/reply.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { AnyNode } from "../node.ts";
@@ -71,7 +70,7 @@ function publish(call: HostCall<AnyNode>, sharded: boolean): ReplyValue {
 function names(call: HostCall<AnyNode>, kind: TopicKind): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
   const found = call.node.publisher.topics(kind).names(call.count === 3 ? call.text(2) : undefined);
-  return array(found.map((name) => bulk(latin1(name))));
+  return bulks(found);
 }
 
 function listenerCounts(call: HostCall<AnyNode>, kind: TopicKind): ReplyValue {

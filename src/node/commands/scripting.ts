@@ -1,5 +1,4 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
 import { array, bulk, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
 import { container, type Handler, type HostCall, notAnInteger } from "./host-call.ts";
 
@@ -60,9 +59,7 @@ function scriptHandler(): Handler {
     kill: (call) => call.node.scripts.kill(false) ?? ok,
     show: (call) => {
       const script = call.node.scripts.find(call.text(2));
-      return script === undefined
-        ? error("NOSCRIPT No matching script.")
-        : bulk(latin1(script.text));
+      return script === undefined ? error("NOSCRIPT No matching script.") : bulk(script.text);
     },
     load: (call) => {
       const script = call.node.scripts.define(call.text(2), true);

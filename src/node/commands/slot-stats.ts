@@ -24,7 +24,7 @@ function byRange(cluster: ClusterRuntime, call: HostCall): HostReply {
   if (first > last) {
     return error(`ERR Start slot number ${first} is greater than end slot number ${last}`);
   }
-  return reply(cluster, call, slotsOfShard(cluster, first, last));
+  return reply(cluster, call, cluster.core.queries.slotsOfShard(first, last));
 }
 
 function slotAt(call: HostCall, at: number): number | undefined {
@@ -51,7 +51,8 @@ function byMetric(cluster: ClusterRuntime, call: HostCall): HostReply {
     } else return syntaxError;
   }
   const sign = order === "asc" ? 1 : -1;
-  const slots = slotsOfShard(cluster, 0, SLOT_COUNT - 1)
+  const slots = cluster.core.queries
+    .slotsOfShard(0, SLOT_COUNT - 1)
     .map((slot) => ({ slot, value: measure(cluster, call, slot, metric) }))
     .sort((left, right) => sign * (left.value - right.value) || left.slot - right.slot)
     .map(({ slot }) => slot);
@@ -73,16 +74,6 @@ function measure(
 ): number {
   if (metric === "key-count") return cluster.slotDeletions.countKeys(slot);
   return node.diagnostics.slotUsage.of(slot, metric);
-}
-
-/** Returns the slots of this shard between these two. */
-function slotsOfShard({ core }: ClusterRuntime, first: number, last: number): number[] {
-  const slots: number[] = [];
-  for (let slot = first; slot <= last; slot++) {
-    const { owner } = core.queries.slot(slot);
-    if (owner === "mine" || owner === "replicated") slots.push(slot);
-  }
-  return slots;
 }
 
 function reply(cluster: ClusterRuntime, call: HostCall, slots: readonly number[]): HostReply {

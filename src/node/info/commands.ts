@@ -42,6 +42,13 @@ export function commandRows(node: Commons): Row[] {
   return rows;
 }
 
+/** Returns the durations of one command, if it has run. */
+export function latencyOf(node: Commons, row: CommandRow): Histogram | undefined {
+  if (row.host && !node.diagnostics.commandStats.has(row.fullName)) return undefined;
+  const { calls, rejected, failed, latency } = row.host ? hostRow(node, row) : engineRow(node, row);
+  return calls + rejected + failed > 0 ? latency : undefined;
+}
+
 function engineRow(node: Commons, row: CommandRow): Row {
   const index = statIndex(row);
   const stat = (field: CommandStat): number => node.engine.counters.commandStat(index, field);

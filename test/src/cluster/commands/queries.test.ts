@@ -24,6 +24,14 @@ test("a shard has its primary and its replicas", () => {
   ]);
 });
 
+test("the slots of the shard are those of this node within a range", () => {
+  const { queries } = new Teller(threePrimaries()).core;
+  const all = Array.from({ length: 16_384 }, (_, slot) => slot);
+  const own = all.filter((slot) => queries.slot(slot).owner === "mine");
+  expect(queries.slotsOfShard(0, 16_383)).toEqual(own);
+  expect(queries.slotsOfShard(own[1]!, own[2]!)).toEqual(own.slice(1, 3));
+});
+
 test("INFO and NODES show a failed primary", () => {
   const teller = new Teller(threePrimaries()).connect();
   teller.hear(b, { type: "fail", nodeId: a });
