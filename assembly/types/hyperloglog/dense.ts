@@ -4,15 +4,23 @@
  */
 import { REGISTER_COUNT, REGISTER_MAX } from "./format";
 
+/**
+ * Shuffles and masks. The runtime's compiler would build a constant vector anew in each pass of a loop, but keeps a
+ * loaded one in a register.
+ */
+const SPREAD: usize = memory.data<u8>([4, 5, 6, 6, 7, 8, 9, 9, 10, 11, 12, 12, 13, 14, 15, 15]);
+const GATHER: usize = memory.data<u8>([0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14, 3, 3, 3, 3]);
+const MASKS: usize = memory.data<u32>([0xfff, 0xfff0000, 0x3f003f, 0x3f003f00, 0x10000001]);
+
 /** Raises each of the `bytes` to at least its dense register. Reads four bytes of the header before `dense`. */
 export function mergeDense(bytes: usize, dense: usize): void {
   const end = bytes + <usize>REGISTER_COUNT;
   if (ASC_FEATURE_SIMD) {
-    const triples = i8x16(4, 5, 6, 6, 7, 8, 9, 9, 10, 11, 12, 12, 13, 14, 15, 15);
-    const lowPair = i32x4.splat(0xfff);
-    const highPair = i32x4.splat(0xfff0000);
-    const low = i16x8.splat(0x3f);
-    const high = i16x8.splat(0x3f00);
+    const triples = v128.load(SPREAD);
+    const lowPair = v128.load32_splat(MASKS);
+    const highPair = v128.load32_splat(MASKS, 4);
+    const low = v128.load32_splat(MASKS, 8);
+    const high = v128.load32_splat(MASKS, 12);
     for (; bytes < end; bytes += 16, dense += 12) {
       const fours = i8x16.swizzle(v128.load(dense - 4), triples);
       const pairs = v128.or(v128.and(fours, lowPair), v128.and(i32x4.shl(fours, 4), highPair));
@@ -33,9 +41,9 @@ export function mergeDense(bytes: usize, dense: usize): void {
 export function writeDense(dense: usize, bytes: usize): void {
   const end = bytes + <usize>REGISTER_COUNT;
   if (ASC_FEATURE_SIMD) {
-    const triples = i8x16(0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14, 3, 3, 3, 3);
-    const low = i16x8.splat(0x3f);
-    const pairFactors = i32x4.splat(0x10000001);
+    const triples = v128.load(GATHER);
+    const low = v128.load32_splat(MASKS, 8);
+    const pairFactors = v128.load32_splat(MASKS, 16);
     for (; bytes < end; bytes += 16, dense += 12) {
       const values = v128.load(bytes);
       const pairs = v128.or(v128.and(values, low), i16x8.shr_u(v128.andnot(values, low), 2));
