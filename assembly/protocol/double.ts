@@ -355,7 +355,7 @@ function layOutFraction(out: usize, found: u64, count: i32, power: i32): i32 {
   const whole = count + power;
   if (whole > 0) {
     writeDigits(out + 1, found, count);
-    memory.copy(out, out + 1, <usize>whole);
+    for (let at = out; at < out + <usize>whole; at++) store<u8>(at, load<u8>(at, 1));
     store<u8>(out + <usize>whole, 0x2e);
     return count + 1;
   }
@@ -416,6 +416,14 @@ function seventeenDigits(bits: u64): void {
   const fraction = bits & 0xfffffffffffff;
   const c: u64 = biased ? fraction | 0x10000000000000 : fraction;
   const q: i32 = biased ? biased - 1075 : -1074;
+  // Halves, quarters and the like have so few digits that nothing is rounded.
+  const odd = c >> ctz(c);
+  const places = -q - <i32>ctz(c);
+  if (places > 0 && places <= 10 && odd <= <u64>u32.MAX_VALUE) {
+    shortDigits = odd * (powerOfTen(places) >> <u64>places);
+    shortExponent = -places;
+    return;
+  }
   // Never too large. It may be one too small; then the result has eighteen digits.
   let power = Log.ten(q + 63 - <i32>clz<u64>(c)) - 16;
   while (true) {
