@@ -6,11 +6,13 @@ import { replyArray, replyBulk, replyInt, replyOutOfMemory } from "../../protoco
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { openEntry } from "../sorted-set/common";
 import { CELL_COUNT, coverShape, MapCell } from "./cells";
+import { isDoubtful } from "./distance";
 import { Geo, Shape, scoreBits } from "./geohash";
 import {
   addMatch,
   beginMatches,
   freeMatches,
+  Match,
   matchAt,
   matchCount,
   sortByDistance,
@@ -127,6 +129,13 @@ function search(): void {
   freeMatches();
 }
 
+/** Returns a distance that has the four decimal places of the exact one. Nearly always, the rough one has them. */
+function shownDistance(found: Match): f64 {
+  const rough = found.distance / Shape.unit;
+  const places = rough * 10000;
+  return isDoubtful(places, floor(places) + 0.5) ? found.exactDistance / Shape.unit : rough;
+}
+
 function replyFound(order: usize, count: u32): void {
   const parts =
     1 +
@@ -138,7 +147,7 @@ function replyFound(order: usize, count: u32): void {
     const found = matchAt(order, i);
     if (parts > 1) replyArray(parts);
     replyBulk(found.member, found.length);
-    if (SearchOptions.withDistance) replyDistance(found.exactDistance / Shape.unit);
+    if (SearchOptions.withDistance) replyDistance(shownDistance(found));
     if (SearchOptions.withHash) replyInt(<i64>scoreBits(found.score));
     if (SearchOptions.withPlace) replyPlace(found.longitude, found.latitude);
   }

@@ -12,6 +12,18 @@ for (const instance of await startEngines()) {
   call("GEOADD", "k", 13.361389, 38.115556, "Palermo", 15.087269, 37.502669, "Catania");
 
   describe(`geo commands (${name})`, () => {
+    test("WITHDIST has the digits of GEODIST, near and far", () => {
+      for (let at = 0; at < 400; at++) {
+        const scale = at % 2 === 0 ? 1 : 0.001;
+        call("GEOADD", "many", (((at * 37) % 359) - 179) * scale, ((at % 167) - 83) * scale, at);
+      }
+      const found = call("GEORADIUSBYMEMBER", "many", 1, 7e7, "ft", "WITHDIST") as string[][];
+      expect(found).toHaveLength(400);
+      for (const [member = "", distance] of found) {
+        expect(call("GEODIST", "many", 1, member, "ft")).toBe(distance);
+      }
+    });
+
     test("searches by radius and box, from a position and a member", () => {
       const from = ["FROMLONLAT", 15, 37];
       expect(call("GEOSEARCH", "k", ...from, "BYRADIUS", 200, "km", "ASC", "WITHDIST")).toEqual([
