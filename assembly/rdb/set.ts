@@ -3,8 +3,9 @@ import { Encoding } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { alloc, canAllocate, free } from "../base/memory";
 import { xor } from "../snapshot/digest-sum";
+import { dictReserve } from "../structures/dict/dict";
 import { IntSet, intsetValid } from "../structures/intset";
-import { lpFirst, lpNext, lpValid } from "../structures/listpack";
+import { lpCount, lpFirst, lpNext, lpValid } from "../structures/listpack";
 import { LpElement, lpRead } from "../structures/listpack-element";
 import {
   intsetMax,
@@ -65,17 +66,19 @@ export function beginSet(rdbType: u32): bool {
 /** Reads one element into `Loading.ptr`. */
 export function continueSet(): bool {
   if (!RdbReader.string(1)) return false;
-  const added = addLoaded(RdbString.ptr, RdbString.length);
+  const added = addLoaded(RdbString.ptr, RdbString.length, Loading.left);
   free(RdbString.owned);
   return added;
 }
 
-function addLoaded(member: usize, length: u32): bool {
+/** `expected` is a number of members that the set will have at least. */
+function addLoaded(member: usize, length: u32, expected: u64): bool {
   if (setHas(Loading.encoding, Loading.ptr, member, length)) return RdbReader.corrupt();
   if (!setCanInsert(Loading.encoding, Loading.ptr, length)) return RdbReader.outOfMemory();
   setInsertSearched(Loading.encoding, Loading.ptr, member, length);
   Loading.encoding = SetValue.encoding;
   Loading.ptr = SetValue.ptr;
+  if (Loading.encoding == <u32>Encoding.HashTable) dictReserve(Loading.ptr, expected);
   return true;
 }
 
@@ -117,9 +120,10 @@ function takeListpack(lp: usize, length: u32): bool {
   if (!canAllocate(1024)) return RdbReader.outOfMemory();
   Loading.encoding = Encoding.IntSet;
   Loading.ptr = setNew(Encoding.IntSet);
+  const count = lpCount(lp);
   for (let p = lpFirst(lp); p != 0; p = lpNext(lp, p)) {
     lpRead(p);
-    if (!addLoaded(LpElement.ptr, LpElement.length)) return false;
+    if (!addLoaded(LpElement.ptr, LpElement.length, count)) return false;
   }
   return true;
 }

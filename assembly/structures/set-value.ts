@@ -19,6 +19,7 @@ import {
   dictInsertSearched,
   dictNew,
   dictRemoveFound,
+  dictReserve,
   dictTakeAny,
 } from "./dict/dict";
 import { Dict, dictCount } from "./dict/layout";
@@ -235,6 +236,7 @@ export function setCopy(encoding: u32, ptr: usize): usize {
   }
   if (!canAllocate(512)) return 0;
   const copy = dictNew(MEMBER_HEADER);
+  dictReserve(copy, dictCount(ptr));
   let record = dictNext(ptr, 0);
   while (record != 0) {
     const length = load<u32>(record);

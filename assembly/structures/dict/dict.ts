@@ -23,7 +23,7 @@ import { alloc, canAllocate, free, usableSize } from "../../base/memory";
 import { directoryGrowthBytes } from "./directory";
 import { Dict, dictCount, HEADER, SegmentCell } from "./layout";
 import { growSegment, MERGE_MAX, mergeSegments, resizeSegment } from "./resize";
-import { mustGrow, mustSplit, newBuckets, placeRecord } from "./segment";
+import { mustGrow, mustSplit, newBuckets, placeRecord, SEGMENT_LIMIT_MIN } from "./segment";
 
 /** Creates an empty table. The keys of its records begin at `keyOffset` (up to 255). */
 export function dictNew(keyOffset: u32): usize {
@@ -32,6 +32,13 @@ export function dictNew(keyOffset: u32): usize {
   store<u32>(d, 0, 8);
   store<u32>(d, keyOffset, 12);
   return d;
+}
+
+/** Makes space in a small table for so many records, or for those of one segment, if there is memory for it. */
+export function dictReserve(d: usize, records: u64): void {
+  const count = (<u32>min<u64>(records, SEGMENT_LIMIT_MIN) * 8) / (WIDTH * 7) + 1;
+  if (records <= WIDTH || Dict.depth(d) != 0 || count <= SegmentCell.count(d)) return;
+  if (canAllocate(<usize>count * BUCKET * 2)) resizeSegment(d, 0, count);
 }
 
 /** Returns the record of the key, or 0. */
