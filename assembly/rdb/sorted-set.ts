@@ -18,7 +18,6 @@ import {
 import { LpElement, lpRead } from "../structures/listpack-element";
 import { lpRepeats } from "../structures/listpack-repeats";
 import {
-  isScore,
   listpackBytesMax,
   listpackOfPack,
   packOfListpack,
@@ -132,20 +131,10 @@ function loadPacked(ziplist: bool): bool {
 const QUICK_MAX: u32 = 256;
 
 function keepSmall(lp: usize): bool {
-  let valid = !lpRepeats(lp, 1);
-  for (let p = lpFirst(lp); p != 0 && valid; ) {
-    const score = lpNext(lp, p);
-    valid = isScore(score);
-    p = lpNext(lp, score);
-  }
-  if (!valid) {
-    free(lp);
-    return RdbReader.corrupt();
-  }
-  Loading.ptr = packOfListpack(lp);
+  Loading.ptr = lpRepeats(lp, 1) ? 0 : packOfListpack(lp);
   Loading.encoding = Encoding.Listpack;
   free(lp);
-  return true;
+  return Loading.ptr != 0 ? true : RdbReader.corrupt();
 }
 
 /** Creates a big set from the listpack, which finds duplicate members. With `keep`, the result is a pack instead. */
@@ -160,9 +149,9 @@ function convert(lp: usize, keep: bool): bool {
   let p = lpFirst(lp);
   while (p != 0) {
     const scoreElement = lpNext(lp, p);
-    sound = isScore(scoreElement);
-    if (!sound) break;
     const score = scoreAt(scoreElement);
+    sound = !F64.isNaN(score);
+    if (!sound) break;
     lpRead(p);
     sound = dictFind(big.dict, LpElement.ptr, LpElement.length) == 0;
     if (!sound) break;

@@ -4,7 +4,7 @@
  * 17 digits.
  */
 import { copyBytes } from "../../base/bytes";
-import { alloc } from "../../base/memory";
+import { alloc, free } from "../../base/memory";
 import { parseDouble, parsedDouble, writeDouble17 } from "../../protocol/double";
 import { LP_EMPTY, LP_HEADER, lpCount, lpFirst, lpNext } from "../listpack";
 import {
@@ -16,7 +16,7 @@ import {
   writeBacklen,
   writeIntegerElement,
 } from "../listpack-element";
-import { Pack, putScore, scoreWidth, sizedPack } from "./small-sorted-set";
+import { DOUBLES, Pack, putScore, scoreWidth, sizedPack } from "./small-sorted-set";
 
 const scoreText: usize = memory.data(32, 16);
 /** The largest score that double2ll (util.c) treats as an integer: half of the range of 64 bits. */
@@ -25,19 +25,11 @@ const WHOLE_MAX: f64 = 4611686018427387904;
 const SCORE_MAX: usize = 28;
 const BACKLEN_MAX: usize = 5;
 
-/**
- * Returns the score in the element at `p`. Returns 0 for a text that is not a number; loading refuses such listpacks.
- */
+/** Returns the score in the element at `p`; NaN for a text that is not a number. */
 export function scoreAt(p: usize): f64 {
   lpGet(p);
   if (LpElement.isInteger) return <f64>LpElement.value;
-  return parseDouble(LpElement.ptr, <i32>LpElement.length) ? parsedDouble() : 0;
-}
-
-/** Returns whether the element at `p` is a score. */
-export function isScore(p: usize): bool {
-  lpGet(p);
-  return LpElement.isInteger || parseDouble(LpElement.ptr, <i32>LpElement.length);
+  return parseDouble(LpElement.ptr, <i32>LpElement.length) ? parsedDouble() : NaN;
 }
 
 /** Returns whether a listpack stores the score as an integer. */
@@ -47,7 +39,7 @@ export function isIntegerScore(score: f64): bool {
 
 /**
  * Returns a new pack with the content of a valid listpack of members and scores, in the same order. The caller keeps
- * the listpack.
+ * the listpack. Returns 0 if a score is not a number.
  */
 export function packOfListpack(lp: usize): usize {
   let width: u32 = 0;
@@ -55,7 +47,7 @@ export function packOfListpack(lp: usize): usize {
   for (let p = lpFirst(lp); p != 0; p = lpNext(lp, p)) {
     bytes += encodedSize(p);
     p = lpNext(lp, p);
-    width = max(width, scoreWidth(scoreAt(p)));
+    if (width != DOUBLES) width = max(width, scoreWidth(scoreAt(p)));
   }
   const pack = sizedPack(lpCount(lp) >> 1, width, bytes);
   let at = Pack.members(pack);
@@ -65,7 +57,12 @@ export function packOfListpack(lp: usize): usize {
     copyBytes(at, p, size);
     at += size;
     p = lpNext(lp, p);
-    putScore(pack, index, scoreAt(p));
+    const score = scoreAt(p);
+    if (F64.isNaN(score)) {
+      free(pack);
+      return 0;
+    }
+    putScore(pack, index, score);
     index++;
   }
   return pack;

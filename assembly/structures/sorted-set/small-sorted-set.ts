@@ -26,7 +26,7 @@ import {
 } from "../listpack-element";
 
 const SCORES: usize = 8;
-const DOUBLES: u32 = 3;
+export const DOUBLES: u32 = 3;
 /** Packs longer than this grow by an eighth, so that appending stays cheap. */
 const GROW_ABOVE: usize = 16384;
 

@@ -1,7 +1,7 @@
 /** RESTORE of sorted sets. */
 import { expect, test } from "bun:test";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
-import { damagedPayloads } from "../../support/engine/payload.ts";
+import { damagedPayloads, signed } from "../../support/engine/payload.ts";
 import { limits } from "../../support/engine/sorted-sets.ts";
 import { forAll } from "../../support/property.ts";
 
@@ -12,6 +12,22 @@ for (const instance of await startEngines()) {
   const session = new Session(instance);
   const call = (...argv: (string | number | Uint8Array)[]): Reply | undefined =>
     session.call(...argv);
+
+  test(`each score of a listpack must be a number (${instance.name})`, () => {
+    instance.engine.setSetting(Setting.ZsetMaxListpackEntries, 128);
+    const session = new Session(instance);
+    const restore = (score: string) => {
+      const elements = `\x81a\x02\x831.5\x04\x81b\x02\x83${score}\x04`;
+      const payload = signed(`\x11\x17\x17\x00\x00\x00\x04\x00${elements}\xff`);
+      return session.call("RESTORE", "scores", "0", payload);
+    };
+    for (const score of ["2.x", "nan"]) {
+      expect(restore(score)).toEqual({ error: "ERR Bad data format" });
+    }
+    expect(restore("2.5")).toBe("OK");
+    expect(session.call("ZPOPMAX", "scores", "2")).toEqual(["b", "2.5", "a", "1.5"]);
+    expect(sound(instance)).toBe(true);
+  });
 
   test(`damaged payloads do no harm (${instance.name})`, () => {
     limits(instance, 128);
