@@ -95,6 +95,25 @@ export function lpEntrySize(p: usize): u32 {
   return size + backlenSize(size);
 }
 
+/** For loops over many entries: the usual ones need no call. */
+export class LpScan {
+  @inline static entrySize(p: usize): u32 {
+    const first = <u32>load<u8>(p);
+    if (first < 0x80 || first >= SHORT_NAME) return 2;
+    return first < 0xc0 ? first - 0x7e : lpEntrySize(p);
+  }
+
+  /** Returns false only if the element differs from a text that has this length and this last byte. */
+  @inline static mayEqual(p: usize, length: u32, last: u8): bool {
+    const first = <u32>load<u8>(p);
+    if (first >> 6 == 2)
+      return (first & 63) == length && (length == 0 || load<u8>(p + length) == last);
+    if (first < SHORT_NAME) return true;
+    const name = ((first - SHORT_NAME) << 8) | <u32>load<u8>(p, 1);
+    return Name.length(name) == length && load<u8>(Name.text(name) + length - 1) == last;
+  }
+}
+
 /**
  * Returns the start of the entry that ends at `end`. As in Redis, the backlen is assumed to have its shortest form.
  * RESTORE accepts longer ones; their first bytes then count as part of the entry.

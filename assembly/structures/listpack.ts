@@ -13,6 +13,7 @@ import {
   backlenSize,
   isValidBacklen,
   LpElement,
+  LpScan,
   lpEntryBytes,
   lpEntrySize,
   lpEqualsParsed,
@@ -83,7 +84,7 @@ export function lpFirst(lp: usize): usize {
 }
 
 export function lpNext(_lp: usize, p: usize): usize {
-  const next = p + lpEntrySize(p);
+  const next = p + LpScan.entrySize(p);
   return load<u8>(next) == END ? 0 : next;
 }
 
@@ -103,11 +104,14 @@ export function lpSeek(lp: usize, index: u32): usize {
 export function lpFind(lp: usize, from: usize, ptr: usize, length: u32, skip: u32): usize {
   const isInteger = parseInt64(ptr, <i32>length);
   const value = isInteger ? parsedInt64() : 0;
-  let p = from;
-  while (p != 0) {
-    if (lpEqualsParsed(p, ptr, length, isInteger, value)) return p;
-    p = lpNext(lp, p);
-    for (let i: u32 = 0; i < skip && p != 0; i++) p = lpNext(lp, p);
+  if (from == 0) return 0;
+  const last: u8 = length == 0 ? 0 : load<u8>(ptr + length - 1);
+  const end = lp + lpBytes(lp) - 1;
+  for (let p = from; p < end; ) {
+    if (LpScan.mayEqual(p, length, last) && lpEqualsParsed(p, ptr, length, isInteger, value))
+      return p;
+    p += LpScan.entrySize(p);
+    for (let i: u32 = 0; i < skip && p < end; i++) p += LpScan.entrySize(p);
   }
   return 0;
 }

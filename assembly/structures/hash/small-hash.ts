@@ -17,6 +17,7 @@ import {
 } from "../listpack";
 import {
   LpElement,
+  LpScan,
   lpEntryBytes,
   lpEntrySize,
   lpGet,
@@ -56,7 +57,7 @@ export class Packed {
   /** Returns the end of the field's last element. */
   static end(field: usize, width: u32): usize {
     let p = field;
-    for (let i: u32 = 0; i < width; i++) p += lpEntrySize(p);
+    for (let i: u32 = 0; i < width; i++) p += LpScan.entrySize(p);
     return p;
   }
   /** Appends a field and its value. With a `width` of 3, also appends "no expiry time". */
