@@ -14,8 +14,7 @@ for (const instance of await startEngines()) {
     session.call(...argv);
 
   test(`each score of a listpack must be a number (${instance.name})`, () => {
-    instance.engine.setSetting(Setting.ZsetMaxListpackEntries, 128);
-    const session = new Session(instance);
+    limits(instance, 128);
     const restore = (score: string) => {
       const elements = `\x81a\x02\x831.5\x04\x81b\x02\x83${score}\x04`;
       const payload = signed(`\x11\x17\x17\x00\x00\x00\x04\x00${elements}\xff`);
