@@ -96,8 +96,8 @@ export interface EngineExports {
   clearJournal(): void;
   clearEvents(): void;
   publishFrame(): void;
-  /** Returns how many bytes of the large argument that the client is sending have arrived. */
   clientCommandsRun(client: number): number;
+  /** Returns how many bytes of the large argument that the client is sending have arrived. */
   clientArrivedBytes(client: number): number;
   /** See `TrackingTable` for these three. */
   trackingSwitch(on: number): number;

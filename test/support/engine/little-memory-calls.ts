@@ -95,6 +95,7 @@ export const hostCalls: readonly HostCall[] = [
       engine.setClientFlag(client, ClientFlag.ReadOnly, true);
       engine.resetClient(client);
       engine.consumed(client);
+      engine.commandsRun(client);
       engine.freeClient(client);
     }
   },
@@ -245,6 +246,7 @@ function runScript({ engine, prng, nowMs }: PressedEngine): void {
     engine.scripts.withEarlierWrites(() => undefined);
     engine.scripts.continue();
     engine.scripts.hasWritten;
+    engine.scripts.database;
     if (prng.chance(0.5)) engine.scripts.end();
     else bridge.scriptEndWithReply(prng.pick([4, 200_000, 20_000_000]));
   }
