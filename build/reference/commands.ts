@@ -28,8 +28,13 @@ const titles: Readonly<Record<string, string>> = {
 /** The `since` of a command that neither Redis nor Valkey has. */
 const ownVersion = "255.255.255";
 /** Commands whose `since` is a version of Valkey. */
-const fromValkey =
-  /^(commandlog|hotkeys|script\|show|cluster\|(slot-stats|migrateslots|\w+slotmigrations|syncslots)|sentinel\|.*primar)/;
+const fromValkey = [
+  /^(clusterscan|commandlog|delifeq|hotkeys)/,
+  /^client\|(capa|import-source)/,
+  /^cluster\|(flushslot|slot-stats|migrateslots|\w+slotmigrations|syncslots)/,
+  /^script\|show/,
+  /^sentinel\|.*primar/,
+];
 /** What is Atoll's own in a command that others have, too. */
 const ownParts: Readonly<Record<string, string>> = {
   debug: "`TURN-LENGTH`",
@@ -53,7 +58,7 @@ export function commandsPage(): string {
 ${generatedNote}
 
 Atoll has every command of Redis 7.0. The column "from" is empty for these. It names the version for commands of a later Redis or
-Valkey, and marks what is **Atoll's own**. What behaves differently, and which later commands are missing, is in
+Valkey, and marks what is **Atoll's own**. Which options are later ones, what behaves differently and what is missing is in
 [differences.md](differences.md). \`atoll cli help <command>\` shows a command in the terminal.
 
 Only a sentinel has \`SENTINEL\`. Of the other commands it has ${sharedNames}.
@@ -78,7 +83,8 @@ function originOf({ fullName, source: { since } }: CommandRow): string {
   const part = ownParts[fullName];
   if (part !== undefined) return `**Atoll's own**: ${part}`;
   if (Bun.semver.order(since, "7.1.0") < 0) return "";
-  return `${fromValkey.test(fullName) ? "Valkey" : "Redis"} ${since.replace(/\.0$/, "")}`;
+  const family = fromValkey.some((names) => names.test(fullName)) ? "Valkey" : "Redis";
+  return `${family} ${since.replace(/\.0$/, "")}`;
 }
 
 function usageOf(argument: Argument): string {

@@ -41,6 +41,17 @@ test("a command has its syntax and its origin", () => {
   expect(lineWith("commands", "DEBUG")).toContain("**Atoll's own**");
 });
 
+test.each([
+  ["DELEX ", "Redis 8.4"],
+  ["DELIFEQ ", "Valkey 9.0"],
+  ["CLIENT CAPA ", "Valkey 8.0"],
+  ["CLIENT IMPORT-SOURCE ", "Valkey 8.1"],
+  ["CLUSTER FLUSHSLOT ", "Valkey 9.0"],
+  ["CLUSTERSCAN ", "Valkey 9.1"],
+])("%sis from %s", (start, origin) => {
+  expect(lineWith("commands", start)).toEndWith(`| ${origin} |`);
+});
+
 test("a directive has its values and its default", () => {
   expect(lineWith("directives", "appendfsync`")).toContain(
     "`everysec`, `always`, `no` | `everysec`",
