@@ -36,6 +36,18 @@ export function journalFieldDeletion(database: Database, first: u32, end: u32, s
   for (let i = first; i < end; i += step) Journal.bytes(Arg.ptr(i), Arg.length(i));
 }
 
+/** Journals a HPEXPIREAT of the fields at every second argument from `first` to before `end`. */
+export function journalFieldExpiry(database: Database, at: i64, first: u32, end: u32): void {
+  const count = (end - first) >> 1;
+  if (!Journal.begin(database.index, 5 + count)) return;
+  Journal.word("HPEXPIREAT");
+  Journal.bytes(Arg.ptr(1), Arg.length(1));
+  Journal.int(at);
+  Journal.word("FIELDS");
+  Journal.int(count);
+  for (let i = first; i < end; i += 2) Journal.bytes(Arg.ptr(i), Arg.length(i));
+}
+
 /** Size in bytes of a listpack with all fields and values of the command, and the length of the longest of them. */
 export let packedBytes: u64 = 0;
 export let longestArgument: u32 = 0;

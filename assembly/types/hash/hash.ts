@@ -14,6 +14,7 @@ import {
   beginChange,
   endChange,
   FIRST_BYTES_MAX,
+  journalFieldExpiry,
   longestArgument,
   measure,
   packedBytes,
@@ -255,12 +256,5 @@ function journalFloat(database: Database, length: u32, expireAt: i64): void {
   Journal.bytes(Arg.ptr(1), Arg.length(1));
   Journal.bytes(Arg.ptr(2), Arg.length(2));
   Journal.bytes(numberText, length);
-  if (expireAt == 0) return;
-  Journal.begin(database.index, 6);
-  Journal.word("HPEXPIREAT");
-  Journal.bytes(Arg.ptr(1), Arg.length(1));
-  Journal.int(expireAt);
-  Journal.word("FIELDS");
-  Journal.int(1);
-  Journal.bytes(Arg.ptr(2), Arg.length(2));
+  if (expireAt != 0) journalFieldExpiry(database, expireAt, 2, 4);
 }

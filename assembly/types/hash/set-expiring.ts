@@ -3,7 +3,7 @@
  * files.
  */
 import { Notify } from "../../abi";
-import { Arg, isReplica, slot } from "../../base/frame";
+import { Arg, isReplica, journalOn, slot } from "../../base/frame";
 import { Database, noteFieldExpiry } from "../../keyspace/database";
 import { deleteEmptyHash, findField, isVisible } from "../../keyspace/field-expiry";
 import { Journal } from "../../keyspace/journal";
@@ -18,6 +18,7 @@ import {
   endChange,
   FIRST_BYTES_MAX,
   journalFieldDeletion,
+  journalFieldExpiry,
   longestArgument,
   measure,
   packedBytes,
@@ -53,6 +54,10 @@ export function hSetEx(): void {
   for (let i = first; keepsExpiry && known != 0 && i < end; i += 2) {
     findField(database, slot, known, Arg.ptr(i), Arg.length(i), true);
   }
+  if (!reserveJournal(known)) {
+    replyOutOfMemory();
+    return;
+  }
   measure(first, end);
   const e = beginChange(database, known, <usize>min<u64>(packedBytes, FIRST_BYTES_MAX));
   if (!prepareHashGrowth(packedBytes, longestArgument)) {
@@ -81,12 +86,10 @@ function deleteFields(database: Database, first: u32, end: u32): void {
 
 function storeFields(database: Database, first: u32, end: u32, keepsExpiry: bool): void {
   const expireAt = FieldOptions.expireAt;
-  let expires = expireAt != 0;
   for (let i = first; i < end; i += 2) {
     const field = Arg.ptr(i);
     const length = Arg.length(i);
-    const exists = CurrentHash.find(field, length);
-    if (exists && keepsExpiry && CurrentHash.expiry(CurrentHash.found) != 0) expires = true;
+    CurrentHash.find(field, length);
     CurrentHash.put(field, length, Arg.ptr(i + 1), Arg.length(i + 1), keepsExpiry);
     if (expireAt == 0) continue;
     CurrentHash.find(field, length);
@@ -94,21 +97,40 @@ function storeFields(database: Database, first: u32, end: u32, keepsExpiry: bool
     if (isReplica) noteReplicaField(database, Arg.ptr(1), Arg.length(1), field, length);
   }
   if (expireAt != 0) noteFieldExpiry(database, slot, expireAt);
-  journalFields(database, first, end, expires);
+  journalFields(database, first, end);
 }
 
-/** Unless a field `expires`, the command is HSET, which Redis 7.0 knows. */
-function journalFields(database: Database, first: u32, end: u32, expires: bool): void {
-  const keepsExpiry = FieldOptions.insteadOfTime;
-  const optionCount: u32 = expires ? (keepsExpiry ? 3 : 4) : 0;
-  if (!Journal.begin(database.index, 2 + optionCount + end - first)) return;
-  Journal.word(expires ? "HSETEX" : "HSET");
-  Journal.bytes(Arg.ptr(1), Arg.length(1));
-  if (expires) {
-    Journal.word(keepsExpiry ? "KEEPTTL" : "PXAT");
-    if (!keepsExpiry) Journal.int(FieldOptions.expireAt);
-    Journal.word("FIELDS");
-    Journal.int((end - first) >> 1);
+/** Returns the time that the field at this argument keeps with KEEPTTL, or 0. */
+function keptExpiry(i: u32): i64 {
+  if (!FieldOptions.insteadOfTime || !CurrentHash.find(Arg.ptr(i), Arg.length(i))) return 0;
+  return CurrentHash.expiry(CurrentHash.found);
+}
+
+/** Upper bounds of the journal's bytes around one argument, and of a HPEXPIREAT without key and fields. */
+const ARGUMENT_BYTES: u64 = 16;
+const EXPIRY_BYTES: u64 = 128;
+
+/** The journal names fields twice, so it needs more than the command's own size. */
+function reserveJournal(e: usize): bool {
+  if (!journalOn) return true;
+  const perCommand = EXPIRY_BYTES + Arg.length(1);
+  let bytes = 2 * perCommand;
+  for (let i = FieldOptions.first; i < FieldOptions.end; i += 2) {
+    bytes += 3 * ARGUMENT_BYTES + 2 * <u64>Arg.length(i) + Arg.length(i + 1);
+    if (e != 0 && keptExpiry(i) != 0) bytes += perCommand;
   }
+  return bytes <= <u64>i32.MAX_VALUE && Journal.reserve(<usize>bytes);
+}
+
+/** Journals HSET, and then the expiry times. A replica of Redis 7.4 has expiring fields, but would skip HSETEX. */
+function journalFields(database: Database, first: u32, end: u32): void {
+  if (!Journal.begin(database.index, 2 + end - first)) return;
+  Journal.word("HSET");
+  Journal.bytes(Arg.ptr(1), Arg.length(1));
   for (let i = first; i < end; i++) Journal.bytes(Arg.ptr(i), Arg.length(i));
+  if (FieldOptions.expireAt != 0) journalFieldExpiry(database, FieldOptions.expireAt, first, end);
+  for (let i = first; i < end; i += 2) {
+    const kept = keptExpiry(i);
+    if (kept != 0) journalFieldExpiry(database, kept, i, i + 2);
+  }
 }
