@@ -137,48 +137,28 @@ export class ClientRegistry {
     const [channels, patterns, shardChannels] = this.callbacks.subscriptionsOf(client);
     // Some libraries fail on a field that they do not know. An older version number keeps these from them.
     const isLater = versionNumber(reportedVersion(this.modules.configuration)) >= 0x070400;
-    const fields = [
-      `id=${client.id}`,
-      `addr=${client.link.remoteAddress}`,
-      `laddr=${client.link.localAddress}`,
-      `fd=${client.link.fileDescriptor}`,
-      `name=${client.name}`,
-      `age=${Math.floor((nowMs - client.createdMs) / 1000)}`,
-      `idle=${Math.floor((nowMs - client.lastActiveMs) / 1000)}`,
-      `flags=${flagLetters(client, flags)}`,
-      `db=${word(Field.Database)}`,
-      `sub=${channels}`,
-      `psub=${patterns}`,
-      `ssub=${shardChannels}`,
-      `multi=${multi}`,
-      ...(isLater ? [`watch=${word(Field.WatchCount)}`] : []),
-      `qbuf=${queryLength}`,
-      `qbuf-free=${Math.max(0, word(Field.QueryCapacity) - queryLength)}`,
-      `argv-mem=${command.reduce((sum, argument) => sum + argument.length, 0)}`,
-      `multi-mem=${word(Field.QueuedBytes)}`,
-      "rbs=0",
-      "rbp=0",
-      "obl=0",
-      `oll=${client.link.pendingCount}`,
-      `omem=${client.link.pendingBytes + client.streamBytes}`,
-      `tot-mem=${this.memoryBytes(client)}`,
-      `events=${client.link.pendingBytes > 0 ? "rw" : "r"}`,
-      `cmd=${this.lastCommand(client)}`,
-      `user=${client.user ?? "(superuser)"}`,
-      `redir=${client.tracking?.redirect ?? -1}`,
-      `resp=${word(Field.Protocol)}`,
-      `lib-name=${client.libraryName}`,
-      `lib-ver=${client.libraryVersion}`,
-    ];
-    if (isLater) {
-      fields.push(
-        `tot-net-in=${client.inputBytes}`,
-        `tot-net-out=${client.replyBytes + client.pushedBytes}`,
-        `tot-cmds=${engine.commandsRun(client.handle)}`,
-      );
-    }
-    if (flags & ClientFlag.Redirects) fields.push("capa=r");
-    return fields.join(" ");
+    const { link } = client;
+    const watches = isLater ? ` watch=${word(Field.WatchCount)}` : "";
+    const totals = isLater
+      ? ` tot-net-in=${client.inputBytes} tot-net-out=${client.replyBytes + client.pushedBytes}` +
+        ` tot-cmds=${engine.commandsRun(client.handle)}`
+      : "";
+    return (
+      `id=${client.id} addr=${link.remoteAddress} laddr=${link.localAddress}` +
+      ` fd=${link.fileDescriptor} name=${client.name}` +
+      ` age=${Math.floor((nowMs - client.createdMs) / 1000)}` +
+      ` idle=${Math.floor((nowMs - client.lastActiveMs) / 1000)}` +
+      ` flags=${flagLetters(client, flags)} db=${word(Field.Database)}` +
+      ` sub=${channels} psub=${patterns} ssub=${shardChannels} multi=${multi}${watches}` +
+      ` qbuf=${queryLength} qbuf-free=${Math.max(0, word(Field.QueryCapacity) - queryLength)}` +
+      ` argv-mem=${command.reduce((sum, argument) => sum + argument.length, 0)}` +
+      ` multi-mem=${word(Field.QueuedBytes)} rbs=0 rbp=0 obl=0 oll=${link.pendingCount}` +
+      ` omem=${link.pendingBytes + client.streamBytes} tot-mem=${this.memoryBytes(client)}` +
+      ` events=${link.pendingBytes > 0 ? "rw" : "r"} cmd=${this.lastCommand(client)}` +
+      ` user=${client.user ?? "(superuser)"} redir=${client.tracking?.redirect ?? -1}` +
+      ` resp=${word(Field.Protocol)} lib-name=${client.libraryName}` +
+      ` lib-ver=${client.libraryVersion}${totals}${flags & ClientFlag.Redirects ? " capa=r" : ""}`
+    );
   }
 
   /** The same line without the names of client and user, if the log must not show them. */
