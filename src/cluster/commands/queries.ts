@@ -284,10 +284,9 @@ export class ClusterQueries {
   slots(plainClient: boolean, origin: Origin = "ipv4"): SlotsRange[] {
     const { owners, myself } = this.context.state;
     const ranges: SlotsRange[] = [];
-    let start = 0;
-    for (let slot = 1; slot <= SLOT_COUNT; slot++) {
-      if (slot < SLOT_COUNT && owners[slot] === owners[start]) continue;
+    for (let start = 0; start < SLOT_COUNT; ) {
       const owner = owners[start] ?? null;
+      const end = rangeEnd(owners, start);
       if (owner !== null) {
         const available = owner.replicas.filter(
           (replica) => isReachable(replica) && this.hasData(replica),
@@ -296,9 +295,9 @@ export class ClusterQueries {
           ...this.slotsNode(isReachable(node) ? node : myself, plainClient, origin),
           id: node.id,
         }));
-        ranges.push({ start, end: slot - 1, nodes });
+        ranges.push({ start, end, nodes });
       }
-      start = slot;
+      start = end + 1;
     }
     return ranges;
   }
@@ -412,6 +411,22 @@ export class ClusterQueries {
     const { myself, comparableOffset } = this.context;
     return node === myself ? comparableOffset : node.replicationOffset;
   }
+}
+
+/**
+ * Returns the last of the slots from `start` on that have the same owner. It takes whole bytes of the owner's bitmap in
+ * one step, because the runtime has not compiled this code unless the server is under load.
+ */
+function rangeEnd(owners: readonly (ClusterNode | null)[], start: number): number {
+  const owner = owners[start];
+  const bits = owner?.slots;
+  let next = start + 1;
+  while (next < SLOT_COUNT && owners[next] === owner) {
+    let byte = next >> 3;
+    if (bits !== undefined) while (bits[byte] === 0xff) byte++;
+    next = Math.max(next + 1, byte * 8);
+  }
+  return next - 1;
 }
 
 const isReachable = (node: ClusterNode): boolean => node.port !== 0;

@@ -1,5 +1,14 @@
 import { expect, test } from "bun:test";
-import { a, b, me, replica, rival, Teller, threePrimaries } from "../../../support/cluster/core.ts";
+import {
+  a,
+  b,
+  me,
+  replica,
+  rival,
+  slotsOf,
+  Teller,
+  threePrimaries,
+} from "../../../support/cluster/core.ts";
 
 test("slots are listed in order, each range with its primary first", () => {
   const { queries } = new Teller(threePrimaries()).connect().core;
@@ -11,6 +20,27 @@ test("slots are listed in order, each range with its primary first", () => {
   ]);
   expect([99, 100, 200].map((slot) => queries.ownerOf(slot))).toEqual([me, a, b]);
   expect(queries.endpointOfSlot(100, true)).toEqual({ host: "10.0.0.1", port: 7001 });
+});
+
+test("scattered slots are listed with their exact ends, and counted", () => {
+  const owned: [number, number, string][] = [
+    [1, 7, me],
+    [8, 15, a],
+    [16, 16, me],
+    [18, 40, me],
+    [41, 63, a],
+    [72, 16_382, me],
+    [16_383, 16_383, a],
+  ];
+  const config = threePrimaries();
+  const nodes = config.nodes.map((node) => {
+    const ranges = owned.filter((range) => range[2] === node.id);
+    return { ...node, slots: slotsOf(...ranges.map(([from, to]): [number, number] => [from, to])) };
+  });
+  const { queries } = new Teller({ ...config, nodes }).core;
+  const listed = queries.slots(true).map(({ start, end, nodes }) => [start, end, nodes[0]?.id]);
+  expect(listed).toEqual(owned);
+  expect(queries.info()).toContain("cluster_slots_assigned:16374\r\n");
 });
 
 test("a shard has its primary and its replicas", () => {
