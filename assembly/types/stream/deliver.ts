@@ -97,8 +97,8 @@ export function deliver(
     signalClaimers(database, group, nack, key, length);
     journalClaim(database, key, length, group, nack, ms, seq, 0, 0);
   }
-  // Without NOACK, the XCLAIM of each entry contains the group's position.
-  if (moved && noAck) journalGroup(database, key, length, group);
+  // XCLAIM contains the group's position, but not the counter that its lag is computed from.
+  if (moved && reserveEffect(length, group, 0)) journalGroup(database, key, length, group);
   closeReplyGap(gap, done);
 }
 

@@ -32,6 +32,7 @@ for (const instance of await startEngines()) {
         "MULTI",
         claim("1-0", "c", 1, "1-0"),
         claim("2-0", "c", 1, "2-0"),
+        "XGROUP SETID s g 2-0 ENTRIESREAD 2",
         "EXEC",
       ]);
       expect(call("XREADGROUP", "GROUP", "g", "n", "NOACK", "STREAMS", "s", ">")).toEqual([
