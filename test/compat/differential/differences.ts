@@ -8,6 +8,8 @@ import type { Oracle } from "./oracles.ts";
 export interface Difference {
   readonly title: string;
   readonly from: readonly Oracle[];
+  /** Default: both with and without a cluster. */
+  readonly inCluster?: boolean;
   /** The commands that `replies` and `rewrite` are for. */
   readonly on?: RegExp;
   /** Pairs of replies that count as equal. */
@@ -16,10 +18,12 @@ export interface Difference {
   readonly rewrite?: (reply: string) => string;
   /** Commands that are not sent, because the servers' data or counters would differ afterwards. */
   readonly unsent?: RegExp;
-  /** The same, but only inside MULTI. */
-  readonly unqueued?: RegExp;
-  /** The same, but only when a script would call them. */
-  readonly unscripted?: RegExp;
+  /** Limits `unsent` to that place. */
+  readonly inside?: "transaction" | "script";
+  /** Commands that end their pipeline. */
+  readonly last?: RegExp;
+  /** Returns commands that must precede this one, so that it has the same effect in both servers. */
+  readonly before?: (args: readonly string[]) => string[][];
   /** Facts of `readContent`, and counters of INFO, that are not compared. */
   readonly fact?: RegExp;
 }
@@ -41,6 +45,23 @@ function withoutFields(names: string): (reply: string) => string {
 /** The commands that both later servers have, and Redis 7.0 has not. */
 const shared = "hp?expire(?:at|time)?|hp?ttl|hpersist|h[gs]etex|hgetdel|msetex";
 
+function createConsumers(args: readonly string[]): string[][] {
+  const words = args.map((arg) => arg.toLowerCase());
+  const create = (key = "", [group = "", consumer = ""]): string[] => [
+    "XGROUP",
+    "CREATECONSUMER",
+    key,
+    group,
+    consumer,
+  ];
+  if (words[0] === "xclaim" || words[0] === "xautoclaim") return [create(args[1], args.slice(2))];
+  if (words[0] !== "xreadgroup") return [];
+  const rest = args.slice(words.indexOf("streams") + 1);
+  return rest
+    .slice(0, rest.length / 2)
+    .map((key) => create(key, args.slice(words.indexOf("group") + 1)));
+}
+
 const unusedFields =
   "idmp-duration|idmp-maxsize|pids-tracked|iids-(?:tracked|added|duplicates)|nacked-count";
 
@@ -60,7 +81,8 @@ export const differences: readonly Difference[] = [
   {
     title: "Scripts may call blocking commands",
     from: ["redis7"],
-    unscripted: /^b(?:lmove|lpop|rpop)\b/,
+    inside: "script",
+    unsent: /^b(?:lmove|lpop|rpop)\b/,
   },
   {
     title: "CLIENT LIST has the fields that both later servers have added",
@@ -74,7 +96,10 @@ export const differences: readonly Difference[] = [
     from: later,
     on: /^client (?:list|info)/,
     rewrite: (reply) =>
-      reply.replace(/ (?:capa|io-thread|read-events|avg-pipeline-len-\w+)=\S*/g, ""),
+      reply.replace(
+        / (?:capa|io-thread|omem-(?:un)?shared|read-events|avg-pipeline-len-\w+)=\S*/g,
+        "",
+      ),
   },
   {
     title:
@@ -97,12 +122,16 @@ export const differences: readonly Difference[] = [
     rewrite: (reply) => reply.replace(/serializedlength:\d+/, ""),
   },
   {
-    title: "OBJECT ENCODING names the encodings of Redis 7.0",
+    title: "OBJECT ENCODING names the encodings of Redis 7.0, and `listpackex`",
     from: later,
-    on: /^(?:object encoding|debug object) /,
+    on: /^(?:object encoding|debug (?:object|quicklist|listpack)) /,
     replies: [
       [/\b(?:embstr|raw)\b/, /\b(?:embstr|raw)\b/],
-      [/\blistpack\b/, /\b(?:quicklist|hashtable)\b/],
+      [/\blistpack\b/, /\b(?:quicklist|hashtable|intset)\b/],
+      [/\bembstr\b/, /\bint\b/],
+      [/\bhashtable\b/, /\blistpackex\b/],
+      [/^-ERR Not a quicklist/, /^\+Quicklist/],
+      [/^\+Listpack/, /^-ERR Not a listpack/],
     ],
   },
   {
@@ -142,12 +171,13 @@ export const differences: readonly Difference[] = [
     rewrite: (reply) =>
       reply
         .replace(/User \w+ has/, "This user has")
+        .replace(/(access database) \w+/, "$1")
         .replace(/ sanitize-payload|\$16\r\nsanitize-payload\r\n/g, "")
         .replace(/(flags\r\n[*~])\d/, "$10")
         .replace(/\$\d+\r\n/g, "+"),
   },
   {
-    title: "There are no arrays",
+    title: "There are no arrays, so no ACL category for them",
     from: redis8,
     on: /^acl cat$/,
     rewrite: (reply) => reply.replace(/^\*\d+/, "*").replace("$5\r\narray\r\n", ""),
@@ -155,16 +185,17 @@ export const differences: readonly Difference[] = [
   {
     title: "MULTI, WATCH and CLIENT REPLY inside a transaction do not abort it",
     from: valkey9,
-    unqueued: /^(?:multi$|watch |client reply )/,
+    inside: "transaction",
+    unsent: /^(?:multi$|watch |client reply )/,
   },
   {
-    title: "HELLO names the server `redis`, and MODULE LIST has no module `lua`",
-    from: valkey9,
+    title: "HELLO names the server `redis`, and lists no modules",
+    from: later,
     on: /^(?:hello|module list)/,
     rewrite: (reply) =>
       reply
         .replace("$6\r\nvalkey", "$5\r\nredis")
-        .replace(/\*1\r\n[*%]\d\r\n\$4\r\nname\r\n\$3\r\nlua\r\n.*/s, "*0\r\n"),
+        .replace(/\*1\r\n[*%]\d\r\n\$4\r\nname\r\n\$\d\r\n(?:lua|vectorset)\r\n.*/s, "*0\r\n"),
   },
   {
     title: "Errors have the words of Redis",
@@ -176,7 +207,10 @@ export const differences: readonly Difference[] = [
       [/^-ERR member .* does not exist/s, /^-ERR could not decode requested zset member/],
       [/^-ERR Command '\w+' not allowed inside/, /^-ERR Command not allowed inside/],
     ],
-    rewrite: (reply) => reply.replace(/ script: \w+, on @/, " script: on @"),
+    rewrite: (reply) =>
+      reply
+        .replace(/ script: \w+, on @/, " script: on @")
+        .replace(/(?:\$\d+\r\n)?(ERR Wrong number of args calling)(?: Redis)?/, "+$1"),
   },
   {
     title: "SCAN takes a TYPE that does not exist",
@@ -187,8 +221,8 @@ export const differences: readonly Difference[] = [
   {
     title: "READONLY and READWRITE need a cluster",
     from: valkey9,
-    on: /^read(?:only|write)$/,
-    replies: [[/^\+OK/, /^-ERR This instance has cluster support disabled/]],
+    inCluster: false,
+    unsent: /^read(?:only|write)$/,
   },
   {
     title: "GETEX looks for the key before it checks the time",
@@ -217,8 +251,10 @@ export const differences: readonly Difference[] = [
       [
         String.raw`^(?:${shared}) .*\b(f?nx|f?xx|gt|lt|[ep]x(?:at)?|keepttl|persist) (?:.* )?\1\b`,
         String.raw`^hp?expire(?:at)? .*\b(?:xx (?:gt|lt)|(?:gt|lt) xx)\b`,
-        String.raw`^(?:hp?expire(?:at)? \S*|h[gs]etex .* [ep]x(?:at)?) \d{14}`,
+        String.raw`^(?:hp?expire(?:at)? \S*|h[gs]etex .* [ep]x(?:at)?) (?:\d{14}|-\d)`,
         String.raw`^(?:${shared}) .* fields .* (?:f?nx|f?xx|gt|lt|[ep]x(?:at)?|keepttl|persist)\b`,
+        String.raw`^(?:hp?ttl|hp?expiretime|hpersist|hgetdel) \S* (?!fields )`,
+        `^command getkeysandflags (?:${shared}) `,
       ].join("|"),
     ),
   },
@@ -240,6 +276,147 @@ export const differences: readonly Difference[] = [
     unsent: /^(?:hset|hsetex) \{t\}expired (?:keepttl fields 1 )?f 2$/,
   },
   {
+    title: "A large argument is read also after a blocking command of the same pipeline",
+    from: valkey9,
+    last: /^(?:b[lrz]m?(?:pop|ove)|wait|xread.* block )/,
+  },
+  {
+    title: "XREADGROUP, XCLAIM and XAUTOCLAIM create their consumer only when it gets an entry",
+    from: later,
+    before: createConsumers,
+  },
+  {
+    title: "XREADGROUP CLAIM also applies to a stream after one whose history is read",
+    from: redis8,
+    unsent: /^xreadgroup .*claim .*streams \S* \S* [^>]* >$/,
+  },
+  {
+    title: "SET refuses a malformed digest with one error, also beside GET",
+    from: redis8,
+    unsent: /^set (?=.* get\b).* ifd(?:eq|ne) (?!\S{16}(?: |$))/,
+  },
+  {
+    title: "SET with more than one condition may reply otherwise",
+    from: later,
+    unsent: /^(?:command \w+ )?set .* ifd?(?:eq|ne) .* (?:nx|xx|ifeq)\b/,
+  },
+  {
+    title: "Errors that Redis 7.0 has keep their words",
+    from: later,
+    on: /^/,
+    replies: [
+      [
+        /^-ERR unknown command '\w*'\r/,
+        /^-ERR unknown command '\w*', with args beginning with: \r/,
+      ],
+      [/^-ERR Unbalanced 'xread(?:group)?' list/, /^-ERR Unbalanced XREAD list/],
+      [/^-ERR The \+ ID is meaningless/, /^-ERR Invalid stream ID/],
+    ],
+  },
+  {
+    title: "HEXPIRE and its relatives have the errors of Redis 7.4, and take XX with GT or LT",
+    from: redis8,
+    unsent: /^hp?expire(?:at)? .*\b(?:xx (?:.* )?[gl]t|[gl]t (?:.* )?xx)\b/,
+    on: /^hp?expire(?:at)? /,
+    replies: [
+      [
+        /^-ERR (?:unknown argument|wrong number|Multiple condition|Parameter `numFields`)/,
+        /^-ERR (?:Mandatory argument FIELDS|The `numfields` parameter)/,
+      ],
+    ],
+  },
+  {
+    title:
+      "HGETEX and HSETEX cut an unknown argument elsewhere, and take a huge count for a wrong one",
+    from: redis8,
+    on: /^h[gs]etex /,
+    replies: [
+      [/ERR unknown argument: /, /ERR unknown argument: /],
+      [/ERR invalid number of fields/, /ERR wrong number of arguments/],
+    ],
+  },
+  {
+    title: "ACL LIST and GETUSER name databases only for a user that is restricted to some",
+    from: valkey9,
+    on: /^acl (?:list|getuser)/,
+    rewrite: (reply) =>
+      reply
+        .replace(/alldbs |\+databases\r\n\+alldbs\r\n/g, "")
+        .replace(/[*%]\d+(?=\r\n\+(?:flags|commands))/g, "*"),
+  },
+  {
+    title: "CLIENT LIST and KILL check IDs as Redis 7.0 does",
+    from: valkey9,
+    on: /^client (?:list|kill) .*id [0x]/,
+    replies: [
+      [/^-ERR syntax error/, /^-ERR (?:client-id should be|Invalid client ID)/],
+      [/^-ERR client-id should be/, /^[$=-]/],
+    ],
+  },
+  {
+    title: "DEBUG OBJECT takes only a key, and shows the access clock as Redis does",
+    from: valkey9,
+    unsent: /^debug object \S* /,
+    on: /^debug object /,
+    rewrite: (reply) =>
+      reply.replace(/ (?:lfu_freq|lru):\d+ (?:lfu_access_time_minutes|lru_seconds_idle):\d+/, ""),
+  },
+  {
+    title: "Resetting Lua does not count as a call of CONFIG GET",
+    from: valkey9,
+    fact: /^cmdstat_config\|get:/,
+  },
+  {
+    title: "ENTRIESREAD may be larger than the number of entries that were added",
+    from: redis8,
+    unsent: /^xgroup .* entriesread [1-9]/,
+  },
+  {
+    title: "XREAD with `+` gives the last entry also after the newest was deleted",
+    from: valkey9,
+    on: /^xread .* \+(?: |$)/,
+    replies: [[/^(?:\*-1|_|[*%][12])\r/, /^[*%][1-3]\r/]],
+  },
+  {
+    title:
+      "SET with a condition and GET counts one hit, and RESTORE with a past time no expired key",
+    from: redis8,
+    fact: /^(?:keyspace_hits|expired_keys):/,
+  },
+  {
+    title: "OBJECT FREQ counts accesses as Redis 7.0 does",
+    from: later,
+    on: /^object freq /,
+    replies: [[/^:/, /^:/]],
+  },
+  {
+    title: "LREM and LPOS take the lowest integer, and LSET does not cut its index to 32 bits",
+    from: later,
+    unsent:
+      /^(?:lrem \S* -9223372036854775808|lpos .* rank -9223372036854775808|lset \S* -?\d{10,})\b/,
+  },
+  {
+    title: "COMMAND GETKEYSANDFLAGS says RW for the key of SINTERSTORE and of SET IFEQ",
+    from: later,
+    on: /^command getkeysandflags (?:sinterstore|set .* ifeq) /,
+    rewrite: (reply) => reply.replace("+OW", "+RW"),
+  },
+  {
+    title: "XSETID takes an ID below that of a deleted entry",
+    from: later,
+    unsent: /^xsetid \S* (?!18446744073709551615)[\d_+]/,
+  },
+  {
+    title: "Coordinates have 17 decimal places",
+    from: redis8,
+    on: /^geo/,
+    rewrite: (reply) =>
+      reply.replace(
+        /(?:\$\d+\r\n|,)(-?\d+\.\d{5,}(?:e-\d+)?)/g,
+        (_, text) => `+${Number(text).toFixed(17)}`,
+      ),
+  },
+  {
     title: "The byte 0xff does not end an inline command",
     from: valkey9,
     unsent: /^inline .*\xff/,
@@ -250,14 +427,72 @@ export const differences: readonly Difference[] = [
     fact: /^expired_keys:/,
   },
   {
-    title: "A cursor may be negative, begin with a blank or end at a zero byte",
+    title: "A cursor that is not a plain number is read as in Redis 7.0",
     from: later,
-    on: /^(?:scan|[hsz]scan \S*) (?:-\d|_1|1?\0)/,
-    replies: [[/^-ERR invalid cursor/, /^[*-]/]],
+    on: /^(?:scan|[hsz]scan \S*) (?!\d+(?: |$))/,
+    replies: [
+      [/^-ERR invalid cursor/, /^[*-]/],
+      [/^[*-]/, /^-ERR invalid cursor/],
+    ],
   },
   {
     title: "COMMAND GETKEYS needs a command with an argument",
     from: later,
     unsent: /^command getkeys(?:andflags)? \S*$/,
+  },
+  {
+    title: "Errors of CLUSTER MEET, CLUSTER FAILOVER and COPY have the words of Redis 7.0",
+    from: later,
+    inCluster: true,
+    on: /^(?:cluster meet|cluster failover|copy) /,
+    replies: [
+      [/^-ERR Invalid (?:base|bus) port/, /^-ERR Invalid TCP (?:base|bus) port/],
+      [/^-ERR Port number is out of range/, /^-ERR Invalid (?:node address|TCP)/],
+      [/^-ERR syntax error/, /^-ERR unknown subcommand or wrong number/],
+      [/^-ERR DB index is out of range/, /^-ERR Copying to another database/],
+    ],
+  },
+  {
+    title: "SORT takes BY and GET within one slot",
+    from: ["redis7"],
+    inCluster: true,
+    unsent: /^sort(?:_ro)? .* (?:by|get) /,
+  },
+  {
+    title: "A cluster with one database refuses SELECT, MOVE and COPY ... DB as Redis does",
+    from: valkey9,
+    inCluster: true,
+    unsent: /^(?:select (?!0$)|move |copy .* db )/,
+  },
+  {
+    title: "While a slot moves, the commands of a transaction are redirected when they are queued",
+    from: valkey9,
+    inCluster: true,
+    unsent: /^multi$/,
+  },
+  {
+    title: "The keys of MSETEX must be in one slot, and are redirected",
+    from: valkey9,
+    inCluster: true,
+    unsent: /^msetex /,
+  },
+  {
+    title: "The client filters DB and NOT-DB take any number below `databases`, also in a cluster",
+    from: valkey9,
+    inCluster: true,
+    unsent: /^client (?:list|kill) .*db (?!0)/,
+  },
+  {
+    title: "CONFIG GET shows `databases` as it was set, also in a cluster",
+    from: later,
+    inCluster: true,
+    unsent: /^config get .*databases/,
+  },
+  {
+    title: "A slot without an owner is reported before keys of different slots",
+    from: valkey9,
+    inCluster: true,
+    on: /^/,
+    replies: [[/^-CROSSSLOT/, /^-CLUSTERDOWN Hash slot not served/]],
   },
 ];

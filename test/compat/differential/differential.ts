@@ -3,7 +3,8 @@
  * byte by byte. Reduces the commands before a mismatch to the shortest list that causes it.
  *
  *   bun test/compat/differential/differential.ts [--seed N] [--commands N] [--protocol 2|3] [--cluster] [--replicas]
- *     [--oracle redis7|redis8|valkey9] [--scripts] [--keep-going] [--without name,name] [--config "--directive value"]
+ *     [--oracle redis7|redis8|valkey9] [--scripts] [--keep-going] [--unshrunk]
+ *     [--without name,name] [--config "--directive value"]
  *   bun test/compat/differential/differential.ts --replay FILE
  */
 import { tmpdir } from "node:os";
@@ -23,6 +24,9 @@ export interface RunOptions {
   readonly cluster: boolean;
   /** Has scripts run many of the commands. */
   readonly scripts?: boolean;
+  readonly mostlyLater?: boolean;
+  /** Reports a mismatch at once, without the search for the shortest list. */
+  readonly unshrunk?: boolean;
   /** Names of commands and kinds of steps to leave out. */
   readonly without?: readonly string[];
 }
@@ -59,6 +63,7 @@ export function episode(pair: Pair, options: RunOptions): Step[] {
     protocol,
     cluster,
     later: spokenBy(pair.oracle),
+    mostlyLater: options.mostlyLater,
   }).filter((step) => !without.includes(nameOfStep(step)));
   return pair.tolerance.comparable(options.scripts ? throughScripts(seed, plain) : plain);
 }
@@ -70,7 +75,7 @@ async function failure(
   first: Mismatch,
 ): Promise<Failure> {
   const { protocol, seed, cluster } = options;
-  const shrunk = await shrink(pair, protocol, steps, first);
+  const shrunk = options.unshrunk ? undefined : await shrink(pair, protocol, steps, first);
   const { steps: shortest, mismatch } = shrunk ?? {
     steps: steps.slice(0, first.at + 1),
     mismatch: first,
@@ -85,7 +90,7 @@ async function failure(
   const shown = shrunk === undefined ? shortest.slice(-10) : shortest;
   const lines = [
     `seed ${seed}, RESP${protocol}${cluster ? ", cluster mode" : ""}:`,
-    ...(shrunk === undefined ? ["it did not show again; the last steps were"] : []),
+    ...(shrunk === undefined ? ["not reduced; the last steps were"] : []),
     ...shown.map((step) => `  ${showStep(step)}`),
     `${`${oracleTitles[oracle]}:`.padEnd(14)}${showText(mismatch.real, 600)}`,
     `Atoll:        ${showText(mismatch.atoll, 600)}`,
@@ -134,6 +139,7 @@ async function main(): Promise<number> {
           cluster,
           without,
           scripts: process.argv.includes("--scripts"),
+          unshrunk: process.argv.includes("--unshrunk"),
         });
         if (failed === undefined) continue;
         console.log(`${failed.report}\n`);

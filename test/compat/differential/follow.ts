@@ -2,6 +2,7 @@
  * Sends random commands to one server, and compares its data with that of its replicas, or with what Atoll loads from
  * its append-only files. Replies are not compared.
  */
+import { expect } from "bun:test";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { rewrite, withDirectory } from "../../support/append-only.ts";
@@ -15,7 +16,7 @@ import { type Oracle, realOf } from "./oracles.ts";
 import { segmentEnd } from "./pair.ts";
 import { ask, offset } from "./replicas.ts";
 import { throughScripts } from "./scripts.ts";
-import { clientCount, encodeStep, type Step } from "./step.ts";
+import { clientCount, encodeStep, nameOf, type Step } from "./step.ts";
 import { Tolerance } from "./tolerance.ts";
 import { Wire } from "./wire.ts";
 
@@ -28,9 +29,25 @@ const EPISODE_STEPS = 2000;
 /** These would end a connection or a replica's history, or forget the number of synchronizations. */
 const unwanted = /^(?:quit|debug change-repl-id|client kill|config resetstat)\b/i;
 
+/** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
+function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
+  const line = args.join(" ").toLowerCase();
+  // The key is created, and then nothing is set.
+  if (primary === "valkey9" && /^bitfield .* overflow fail /s.test(line)) return true;
+  // The threshold that replaces `~` is read before the entries are deleted.
+  if (primary === "redis8" && /^x(?:add|trim) (?=.* minid ~).* (?:delref|acked)\b/s.test(line))
+    return true;
+  // It counts as no change if it only deletes references to entries that are gone.
+  if (primary === "redis8" && /^xdelex .* delref\b/s.test(line)) return true;
+  // Reading pending entries again counts as a delivery.
+  const rest = args.slice(args.findIndex((arg) => /^streams$/i.test(arg)) + 1);
+  return nameOf(args) === "xreadgroup" && rest.slice(rest.length / 2).some((id) => id !== ">");
+}
+
 function start(kind: Kind, args: readonly string[], directory?: string): Promise<TestServer> {
   return startServer({
     real: realOf(kind),
+    startTimeoutMs: 30_000,
     args: [
       "--enable-debug-command",
       "yes",
@@ -44,6 +61,25 @@ function start(kind: Kind, args: readonly string[], directory?: string): Promise
     ],
     ...(directory === undefined ? {} : { directory }),
   });
+}
+
+/** The first replica gets all commands. The second one starts from a snapshot of their results. */
+export async function replicasFollow(
+  kind: Kind,
+  follower: Kind,
+  seed: number,
+  steps: number,
+): Promise<void> {
+  const primary = await Followed.start(kind, follower);
+  try {
+    await primary.addReplica();
+    expect(await primary.run(seed, steps)).toBeUndefined();
+    expect(await primary.fullSynchronizations()).toBe(1);
+    await primary.addReplica();
+    expect(await primary.replicasDifference()).toBeUndefined();
+  } finally {
+    await primary.stop();
+  }
 }
 
 export class Followed {
@@ -94,7 +130,13 @@ export class Followed {
   /** Returns the steps of a seed. Scripts call many commands of every second one. */
   stepsOf(seed: number, count: number): Step[] {
     const all = generateSteps(seed, { count, protocol: 2, cluster: false, later: this.dialect });
-    const steps = all.filter((step) => !("args" in step && unwanted.test(step.args.join(" "))));
+    const steps = all.filter(
+      (step) =>
+        !(
+          "args" in step &&
+          (unwanted.test(step.args.join(" ")) || isNotPassedOn(this.kinds[0], step.args))
+        ),
+    );
     return this.tolerance.comparable(seed % 2 === 0 ? steps : throughScripts(seed, steps));
   }
 
@@ -143,8 +185,9 @@ export class Followed {
     return undefined;
   }
 
-  async rewrite(): Promise<void> {
+  async rewrite(preamble: string): Promise<void> {
     const client = await this.primary.connect();
+    await client.must("CONFIG", "SET", "aof-use-rdb-preamble", preamble);
     await rewrite(client);
     client.close();
   }
@@ -178,8 +221,11 @@ export class Followed {
   }
 
   private difference(primary: Content, follower: Content): string | undefined {
-    const texts = contentDifference([primary, follower], 0, (fact) =>
-      this.tolerance.leavesOut(fact),
+    // Each server counts the messages of producers for itself.
+    const texts = contentDifference(
+      [primary, follower],
+      0,
+      (fact) => / iids-(?:added|duplicates)$/.test(fact) || this.tolerance.leavesOut(fact),
     );
     return (
       texts &&

@@ -35,6 +35,7 @@ export interface GenerateOptions {
   readonly cluster: boolean;
   /** Adds commands of later servers. */
   readonly later?: Dialect | undefined;
+  readonly mostlyLater?: boolean | undefined;
 }
 
 export function generateSteps(seed: number, options: GenerateOptions): Step[] {
@@ -86,7 +87,7 @@ class Generator implements Source {
     // WATCH.
     if (prng.chance(0.08)) this.client = prng.below(2);
     const { later } = this.options;
-    if (later !== undefined && prng.chance(0.3)) {
+    if (later !== undefined && prng.chance(this.options.mostlyLater ? 0.9 : 0.3)) {
       this.laterStep(later);
       return;
     }

@@ -56,7 +56,7 @@ export class Pair {
     readonly options: PairOptions,
   ) {
     this.oracle = options.oracle ?? "redis7";
-    this.tolerance = new Tolerance(this.oracle);
+    this.tolerance = new Tolerance(this.oracle, options.cluster);
   }
 
   static async start(options: PairOptions = {}): Promise<Pair> {
@@ -65,7 +65,12 @@ export class Pair {
     args.push("--enable-module-command", "yes", ...(options.args ?? []));
     const starts: [ServerOptions, ServerOptions] = [
       { real: realOf(options.oracle ?? "redis7"), args, cluster },
-      { args, cluster },
+      // Valkey cannot restore expiring fields in the format of Redis.
+      {
+        args: options.oracle === "valkey9" ? [...args, "--file-family", "valkey"] : args,
+        cluster,
+        startTimeoutMs: 30_000,
+      },
     ];
     const real = await startServer(starts[0]);
     try {

@@ -2,7 +2,7 @@
 import { type Difference, differences } from "./differences.ts";
 import type { Oracle } from "./oracles.ts";
 import { calledBy } from "./scripts.ts";
-import type { Step } from "./step.ts";
+import { command, type Step } from "./step.ts";
 
 type Same = (args: readonly string[], real: Buffer, atoll: Buffer) => boolean;
 
@@ -12,26 +12,35 @@ export class Tolerance {
   private readonly otherOutcomes = new Set<string>();
   private readonly entries: readonly Difference[];
 
-  constructor(oracle: Oracle) {
-    this.entries = differences.filter(({ from }) => from.includes(oracle));
+  constructor(oracle: Oracle, cluster = false) {
+    this.entries = differences.filter(
+      ({ from, inCluster }) => from.includes(oracle) && (inCluster ?? cluster) === cluster,
+    );
   }
 
   /** Returns the steps without those after which the servers would be in different states. */
   comparable(steps: readonly Step[]): Step[] {
     const inMulti = new Set<number>();
-    return steps.filter((step) => {
+    const sent = steps.filter((step) => {
       if (step.kind !== "command" && step.kind !== "inline") return true;
       const line = step.kind === "inline" ? `inline ${step.line}` : lineOf(step.args);
-      const isScripted = calledBy(step.args) !== step.args;
-      const isQueued = inMulti.has(step.client);
-      const forbids = ({ unsent, unqueued, unscripted }: Difference): boolean | undefined =>
-        unsent?.test(line) ||
-        (isQueued && unqueued?.test(line)) ||
-        (isScripted && unscripted?.test(line));
+      const places = {
+        transaction: inMulti.has(step.client),
+        script: calledBy(step.args) !== step.args,
+      };
+      const forbids = ({ unsent, inside }: Difference): boolean | undefined =>
+        (inside === undefined || places[inside]) && unsent?.test(line);
       if (this.anyEntry(forbids)) return false;
       if (line === "multi") inMulti.add(step.client);
       else if (/^(?:discard$|reset$|exec|quit)/.test(line)) inMulti.delete(step.client);
       return true;
+    });
+    return sent.flatMap((step): Step[] => {
+      if (step.kind !== "command") return [step];
+      const isLast = this.anyEntry(({ last }) => last?.test(lineOf(step.args)));
+      const before = this.entries.flatMap((entry) => entry.before?.(calledBy(step.args)) ?? []);
+      const pause: Step[] = isLast ? [{ kind: "sleep", ms: 0 }] : [];
+      return [...before.map((args) => command(step.client, ...args)), step, ...pause];
     });
   }
 

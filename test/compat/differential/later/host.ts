@@ -2,11 +2,11 @@
 import { movingSlots, slotOfKey } from "../cluster.ts";
 import type { Source, Weighted } from "../source.ts";
 
-/** Filters with values that match no client, then with values that match some or are wrong. */
-const filters: readonly (readonly [name: string, none: string, ...others: string[]])[] = [
+/** Filters with values that match some clients, match none, or are wrong. */
+const filters: readonly (readonly [name: string, ...values: string[]])[] = [
   ["id", "99999999", "0", "x"],
   ["type", "pubsub", "normal", "primary", "robot"],
-  ["user", "nobody", "default"],
+  ["user", "default", "nobody"],
   ["addr", "127.0.0.1:1", "x"],
   ["laddr", "127.0.0.1:1"],
   ["name", "nobody", "one", "two", ""],
@@ -64,7 +64,7 @@ export const valkeyHost: readonly Weighted[] = [
   [2, ({ prng }) => ["ACL", "DRYRUN", "ann", ...prng.pick(onDatabases).split(" ")]],
 ];
 
-const onDatabases = ["GET a", "SELECT 1", "MOVE a 2", "COPY a b DB 1", "SWAPDB 0 1", "FLUSHALL"];
+const onDatabases = ["GET a", "SELECT 1", "SWAPDB 0 1", "FLUSHALL"];
 
 function slot({ prng }: Source): string {
   if (prng.chance(0.1)) return prng.pick(["-1", "16384", "x"]);

@@ -16,19 +16,20 @@ function countMembers(s: Source): string[] {
   return [...combineCommand(s, name, name.endsWith("store")), ...option];
 }
 
-/** Returns corners around a place in most cases. Otherwise they are anywhere, and the edges may cross. */
+/** Returns corners around a place. In some polygons the edges cross. */
 function polygon(s: Source): string[] {
   const { prng, values: v } = s;
   const count = prng.chance(0.95) ? 3 + prng.below(5) : prng.below(3);
   const [longitude = 0, latitude = 0] = place(s).map(Number);
   const size = prng.pick([0.5, 3, 20]);
+  const turns = prng.chance(0.85) ? 1 : 2;
   const around = (_: unknown, at: number): string[] => {
-    const angle = (2 * Math.PI * at) / count;
+    const angle = (2 * Math.PI * at * turns) / count;
     const radius = size * (0.3 + prng.below(100) / 100);
     const corner = [longitude + radius * Math.cos(angle), latitude + radius * Math.sin(angle)];
     return corner.map((degrees) => degrees.toFixed(5));
   };
-  const corners = Array.from({ length: count }, prng.chance(0.85) ? around : () => place(s));
+  const corners = Array.from({ length: count }, around);
   const center = prng.chance(0.03) ? [v.word("fromlonlat"), ...place(s)] : [];
   return [...center, v.word("bypolygon"), counted(s, count), ...corners.flat()];
 }

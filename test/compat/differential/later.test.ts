@@ -1,0 +1,68 @@
+/** As `differential.test.ts` and `cluster.test.ts`, with Redis 8.8 and Valkey 9.1 and their commands. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { effort } from "../../support/effort.ts";
+import { describeWithLater, laterServers, laterTitles } from "../../support/later-servers.ts";
+import { type RunOptions, runDifferential } from "./differential.ts";
+import { Pair } from "./pair.ts";
+
+const seed = Number(process.env["ATOLL_SEED"] ?? 72_000);
+const commands = effort(2000, 10_000);
+
+async function expectEqualReplies(pair: Pair, options: RunOptions): Promise<void> {
+  const failure = await runDifferential(pair, options);
+  if (failure !== undefined) expect.unreachable(failure.report);
+}
+
+for (const oracle of laterServers) {
+  describeWithLater([oracle], `random commands get the replies of ${laterTitles[oracle]}`, () => {
+    let pair: Pair;
+
+    beforeAll(async () => {
+      pair = await Pair.start({ oracle });
+    }, 30_000);
+    afterAll(() => pair.stop());
+
+    for (const protocol of [2, 3] as const) {
+      const options = { seed: seed + 100 * protocol, commands, protocol, cluster: false };
+      test(
+        `${commands} commands, RESP${protocol}`,
+        () => expectEqualReplies(pair, options),
+        120_000,
+      );
+    }
+
+    test(`${commands} commands, many of them called by scripts`, async () => {
+      await expectEqualReplies(pair, {
+        seed,
+        commands,
+        protocol: 3,
+        cluster: false,
+        scripts: true,
+      });
+    }, 120_000);
+
+    test("every later command and option succeeds at least once", async () => {
+      const missing = (): string[] => pair.coverage.missingLater(oracle);
+      for (let more = 0; more < 40 && missing().length > 0; more++) {
+        // Without the other commands, rare options come sooner.
+        const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
+        await expectEqualReplies(pair, { ...options, cluster: false, mostlyLater: true });
+      }
+      expect(missing()).toEqual([]);
+    }, 120_000);
+
+    // In a slot that is being imported, Valkey serves some commands that Atoll redirects.
+    test.if(oracle === "redis8")(
+      `${commands} commands in cluster mode`,
+      async () => {
+        const clustered = await Pair.start({ oracle, cluster: true });
+        try {
+          await expectEqualReplies(clustered, { seed, commands, protocol: 2, cluster: true });
+        } finally {
+          await clustered.stop();
+        }
+      },
+      120_000,
+    );
+  });
+}
