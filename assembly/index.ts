@@ -25,6 +25,7 @@ export {
   permissionsFree,
   permissionsNew,
 } from "./execution/permissions";
+export { repeat } from "./execution/repeat";
 export {
   scriptBegin,
   scriptCall,

@@ -33,7 +33,7 @@ export let commandCount: u32 = 0;
 export let commandStat: u32 = 0;
 
 /** Flags that require more work after a command. */
-const AFTER_FLAGS: u32 =
+export const AFTER_FLAGS: u32 =
   ClientFlag.Asking |
   ClientFlag.Caching |
   ClientFlag.Primary |

@@ -1,7 +1,8 @@
 /** Provides a client's input command by command, from the shared region or from the client's own query buffer. */
 import { ClientFlag } from "../abi";
+import { bytesEqual } from "../base/bytes";
 import { ClientState } from "../base/client";
-import { clientFlags, inputPointer, markReply } from "../base/frame";
+import { Arg, clientFlags, inputPointer, markReply } from "../base/frame";
 import { freeQueryBuffer } from "../base/pending-input";
 import { databaseAt } from "../keyspace/database";
 import { Lookahead } from "../keyspace/prefetch";
@@ -101,6 +102,23 @@ export function parseNext(state: ClientState): Parse {
     if (state.argumentsLeft == 0 && state.largeArgument == 0) freeQueryBuffer(state);
   }
   return parsed;
+}
+
+/**
+ * Parses the next command if it begins as the current one does, up to the end of the name, and is complete within
+ * `lengthMax` bytes. Otherwise returns false and consumes nothing.
+ */
+export function parseRepeated(lengthMax: u32): bool {
+  if (commandFrom == 0) return false;
+  const headLength = Arg.ptr(0) + Arg.length(0) - commandFrom;
+  const length = min(regionEnd - regionAt, <usize>lengthMax);
+  if (length < headLength || !bytesEqual(commandFrom, regionAt, <u32>headLength)) return false;
+  let after = Lookahead.useParsed(regionAt);
+  if (after == 0) after = parseCompleteCommand(regionAt, regionAt + length);
+  if (after == 0 || after - regionAt > length) return false;
+  commandFrom = regionAt;
+  regionAt = after;
+  return true;
 }
 
 /** Makes `resume` run the current command again. It is parsed again from the region, or rebuilt from its arguments. */

@@ -259,6 +259,11 @@ export class Engine {
     return this.wasm.resume(client, nowMs);
   }
 
+  /** Like `resume`, if the next command is the same host command: see `assembly/execution/repeat.ts`. */
+  repeat(client: ClientHandle, lengthMax: number): boolean {
+    return this.wasm.repeat(client, lengthMax) !== 0;
+  }
+
   /** Runs the command of a blocked client again, because the key at argument `argument` is ready. */
   serveBlocked(client: ClientHandle, nowMs: number, argument: number): Yield {
     return this.wasm.serveBlocked(client, nowMs, argument);

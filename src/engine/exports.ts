@@ -75,6 +75,7 @@ export interface EngineExports {
   /** Executes all complete commands after `length` new bytes of input. Returns a `Yield`. */
   execute(client: number, length: number, nowMs: number): number;
   resume(client: number, nowMs: number): number;
+  repeat(client: number, lengthMax: number): number;
   /** Runs a blocked client's command again because the key at argument `argument` is ready (0: any key). */
   serveBlocked(client: number, nowMs: number, argument: number): number;
   /** Continues after a blocked client's command, whose reply the host has written. */

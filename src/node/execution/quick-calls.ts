@@ -117,14 +117,26 @@ export class QuickCalls {
     const { engine } = node;
     const name = sharded ? "spublish" : "publish";
     const stat = this.diagnostics.commandStats.of(name);
-    const weight = this.weightOf(stat.calls);
-    const startedMs = weight === 0 ? 0 : node.clock.monotonicMs();
     if (engine.eventsLength > 0) this.replies.takeEvents();
     client.hostCommand = name;
-    const receivers = sharded ? this.publishToShard(router) : this.publishToAll(router);
-    if (!client.closed && !engine.reply(integerReply(receivers))) node.clients.drop(client);
-    this.measure(client, stat, weight, startedMs);
-    return true;
+    for (;;) {
+      const weight = this.weightOf(stat.calls);
+      const startedMs = weight === 0 ? 0 : node.clock.monotonicMs();
+      const receivers = sharded ? this.publishToShard(router) : this.publishToAll(router);
+      if (!client.closed && !engine.reply(integerReply(receivers))) node.clients.drop(client);
+      this.measure(client, stat, weight, startedMs);
+      // A measured call ends the run, so that the end of the turn is noticed.
+      if (weight !== 0 || client.closed || !this.mayRepeat(receivers)) return true;
+      if (!engine.repeat(client.handle, repeatedBytesMax)) return true;
+      node.clients.call.chunkCommands++;
+    }
+  }
+
+  /** Returns true if a run of short messages takes little time, and none of it can belong in COMMANDLOG. */
+  private mayRepeat(receivers: number): boolean {
+    const { largeRequests, largeReplies } = this.diagnostics;
+    if (receivers + this.node.publisher.patterns.size > repeatedReceiversMax) return false;
+    return Math.min(largeRequests.threshold, largeReplies.threshold) > repeatedBytesMax;
   }
 
   private publishToAll(router: Router | undefined): number {
@@ -231,6 +243,10 @@ export class QuickCalls {
 
 /** With more arguments than this, a single host command is worth compiling its code. */
 const manyArguments = 5000;
+
+/** Bounds for each PUBLISH of a run, in which the clock is not read: its bytes, and its receivers and patterns. */
+const repeatedBytesMax = 4096;
+const repeatedReceiversMax = 64;
 
 const smallIntegerReply = memoize((value: number) => latin1(`:${value}\r\n`));
 

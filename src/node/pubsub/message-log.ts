@@ -75,14 +75,14 @@ export class MessageLog<Topic> {
   /** Writes a RESP bulk string: `$`, the length, and the bytes. */
   putBulk(source: Uint8Array, start: number, length: number): void {
     const { bytes } = this;
-    bytes[this.length++] = dollar;
-    let unit = 1;
-    while (unit * 10 <= length) unit *= 10;
-    for (let left = length; unit >= 1; unit = Math.floor(unit / 10)) {
-      const digit = Math.floor(left / unit);
-      bytes[this.length++] = zero + digit;
-      left -= digit * unit;
+    const first = this.length;
+    bytes[first] = dollar;
+    let last = first + 1;
+    for (let unit = 10; unit <= length; unit *= 10) last++;
+    for (let at = last, left = length; at > first; at--, left = (left / 10) | 0) {
+      bytes[at] = zero + (left % 10);
     }
+    this.length = last + 1;
     this.putLineEnd();
     this.put(source, start, length);
     this.putLineEnd();
