@@ -103,14 +103,13 @@ export class LpScan {
     return first < 0xc0 ? first - 0x7e : lpEntrySize(p);
   }
 
-  /** Returns false only if the element differs from a text that has this length and this last byte. */
-  @inline static mayEqual(p: usize, length: u32, last: u8): bool {
+  /** As `lpEqualsParsed`, but does not always set `LpElement`. */
+  @inline static equals(p: usize, ptr: usize, length: u32, isInteger: bool, value: i64): bool {
     const first = <u32>load<u8>(p);
-    if (first >> 6 == 2)
-      return (first & 63) == length && (length == 0 || load<u8>(p + length) == last);
-    if (first < SHORT_NAME) return true;
-    const name = ((first - SHORT_NAME) << 8) | <u32>load<u8>(p, 1);
-    return Name.length(name) == length && load<u8>(Name.text(name) + length - 1) == last;
+    if (first >> 6 == 2) return (first & 63) == length && bytesEqual(p + 1, ptr, length);
+    if (first < SHORT_NAME) return lpEqualsParsed(p, ptr, length, isInteger, value);
+    const name = nameAt(p);
+    return Name.length(name) == length && bytesEqual(Name.text(name), ptr, length);
   }
 }
 

@@ -16,7 +16,6 @@ import {
   LpScan,
   lpEntryBytes,
   lpEntrySize,
-  lpEqualsParsed,
   nameEntryBytes,
   planInteger,
   validEntrySize,
@@ -105,11 +104,9 @@ export function lpFind(lp: usize, from: usize, ptr: usize, length: u32, skip: u3
   const isInteger = parseInt64(ptr, <i32>length);
   const value = isInteger ? parsedInt64() : 0;
   if (from == 0) return 0;
-  const last: u8 = length == 0 ? 0 : load<u8>(ptr + length - 1);
   const end = lp + lpBytes(lp) - 1;
   for (let p = from; p < end; ) {
-    if (LpScan.mayEqual(p, length, last) && lpEqualsParsed(p, ptr, length, isInteger, value))
-      return p;
+    if (LpScan.equals(p, ptr, length, isInteger, value)) return p;
     p += LpScan.entrySize(p);
     for (let i: u32 = 0; i < skip && p < end; i++) p += LpScan.entrySize(p);
   }
