@@ -7,6 +7,7 @@ import { ReplicaOutputs } from "../../../../src/node/replication/outputs.ts";
 test("a thousand replicas that do not read their snapshot hold less than 100 MB", () => {
   const node = {
     execution: { flushOutput: () => undefined },
+    clients: { makeReplica: () => undefined },
     diagnostics: { stats: {} },
     engine: { setClientFlag: () => undefined },
   } as unknown as BareNode;
