@@ -5,57 +5,70 @@ import { slowlogBatchMax } from "../../base/limits.ts";
 /**
  * Returns up to `count` commands of a chunk of input, after the first `skipped`; none if the chunk starts inside a
  * command. For display only: the engine has its own parser.
+ *
+ * Skipping creates no objects. On a busy machine many batches seem slow, and each may follow a thousand commands.
  */
 export function commandsIn(chunk: Uint8Array, count: number, skipped = 0): Uint8Array[][] {
   const commands: Uint8Array[][] = [];
-  const reader = new LineReader(chunk);
-  const wanted = skipped + Math.min(count, slowlogBatchMax);
-  while (commands.length < wanted) {
-    const line = reader.line();
-    if (line === undefined) break;
-    if (line.length === 0) continue;
-    if (line[0] !== 0x2a) {
-      commands.push(
-        latin1Text(line)
-          .split(" ")
-          .filter((word) => word !== "")
-          .map(latin1),
-      );
-      continue;
-    }
+  const reader = new CommandReader(chunk);
+  for (let left = skipped; left > 0; left--) if (!reader.command()) return commands;
+  while (commands.length < Math.min(count, slowlogBatchMax)) {
     const argv: Uint8Array[] = [];
-    const argumentCount = Number(latin1Text(line.subarray(1)));
-    while (argv.length < argumentCount) {
-      const header = reader.line();
-      if (header === undefined || header[0] !== 0x24) return commands.slice(skipped);
-      const argument = reader.take(Number(latin1Text(header.subarray(1))));
-      if (argument === undefined) return commands.slice(skipped);
-      argv.push(argument);
-    }
+    if (!reader.command(argv)) break;
     commands.push(argv);
   }
-  return commands.slice(skipped);
+  return commands;
 }
 
-class LineReader {
+class CommandReader {
   private at = 0;
+  /** Bounds of the last line, without its line end. */
+  private start = 0;
+  private end = 0;
 
   constructor(private readonly bytes: Uint8Array) {}
 
-  line(): Uint8Array | undefined {
-    const end = this.bytes.indexOf(0x0a, this.at);
-    if (end < 0) return undefined;
-    const cut = end > this.at && this.bytes[end - 1] === 0x0d ? end - 1 : end;
-    const line = this.bytes.subarray(this.at, cut);
-    this.at = end + 1;
-    return line;
+  /** Moves past the next command, and adds its arguments to `argv`. Returns false if it is incomplete. */
+  command(argv?: Uint8Array[]): boolean {
+    const { bytes } = this;
+    do {
+      if (!this.line()) return false;
+    } while (this.start === this.end);
+    if (bytes[this.start] !== 0x2a) {
+      if (argv === undefined) return true;
+      for (const word of latin1Text(bytes.subarray(this.start, this.end)).split(" ")) {
+        if (word !== "") argv.push(latin1(word));
+      }
+      return true;
+    }
+    for (let left = this.number(); left > 0; left--) {
+      if (!this.line() || bytes[this.start] !== 0x24) return false;
+      const length = this.number();
+      if (length < 0 || this.at + length + 2 > bytes.length) return false;
+      argv?.push(bytes.subarray(this.at, this.at + length));
+      this.at += length + 2;
+    }
+    return true;
   }
 
-  /** Returns the next `length` bytes and skips the line end after them. */
-  take(length: number): Uint8Array | undefined {
-    if (!(length >= 0) || this.at + length + 2 > this.bytes.length) return undefined;
-    const taken = this.bytes.subarray(this.at, this.at + length);
-    this.at += length + 2;
-    return taken;
+  /** Moves past the next line. Returns false if it has no end. */
+  private line(): boolean {
+    const end = this.bytes.indexOf(0x0a, this.at);
+    if (end < 0) return false;
+    this.start = this.at;
+    this.end = end > this.at && this.bytes[end - 1] === 0x0d ? end - 1 : end;
+    this.at = end + 1;
+    return true;
+  }
+
+  /** Returns the number after the first byte of the last line; -1 if there is anything but digits. */
+  private number(): number {
+    let number = 0;
+    for (let at = this.start + 1; at < this.end; at++) {
+      const digit = (this.bytes[at] as number) - 0x30;
+      if (digit < 0 || digit > 9) return -1;
+      number = number * 10 + digit;
+    }
+    return number;
   }
 }

@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { commandsIn } from "../../../../src/node/stats/commands-in.ts";
 
@@ -17,3 +17,11 @@ test.each(["GET", "*2\r\n$3\r\nGET\r\n", "*1\r\n$3\r\nGE", "*1\r\n$-1\r\n"])(
     expect(found(`PING\r\n${end}`, 9)).toEqual([["PING"]]);
   },
 );
+
+test("no views are made of the commands that are skipped", () => {
+  const chunk = latin1(`${pipeline.repeat(300)}*1\r\n$4\r\nTIME\r\n`);
+  const subarray = spyOn(chunk, "subarray");
+  expect(commandsIn(chunk, 9, 900)).toEqual([[latin1("TIME")]]);
+  expect(subarray).toHaveBeenCalledTimes(1);
+  expect(commandsIn(chunk, 9, 902)).toEqual([]);
+});
