@@ -31,6 +31,7 @@ import { MovingKeys } from "./keyspace/moving-keys";
 import { notify } from "./keyspace/notify";
 import { continueMoves } from "./keyspace/slot-table";
 import { SnapshotMarks } from "./keyspace/snapshot-marks";
+import { packTables } from "./keyspace/table-packing";
 import { SlotWalk } from "./keyspace/walk";
 import { unwatchAll } from "./keyspace/watch";
 import { forgetReplicaKeys } from "./keyspace/writable-replica-keys";
@@ -189,9 +190,12 @@ export function evictMore(nowMs: f64): i32 {
   return outcome;
 }
 
-/** Continues to move keys into resized tables, `budget` buckets per call. Returns 1 when more must be moved. */
+/**
+ * Continues to resize and then to pack tables, about `budget` buckets per call. Returns 1 when work is left; with a budget
+ * of 0, only when keys must be moved.
+ */
 export function resizeTables(budget: u32): u32 {
-  const more = continueMoves(budget);
+  const more = continueMoves(budget) != 0 || (budget > 0 && packTables(budget)) ? 1 : 0;
   refreshStats();
   publishFrame();
   return more;

@@ -16,7 +16,7 @@ export {
   usableSize,
   usedMemory,
 } from "./base/memory";
-export { initMemory, memoryMax } from "./base/pages";
+export { initMemory, memoryLeft, memoryMax } from "./base/pages";
 export { sha1Final, sha1Init, sha1Update } from "./base/sha1";
 export { arcSine, cosine, sine } from "./base/trigonometry";
 export { VERIFY } from "./config";

@@ -375,6 +375,23 @@ function resizeLarge(ptr: usize, size: usize): bool {
   return true;
 }
 
+/**
+ * Moves an allocation to another slab if its own is at most half full. Returns its address.
+ * Needs no further memory, because the other slab has a free object.
+ */
+export function compact(ptr: usize): usize {
+  const meta = PageMeta.of(<u32>(ptr >> PAGE_SHIFT));
+  if (meta.kind != SLAB) return ptr;
+  const slab = PageMeta.of(meta.head);
+  // A slab with free objects is in the list of its class, and `alloc` takes from the first one.
+  if (slab.live > slab.capacity >> 1 || slab.previous == 0) return ptr;
+  const size = classSize(slab.sizeClass);
+  const target = alloc(size);
+  memory.copy(target, ptr, size);
+  free(ptr);
+  return target;
+}
+
 /** Counts the objects on a slab's free list. Returns -1 when one of them is not an object of the slab. */
 function countFree(page: u32, slab: PageMeta): i32 {
   const start = (<usize>page) << PAGE_SHIFT;

@@ -139,6 +139,9 @@ let firstMove: usize = 0;
 /** Size in bytes of the largest table so far. A write may need this and more to resize it. */
 export let largestTable: usize = 0;
 
+/** Number of buckets that tables have freed when they were resized at once. It may wrap around. */
+export let freedBuckets: u32 = 0;
+
 /** Returns the memory in bytes that resizing to this many buckets may need. A move also needs a page for its record. */
 export function resizeBytes(bucketCount: u32): usize {
   return <usize>bucketCount * BUCKET + 4096;
@@ -244,6 +247,7 @@ export function resizeTable(table: SlotTable, bucketCount: u32): void {
     }
   }
   free(old);
+  freedBuckets += oldCount;
 }
 
 function beginMove(table: SlotTable, bucketCount: u32): void {

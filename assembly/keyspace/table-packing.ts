@@ -1,0 +1,45 @@
+/**
+ * Moves small tables out of slabs that are mostly empty. The 16 384 tables of a database grow or shrink at about the
+ * same time, so they leave one size class together. The last few would keep nearly all of its slabs from other use: 3 MB
+ * at a million keys. A table is easy to move, because only its `SlotTable` has its address between two calls.
+ */
+import { compact } from "../base/memory";
+import { countDatabases, databaseAt, databaseExists, SLOT_COUNT } from "./database";
+import { freedBuckets } from "./slot-table";
+
+/** A pass over all tables begins when resizes have freed this many buckets: 256 KiB. */
+const FREED_PER_PASS: u32 = 4096;
+/** Number of steps that take about as long as rehashing one bucket. A step examines a table or copies a bucket. */
+const STEPS_PER_BUCKET: u32 = 16;
+
+let freedBefore: u32 = 0;
+let isPassing: bool = false;
+/** Where the pass continues. */
+let nextDatabase: u32 = 0;
+let nextSlot: u32 = 0;
+
+/** Works about as long as it takes to rehash `budget` buckets. Returns true while a pass is unfinished. */
+export function packTables(budget: u32): bool {
+  if (!isPassing) {
+    if (freedBuckets - freedBefore < FREED_PER_PASS) return false;
+    freedBefore = freedBuckets;
+    isPassing = true;
+    nextDatabase = 0;
+  }
+  for (let steps: u32 = 0; steps / STEPS_PER_BUCKET < budget; steps++) {
+    while (!databaseExists(nextDatabase)) {
+      if (++nextDatabase < countDatabases()) continue;
+      isPassing = false;
+      return false;
+    }
+    const table = databaseAt(nextDatabase).table(nextSlot);
+    if (table.bucketCount != 0 && !table.isMoving) {
+      const buckets = compact(table.buckets);
+      if (buckets != table.buckets) steps += table.bucketCount;
+      table.buckets = buckets;
+    }
+    nextSlot = (nextSlot + 1) % SLOT_COUNT;
+    if (nextSlot == 0) nextDatabase++;
+  }
+  return true;
+}
