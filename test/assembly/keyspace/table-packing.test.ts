@@ -43,3 +43,19 @@ test("packing frees slabs for other use, in steps, and keeps all keys", async ()
     expect(engine.resizeTables(1)).toBe(false);
   }
 });
+
+test("databases can be swapped and flushed in the middle of a pass", async () => {
+  const [, instance] = await startEngines();
+  const { engine } = instance;
+  const session = new Session(instance);
+  fill(session);
+  for (const command of [
+    ["SWAPDB", "0", "1"],
+    ["FLUSHALL", "ASYNC"],
+  ]) {
+    expect(engine.resizeTables(600)).toBe(true);
+    expect(session.call(...command)).toBe("OK");
+  }
+  while (engine.resizeTables(64)) engine.lazyFree(100);
+  expect(sound(instance)).toBe(true);
+});
