@@ -1,4 +1,5 @@
 import { latin1 } from "../base/bytes.ts";
+import type { Arguments } from "./arguments.ts";
 import type { EngineExports } from "./exports.ts";
 import { type InspectOptions, type KeyFacts, keyFactsIn } from "./key-facts.ts";
 import type { EngineMemory } from "./memory.ts";
@@ -12,10 +13,7 @@ export class DebugCalls {
       readonly memory: EngineMemory;
       readonly output: OutputRegion;
     },
-    private readonly call: {
-      argumentAddress(index: number): number;
-      argumentLength(index: number): number;
-    },
+    private readonly call: Arguments,
   ) {}
 
   /** DEBUG DIGEST: returns 40 hex digits. */
@@ -40,11 +38,7 @@ export class DebugCalls {
    * is no such key.
    */
   digestValue(database: number, index: number): string {
-    this.modules.wasm.digestValue(
-      database,
-      this.call.argumentAddress(index),
-      this.call.argumentLength(index),
-    );
+    this.modules.wasm.digestValue(database, this.call.addressOf(index), this.call.lengthOf(index));
     return Buffer.from(this.modules.output.view()).toString("hex");
   }
 

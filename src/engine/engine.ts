@@ -9,12 +9,13 @@ import {
   type Yield,
 } from "../../assembly/abi.ts";
 import type { Setting } from "../../assembly/settings.ts";
-import { latin1Text, utf8Text, writeLatin1 } from "../base/bytes.ts";
-import { keyHashSlot, SLOT_COUNT } from "../base/hash-slot.ts";
 import type { EngineRow } from "../commands/table.ts";
+import { Arguments } from "./arguments.ts";
+import { writeCommands } from "./command-rows.ts";
 import { EngineCounters } from "./counters.ts";
 import { DebugCalls } from "./debug-calls.ts";
 import type { EngineExports } from "./exports.ts";
+import { JournalRegion } from "./journal.ts";
 import { KeyTransfer } from "./key-transfer.ts";
 import { lend } from "./lend.ts";
 import { EngineMemory, InputRegion } from "./memory.ts";
@@ -22,7 +23,9 @@ import { type CallObserver, observedExports } from "./observed.ts";
 import { OutputRegion } from "./output.ts";
 import { Permissions } from "./permissions.ts";
 import { RdbFileReader } from "./rdb-file-reader.ts";
+import { ReplyRegion } from "./replies.ts";
 import { ScriptCalls } from "./script-calls.ts";
+import { Slots } from "./slots.ts";
 import { Snapshot } from "./snapshot.ts";
 import { TrackingTable } from "./tracking-table.ts";
 
@@ -49,13 +52,14 @@ export class Engine {
   /** `exports`, or the same functions with an observer. */
   private wasm: EngineExports;
   private readonly frame: number;
-  private readonly slotStates: number;
-  private readonly scratch: number;
   private readonly inputRegion: InputRegion;
-  private readonly output: OutputRegion;
   /** Modules that the parts of the engine share. */
   private readonly shared: { wasm: EngineExports; memory: EngineMemory; output: OutputRegion };
   readonly databaseCount: number;
+  readonly arguments: Arguments;
+  readonly replies: ReplyRegion;
+  readonly journal: JournalRegion;
+  readonly slots: Slots;
   readonly counters: EngineCounters;
   readonly snapshot: Snapshot;
   readonly rdbReader: RdbFileReader;
@@ -82,13 +86,14 @@ export class Engine {
     this.hasAllAddresses = this.wasm.isMemoryLimited() === 0;
     this.memory = new EngineMemory(this.wasm.memory);
     this.frame = this.wasm.framePtr() >>> 2;
-    this.slotStates = this.wasm.slotStatesPtr() >>> 0;
-    this.scratch = this.wasm.scratchPtr() >>> 0;
     this.inputRegion = new InputRegion(this.memory, this.wasm.inputPtr() >>> 0, directBytesMax);
     const { wasm, memory } = this;
     const output = new OutputRegion(memory, this.frame);
-    this.output = output;
     this.shared = { wasm, memory, output };
+    this.arguments = new Arguments(this.shared, this.frame);
+    this.replies = new ReplyRegion(this.shared, this.frame);
+    this.journal = new JournalRegion(this.shared, this.frame);
+    this.slots = new Slots(this.shared);
     this.counters = new EngineCounters(this.shared);
     this.snapshot = new Snapshot(this.shared);
     this.rdbReader = new RdbFileReader(this.shared);
@@ -96,7 +101,7 @@ export class Engine {
     this.tracking = new TrackingTable(this.shared);
     this.permissions = new Permissions(this.shared);
     this.scripts = new ScriptCalls(this.shared);
-    this.debug = new DebugCalls(this.shared, this);
+    this.debug = new DebugCalls(this.shared, this.arguments);
   }
 
   /**
@@ -115,37 +120,7 @@ export class Engine {
 
   /** Replaces the whole command table. Throws `RangeError` when memory is too small for the names. */
   setCommands(rows: readonly EngineRow[]): void {
-    let nameBytes = 0;
-    for (const row of rows) {
-      nameBytes += row.name.length;
-      for (const child of row.subcommands) nameBytes += child.name.length;
-    }
-    let at = this.wasm.clearCommands(nameBytes) >>> 0;
-    if (at === 0) throw new RangeError("not enough memory for the names of the commands");
-    const { wasm } = this;
-    const { bytes } = this.memory;
-    const add = (row: EngineRow, parent: number): number => {
-      const { name, stat, group, arity, flags, firstKey: first, lastKey: last, step } = row;
-      const from = at;
-      writeLatin1(bytes, name, from);
-      at += name.length;
-      return wasm.addCommand(
-        parent,
-        stat,
-        group,
-        from,
-        name.length,
-        arity,
-        flags,
-        first,
-        last,
-        step,
-      );
-    };
-    for (const row of rows) {
-      const container = add(row, 0);
-      for (const child of row.subcommands) add(child, container);
-    }
+    writeCommands(this.shared, rows);
   }
 
   setSetting(setting: Setting, value: number): void {
@@ -307,23 +282,6 @@ export class Engine {
     return this.wasm.clientConsumed(client);
   }
 
-  /**
-   * Returns the commands of the journal on keys of some slots (one bit for each slot); "memory" if memory is short, and
-   * "flushed" if a database was flushed. Valid until the next call.
-   */
-  journalOfSlots(slots: Uint8Array): Uint8Array | "memory" | "flushed" {
-    this.memory.write(this.scratch, slots);
-    const length = this.wasm.journalOfSlots(this.scratch);
-    if (length < 0) return length === -1 ? "memory" : "flushed";
-    return this.output.view();
-  }
-
-  /** Hides the keys of these slots (one bit for each) from KEYS, SCAN, RANDOMKEY and DBSIZE, or shows them again. */
-  hideSlots(slots: Uint8Array, hides: boolean): void {
-    this.memory.write(this.scratch, slots);
-    this.wasm.hideSlots(this.scratch, hides ? 1 : 0);
-  }
-
   // The current call.
 
   /** Brings the frame up to date after a call that has failed half-way. */
@@ -335,152 +293,7 @@ export class Engine {
     return this.memory.words[this.frame + field] as number;
   }
 
-  get argumentCount(): number {
-    return this.frameWord(Frame.ArgumentCount);
-  }
-
-  /** Returns the index in `memory.words` of an argument's address. Its length follows. */
-  private argumentPair(index: number): number {
-    return (this.frameWord(Frame.ArgumentsPtr) >>> 2) + index * 2;
-  }
-
-  /** Returns a copy of argument `index` of the current host command. */
-  argument(index: number): Uint8Array {
-    return this.memory.copy(this.argumentAddress(index), this.argumentLength(index));
-  }
-
-  /** Returns the address of argument `index` in the engine's memory, valid until the next call into the engine. */
-  argumentAddress(index: number): number {
-    return this.memory.words[this.argumentPair(index)] as number;
-  }
-
-  argumentLength(index: number): number {
-    return this.memory.words[this.argumentPair(index) + 1] as number;
-  }
-
-  /** Returns the sum of the lengths of all arguments. */
-  get argumentBytes(): number {
-    const { words } = this.memory;
-    const end = this.argumentPair(this.argumentCount);
-    let bytes = 0;
-    for (let at = this.argumentPair(0) + 1; at < end; at += 2) bytes += words[at] as number;
-    return bytes;
-  }
-
-  /** Returns argument `index` with one character for each byte. */
-  argumentLatin1(index: number): string {
-    return this.memory.text(this.argumentAddress(index), this.argumentLength(index));
-  }
-
-  /** Returns all arguments in that form. */
-  argumentTexts(): string[] {
-    const { memory } = this;
-    const { words } = memory;
-    const texts = new Array<string>(this.argumentCount);
-    for (let index = 0, at = this.argumentPair(0); index < texts.length; index++, at += 2) {
-      texts[index] = memory.text(words[at] as number, words[at + 1] as number);
-    }
-    return texts;
-  }
-
-  /** Returns argument `index`, decoded as UTF-8. */
-  argumentText(index: number): string {
-    return utf8Text(this.argument(index));
-  }
-
-  /** Returns copies of all arguments, or of the first `countMax`. */
-  arguments(countMax = Number.POSITIVE_INFINITY): Uint8Array[] {
-    const count = Math.min(this.argumentCount, countMax);
-    const list: Uint8Array[] = [];
-    for (let index = 0; index < count; index++) list.push(this.argument(index));
-    return list;
-  }
-
-  // Replies, journal, events: regions that must be emptied after a call.
-
-  get replyLength(): number {
-    return this.frameWord(Frame.ReplyLength);
-  }
-
-  get replyAddress(): number {
-    return this.frameWord(Frame.ReplyPtr);
-  }
-
-  /** Returns a view of the replies to send, valid until the next call. */
-  replyView(): Uint8Array {
-    const { uncopiedLength } = this;
-    if (uncopiedLength > 0) {
-      const end = this.replyAddress + this.replyLength - 2;
-      this.memory.write(
-        end - uncopiedLength,
-        this.memory.view(this.frameWord(Frame.UncopiedPtr), uncopiedLength),
-      );
-    }
-    return this.memory.view(this.replyAddress, this.replyLength);
-  }
-
-  /** If this is not 0, the replies lie in several places: see `replyParts`. */
-  get uncopiedLength(): number {
-    return this.frameWord(Frame.UncopiedLength);
-  }
-
-  /** Returns pairs of address and length: the replies up to a value that was not copied, that value, and its line end. */
-  replyParts(): number[] {
-    const { replyAddress, uncopiedLength } = this;
-    const headLength = this.replyLength - uncopiedLength - 2;
-    const value = this.frameWord(Frame.UncopiedPtr);
-    return [
-      replyAddress,
-      headLength,
-      value,
-      uncopiedLength,
-      replyAddress + headLength + uncopiedLength,
-      2,
-    ];
-  }
-
-  clearReplies(): void {
-    this.memory.words[this.frame + Frame.UncopiedLength] = 0;
-    this.wasm.clearReplies();
-  }
-
-  /** Appends bytes in RESP to the current client's replies. Returns false when memory cannot grow. */
-  reply(bytes: Uint8Array, length = bytes.length): boolean {
-    const target = this.wasm.replyReserve(length) >>> 0;
-    if (target === 0) return false;
-    this.memory.write(target, bytes, length);
-    return true;
-  }
-
-  get journalLength(): number {
-    return this.frameWord(Frame.JournalLength);
-  }
-
-  journalView(): Uint8Array {
-    return this.memory.view(this.frameWord(Frame.JournalPtr), this.journalLength);
-  }
-
-  clearJournal(): void {
-    this.wasm.clearJournal();
-  }
-
-  /** The database that the stream has selected; -1 if the next write selects one first. */
-  get journalDatabase(): number {
-    return this.wasm.journalDatabase();
-  }
-
-  journalForgetDatabase(): void {
-    this.wasm.journalForgetDatabase();
-  }
-
-  /**
-   * Appends a command in RESP to the journal, after a SELECT if `database` differs from the selected one (-1: no
-   * SELECT). Returns false when memory is short.
-   */
-  journalAppend(database: number, bytes: Uint8Array): boolean {
-    const append = (at: number): number => this.wasm.journalAppend(database, at, bytes.length);
-    return lend(this.shared, bytes, append) === 1;
-  }
+  // Key events, which must be taken after a call.
 
   get eventsLength(): number {
     return this.frameWord(Frame.EventsLength);
@@ -494,20 +307,7 @@ export class Engine {
     this.wasm.clearEvents();
   }
 
-  // Cluster.
-
-  /**
-   * Returns the state of each slot as a sum of `SlotState` bits, 16 384 bytes. The view shows changes; get it again for
-   * each use.
-   */
-  slotStatesView(): Uint8Array {
-    return this.memory.view(this.slotStates, SLOT_COUNT);
-  }
-
-  slotOfKey(key: Uint8Array): number {
-    const slot = lend(this.shared, key, (at) => this.wasm.keySlot(at, key.length));
-    return slot ?? keyHashSlot(latin1Text(key));
-  }
+  // Keyspace.
 
   /** Returns the checksum of a DUMP payload; 0 when memory is short. */
   checksum(bytes: Uint8Array): bigint {
@@ -522,23 +322,6 @@ export class Engine {
     }
     return true;
   }
-
-  /** Counts the keys of the slot in one database; by default in all. */
-  countKeysInSlot(slot: number, database = -1): number {
-    return this.wasm.countKeysInSlot(slot, database);
-  }
-
-  /** Returns up to `max` keys of the slot in a database; undefined when memory is short. */
-  keysInSlot(slot: number, max: number, database = 0): Uint8Array[] | undefined {
-    return this.wasm.listKeysInSlot(slot, database, max) < 0 ? undefined : this.output.strings();
-  }
-
-  /** Deletes keys of the slot and appends a DEL for each to the journal. Returns how many it deleted. */
-  deleteKeysInSlot(slot: number, nowMs: number, notifies = false): number {
-    return this.wasm.deleteKeysInSlot(slot, nowMs, notifies ? 1 : 0);
-  }
-
-  // Keyspace.
 
   keyCount(database: number): number {
     return this.wasm.keyCount(database);

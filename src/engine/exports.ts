@@ -186,7 +186,7 @@ export interface EngineExports {
   holdsExpiringFields(): number;
   snapshotLaterValues(type: ValueType): number;
   hideSlots(slotsPtr: number, hides: number): void;
-  /** See `Engine.journalOfSlots`. */
+  /** See `Engine.slots.journalOf`. */
   journalOfSlots(slotsPtr: number): number;
   /**
    * Encodes slots until about `budget` bytes wait, and sets the output region to them. Returns 1 if more follows, 0

@@ -51,7 +51,7 @@ export class ScriptCalls {
 
   /**
    * Called before other clients are served. Makes the arguments of the caller's command readable again
-   * (`Engine.arguments`), until the next call.
+   * (`Engine.arguments.copies`), until the next call.
    */
   showCaller(): void {
     this.modules.wasm.scriptShowCaller();

@@ -59,11 +59,11 @@ function* currentCommand(node: BareNode): Generator<string> {
     return;
   }
   yield clients.describeForLog(clients.call.client);
-  const argv = engine.arguments(Logged.Arguments);
+  const argv = engine.arguments.copies(Logged.Arguments);
   const row = commands.lookupLine(argv);
   // Which arguments of an unknown command are secret is not known.
   if (row === undefined) return;
-  const shown = shorten({ argv: withoutSecrets(row, argv), count: engine.argumentCount });
+  const shown = shorten({ argv: withoutSecrets(row, argv), count: engine.arguments.count });
   for (const [index, argument] of shown.entries()) {
     const text = quote(latin1Text(argument));
     yield `argv[${index}]: ${index === 0 ? text : node.log.userData(text)}`;

@@ -95,7 +95,7 @@ export class AppendLog {
       log: { notice: ignore, warning: note },
       clock: { nowMs, steadyMs: nowMs, monotonicMs: nowMs },
       system: { pid: 0 },
-      engine: { usedMemory: 1, journalLength: 0, journalForgetDatabase: ignore },
+      engine: { usedMemory: 1, journal: { length: 0, forgetDatabase: ignore } },
       journal: {
         stream: {
           get isReplica() {

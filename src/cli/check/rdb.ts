@@ -114,7 +114,7 @@ class RdbLoad {
     const { engine } = this;
     this.status = engine.rdbReader.push(bytes);
     // The deletions of expired keys are for replicas.
-    if (engine.journalLength > 0) engine.clearJournal();
+    if (engine.journal.length > 0) engine.journal.clear();
     return this.status === LoadStatus.More;
   }
 

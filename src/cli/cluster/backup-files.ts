@@ -136,7 +136,7 @@ export class BackupReader {
     for (let database = 0; database < engine.databaseCount; database++) {
       if (engine.keyCount(database) === 0) continue;
       for (let slot = 0; slot < SLOT_COUNT; slot++) {
-        if (engine.countKeysInSlot(slot, database) > 0) found.push({ database, slot });
+        if (engine.slots.countKeys(slot, database) > 0) found.push({ database, slot });
       }
     }
     return found;
@@ -148,7 +148,7 @@ export class BackupReader {
    */
   private shuffledKeys(database: number, slot: number): Uint8Array[] {
     const { engine, random } = this;
-    const keys = engine.keysInSlot(slot, engine.countKeysInSlot(slot, database), database);
+    const keys = engine.slots.keys(slot, engine.slots.countKeys(slot, database), database);
     if (keys === undefined) throw new BackupFault("out of memory");
     for (let at = keys.length - 1; at > 0; at--) {
       const other = random.below(at + 1);
@@ -167,7 +167,7 @@ export class BackupReader {
       status = reader.push(chunk);
       if (status !== LoadStatus.More && status !== LoadStatus.Done) break;
       yield status === LoadStatus.Done;
-      engine.clearJournal();
+      engine.journal.clear();
       if (status === LoadStatus.Done) return;
     }
     const version = latin1Text(file.head().subarray(6, 9));

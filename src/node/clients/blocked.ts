@@ -84,7 +84,7 @@ export class BlockedClients {
   add(client: Client, database: number, nowMs: number): void {
     if (this.byClient.has(client)) return;
     const { engine } = this;
-    const argv = engine.arguments();
+    const argv = engine.arguments.copies();
     const first = engine.frameWord(Frame.BlockedFirst);
     const keys = new Map<string, number>();
     for (let index = 0; index < engine.frameWord(Frame.BlockedCount); index++) {

@@ -133,7 +133,7 @@ export class ClusterRuntime implements BusEvents {
     // The loop would take a tenth of an empty node's start.
     const hasKeys = !engine.isEmpty;
     for (let slot = 0; hasKeys && slot < SLOT_COUNT; slot++) {
-      if (engine.countKeysInSlot(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
+      if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
     this.dispatch({ kind: "dataLoaded", slotsWithKeys });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();

@@ -32,7 +32,7 @@ export function publishSlots(
   deletions: SlotDeletions,
 ): void {
   const { engine, publisher } = node;
-  const bytes = engine.slotStatesView();
+  const bytes = engine.slots.statesView();
   const left = new Set<number>();
   for (const { first, last, ...state } of ranges) {
     const bits = slotBits(state);
@@ -69,8 +69,8 @@ export function redirectBlocked(
       node.execution.unblock(client, error("CLUSTERDOWN The cluster is down"));
       continue;
     }
-    const slot = node.engine.slotOfKey(argv[firstKey] as Uint8Array);
-    const state = lost?.has(slot) ? 0 : (node.engine.slotStatesView()[slot] as number);
+    const slot = node.engine.slots.ofKey(argv[firstKey] as Uint8Array);
+    const state = lost?.has(slot) ? 0 : (node.engine.slots.statesView()[slot] as number);
     if ((state & (SlotBit.Owned | SlotBit.Importing)) !== 0) continue;
     const writes = ((node.commands.rowOf(command)?.flags ?? 0) & CommandFlag.Write) !== 0;
     const readsReplica = (node.engine.clientFlags(client.handle) & ClientFlag.ReadOnly) !== 0;

@@ -88,7 +88,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     const answer = cluster.core.queries.countFailureReports(call.text(2));
     return typeof answer === "number" ? integer(answer) : adminReply(answer);
   },
-  keyslot: (_cluster, call) => integer(call.node.engine.slotOfKey(call.bytes(2))),
+  keyslot: (_cluster, call) => integer(call.node.engine.slots.ofKey(call.bytes(2))),
   countkeysinslot: (cluster, call) => {
     const slot = call.integer(2);
     if (slot === undefined) return notAnInteger;
@@ -105,7 +105,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     const { database, node } = call;
     const most = Math.min(count, cluster.slotDeletions.countKeys(slot, database));
     if (most === 0) return emptyArray;
-    const keys = node.engine.keysInSlot(slot, most, database);
+    const keys = node.engine.slots.keys(slot, most, database);
     return keys === undefined ? outOfMemory : bulks(keys);
   },
   // Changes.

@@ -286,7 +286,9 @@ function protocol(call: HostCall): ReplyValue {
       };
     case "push":
       if (call.protocol === 2) return error("ERR RESP2 is not supported by this command");
-      call.node.engine.reply(encodeReply(push([bulk("server-cpu-usage"), integer(42)]), 3));
+      call.node.engine.replies.append(
+        encodeReply(push([bulk("server-cpu-usage"), integer(42)]), 3),
+      );
       return bulk("Some real reply following the push reply");
     case "verbatim":
       return verbatim("This is a verbatim\nstring");

@@ -30,11 +30,11 @@ function deleteKeys(
   limitMs: number,
 ): ReplyValue | undefined {
   const endMs = clock.monotonicMs() + limitMs;
-  while (engine.countKeysInSlot(slot) > 0) {
+  while (engine.slots.countKeys(slot) > 0) {
     if (clock.monotonicMs() >= endMs) return undefined;
     // This frees space in the journal.
     journal.take();
-    if (engine.deleteKeysInSlot(slot, clock.nowMs(), true) === 0) return outOfMemory;
+    if (engine.slots.deleteKeys(slot, clock.nowMs(), true) === 0) return outOfMemory;
   }
   return ok;
 }

@@ -60,7 +60,7 @@ function run(call: HostCall, readsOnly: boolean): ReplyValue {
 /** Adds the command to the replication stream and the append-only file: the libraries are part of the data. */
 function replicate(call: HostCall): void {
   const { node } = call;
-  node.engine.journalAppend(-1, encodeCommand(call.argv));
+  node.engine.journal.append(-1, encodeCommand(call.argv));
   node.engine.counters.countChange();
   node.journal.schedule(call.client);
 }

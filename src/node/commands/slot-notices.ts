@@ -84,7 +84,7 @@ function trimSlots(call: HostCall): ReplyValue {
     });
     if (served !== undefined) return error(`ERR the slot ${served} is served by this node`);
   }
-  const hasKeys = (slot: number): boolean => node.engine.countKeysInSlot(slot) > 0;
+  const hasKeys = (slot: number): boolean => node.engine.slots.countKeys(slot) > 0;
   const deletions = node.cluster?.slotDeletions ?? new SlotDeletions(node);
   deletions.add(slots.filter(hasKeys));
   for (const slot of slots) deletions.finish(slot);

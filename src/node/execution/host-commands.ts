@@ -106,6 +106,6 @@ export class HostCommands {
         : router?.redirect(slot, kind, client);
     assert(text !== undefined, "a redirect without a cluster");
     this.node.diagnostics.stats.countError(text.slice(0, text.indexOf(" ")));
-    engine.reply(latin1(`-${text}\r\n`));
+    engine.replies.append(latin1(`-${text}\r\n`));
   }
 }

@@ -39,7 +39,7 @@ export class QuickCalls {
   run(client: Client, router: Router | undefined): boolean {
     const { engine } = this.node;
     const id = engine.frameWord(Frame.CommandId);
-    if (engine.argumentCount > manyArguments) this.node.system.expectLoad?.();
+    if (engine.arguments.count > manyArguments) this.node.system.expectLoad?.();
     const isScript = id >= Command.Eval && id <= Command.FCall_Ro;
     const publishes = id === Command.Publish || id === Command.SPublish;
     if (!isScript && !publishes && id !== Command.PubSub) return false;
@@ -61,7 +61,7 @@ export class QuickCalls {
   private logIfLarge(client: Client): void {
     const { engine, clock } = this.node;
     const { largeRequests } = this.diagnostics;
-    const bytes = commandBytes(engine.argumentCount, (index) => engine.argumentLength(index));
+    const bytes = commandBytes(engine.arguments.count, (index) => engine.arguments.lengthOf(index));
     if (bytes < largeRequests.threshold) return;
     largeRequests.add(client, clock.nowMs(), bytes, this.loggedCommand(false));
   }
@@ -78,7 +78,7 @@ export class QuickCalls {
     const script = isScript ? scripts.last : undefined;
     if (script?.argv !== undefined) return { argv: script.argv, count: script.argumentCount };
     const countMax = Math.max(slowlogArgumentsMax, this.diagnostics.slowlog.limits.argumentsMax);
-    return { argv: engine.arguments(countMax), count: engine.argumentCount };
+    return { argv: engine.arguments.copies(countMax), count: engine.arguments.count };
   }
 
   private runById(client: Client, id: Command, router: Router | undefined): boolean {
@@ -86,7 +86,7 @@ export class QuickCalls {
     if (id === Command.PubSub) return this.countListeners(client);
     if (id >= Command.Eval && id <= Command.FCall_Ro) return this.runScript(client, id);
     // With replicas PUBLISH must be replicated, which the general path does.
-    if (engine.argumentCount !== 3 || this.node.journal.feedsReplicas) return false;
+    if (engine.arguments.count !== 3 || this.node.journal.feedsReplicas) return false;
     return this.publish(client, id === Command.SPublish, router);
   }
 
@@ -98,14 +98,14 @@ export class QuickCalls {
   /** Runs PUBSUB NUMSUB and SHARDNUMSUB, which may ask for many channels at once. */
   private countListeners(client: Client): boolean {
     const { engine, publisher } = this.node;
-    if (engine.argumentCount < 2 || !this.isPlain(client, ClientFlag.Executing)) return false;
-    const word = engine.argumentLength(1) > 11 ? "" : engine.argumentText(1).toLowerCase();
+    if (engine.arguments.count < 2 || !this.isPlain(client, ClientFlag.Executing)) return false;
+    const word = engine.arguments.lengthOf(1) > 11 ? "" : engine.arguments.text(1).toLowerCase();
     if (word !== "numsub" && word !== "shardnumsub") return false;
     const startedMs = this.node.clock.monotonicMs();
     const topics = word === "numsub" ? publisher.channels : publisher.shardChannels;
     if (engine.eventsLength > 0) this.replies.takeEvents();
     client.hostCommand = `pubsub|${word}`;
-    if (!engine.reply(listenerCountsReply(engine, topics))) this.node.clients.drop(client);
+    if (!engine.replies.append(listenerCountsReply(engine, topics))) this.node.clients.drop(client);
     this.measure(client, this.diagnostics.commandStats.of(client.hostCommand), 1, startedMs);
     if (this.mayBeLarge()) this.logIfLarge(client);
     return true;
@@ -123,7 +123,8 @@ export class QuickCalls {
       const weight = this.weightOf(stat.calls);
       const startedMs = weight === 0 ? 0 : node.clock.monotonicMs();
       const receivers = sharded ? this.publishToShard(router) : this.publishToAll(router);
-      if (!client.closed && !engine.reply(integerReply(receivers))) node.clients.drop(client);
+      if (!client.closed && !engine.replies.append(integerReply(receivers)))
+        node.clients.drop(client);
       this.measure(client, stat, weight, startedMs);
       // A measured call ends the run, so that the end of the turn is noticed.
       if (weight !== 0 || client.closed || !this.mayRepeat(receivers)) return true;
@@ -144,21 +145,21 @@ export class QuickCalls {
     const { bytes } = engine.memory;
     const receivers = publisher.publishBytes(
       bytes,
-      engine.argumentAddress(1),
-      engine.argumentLength(1),
+      engine.arguments.addressOf(1),
+      engine.arguments.lengthOf(1),
       bytes,
-      engine.argumentAddress(2),
-      engine.argumentLength(2),
+      engine.arguments.addressOf(2),
+      engine.arguments.lengthOf(2),
     );
     if (router !== undefined && router.linkCount > 0) {
-      router.publish(engine.argument(1), engine.argument(2), false);
+      router.publish(engine.arguments.copy(1), engine.arguments.copy(2), false);
     }
     return receivers;
   }
 
   private publishToShard(router: Router | undefined): number {
     const { engine, publisher } = this.node;
-    const [channel, message] = [engine.argument(1), engine.argument(2)];
+    const [channel, message] = [engine.arguments.copy(1), engine.arguments.copy(2)];
     const receivers = publisher.publishToShard(channel, message);
     if (router !== undefined && router.linkCount > 0) router.publish(channel, message, true);
     return receivers;
@@ -186,7 +187,7 @@ export class QuickCalls {
 
   private runKnown(id: Command, run: ScriptRun): ReplyValue | undefined {
     const { engine, scripts, libraries } = this.node;
-    const text = engine.argumentLatin1(1);
+    const text = engine.arguments.latin1(1);
     if (id === Command.FCall || id === Command.FCall_Ro) {
       const called = libraries.find(text);
       return called && libraries.run(called, run);
@@ -199,14 +200,14 @@ export class QuickCalls {
   /** Reads the number of a script's keys; undefined if it is wrong. */
   private keyCount(): number | undefined {
     const { engine } = this.node;
-    const from = engine.argumentAddress(2);
-    const end = from + engine.argumentLength(2);
+    const from = engine.arguments.addressOf(2);
+    const end = from + engine.arguments.lengthOf(2);
     let count: number | undefined;
     for (let at = from; at < end; at++) {
       const digit = (engine.memory.bytes[at] as number) - 0x30;
       if (digit < 0 || digit > 9 || count === 0) return undefined;
       count = (count ?? 0) * 10 + digit;
-      if (count > engine.argumentCount - 3) return undefined;
+      if (count > engine.arguments.count - 3) return undefined;
     }
     return count;
   }

@@ -38,20 +38,20 @@ export class Replies {
   /** Sends the client's replies. The journal goes to the replicas at the end of the turn. */
   flushOutput(client: Client): void {
     const { engine } = this;
-    if (engine.journalLength > 0) this.node.journal.schedule(client);
+    if (engine.journal.length > 0) this.node.journal.schedule(client);
     if (engine.eventsLength > 0) this.takeEvents(client);
-    if (engine.replyLength > 0) this.sendReplies(client);
+    if (engine.replies.length > 0) this.sendReplies(client);
     if (this.node.tracking.isFlushDue) this.node.tracking.afterReplies(client);
   }
 
   /** Returns the bytes of all replies to the current client so far. Some commands send earlier replies while they run. */
   totalBytes(client: Client): number {
-    return client.replyBytes + this.engine.replyLength;
+    return client.replyBytes + this.engine.replies.length;
   }
 
   private sendReplies(client: Client): void {
     const { engine } = this;
-    const length = engine.replyLength;
+    const length = engine.replies.length;
     client.replyBytes += length;
     if (this.node.publisher.hasWaiting) this.node.publisher.flushTo(client);
     if (client.kind === "replica") this.disconnectReplica(client);
@@ -61,20 +61,21 @@ export class Replies {
       this.node.limits.closeForOutput(client);
     } else if (!client.closed) {
       const { link } = client;
-      if (engine.uncopiedLength === 0) link.send(engine.memory.bytes, engine.replyAddress, length);
-      else if (link.sendParts === undefined) link.send(engine.replyView(), 0, length);
-      else link.sendParts(engine.memory.bytes, engine.replyParts());
+      if (engine.replies.uncopiedLength === 0)
+        link.send(engine.memory.bytes, engine.replies.address, length);
+      else if (link.sendParts === undefined) link.send(engine.replies.view(), 0, length);
+      else link.sendParts(engine.memory.bytes, engine.replies.parts());
       this.diagnostics.stats.netOutputBytes += length;
       this.diagnostics.stats.writes++;
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
     }
-    engine.clearReplies();
+    engine.replies.clear();
   }
 
   /** Disconnects a replica that caused a reply: it may receive only the replication stream (networking.c). */
   private disconnectReplica(client: Client): void {
     const { clients, log, engine } = this.node;
-    const reply = engine.replyView();
+    const reply = engine.replies.view();
     if (reply[0] === 0x2d) {
       // A command that was refused has not replaced the name of the host's last one.
       client.hostCommand = "";
@@ -136,14 +137,14 @@ export class Replies {
         const runner = this.call.client;
         if (runner === undefined) return;
         // A client that monitors itself gets its reply first.
-        if (runner.isMonitor && client === runner && engine.replyLength > 0) {
+        if (runner.isMonitor && client === runner && engine.replies.length > 0) {
           this.sendReplies(runner);
         }
         node.monitors.onRecord(kind, runner, database, argv);
       },
       onNotify: (database, key, _kind, event) => {
-        if (isSubscriber && engine.replyLength > 0) {
-          const firstByte = engine.memory.bytes[engine.replyAddress] as number;
+        if (isSubscriber && engine.replies.length > 0) {
+          const firstByte = engine.memory.bytes[engine.replies.address] as number;
           if (isAfterReply(id, event, firstByte)) this.sendReplies(client);
         }
         publisher.notify(database, key, event);
@@ -166,6 +167,6 @@ export class Replies {
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) return;
     const protocol: Protocol = engine.clientWord(client.handle, Field.Protocol) === 3 ? 3 : 2;
     const { buffer, length } = this.encoder.encode(reply, protocol);
-    if (!engine.reply(buffer, length)) this.node.clients.drop(client);
+    if (!engine.replies.append(buffer, length)) this.node.clients.drop(client);
   }
 }

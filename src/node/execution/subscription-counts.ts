@@ -15,13 +15,13 @@ export function listenerCountsReply(
   engine: Engine,
   topics: Pick<Topics<object>, "size" | "listenerCount">,
 ): Uint8Array {
-  const { argumentCount } = engine;
+  const argumentCount = engine.arguments.count;
   const memory = engine.memory.bytes;
-  const reply = new Uint8Array(argumentCount * itemBytesMax + engine.argumentBytes);
+  const reply = new Uint8Array(argumentCount * itemBytesMax + engine.arguments.totalBytes);
   let at = putNumber(reply, 0, 0x2a, 2 * (argumentCount - 2));
   for (let index = 2; index < argumentCount; index++) {
-    const start = engine.argumentAddress(index);
-    const end = start + engine.argumentLength(index);
+    const start = engine.arguments.addressOf(index);
+    const end = start + engine.arguments.lengthOf(index);
     at = putNumber(reply, at, 0x24, end - start);
     if (end - start > shortNameMax) reply.set(memory.subarray(start, end), at);
     else for (let from = start, to = at; from < end; ) reply[to++] = memory[from++] as number;

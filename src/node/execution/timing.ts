@@ -89,7 +89,7 @@ export class Timing {
     const { engine } = this;
     if (engine.counters.commandStat(id, CommandStat.Calls) < timedCallsMin) return 1;
     if (this.measuresAll) return 1;
-    if (engine.replyLength > quickBytesMax || this.call.inputLength > quickBytesMax) return 1;
+    if (engine.replies.length > quickBytesMax || this.call.inputLength > quickBytesMax) return 1;
     this.untimed = (this.untimed + 1) % sampleEvery;
     return this.untimed === 0 ? sampleEvery : 0;
   }
@@ -189,7 +189,7 @@ export class Timing {
     const requestBytes = encodedBytes(argv);
     const key = slotUsage.isEnabled ? findKeys(row.keys, argv)?.[0] : undefined;
     if (key !== undefined) {
-      const slot = this.engine.slotOfKey(argv[key.at] as Uint8Array);
+      const slot = this.engine.slots.ofKey(argv[key.at] as Uint8Array);
       slotUsage.add(slot, microseconds, requestBytes, replyBytes);
     }
     if (requestBytes < largeRequests.threshold && replyBytes < largeReplies.threshold) return;

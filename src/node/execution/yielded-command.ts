@@ -13,7 +13,7 @@ const framingBytesMax = 16;
 
 /** Returns an upper bound of the length of the engine's current command in RESP. */
 export function requestBytesMax(engine: Engine): number {
-  return (engine.argumentCount + 1) * framingBytesMax + engine.argumentBytes;
+  return (engine.arguments.count + 1) * framingBytesMax + engine.arguments.totalBytes;
 }
 
 /**
@@ -36,8 +36,8 @@ export class YieldedCommand implements HostCommand {
     this.id = engine.frameWord(Frame.CommandId);
     this.insideExec = engine.frameWord(Frame.InsideExec) === 1;
     this.requestBytesMax = requestBytesMax(engine);
-    if (this.requestBytesMax > textBytesMax) this.bytes = engine.arguments();
-    else this.texts = engine.argumentTexts();
+    if (this.requestBytesMax > textBytesMax) this.bytes = engine.arguments.copies();
+    else this.texts = engine.arguments.texts();
   }
 
   get argv(): readonly Uint8Array[] {

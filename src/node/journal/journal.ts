@@ -113,7 +113,7 @@ export class Journal {
   schedule(client?: Client): void {
     const { engine } = this;
     // The offset is known only when the commands that replicas do not get have been removed.
-    if (engine.journalLength >= Region.FlushAt || engine.scripts.hasTargets) this.take();
+    if (engine.journal.length >= Region.FlushAt || engine.scripts.hasTargets) this.take();
     else this.replication.onJournalWaiting();
     if (client === undefined) return;
     client.writeOffset = this.replication.writtenOffset;
@@ -124,12 +124,12 @@ export class Journal {
   sendToReplicas(database: number, command: Uint8Array): void {
     const { engine } = this;
     if (this.file === undefined || engine.frameWord(Frame.InsideExec) !== 0) {
-      engine.journalAppend(database, command);
+      engine.journal.append(database, command);
       return;
     }
     this.take();
     // Without a SELECT, which the append-only file would miss.
-    engine.journalAppend(-1, command);
+    engine.journal.append(-1, command);
     this.pass(false);
   }
 
@@ -137,7 +137,7 @@ export class Journal {
    * Passes the journal to replication and to the append-only file. Called before anything reads the replication offset.
    */
   take(): void {
-    if (this.engine.journalLength > 0) this.pass(true);
+    if (this.engine.journal.length > 0) this.pass(true);
   }
 
   private pass(toFile: boolean): void {
@@ -145,11 +145,11 @@ export class Journal {
     const { hasTargets } = engine.scripts;
     engine.scripts.hasTargets = false;
     const partFor = (target: JournalTarget): Uint8Array =>
-      hasTargets ? journalFor(target, engine.journalView()) : engine.journalView();
+      hasTargets ? journalFor(target, engine.journal.view()) : engine.journal.view();
     this.replication.onJournal(partFor(JournalTarget.Replicas));
     if (toFile) this.file?.onJournal(partFor(JournalTarget.File));
-    this.slotReader?.onWrites(engine.journalOfSlots(this.slotReader.slots));
-    engine.clearJournal();
+    this.slotReader?.onWrites(engine.slots.journalOf(this.slotReader.slots));
+    engine.journal.clear();
     const current = this.clients.call.client;
     if (current !== undefined) current.writeOffset = this.replication.writtenOffset;
   }

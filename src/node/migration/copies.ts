@@ -78,7 +78,7 @@ export class Copies {
     }
     const busy = busySlots(this.jobs);
     const left = [...this.slots].filter(
-      (slot) => this.has(slot) && (busy.has(slot) || node.engine.countKeysInSlot(slot) > 0),
+      (slot) => this.has(slot) && (busy.has(slot) || node.engine.slots.countKeys(slot) > 0),
     );
     const isDue = node.clock.steadyMs() - this.announcedMs >= copiesRepeatMs;
     if (isDue || left.length < this.slots.size) this.set(left);
@@ -96,9 +96,9 @@ export class Copies {
     const ranges = core.queries.isPrimary ? slotRanges(slotSet(slots)) : [];
     this.cluster.saveCopiedSlots(ranges);
     if (slots.length === 0 && this.slots.size === 0) return;
-    node.engine.hideSlots(slotSet(this.slots), false);
+    node.engine.slots.hide(slotSet(this.slots), false);
     this.slots = new Set(slots);
-    node.engine.hideSlots(slotSet(slots), true);
+    node.engine.slots.hide(slotSet(slots), true);
     this.announcedMs = node.clock.steadyMs();
     const words = [
       "CLUSTER",

@@ -77,7 +77,7 @@ export class PrimaryMoves {
   cron(): void {
     const { engine } = this.cluster.node;
     for (const [name, { slots, hasEnded }] of this.moves) {
-      if (hasEnded && slots.every((slot) => engine.countKeysInSlot(slot) === 0)) {
+      if (hasEnded && slots.every((slot) => engine.slots.countKeys(slot) === 0)) {
         this.set(name, undefined);
       }
     }
@@ -104,7 +104,7 @@ export class PrimaryMoves {
       node.journal.schedule();
     }
     this.clear();
-    const slots = [...foreign].filter((slot) => node.engine.countKeysInSlot(slot) > 0);
+    const slots = [...foreign].filter((slot) => node.engine.slots.countKeys(slot) > 0);
     if (slots.length === 0) return;
     node.log.notice(
       `Deleting the keys that an interrupted migration has left in ${slots.length} slots`,
@@ -117,11 +117,11 @@ export class PrimaryMoves {
     if (this.moves.size === 0 && this.hidden.length === 0) return;
     const { node, core } = this.cluster;
     const { primaryId, myId } = core.queries;
-    node.engine.hideSlots(slotSet(this.hidden), false);
+    node.engine.slots.hide(slotSet(this.hidden), false);
     this.hidden = [...this.moves.values()]
       .flatMap(({ slots }) => slots)
       .filter((slot) => core.queries.ownerOf(slot) !== (primaryId ?? myId));
-    node.engine.hideSlots(slotSet(this.hidden), true);
+    node.engine.slots.hide(slotSet(this.hidden), true);
   }
 
   private set(name: string, move: Move | undefined): void {

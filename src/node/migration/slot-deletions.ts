@@ -20,7 +20,7 @@ export class SlotDeletions {
     for (const slot of slots) this.slots.add(slot);
     const { engine } = this.node;
     const { hotKeys } = this.node.diagnostics;
-    hotKeys.forget(({ key }) => this.slots.has(engine.slotOfKey(latin1(key))));
+    hotKeys.forget(({ key }) => this.slots.has(engine.slots.ofKey(latin1(key))));
     this.slice();
   }
 
@@ -28,7 +28,7 @@ export class SlotDeletions {
    * Returns the number of keys in the slot for clients, in one database or in all: 0 while the slot is being deleted.
    */
   countKeys(slot: number, database?: number): number {
-    return this.slots.has(slot) ? 0 : this.node.engine.countKeysInSlot(slot, database);
+    return this.slots.has(slot) ? 0 : this.node.engine.slots.countKeys(slot, database);
   }
 
   /** Deletes the remaining keys of one slot at once. */
@@ -66,10 +66,10 @@ export class SlotDeletions {
   /** Returns false when the slot is empty, or nothing could be deleted. */
   private deleteSome(slot: number): boolean {
     const { engine, clock } = this.node;
-    const deleted = engine.deleteKeysInSlot(slot, clock.nowMs());
+    const deleted = engine.slots.deleteKeys(slot, clock.nowMs());
     // This frees space in the journal.
     this.node.journal.take();
-    if (deleted > 0 && engine.countKeysInSlot(slot) > 0) return true;
+    if (deleted > 0 && engine.slots.countKeys(slot) > 0) return true;
     this.slots.delete(slot);
     return false;
   }

@@ -175,7 +175,7 @@ export class SlotExport {
     this.setState("snapshotting");
     node.replication.blockSnapshots("migration", true);
     // The target must know the database of the first write.
-    node.engine.journalForgetDatabase();
+    node.engine.journal.forgetDatabase();
     node.journal.setSlotReader({ slots: this.slots, onWrites: (bytes) => this.onWrites(bytes) });
   }
 

@@ -166,7 +166,7 @@ export class AppendOnly implements RewrittenLog {
   /** PUBLISH and pings advance the replication offset, but are not in the file, so no sync reports them. */
   private followOffset(): void {
     const { writer, node } = this;
-    if (writer?.isDirty !== false || this.isOutdated || node.engine.journalLength > 0) return;
+    if (writer?.isDirty !== false || this.isOutdated || node.engine.journal.length > 0) return;
     const offset = node.journal.stream.writtenOffset;
     if (offset !== this.syncedOffset) this.noteSynced(offset);
   }
@@ -260,7 +260,7 @@ export class AppendOnly implements RewrittenLog {
     const { node, writer } = this;
     node.journal.take();
     // Each file begins with a SELECT.
-    node.engine.journalForgetDatabase();
+    node.engine.journal.forgetDatabase();
     if (writer === undefined) {
       this.olderBytes = 0;
       this.openWriter(file);
@@ -474,7 +474,7 @@ export class AppendOnly implements RewrittenLog {
   private beginLog(file: AppendFile): void {
     const { node } = this;
     node.journal.take();
-    node.engine.journalForgetDatabase();
+    node.engine.journal.forgetDatabase();
     this.openWriter(file);
     this.resetMarks();
     this.noteSynced(node.journal.stream.writtenOffset);

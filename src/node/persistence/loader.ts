@@ -146,7 +146,7 @@ export class DatasetLoader {
     this.status = engine.rdbReader.push(chunk);
     if (this.options.check === true) return this.status === LoadStatus.More;
     pace?.afterLoading(engine.rdbReader.keys - keysBefore);
-    if (engine.journalLength > 0) onJournal();
+    if (engine.journal.length > 0) onJournal();
     if (this.aux === undefined) this.logFileFacts();
     return this.status === LoadStatus.More;
   }

@@ -367,7 +367,7 @@ export class Publisher {
    */
   unsubscribeSlots(slots: ReadonlySet<number>): void {
     for (const { name, listeners } of [...this.shardChannels]) {
-      if (!slots.has(this.node.engine.slotOfKey(latin1(name)))) continue;
+      if (!slots.has(this.node.engine.slots.ofKey(latin1(name)))) continue;
       for (const client of [...listeners]) this.unsubscribe(client, "shardChannel", name);
     }
   }
@@ -403,7 +403,7 @@ export class Publisher {
     const muted = (node.engine.clientFlags(client.handle) & silent) !== 0;
     if (node.clients.call.isCurrent(client) && !muted) {
       const { buffer, length } = this.encoder.encode(reply, protocol);
-      if (!node.engine.reply(buffer, length)) node.clients.drop(client);
+      if (!node.engine.replies.append(buffer, length)) node.clients.drop(client);
       return;
     }
     if (node.clients.call.isCurrent(client)) this.flushReplies(client);

@@ -117,7 +117,7 @@ export class Downstream {
         this.node.diagnostics.stats.countError(errorCode(bytes));
         this.node.diagnostics.commandStats.of(this.call.row.fullName).failed++;
       }
-      this.node.engine.reply(bytes);
+      this.node.engine.replies.append(bytes);
     } else {
       client.link.send(bytes, 0, bytes.length);
     }

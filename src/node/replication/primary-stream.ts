@@ -222,7 +222,7 @@ export class PrimaryStream {
 
   /** While a command of the stream runs on the host: the errors of earlier ones that `onError` has yet to get. */
   get unreportedErrors(): readonly string[] {
-    return errorsIn(this.node.engine.replyView());
+    return errorsIn(this.node.engine.replies.view());
   }
 
   /** Reports what has been executed so far, even in the middle of a chunk. */

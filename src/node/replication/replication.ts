@@ -203,7 +203,7 @@ export class NodeReplication implements ReplicationStream {
   private get streamDatabase(): number {
     return this.core.isReplica
       ? this.upstream.database
-      : Math.max(0, this.node.engine.journalDatabase);
+      : Math.max(0, this.node.engine.journal.database);
   }
 
   /** Changes the role while the data set is still being loaded. */
@@ -248,7 +248,7 @@ export class NodeReplication implements ReplicationStream {
 
   get writtenOffset(): number {
     // On a replica the journal is only for its append-only file.
-    const waiting = this.core.isReplica ? 0 : this.node.engine.journalLength;
+    const waiting = this.core.isReplica ? 0 : this.node.engine.journal.length;
     return this.core.offset + waiting;
   }
 
@@ -376,7 +376,7 @@ export class NodeReplication implements ReplicationStream {
         this.downstream.perform(effect);
         return;
       case "resetJournalDb":
-        node.engine.journalForgetDatabase();
+        node.engine.journal.forgetDatabase();
         return;
       case "roleChanged":
         if (effect.role === "primary") this.upstream.onPromoted();

@@ -204,7 +204,7 @@ export class Scripts implements ScriptHost {
   runHostCommand(run: ScriptRun): ReplyValue {
     const { node } = this;
     const { engine } = node;
-    const argv = engine.arguments();
+    const argv = engine.arguments.copies();
     const resolved = node.commands.resolve(argv);
     if ("error" in resolved) return error(resolved.error);
     const { row } = resolved;
@@ -266,8 +266,8 @@ export class Scripts implements ScriptHost {
       );
       run.isBusy = true;
       // Input of other clients will take the place of the arguments.
-      run.argumentCount = node.engine.argumentCount;
-      run.argv = node.engine.arguments(
+      run.argumentCount = node.engine.arguments.count;
+      run.argv = node.engine.arguments.copies(
         Math.max(slowlogArgumentsMax, node.configuration.get("slowlog-entry-max-argc")),
       );
       this.passEarlierWrites(run.client);
@@ -286,7 +286,7 @@ export class Scripts implements ScriptHost {
   private passEarlierWrites(client: Client): void {
     const { node } = this;
     node.engine.scripts.withEarlierWrites(() => {
-      if (node.engine.journalLength > 0) node.journal.schedule(client);
+      if (node.engine.journal.length > 0) node.journal.schedule(client);
       node.journal.take();
     });
     node.journal.stream.flushReplicas();

@@ -85,13 +85,13 @@ test("listing a slot's keys without enough memory is an error", async () => {
     const { engine } = instance;
     const session = new Session(instance);
     for (let at = 0; at < 2_000; at++) session.call("SET", `{t}${"k".repeat(10_000)}${at}`, "v");
-    const slot = engine.slotOfKey(Buffer.from("{t}"));
+    const slot = engine.slots.ofKey(Buffer.from("{t}"));
     entry(instance.build, "limitMemory")(engine.counters.stat(Stat.MemoryPages));
     while (entry(instance.build, "canAllocate")(4 << 20) === 1) {
       entry(instance.build, "alloc")(1 << 20);
     }
-    expect(engine.keysInSlot(slot, 2_000)).toBeUndefined();
-    expect(engine.keysInSlot(slot, 10)?.length).toBe(10);
+    expect(engine.slots.keys(slot, 2_000)).toBeUndefined();
+    expect(engine.slots.keys(slot, 10)?.length).toBe(10);
     expect(session.call("DBSIZE")).toBe(2_000);
     expect(sound(instance)).toBe(true);
   }
@@ -117,6 +117,6 @@ test.each([
 test("a key that does not fit into memory still has its slot", async () => {
   for (const instance of await startEngines()) {
     limit(instance, 256);
-    expect(instance.engine.slotOfKey(Buffer.from("{foo}".padEnd(20_000_000)))).toBe(12_182);
+    expect(instance.engine.slots.ofKey(Buffer.from("{foo}".padEnd(20_000_000)))).toBe(12_182);
   }
 });

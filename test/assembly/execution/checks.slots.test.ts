@@ -154,8 +154,8 @@ function prepare(instance: Instance, state: number, other: number = Owned): void
   internal.call("MSET", "{s}here", "1", "{s}here2", "2", "{o}x", "3");
   internal.call("SET", "{s}expired", "1", "PXAT", "1000");
   internal.free();
-  engine.slotStatesView()[slotOf(instance, "{s}")] = state;
-  engine.slotStatesView()[slotOf(instance, "{o}")] = other;
+  engine.slots.statesView()[slotOf(instance, "{s}")] = state;
+  engine.slots.statesView()[slotOf(instance, "{o}")] = other;
 }
 
 test("a command is served, redirected or refused", async () => {
@@ -191,7 +191,7 @@ test("each command of a transaction is checked when it is queued, and all again 
   for (const instance of await clusterNodes()) {
     const { engine } = instance;
     const states = (state: number): void => {
-      engine.slotStatesView()[slotOf(instance, "{s}")] = state;
+      engine.slots.statesView()[slotOf(instance, "{s}")] = state;
     };
     prepare(instance, Owned);
     const session = new Session(instance);
@@ -275,15 +275,15 @@ test("keys of a slot are counted, listed and deleted", async () => {
     const slot = slotOf(instance, "{s}");
     const session = new Session(instance);
     for (let index = 0; index < 500; index++) session.call("SET", `{s}${index}`, "v");
-    expect(engine.countKeysInSlot(slot)).toBe(503);
-    expect(engine.keysInSlot(slot, 10)?.length).toBe(10);
-    const keys = engine.keysInSlot(slot, 10_000)?.map((key) => Buffer.from(key).toString());
+    expect(engine.slots.countKeys(slot)).toBe(503);
+    expect(engine.slots.keys(slot, 10)?.length).toBe(10);
+    const keys = engine.slots.keys(slot, 10_000)?.map((key) => Buffer.from(key).toString());
     expect(new Set(keys).size).toBe(503);
     expect(keys?.includes("{s}499")).toBe(true);
     session.take();
     session.journalText();
-    expect(engine.deleteKeysInSlot(slot, session.nowMs)).toBe(503);
-    expect(engine.countKeysInSlot(slot)).toBe(0);
+    expect(engine.slots.deleteKeys(slot, session.nowMs)).toBe(503);
+    expect(engine.slots.countKeys(slot)).toBe(0);
     expect(engine.keyCount(0)).toBe(1);
     session.take();
     expect(session.journalText().split("$3\r\nDEL\r\n").length).toBe(504);

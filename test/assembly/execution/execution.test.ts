@@ -151,7 +151,7 @@ test("a client that is parked in the middle of its input continues at the same p
           Buffer.concat([encode(["MULTI"]), encode(["SET", "y", "1"])]),
           Buffer.concat([encode(["WAIT", "0", "0"]), encode(["SET", "z", "1"])]),
         ].map((input) => new Session(instance, { host: parkingHost() }).feed(input));
-        engine.reply(Buffer.from(":0\r\n"));
+        engine.replies.append(Buffer.from(":0\r\n"));
         first.resume();
         expect(engine.counters.commandStat(Command.Wait, CommandStat.Calls)).toBe(calls + 1);
         expect(engine.counters.stat(Stat.Commands)).toBeGreaterThan(commands);
@@ -177,7 +177,7 @@ test("a delayed reply to a client with REPLY OFF is dropped", async () => {
     const session = new Session(instance, { host: parkingHost(), flags: ClientFlag.ReplyOff });
     session.feed(Buffer.concat([encode(["WAIT", "0", "0"]), encode(["SET", "a", "1"])]));
     new Session(instance).call("SET", "b", "1");
-    instance.engine.reply(Buffer.from(":0\r\n"));
+    instance.engine.replies.append(Buffer.from(":0\r\n"));
     expect(session.resume().raw()).toBe("");
     expect(new Session(instance).call("GET", "a")).toBe("1");
   }
@@ -230,7 +230,7 @@ test("the host can add a command to the journal without a reply to the client", 
     const { engine } = instance;
     engine.setSetting(Setting.Journal, 1);
     const host: Host = (_, session) => {
-      session.engine.journalAppend(0, encode(["PUBLISH", "c", "m"]));
+      session.engine.journal.append(0, encode(["PUBLISH", "c", "m"]));
       return "+PONG\r\n";
     };
     const session = new Session(instance, { host });

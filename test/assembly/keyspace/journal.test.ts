@@ -379,7 +379,7 @@ test("nothing is added while the journal is off, and the next command is precede
       ["SET", "a", "1"],
     ]);
     expect(journalOf(instance, [["SET", "a", "1"]])).toEqual([["SET", "a", "1"]]);
-    instance.engine.journalForgetDatabase();
+    instance.engine.journal.forgetDatabase();
     expect(journalOf(instance, [["SET", "a", "1"]])).toEqual([
       ["SELECT", "0"],
       ["SET", "a", "1"],

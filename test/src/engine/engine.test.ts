@@ -15,14 +15,14 @@ testEngines("a host command shows its arguments, and its reply keeps its place",
 testEngines("keys are counted by database and by slot, listed and deleted", (session) => {
   const { engine } = session;
   session.feed(Buffer.from("SET {foo}a 1 EX 100\r\nSET bar 2\r\nSELECT 1\r\nSET foo 3\r\n"));
-  expect(engine.slotOfKey(latin1("foo"))).toBe(12182);
-  expect([engine.keyCount(0), engine.expiresCount(0), engine.countKeysInSlot(12182)]).toEqual([
+  expect(engine.slots.ofKey(latin1("foo"))).toBe(12182);
+  expect([engine.keyCount(0), engine.expiresCount(0), engine.slots.countKeys(12182)]).toEqual([
     2, 1, 2,
   ]);
-  expect(engine.keysInSlot(12182, 10)?.map(latin1Text)).toEqual(["{foo}a"]);
+  expect(engine.slots.keys(12182, 10)?.map(latin1Text)).toEqual(["{foo}a"]);
   engine.flush(0, false);
   expect(engine.isEmpty).toBe(false);
-  expect(engine.deleteKeysInSlot(12182, session.nowMs)).toBe(1);
+  expect(engine.slots.deleteKeys(12182, session.nowMs)).toBe(1);
   expect(engine.isEmpty).toBe(true);
 });
 

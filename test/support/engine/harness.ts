@@ -154,7 +154,7 @@ export class Session {
   /** Replies to the command on which the session is blocked, and continues after it. */
   skip(reply: string): this {
     this.parkedOn = undefined;
-    this.engine.reply(Buffer.from(reply, "latin1"));
+    this.engine.replies.append(Buffer.from(reply, "latin1"));
     this.run(this.engine.skipBlocked(this.handle, this.nowMs));
     return this;
   }
@@ -175,7 +175,9 @@ export class Session {
           this.take();
           break;
         case Yield.Host: {
-          const argv = this.engine.arguments().map((part) => Buffer.from(part).toString("latin1"));
+          const argv = this.engine.arguments
+            .copies()
+            .map((part) => Buffer.from(part).toString("latin1"));
           const answer = this.host(argv, this);
           if (answer === "park") {
             this.park(Yield.Host);
@@ -186,13 +188,13 @@ export class Session {
             this.closed = true;
             return;
           }
-          this.engine.reply(Buffer.from(answer, "latin1"));
+          this.engine.replies.append(Buffer.from(answer, "latin1"));
           break;
         }
         case Yield.Redirect: {
           const slot = this.engine.frameWord(Frame.RedirectSlot);
           const moved = this.engine.frameWord(Frame.RedirectKind) === RedirectKind.Moved;
-          this.engine.reply(Buffer.from(`-${moved ? "MOVED" : "ASK"} ${slot} host:1\r\n`));
+          this.engine.replies.append(Buffer.from(`-${moved ? "MOVED" : "ASK"} ${slot} host:1\r\n`));
           break;
         }
         case Yield.Paused:
@@ -216,9 +218,9 @@ export class Session {
 
   /** Takes replies and journal out of the engine. */
   take(): void {
-    if (this.engine.journalLength > 0) {
-      this.journal.push(Buffer.from(this.engine.journalView()));
-      this.engine.clearJournal();
+    if (this.engine.journal.length > 0) {
+      this.journal.push(Buffer.from(this.engine.journal.view()));
+      this.engine.journal.clear();
     }
     takeKeyEvents(this.engine, {
       onFlushed: () => undefined,
@@ -230,9 +232,9 @@ export class Session {
         this.events.push(`${event} ${database}:${Buffer.from(key).toString("latin1")}`);
       },
     });
-    if (this.engine.replyLength > 0) {
-      this.output.push(Buffer.from(this.engine.replyView()));
-      this.engine.clearReplies();
+    if (this.engine.replies.length > 0) {
+      this.output.push(Buffer.from(this.engine.replies.view()));
+      this.engine.replies.clear();
     }
   }
 

@@ -32,7 +32,7 @@ export const hostCalls: readonly HostCall[] = [
   ({ engine, prng, nowMs }) => {
     engine.expireCycle(nowMs, 1 + prng.below(1000));
     engine.expireCycleExamined;
-    const journal = engine.journalOfSlots(everySlot);
+    const journal = engine.slots.journalOf(everySlot);
     if (journal === "flushed") throw new Error("nothing was flushed");
   },
   ({ engine, prng, nowMs }) => {
@@ -73,16 +73,16 @@ export const hostCalls: readonly HostCall[] = [
     twin.flush(database, false);
   },
   ({ engine, prng, nowMs }) => {
-    const slot = engine.slotOfKey(Buffer.from(prng.pick(["{t}", "a", "b", ""])));
-    const count = engine.countKeysInSlot(slot);
-    const keys = engine.keysInSlot(slot, 1 + prng.below(100));
+    const slot = engine.slots.ofKey(Buffer.from(prng.pick(["{t}", "a", "b", ""])));
+    const count = engine.slots.countKeys(slot);
+    const keys = engine.slots.keys(slot, 1 + prng.below(100));
     if (keys !== undefined && keys.length > count) throw new Error("more keys than there are");
     const hidden = new Uint8Array(everySlot.length);
     hidden[slot >> 3] = 1 << (slot & 7);
-    engine.hideSlots(hidden, true);
+    engine.slots.hide(hidden, true);
     engine.keyCount(0);
-    engine.hideSlots(hidden, false);
-    if (prng.chance(0.3)) engine.deleteKeysInSlot(slot, nowMs);
+    engine.slots.hide(hidden, false);
+    if (prng.chance(0.3)) engine.slots.deleteKeys(slot, nowMs);
   },
   ({ engine, prng, nowMs }) => {
     // Uses a database that no command uses, because these calls do not write to the journal.
@@ -101,9 +101,9 @@ export const hostCalls: readonly HostCall[] = [
   },
   ({ engine, prng }) => {
     const message = encode(["PUBLISH", "channel", "x".repeat(prng.below(100_000))]);
-    engine.journalAppend(prng.below(3) - 1, message);
-    if (prng.chance(0.3)) engine.journalForgetDatabase();
-    engine.journalDatabase;
+    engine.journal.append(prng.below(3) - 1, message);
+    if (prng.chance(0.3)) engine.journal.forgetDatabase();
+    engine.journal.database;
   },
   ({ engine, prng }) => {
     const database = prng.below(databases);
@@ -250,7 +250,7 @@ function runScript({ engine, prng, nowMs }: PressedEngine): void {
     if (prng.chance(0.5)) engine.scripts.end();
     else bridge.scriptEndWithReply(prng.pick([4, 200_000, 20_000_000]));
   }
-  engine.clearReplies();
+  engine.replies.clear();
   for (const handle of [caller, client]) if (handle !== 0) engine.freeClient(handle);
   engine.checksum(Buffer.from("payload"));
 }
@@ -337,7 +337,7 @@ function trackKeys({ engine, prng, nowMs }: PressedEngine): void {
   engine.execute(client, Buffer.from("EXISTS a b {t}list1 {t}hash1 {t}set1\r\n"), nowMs);
   if (engine.arrivedBytes(client) !== 0) throw new Error("a large argument is arriving");
   engine.publishFrame();
-  engine.clearReplies();
+  engine.replies.clear();
   engine.freeClient(client);
   tracking.trim(1 + prng.below(10));
   tracking.sweep(0, 1 + prng.below(10), Uint32Array.of(id), false);

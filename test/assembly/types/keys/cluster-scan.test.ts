@@ -15,7 +15,7 @@ const keys = [...numbered("k", 300), ...crowd].sort();
 
 /** Two engines with different seeds. */
 let nodes: [Session, Session];
-const statesOf = (node: number) => nodes[node]!.engine.slotStatesView();
+const statesOf = (node: number) => nodes[node]!.engine.slots.statesView();
 
 beforeAll(async () => {
   const [[first], others] = [await startEngines(16, 1), await startEngines(16, 2)];

@@ -9,7 +9,7 @@ import {
 
 testJournaled("may name keys of the same slot, and the stored list is journaled", (session) => {
   session.engine.setSetting(Setting.ClusterEnabled, 1);
-  session.engine.slotStatesView().fill(1);
+  session.engine.slots.statesView().fill(1);
   const denied = err(
     "GET option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.",
   );

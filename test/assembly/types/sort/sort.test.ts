@@ -104,7 +104,7 @@ for (const instance of await startEngines()) {
         error: "WRONGTYPE Operation against a key holding the wrong kind of value",
       });
       engine.setSetting(Setting.ClusterEnabled, 1);
-      engine.slotStatesView().fill(1);
+      engine.slots.statesView().fill(1);
       for (const option of ["BY", "GET"]) {
         expect(call("SORT", "list", option, "w*")).toEqual({
           error: `ERR ${option} option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.`,

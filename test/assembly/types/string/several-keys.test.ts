@@ -37,7 +37,7 @@ testJournaled("follows a primary that has rewritten only the last of two times",
 
 testJournaled("its values and options are not keys in a cluster", (session) => {
   session.engine.setSetting(Setting.ClusterEnabled, 1);
-  session.engine.slotStatesView().fill(1);
+  session.engine.slots.statesView().fill(1);
   expectSteps(session, [
     ["MSETEX 2 {t}a 1 {t}b 2 NX", 1, "SET {t}a 1; SET {t}b 2"],
     ["MSETEX 2 {t}a 1 b 2", { error: "CROSSSLOT Keys in request don't hash to the same slot" }],

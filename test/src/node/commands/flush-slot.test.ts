@@ -22,8 +22,8 @@ function filledNode() {
   const { engine, clock } = node;
   let nowMs = clock.monotonicMs();
   clock.monotonicMs = () => nowMs;
-  const deleteKeys = engine.deleteKeysInSlot.bind(engine);
-  engine.deleteKeysInSlot = (...given) => {
+  const deleteKeys = engine.slots.deleteKeys.bind(engine);
+  engine.slots.deleteKeys = (...given) => {
     nowMs += 3;
     return deleteKeys(...given);
   };
@@ -31,7 +31,7 @@ function filledNode() {
     for (let turn = 0; turn < count; turn++) for (const action of actions.splice(0)) action();
   };
   turns(5);
-  return { flusher, other, turns, left: () => engine.countKeysInSlot(slot) };
+  return { flusher, other, turns, left: () => engine.slots.countKeys(slot) };
 }
 
 test("between slices reads run, writes wait, and CLIENT PAUSE stops the deletion", () => {

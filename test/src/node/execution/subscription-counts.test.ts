@@ -7,11 +7,13 @@ test("counting the listeners of many names makes no view of each name", () => {
   const name = latin1("channel");
   const count = 100_000;
   const engine = {
-    argumentCount: count + 2,
-    argumentBytes: count * name.length,
     memory: { bytes: name },
-    argumentAddress: () => 0,
-    argumentLength: () => name.length,
+    arguments: {
+      count: count + 2,
+      totalBytes: count * name.length,
+      addressOf: () => 0,
+      lengthOf: () => name.length,
+    },
   } as unknown as Engine;
   const heard = { size: 1, listenerCount: (text: string) => (text === "channel" ? 120 : 0) };
   const views = spyOn(name, "subarray");

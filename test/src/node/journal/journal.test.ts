@@ -14,7 +14,7 @@ function reader(): { names: string[]; onJournal(bytes: Uint8Array): void } {
 test("the engine writes the journal only while somebody reads it", () => {
   const node = bareNode();
   const { say } = linkClient(node);
-  const isWritten = (): boolean => say("SET k v") === "+OK\r\n" && node.engine.journalLength > 0;
+  const isWritten = (): boolean => say("SET k v") === "+OK\r\n" && node.engine.journal.length > 0;
   expect(isWritten()).toBe(false);
   node.journal.setFile(reader());
   node.journal.setFeedsReplicas(true);

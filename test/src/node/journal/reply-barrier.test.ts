@@ -5,7 +5,7 @@ import { ReplyBarrier } from "../../../../src/node/journal/reply-barrier.ts";
 /** A barrier over a log whose disk may be full. Returns what happened, in order. */
 function setUp() {
   const events: string[] = [];
-  const engine = { journalLength: 0 };
+  const engine = { journal: { length: 0 } };
   const clock = { nowMs: 0, monotonicMs: (): number => clock.nowMs };
   const log = {
     isDirty: false,
@@ -21,8 +21,8 @@ function setUp() {
   };
   const drop = (client: Client): void => void events.push(`drop ${client.id}`);
   const barrier = new ReplyBarrier(clock, { drop }, () => {
-    if (engine.journalLength > 0) log.isDirty = true;
-    engine.journalLength = 0;
+    if (engine.journal.length > 0) log.isDirty = true;
+    engine.journal.length = 0;
   });
   barrier.isActive = true;
   barrier.log = log;
@@ -32,7 +32,7 @@ function setUp() {
 
 test("replies wait for a sync also if a command had emptied the journal before", () => {
   const { barrier, engine, events } = setUp();
-  engine.journalLength = 10;
+  engine.journal.length = 10;
   barrier.pass();
   expect(events).toEqual(["sync"]);
   barrier.pass();
@@ -55,7 +55,7 @@ test("a sync waits for the writers of the last one, if they were many, and not l
   const clients = [1, 2, 3, 4].map(client);
   const expectsAfter = (count: number): boolean => {
     for (const each of clients.slice(0, count)) barrier.noteWriter(each);
-    engine.journalLength = count;
+    engine.journal.length = count;
     return barrier.expectsWriters;
   };
   expect(expectsAfter(4)).toBe(false);

@@ -21,7 +21,7 @@ function load(
   options: LoadOptions = {},
 ): { readonly outcome: LoadOutcome | undefined; readonly journal: string } {
   engine.flush(-1, false);
-  engine.clearJournal();
+  engine.journal.clear();
   const turns: (() => void)[] = [];
   const loader = new DatasetLoader({
     ...modules(engine),
@@ -39,7 +39,7 @@ function load(
   };
   loader.load(source, () => undefined, done, options);
   for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) turn();
-  return { outcome, journal: Buffer.from(engine.journalView()).toString("latin1") };
+  return { outcome, journal: Buffer.from(engine.journal.view()).toString("latin1") };
 }
 
 function modules(of: Engine) {

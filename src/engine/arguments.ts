@@ -1,0 +1,76 @@
+import { Frame } from "../../assembly/abi.ts";
+import { utf8Text } from "../base/bytes.ts";
+import type { EngineMemory } from "./memory.ts";
+
+/** The arguments of the command that the engine has left to the host. */
+export class Arguments {
+  constructor(
+    private readonly modules: { readonly memory: EngineMemory },
+    private readonly frame: number,
+  ) {}
+
+  get count(): number {
+    return this.frameWord(Frame.ArgumentCount);
+  }
+
+  /** Returns the index in `memory.words` of an argument's address. Its length follows. */
+  private pairOf(index: number): number {
+    return (this.frameWord(Frame.ArgumentsPtr) >>> 2) + index * 2;
+  }
+
+  /** Returns a copy of argument `index` of the current host command. */
+  copy(index: number): Uint8Array {
+    return this.modules.memory.copy(this.addressOf(index), this.lengthOf(index));
+  }
+
+  /** Returns the address of argument `index` in the engine's memory, valid until the next call into the engine. */
+  addressOf(index: number): number {
+    return this.modules.memory.words[this.pairOf(index)] as number;
+  }
+
+  lengthOf(index: number): number {
+    return this.modules.memory.words[this.pairOf(index) + 1] as number;
+  }
+
+  /** Returns the sum of the lengths of all arguments. */
+  get totalBytes(): number {
+    const { words } = this.modules.memory;
+    const end = this.pairOf(this.count);
+    let bytes = 0;
+    for (let at = this.pairOf(0) + 1; at < end; at += 2) bytes += words[at] as number;
+    return bytes;
+  }
+
+  /** Returns argument `index` with one character for each byte. */
+  latin1(index: number): string {
+    return this.modules.memory.text(this.addressOf(index), this.lengthOf(index));
+  }
+
+  /** Returns all arguments in that form. */
+  texts(): string[] {
+    const { memory } = this.modules;
+    const { words } = memory;
+    const texts = new Array<string>(this.count);
+    for (let index = 0, at = this.pairOf(0); index < texts.length; index++, at += 2) {
+      texts[index] = memory.text(words[at] as number, words[at + 1] as number);
+    }
+    return texts;
+  }
+
+  /** Returns argument `index`, decoded as UTF-8. */
+  text(index: number): string {
+    return utf8Text(this.copy(index));
+  }
+
+  /** Returns copies of all arguments, or of the first `countMax`. */
+  copies(countMax = Number.POSITIVE_INFINITY): Uint8Array[] {
+    const count = Math.min(this.count, countMax);
+    const list: Uint8Array[] = [];
+    for (let index = 0; index < count; index++) list.push(this.copy(index));
+    return list;
+  }
+
+  private frameWord(field: Frame): number {
+    return this.modules.memory.words[this.frame + field] as number;
+  }
+}

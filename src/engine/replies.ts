@@ -1,0 +1,62 @@
+import { Frame } from "../../assembly/abi.ts";
+import type { EngineExports } from "./exports.ts";
+import type { EngineMemory } from "./memory.ts";
+
+/** The replies to the current client. They must be cleared before the engine works for another one. */
+export class ReplyRegion {
+  constructor(
+    private readonly modules: { readonly wasm: EngineExports; readonly memory: EngineMemory },
+    private readonly frame: number,
+  ) {}
+
+  get length(): number {
+    return this.frameWord(Frame.ReplyLength);
+  }
+
+  get address(): number {
+    return this.frameWord(Frame.ReplyPtr);
+  }
+
+  /** Returns a view of the replies to send, valid until the next call. */
+  view(): Uint8Array {
+    const { uncopiedLength } = this;
+    if (uncopiedLength > 0) {
+      const end = this.address + this.length - 2;
+      this.modules.memory.write(
+        end - uncopiedLength,
+        this.modules.memory.view(this.frameWord(Frame.UncopiedPtr), uncopiedLength),
+      );
+    }
+    return this.modules.memory.view(this.address, this.length);
+  }
+
+  /** If this is not 0, the replies lie in several places: see `parts`. */
+  get uncopiedLength(): number {
+    return this.frameWord(Frame.UncopiedLength);
+  }
+
+  /** Returns pairs of address and length: the replies up to a value that was not copied, that value, and its line end. */
+  parts(): number[] {
+    const { address, uncopiedLength } = this;
+    const headLength = this.length - uncopiedLength - 2;
+    const value = this.frameWord(Frame.UncopiedPtr);
+    return [address, headLength, value, uncopiedLength, address + headLength + uncopiedLength, 2];
+  }
+
+  clear(): void {
+    this.modules.memory.words[this.frame + Frame.UncopiedLength] = 0;
+    this.modules.wasm.clearReplies();
+  }
+
+  /** Appends bytes in RESP to the current client's replies. Returns false when memory cannot grow. */
+  append(bytes: Uint8Array, length = bytes.length): boolean {
+    const target = this.modules.wasm.replyReserve(length) >>> 0;
+    if (target === 0) return false;
+    this.modules.memory.write(target, bytes, length);
+    return true;
+  }
+
+  private frameWord(field: Frame): number {
+    return this.modules.memory.words[this.frame + field] as number;
+  }
+}
