@@ -59,10 +59,13 @@ test("it has the commands, INFO and HELLO of redis-sentinel, and no data", async
   expect(String(await client.call("CLIENT", "HELP"))).not.toMatch(
     /SETINFO|client lib|NO-TOUCH|REDIRECT,/,
   );
+  const ofLaterVersions =
+    /^(pubsub_clients|watching_clients|total_watched_keys|total_blocking_keys|evicted_scripts|io_threaded_total_prefetch_|client_\w+_disconnections|(instantaneous_)?eventloop_)/;
   const fields = async (of: RespClient) =>
     String(await of.call("INFO", "all"))
       .match(/^[^:\r\n]+/gm)!
-      .filter((name) => !/^(acl_|atoll_|sentinel_total_tilt)/.test(name));
+      .filter((name) => !/^(acl_|atoll_|sentinel_total_tilt)/.test(name))
+      .filter((name) => !ofLaterVersions.test(name));
   expect(await fields(client)).toEqual(await fields(real));
   expect(await client.call("INFO", "server")).toContain("redis_mode:sentinel");
   const hello = async (of: RespClient) => ((await of.call("HELLO")) as unknown[]).slice(8);
