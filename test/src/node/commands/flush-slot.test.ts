@@ -22,7 +22,7 @@ function filledNode() {
   const { engine, clock } = node;
   let nowMs = clock.monotonicMs();
   clock.monotonicMs = () => nowMs;
-  const deleteKeys = engine.slots.deleteKeys.bind(engine);
+  const deleteKeys = engine.slots.deleteKeys.bind(engine.slots);
   engine.slots.deleteKeys = (...given) => {
     nowMs += 3;
     return deleteKeys(...given);
