@@ -8,6 +8,7 @@ import { RdbWriter } from "../rdb/writer";
 import { TreeCursor, treeFind, treeFirst, treeNext } from "../structures/id-tree/id-tree";
 import { QueuedId } from "../structures/stream/deliveries";
 import { Consumer, Group, Nack } from "../structures/stream/group";
+import { idBelow } from "../structures/stream/id";
 import { Names } from "../structures/stream/names";
 import { Message, Producer, Producers } from "../structures/stream/producers";
 import { Stream } from "../structures/stream/stream";
@@ -108,12 +109,27 @@ function writeFacts(stream: Stream): void {
     CommandWriter.word("y");
     CommandWriter.end();
   }
+  // XSETID refuses a mark above its identifier, so that takes two commands: see `journalLowerMark`.
+  const belowMark = idBelow(
+    stream.lastMs,
+    stream.lastSeq,
+    stream.maxDeletedMs,
+    stream.maxDeletedSeq,
+  );
   CommandWriter.keyed("XSETID");
-  CommandWriter.id(stream.lastMs, stream.lastSeq);
+  if (belowMark) CommandWriter.id(stream.maxDeletedMs, stream.maxDeletedSeq);
+  else CommandWriter.id(stream.lastMs, stream.lastSeq);
   CommandWriter.word("ENTRIESADDED");
   CommandWriter.int(<i64>stream.entriesAdded);
   CommandWriter.word("MAXDELETEDID");
   CommandWriter.id(stream.maxDeletedMs, stream.maxDeletedSeq);
+  if (belowMark) {
+    CommandWriter.word("MAXDELETEDID");
+    CommandWriter.id(stream.lastMs, stream.lastSeq);
+    CommandWriter.end();
+    CommandWriter.keyed("XSETID");
+    CommandWriter.id(stream.lastMs, stream.lastSeq);
+  }
   CommandWriter.end();
 }
 

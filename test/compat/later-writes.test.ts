@@ -17,6 +17,10 @@ const writes = [
   "GEOADD places 1 1 near 9 9 far",
   "GEOSEARCHSTORE inside places BYPOLYGON 3 0 0 5 0 2 5",
   "ZUNIONSTORE counts 2 places inside AGGREGATE COUNT",
+  "XADD s 9-0 f v",
+  "XDEL s 9-0",
+  "XSETID s 2-0",
+  "XADD s 3-0 f v",
 ];
 const reads = [
   "DBSIZE",
@@ -26,6 +30,7 @@ const reads = [
   "HMGET h f g gone",
   "ZRANGE inside 0 -1",
   "ZRANGE counts 0 -1 WITHSCORES",
+  "XRANGE s - +",
 ];
 const fieldWrites = ["HGETEX h EX 1000 FIELDS 2 f g", "HGETEX h PERSIST FIELDS 1 g"];
 const fieldReads = ["HPEXPIRETIME h FIELDS 2 f g"];

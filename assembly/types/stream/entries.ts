@@ -1,6 +1,7 @@
 /** XLEN, XRANGE, XREVRANGE, XDEL and XSETID. Behaviour: Redis 7.0 t_stream.c. */
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap, replyLost, slot } from "../../base/frame";
+import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
@@ -21,6 +22,7 @@ import { Names } from "../../structures/stream/names";
 import { Stream } from "../../structures/stream/stream";
 import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { DirtyCount } from "../dirty";
+import { beginEffect, journalId } from "./effects";
 import { ID_MAX, ParsedId, parseEnd, parseId, parseStart } from "./ids";
 import { parsedCount, streamOf } from "./lookup";
 import { deleteEntry, lookupRemoval, noteRemoval } from "./removal";
@@ -113,6 +115,7 @@ function parseCounters(ms: u64, seq: u64): bool {
   deletedMs = 0;
   deletedSeq = 0;
   setsDeleted = false;
+  let isSettled = false;
   for (let i: u32 = 3; i < argc; i += 2) {
     const more = i + 1 < argc;
     if (more && Arg.is(i, "entriesadded")) {
@@ -124,15 +127,18 @@ function parseCounters(ms: u64, seq: u64): bool {
       }
     } else if (more && Arg.is(i, "maxdeletedid")) {
       if (!parseId(i + 1)) return false;
-      deletedMs = ParsedId.ms;
-      deletedSeq = ParsedId.seq;
-      if (deletedMs != 0 || deletedSeq != 0) setsDeleted = true;
-      if (idBelow(ms, seq, deletedMs, deletedSeq)) {
+      if (idBelow(ms, seq, ParsedId.ms, ParsedId.seq)) {
         replyError(
           "ERR The ID specified in XSETID is smaller than the provided max_deleted_entry_id",
         );
         return false;
       }
+      if (isSettled) continue;
+      deletedMs = ParsedId.ms;
+      deletedSeq = ParsedId.seq;
+      if (deletedMs != 0 || deletedSeq != 0) setsDeleted = true;
+      // See `journalLowerMark`.
+      isSettled = deletedMs == ms && deletedSeq == seq;
     } else {
       replySyntaxError();
       return false;
@@ -158,6 +164,9 @@ export function xSetId(): void {
   const stream = streamOf(e);
   if (!maySetId(stream, ms, seq)) return;
   beforeQuietWrite(database, slot, e);
+  if (idBelow(ms, seq, stream.maxDeletedMs, stream.maxDeletedSeq)) {
+    journalLowerMark(database, stream, ms, seq);
+  }
   if (idBelow(ms, seq, stream.lastMs, stream.lastSeq)) forgetTimeOrder(stream);
   stream.lastMs = ms;
   stream.lastSeq = seq;
@@ -170,6 +179,19 @@ export function xSetId(): void {
   DirtyCount.increment();
   notify(Notify.Stream, "xsetid", database.index, key, length);
   Journal.verbatim(database.index);
+}
+
+/**
+ * Later servers refuse an XSETID below max-deleted-entry-id, and as replicas they would then refuse new entries, too.
+ * This lowers their mark first. Atoll keeps its own: it ignores a MAXDELETEDID after one that equals the identifier.
+ */
+function journalLowerMark(database: Database, stream: Stream, ms: u64, seq: u64): void {
+  if (!beginEffect(database, "XSETID", 7)) return;
+  journalId(stream.maxDeletedMs, stream.maxDeletedSeq);
+  Journal.word("MAXDELETEDID");
+  journalId(stream.maxDeletedMs, stream.maxDeletedSeq);
+  Journal.word("MAXDELETEDID");
+  journalId(ms, seq);
 }
 
 /** Identifiers of deleted entries may be used again, so the queues of the groups must get their deliveries back. */

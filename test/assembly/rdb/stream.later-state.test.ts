@@ -54,6 +54,12 @@ for (const [name, way] of Object.entries(ways)) {
     session.engine.expireCycle(NOW + 100_000, 100);
     expect(fieldsOf(run(session, "XINFO STREAM s"))["pids-tracked"]).toBe(0);
   });
+
+  testStream(`a last identifier below a deleted entry survives ${name}`, (session) => {
+    const before = run(session, "XDEL s 8 9", "XSETID s 7-5", "XINFO STREAM s FULL COUNT 0");
+    way(session);
+    expect(run(session, "XINFO STREAM s FULL COUNT 0")).toEqual(before);
+  });
 }
 
 testStream("a stream has the oldest type that holds its state", (session) => {
