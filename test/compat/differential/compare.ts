@@ -1,13 +1,18 @@
 /** Compares replies. They must have equal bytes, except for parts that depend on time, chance or order. */
 import { samePayload } from "./dump.ts";
 import { distancesKey } from "./geo.ts";
-import { nameOf } from "./step.ts";
-import { withoutMoments } from "./streams.ts";
+import { sameClaims, sameInfo, samePending } from "./moments.ts";
+import { nameOf, showText } from "./step.ts";
 import type { Tolerance } from "./tolerance.ts";
 import { bulkOf, itemsOf } from "./wire.ts";
 
 /** Commands that are queued in a transaction. Their replies are part of EXEC's reply. */
 type Queue = (readonly string[])[];
+
+interface Texts {
+  readonly real: string;
+  readonly atoll: string;
+}
 
 /**
  * Follows the transactions of one connection, so that each reply inside EXEC's is compared by the rule for its command.
@@ -17,29 +22,36 @@ export class Comparer {
 
   constructor(private readonly tolerance: Tolerance) {}
 
-  /** Returns whether the replies differ. */
-  differ(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
+  /** Returns the replies as texts if they differ; of a transaction, the first two that differ. */
+  difference(args: readonly string[], real: Buffer, atoll: Buffer): Texts | undefined {
     const name = nameOf(args);
     const queued = real.length === 9 && real.toString("latin1") === "+QUEUED\r\n";
     const queue = this.queue;
     if (queued) this.queue.push(args);
     else if (endsTransaction(name, real)) this.queue = [];
-    if (real.equals(atoll)) return false;
-    if (queued) return true;
-    if (name === "exec") return !this.sameExec(queue, real, atoll);
-    return !this.tolerance.accepts(args, real, atoll, same);
+    if (real.equals(atoll)) return undefined;
+    if (queued) return textsOf(real, atoll);
+    const [left, right] = name === "exec" ? [itemsOf(real), itemsOf(atoll)] : [];
+    if (left?.length === queue.length && right?.length === queue.length) {
+      return this.firstDifference(queue, left, right);
+    }
+    return this.tolerance.accepts(args, real, atoll, same) ? undefined : textsOf(real, atoll);
   }
 
-  private sameExec(queue: Queue, real: Buffer, atoll: Buffer): boolean {
-    const [left, right] = [itemsOf(real), itemsOf(atoll)];
-    if (left === undefined || right === undefined)
-      return this.tolerance.accepts(["exec"], real, atoll, same);
-    if (left.length !== queue.length || right.length !== queue.length) return false;
-    return queue.every((args, at) => {
+  private firstDifference(queue: Queue, left: Buffer[], right: Buffer[]): Texts | undefined {
+    for (const [at, args] of queue.entries()) {
       const [one, other] = [left[at] as Buffer, right[at] as Buffer];
-      return this.tolerance.accepts(args, one, other, same) || sameButReferences(args, one, other);
-    });
+      if (this.tolerance.accepts(args, one, other, same)) continue;
+      if (!sameButReferences(args, one, other)) {
+        return textsOf(one, other, `for ${showText(args.join(" "))}: `);
+      }
+    }
+    return undefined;
   }
+}
+
+function textsOf(real: Buffer, atoll: Buffer, prefix = ""): Texts {
+  return { real: prefix + real.toString("latin1"), atoll: prefix + atoll.toString("latin1") };
 }
 
 /** Returns whether the command starts or ends a transaction. MULTI inside MULTI is refused and does neither. */
@@ -69,9 +81,7 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     case "hpexpiretime":
       return allNear(real, atoll, 20_000);
     case "xreadgroup":
-      return (
-        args.some((arg) => /^claim$/i.test(arg)) && claimed(args, real) === claimed(args, atoll)
-      );
+      return args.some((arg) => /^claim$/i.test(arg)) && sameClaims(args, real, atoll);
     case "keys":
     case "smembers":
     case "sinter":
@@ -92,6 +102,8 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     case "sscan":
     case "hscan":
       return real[0] !== MINUS && (args[2] !== "0" || sameScan(real, atoll));
+    case "clusterscan":
+      return isLastScan(real) && isLastScan(atoll) && sameScan(real, atoll);
     case "zrandmember":
       return sameChoice(real, atoll);
     case "zscan":
@@ -126,8 +138,9 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     case "config":
       return sub === "get" && samePairs(real, atoll);
     case "xpending":
+      return samePending(real, atoll);
     case "xinfo":
-      return withoutMoments(args, real) === withoutMoments(args, atoll);
+      return sameInfo(real, atoll);
     case "wait":
       return near(real, atoll, 1);
     case "role":
@@ -197,20 +210,6 @@ function allNear(real: Buffer, atoll: Buffer, tolerance: number): boolean {
   });
 }
 
-/** Returns the reply to XREADGROUP CLAIM with rough idle times. The order of recent deliveries depends on the clock. */
-function claimed(args: readonly string[], reply: Buffer): string {
-  const text = reply.toString("latin1").replace(/:(\d+)(\r\n:\d+\r\n)/g, (_, idle, rest) => {
-    return `:${Number(idle) < 100_000 ? 0 : Number(idle).toPrecision(2)}${rest}`;
-  });
-  const takesAll = args.some((arg, at) => arg === "0" && /^claim$/i.test(args[at - 1] ?? ""));
-  return takesAll
-    ? text
-        .split(/(?=\*[24]\r\n)/)
-        .sort()
-        .join("")
-    : text;
-}
-
 function sameItems(real: Buffer, atoll: Buffer): boolean {
   const [left, right] = [itemsOf(real), itemsOf(atoll)];
   if (left === undefined || right === undefined || left.length !== right.length) return false;
@@ -254,6 +253,8 @@ function sameScan(real: Buffer, atoll: Buffer): boolean {
 }
 
 const END_OF_SCAN = "$1\r\n0\r\n";
+
+const isLastScan = (reply: Buffer): boolean => `${itemsOf(reply)?.[0]}` === END_OF_SCAN;
 
 /** Compares pairs in any order. CONFIG GET replies in the order of a hash table with a random seed. */
 function samePairs(real: Buffer, atoll: Buffer): boolean {

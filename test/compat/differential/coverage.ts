@@ -79,9 +79,10 @@ export class Coverage {
       .filter((name) => leftOut[name] === undefined && !this.met.has(name));
   }
 
-  /** Returns the names of the server's later commands and options that are missing. */
-  missingLater(server: LaterServer): string[] {
+  /** Returns the names of the server's later commands and options that are missing: those for a cluster, or all others. */
+  missingLater(server: LaterServer, cluster: boolean): string[] {
     return forms
+      .filter(({ needsCluster = false }) => needsCluster === cluster)
       .filter((form) => form.servers.includes(server) && !this.metForms.has(form))
       .map(({ name }) => name);
   }

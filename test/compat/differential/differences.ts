@@ -2,6 +2,7 @@
  * All differences from the real servers that the runs tolerate, other than those of time, chance and order. The titles
  * are those of docs/differences.md.
  */
+import { slotOfKey } from "./cluster.ts";
 import type { Oracle } from "./oracles.ts";
 
 /** Commands are matched as one line in lower case. */
@@ -60,6 +61,14 @@ function createConsumers(args: readonly string[]): string[][] {
   return rest
     .slice(0, rest.length / 2)
     .map((key) => create(key, args.slice(words.indexOf("group") + 1)));
+}
+
+/** Lowers the mark of deleted entries before an XSETID. That raises the last ID, which is then lowered again. */
+function forgetDeleted([name = "", key = ""]: readonly string[]): string[][] {
+  if (name.toLowerCase() !== "xsetid") return [];
+  const highest = "18446744073709551615-18446744073709551615";
+  const rests = [[highest, "MAXDELETEDID", "0-1"], ["100"], ["20"]];
+  return rests.map((rest) => ["XSETID", key, ...rest]);
 }
 
 const unusedFields =
@@ -203,6 +212,7 @@ export const differences: readonly Difference[] = [
     on: /^/,
     replies: [
       [/^-ERR This instance is not configured/, /^-ERR This Redis instance is not configured/],
+      [/^-ERR Attempted to access a non local/, /^-ERR Script attempted to access a non local/],
       [/^-NOSCRIPT No matching script/, /^-NOSCRIPT No matching script/],
       [/^-ERR member .* does not exist/s, /^-ERR could not decode requested zset member/],
       [/^-ERR Command '\w+' not allowed inside/, /^-ERR Command not allowed inside/],
@@ -320,7 +330,7 @@ export const differences: readonly Difference[] = [
     on: /^hp?expire(?:at)? /,
     replies: [
       [
-        /^-ERR (?:unknown argument|wrong number|Multiple condition|Parameter `numFields`)/,
+        /^-ERR (?:unknown argument|wrong number|Multiple condition|Parameter `numFields`|FIELDS requires)/,
         /^-ERR (?:Mandatory argument FIELDS|The `numfields` parameter)/,
       ],
     ],
@@ -343,6 +353,12 @@ export const differences: readonly Difference[] = [
       reply
         .replace(/alldbs |\+databases\r\n\+alldbs\r\n/g, "")
         .replace(/[*%]\d+(?=\r\n\+(?:flags|commands))/g, "*"),
+  },
+  {
+    title: "MOVE and COPY also need the right to their source database",
+    from: valkey9,
+    on: /^acl dryrun \w+ (?:move|copy) /,
+    replies: [[/^\+OK|to access the '/, /no permissions to access database/]],
   },
   {
     title: "CLIENT LIST and KILL check IDs as Redis 7.0 does",
@@ -404,7 +420,8 @@ export const differences: readonly Difference[] = [
   {
     title: "XSETID takes an ID below that of a deleted entry",
     from: later,
-    unsent: /^xsetid \S* (?!18446744073709551615)[\d_+]/,
+    unsent: /^xsetid \S* [_+]?0+(?:-0+)?(?: |$)/,
+    before: forgetDeleted,
   },
   {
     title: "Coordinates have 17 decimal places",
@@ -490,9 +507,59 @@ export const differences: readonly Difference[] = [
   },
   {
     title: "A slot without an owner is reported before keys of different slots",
-    from: valkey9,
+    from: later,
     inCluster: true,
     on: /^/,
     replies: [[/^-CROSSSLOT/, /^-CLUSTERDOWN Hash slot not served/]],
+  },
+  {
+    title: "CLUSTER SETSLOT may migrate a slot to its own node, and refuses a word after STABLE",
+    from: valkey9,
+    inCluster: true,
+    unsent: /^cluster setslot \d+ (?:migrating <self>|stable )/,
+  },
+  {
+    title: "CLUSTER SHARDS has no ID of the shard",
+    from: valkey9,
+    inCluster: true,
+    on: /^cluster shards$/,
+    rewrite: withoutFields(String.raw`id(?=\r\n\$40\r\n[0-9a-f])`),
+  },
+  {
+    title: "The cursor of CLUSTERSCAN names its slot by another hash tag",
+    from: valkey9,
+    inCluster: true,
+    on: /^clusterscan /,
+    rewrite: (reply) =>
+      reply.replace(/\$\d+\r\n0-(\{\w+\})-0(?=\r)/, (_, tag) => `+slot ${slotOfKey(tag)}`),
+  },
+  {
+    title: "MSETEX without its last value has no keys, so it is not redirected",
+    from: redis8,
+    inCluster: true,
+    unsent: /^msetex (?:2(?: \S*){3}|3(?: \S*){5}|4(?: \S*){7})$/,
+  },
+  {
+    title: "CLUSTERSCAN answers the cursor 0 or a malformed one in any state of the cluster",
+    from: valkey9,
+    inCluster: true,
+    on: /^clusterscan (?!0-\{t\}-0)/,
+    replies: [
+      [/^-CLUSTERDOWN The cluster is down/, /^\*2\r/],
+      [/^-(?:CLUSTERDOWN|MOVED|ASK) /, /^-ERR /],
+    ],
+  },
+  {
+    title: "CLUSTERSCAN walks a migrating slot on the source before it replies ASK",
+    from: valkey9,
+    inCluster: true,
+    on: /^clusterscan 0-/,
+    replies: [[/^-ASK /, /^\*2\r/]],
+  },
+  {
+    title: "A hash is `listpackex` only when a field has got a time",
+    from: redis8,
+    on: /^(?:object encoding|debug object) /,
+    replies: [[/\blistpackex\b/, /\blistpack\b/]],
   },
 ];

@@ -150,7 +150,7 @@ async function main(): Promise<number> {
         `RESP${protocol}: ${commands} steps from seed ${seed}, ${failures} mismatches, ${pair.sent} commands so far`,
       );
     }
-    const later = oracle === "redis7" ? [] : pair.coverage.missingLater(oracle);
+    const later = oracle === "redis7" ? [] : pair.coverage.missingLater(oracle, cluster);
     console.log(
       `without a reply that is no error: ${[...pair.coverage.missing("data"), ...later].join(", ")}`,
     );

@@ -109,7 +109,7 @@ class Generator implements Source {
     const kind = prng.below(1000);
     if (kind < 3 && later.hasExpiringFields) this.steps.push(...expiredField(this));
     else if (kind < 80) this.add(choose(later.host, this));
-    else if (kind < 110 && this.options.cluster) this.add(choose(later.cluster, this));
+    else if (kind < 160 && this.options.cluster) this.add(choose(later.cluster, this));
     else this.add(withoutSoon(this.mutated(choose(later.data, this))));
   }
 

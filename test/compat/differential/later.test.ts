@@ -1,7 +1,12 @@
 /** As `differential.test.ts` and `cluster.test.ts`, with Redis 8.8 and Valkey 9.1 and their commands. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { effort } from "../../support/effort.ts";
-import { describeWithLater, laterServers, laterTitles } from "../../support/later-servers.ts";
+import {
+  describeWithLater,
+  type LaterServer,
+  laterServers,
+  laterTitles,
+} from "../../support/later-servers.ts";
 import { type RunOptions, runDifferential } from "./differential.ts";
 import { Pair } from "./pair.ts";
 
@@ -11,6 +16,18 @@ const commands = effort(2000, 10_000);
 async function expectEqualReplies(pair: Pair, options: RunOptions): Promise<void> {
   const failure = await runDifferential(pair, options);
   if (failure !== undefined) expect.unreachable(failure.report);
+}
+
+/** Sends more commands until each later one has succeeded. */
+async function expectCoverage(pair: Pair, oracle: LaterServer): Promise<void> {
+  const cluster = pair.options.cluster === true;
+  const missing = (): string[] => pair.coverage.missingLater(oracle, cluster);
+  for (let more = 0; more < 40 && missing().length > 0; more++) {
+    // Without the other commands, rare options come sooner.
+    const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
+    await expectEqualReplies(pair, { ...options, cluster, mostlyLater: true });
+  }
+  expect(missing()).toEqual([]);
 }
 
 for (const oracle of laterServers) {
@@ -41,28 +58,20 @@ for (const oracle of laterServers) {
       });
     }, 120_000);
 
-    test("every later command and option succeeds at least once", async () => {
-      const missing = (): string[] => pair.coverage.missingLater(oracle);
-      for (let more = 0; more < 40 && missing().length > 0; more++) {
-        // Without the other commands, rare options come sooner.
-        const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
-        await expectEqualReplies(pair, { ...options, cluster: false, mostlyLater: true });
-      }
-      expect(missing()).toEqual([]);
-    }, 120_000);
-
-    // In a slot that is being imported, Valkey serves some commands that Atoll redirects.
-    test.if(oracle === "redis8")(
-      `${commands} commands in cluster mode`,
-      async () => {
-        const clustered = await Pair.start({ oracle, cluster: true });
-        try {
-          await expectEqualReplies(clustered, { seed, commands, protocol: 2, cluster: true });
-        } finally {
-          await clustered.stop();
-        }
-      },
+    test(
+      "every later command and option succeeds at least once",
+      () => expectCoverage(pair, oracle),
       120_000,
     );
+
+    test(`${commands} commands in cluster mode, with every later one for clusters`, async () => {
+      const clustered = await Pair.start({ oracle, cluster: true });
+      try {
+        await expectEqualReplies(clustered, { seed, commands, protocol: 2, cluster: true });
+        await expectCoverage(clustered, oracle);
+      } finally {
+        await clustered.stop();
+      }
+    }, 120_000);
   });
 }

@@ -186,9 +186,10 @@ export class Pair {
     const comparer = this.comparers[client] as Comparer;
     for (const [index, step] of batch.entries()) {
       const [one, other] = [real?.[index] ?? silence, atoll?.[index] ?? silence];
-      if (one === silence || comparer.differ(step.args, one, other)) {
-        return { at: from + index, real: one.toString("latin1"), atoll: other.toString("latin1") };
-      }
+      if (one === silence)
+        return { at: from + index, real: `${one}`, atoll: other.toString("latin1") };
+      const texts = comparer.difference(step.args, one, other);
+      if (texts !== undefined) return { at: from + index, ...texts };
       if (one[0] !== MINUS && one.toString("latin1", 0, 7) !== "+QUEUED") this.coverage.note(step);
       if (client === observer && nameOf(step.args) === "select") {
         this.observerDatabase = Number(step.args[1]);

@@ -16,6 +16,7 @@ export class Peers {
     const names = await Promise.all(
       mains.map((main, side) => join(main, servers[side] as TestServer)),
     );
+    if (oracle === "valkey9") await ignorePeer(mains[0] as TestServer);
     return new Peers(servers, names);
   }
 
@@ -70,5 +71,20 @@ async function join(main: TestServer, peer: TestServer): Promise<[string, string
   } finally {
     client.close();
     other.close();
+  }
+}
+
+/**
+ * Valkey takes a slot that it imports when a message of the source does not claim it. The peer never learns of the
+ * slots that steps give it, so its next ping would end the import.
+ */
+async function ignorePeer(main: TestServer): Promise<void> {
+  const allPackets = -2;
+  const client = await main.connect();
+  try {
+    await client.must("CONFIG", "SET", "cluster-node-timeout", 86_400_000);
+    await client.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", allPackets);
+  } finally {
+    client.close();
   }
 }

@@ -234,19 +234,3 @@ export const streamCommands: readonly Weighted[] = [
   [10, xInfo],
   [3, xSetId],
 ];
-
-/** Returns the reply with rounded times. */
-export function withoutMoments(args: readonly string[], reply: Buffer): string {
-  const rounded = (digits: string): string => String(Math.round(Number(digits) / 100_000));
-  const text = reply
-    .toString("latin1")
-    .replace(
-      /(\r\n(?:idle|inactive)\r\n):(\d+)/g,
-      (_, name: string, digits: string) => name + rounded(digits),
-    )
-    .replace(/:(\d{13})\r\n/g, (_, digits: string) => `:${rounded(digits)}\r\n`);
-  if ((args[0] ?? "").toLowerCase() !== "xpending") return text;
-  return text.replace(/:(\d+)\r\n:(\d+)\r\n/g, (_, since: string, deliveries: string) => {
-    return `:${rounded(since)}\r\n:${deliveries}\r\n`;
-  });
-}

@@ -100,7 +100,7 @@ export class Tolerance {
 
 /** Returns the code of an error, also of one that a script has caught. */
 const codeOf = (reply: string): string | undefined =>
-  /\b(?:ERR|WRONGTYPE|NOGROUP)\b/.exec(reply)?.[0];
+  /\b(?:ERR|WRONGTYPE|NOGROUP|ASK|MOVED|CLUSTERDOWN)\b/.exec(reply)?.[0];
 
 /** Returns the command in lower case, with one blank between its arguments. These are cut, and have `_` for blanks. */
 function lineOf(args: readonly string[]): string {

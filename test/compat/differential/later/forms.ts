@@ -6,6 +6,7 @@ export interface Form {
   /** The command, with the option if only that is new. */
   readonly name: string;
   readonly servers: readonly LaterServer[];
+  readonly needsCluster?: boolean;
   /** Gets a call of that command, in lower case. */
   readonly isIn: (words: readonly string[]) => boolean;
 }
@@ -55,6 +56,10 @@ export const forms: readonly Form[] = [
     client|capa, ${each("client|list client|kill", `idle ${filters} ${negated}`)},
     ${each("client|list", "user addr laddr skipme maxage")}, acl|setuser alldbs, acl|setuser resetdbs`,
   ),
+  ...named(
+    ["valkey9"],
+    `${each("clusterscan", "match count type slot")}, ${each("cluster|flushslot", "sync async")}`,
+  ).map((form): Form => ({ ...form, needsCluster: true })),
   ...["zrank", "zrevrank"].map(
     (name): Form => ({
       name: `${name} withscore`,

@@ -64,7 +64,7 @@ export const valkeyHost: readonly Weighted[] = [
   [2, ({ prng }) => ["ACL", "DRYRUN", "ann", ...prng.pick(onDatabases).split(" ")]],
 ];
 
-const onDatabases = ["GET a", "SELECT 1", "SWAPDB 0 1", "FLUSHALL"];
+const onDatabases = ["GET a", "SELECT 1", "SWAPDB 0 1", "FLUSHALL", "MOVE a 2", "COPY a b DB 2"];
 
 function slot({ prng }: Source): string {
   if (prng.chance(0.1)) return prng.pick(["-1", "16384", "x"]);
@@ -86,8 +86,19 @@ function clusterScan(s: Source): string[] {
   ];
 }
 
+/** Returns a call that walks the whole slot of most keys. */
+function scanSlot({ prng, values: v }: Source): string[] {
+  const options = [
+    prng.chance(0.3) ? ["MATCH", prng.pick(["*1", "{t}*", "{t}[a-h]*"])] : [],
+    prng.chance(0.3) ? ["TYPE", prng.pick(["string", "HASH"])] : [],
+  ];
+  const whole = ["SLOT", String(slotOfKey("{t}1")), "COUNT", "100000"];
+  return [v.word("clusterscan"), "0-{t}-0", ...whole, ...options.flat()];
+}
+
 export const valkeyCluster: readonly Weighted[] = [
+  [3, scanSlot],
   [4, clusterScan],
-  [1, (s) => ["CLUSTER", "FLUSHSLOT", slot(s), ...s.prng.pick([[], ["sync"], ["ASYNC"], ["x"]])]],
+  [2, (s) => ["CLUSTER", "FLUSHSLOT", slot(s), ...s.prng.pick([[], ["sync"], ["ASYNC"], ["x"]])]],
   ...lines("CLUSTER REPLICATE NO ONE", "CLUSTER REPLICATE NO TWO", "CLUSTER MYSHARDID x"),
 ];
