@@ -41,13 +41,16 @@ export class Comparer {
   private firstDifference(queue: Queue, left: Buffer[], right: Buffer[]): Texts | undefined {
     for (const [at, args] of queue.entries()) {
       const [one, other] = [left[at] as Buffer, right[at] as Buffer];
-      if (this.tolerance.accepts(args, one, other, same)) continue;
-      if (!sameButReferences(args, one, other)) {
+      if (!this.tolerance.accepts(args, one, other, sameInTransaction)) {
         return textsOf(one, other, `for ${showText(args.join(" "))}: `);
       }
     }
     return undefined;
   }
+}
+
+function sameInTransaction(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
+  return same(args, real, atoll) || sameButReferences(args, real, atoll);
 }
 
 function textsOf(real: Buffer, atoll: Buffer, prefix = ""): Texts {

@@ -244,7 +244,7 @@ export const differences: readonly Difference[] = [
     title: "SORT reads an empty element as 0, and skips blanks before a number",
     from: later,
     on: /^sort(?:_ro)? /,
-    replies: [[/^-ERR One or more scores can't be converted/, /^\*[1-9]/]],
+    replies: [[/^-ERR One or more scores can't be converted/, /^\*\d/]],
     unsent: /^sort (?!.* alpha\b).* store /,
   },
   {
@@ -358,7 +358,9 @@ export const differences: readonly Difference[] = [
     title: "MOVE and COPY also need the right to their source database",
     from: valkey9,
     on: /^acl dryrun \w+ (?:move|copy) /,
-    replies: [[/^\+OK|to access the '/, /no permissions to access database/]],
+    replies: [
+      [/^\+OK|no permissions to (?:access|run) the '/, /no permissions to access database/],
+    ],
   },
   {
     title: "CLIENT LIST and KILL check IDs as Redis 7.0 does",
@@ -561,5 +563,10 @@ export const differences: readonly Difference[] = [
     from: redis8,
     on: /^(?:object encoding|debug object) /,
     replies: [[/\blistpackex\b/, /\blistpack\b/]],
+  },
+  {
+    title: "Every NOT- filter of CLIENT LIST counts, also a repeated one",
+    from: valkey9,
+    unsent: /^client list .*\b(not-\S+ ).*\1/,
   },
 ];

@@ -26,8 +26,12 @@ type Kind = Oracle | "atoll";
 const ROUND_STEPS = 250;
 const EPISODE_STEPS = 2000;
 
-/** These would end a connection or a replica's history, or forget the number of synchronizations. */
-const unwanted = /^(?:quit|debug change-repl-id|client kill|config resetstat)\b/i;
+/**
+ * These would end a connection or a replica's history, or forget the number of synchronizations. The last one would
+ * give the primary's HyperLogLogs other bytes than those of its replicas.
+ */
+const unwanted =
+  /^(?:quit|debug change-repl-id|client kill|config resetstat|config set hll-sparse-max-bytes)\b/i;
 
 /** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
 function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
