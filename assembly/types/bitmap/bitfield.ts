@@ -122,11 +122,12 @@ export function bitField(onlyReads: bool): void {
   }
   replyArray(count);
   const changes = carryOut();
-  if (changes == 0) return;
+  // The string has grown even if every write has failed by overflow.
+  if (changes == 0 && !(writes && TargetBits.grown)) return;
   const index = TargetBits.database.index;
   Journal.verbatim(index);
-  notify(Notify.String, "setbit", index, Arg.ptr(1), Arg.length(1));
-  DirtyCount.add(changes);
+  if (changes > 0) notify(Notify.String, "setbit", index, Arg.ptr(1), Arg.length(1));
+  DirtyCount.add(max(changes, 1));
 }
 
 /** Runs all operations on the string in `StringView`. Returns how many have changed it. */

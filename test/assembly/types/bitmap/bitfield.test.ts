@@ -3,6 +3,7 @@ import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { NUMBER, OFFSET, SYNTAX } from "../../../support/engine/bitmaps.ts";
 import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import { effects, open, run } from "../../../support/engine/streams.ts";
 import { between, forAll, int64, stepsOf } from "../../../support/property.ts";
 
 const TYPE = {
@@ -87,3 +88,12 @@ for (const instance of await startEngines()) {
     });
   });
 }
+
+test("a write that only extends the string is journaled, and one that changes nothing is not", async () => {
+  const failing = "BITFIELD k OVERFLOW FAIL SET u2 100 9";
+  for (const instance of await startEngines()) {
+    const session = open(instance);
+    expect(run(session, failing, "BITFIELD k GET u2 200", failing, "STRLEN k")).toBe(13);
+    expect(effects(session)).toEqual([failing]);
+  }
+});
