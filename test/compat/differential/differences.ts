@@ -213,6 +213,7 @@ export const differences: readonly Difference[] = [
     replies: [
       [/^-ERR This instance is not configured/, /^-ERR This Redis instance is not configured/],
       [/^-ERR Attempted to access a non local/, /^-ERR Script attempted to access a non local/],
+      [/^-ERR Can not execute .* cluster is down/, /^-ERR Script attempted .* cluster is down/],
       [/^-NOSCRIPT No matching script/, /^-NOSCRIPT No matching script/],
       [/^-ERR member .* does not exist/s, /^-ERR could not decode requested zset member/],
       [/^-ERR Command '\w+' not allowed inside/, /^-ERR Command not allowed inside/],
@@ -333,6 +334,7 @@ export const differences: readonly Difference[] = [
         /^-ERR (?:unknown argument|wrong number|Multiple condition|Parameter `numFields`|FIELDS requires)/,
         /^-ERR (?:Mandatory argument FIELDS|The `numfields` parameter)/,
       ],
+      [/^-ERR FIELDS requires/, /^-ERR Parameter `numFields`/],
     ],
   },
   {
@@ -568,5 +570,25 @@ export const differences: readonly Difference[] = [
     title: "Every NOT- filter of CLIENT LIST counts, also a repeated one",
     from: valkey9,
     unsent: /^client list .*\b(not-\S+ ).*\1/,
+  },
+  {
+    title: "RANDOMKEY also finds the keys of a slot that the node does not serve",
+    from: redis8,
+    inCluster: true,
+    on: /^randomkey$/,
+    replies: [[/^(?:\$-1|_)\r/, /^\$\d/]],
+  },
+  {
+    title: "COPY in a cluster checks only its last DB",
+    from: redis8,
+    inCluster: true,
+    unsent: /^copy .* db .* db /,
+  },
+  {
+    title: "A malformed XREAD or XREADGROUP has no keys, so it is not redirected",
+    from: redis8,
+    inCluster: true,
+    unsent:
+      /^xread(?:group)? (?:.* )?streams(?: \S*)(?: \S* \S*)*$|^xread (?!count |block |streams ).* streams /,
   },
 ];
