@@ -67,7 +67,7 @@ function createConsumers(args: readonly string[]): string[][] {
 function forgetDeleted([name = "", key = ""]: readonly string[]): string[][] {
   if (name.toLowerCase() !== "xsetid") return [];
   const highest = "18446744073709551615-18446744073709551615";
-  const rests = [[highest, "MAXDELETEDID", "0-1"], ["100"], ["20"]];
+  const rests = [[highest, "MAXDELETEDID", "0-1"], ["100000000000000"], ["300"], ["20"]];
   return rests.map((rest) => ["XSETID", key, ...rest]);
 }
 
@@ -590,5 +590,13 @@ export const differences: readonly Difference[] = [
     inCluster: true,
     unsent:
       /^xread(?:group)? (?:.* )?streams(?: \S*)(?: \S* \S*)*$|^xread (?!count |block |streams ).* streams /,
+  },
+  {
+    title: "An idempotent XADD that fails leaves no producer behind",
+    from: redis8,
+    on: /^xinfo stream /,
+    // An earlier entry has removed `iids-tracked`, if that is 0.
+    rewrite: withoutFields(String.raw`pids-tracked(?=\r\n:\d+\r\n(?!\$12\r\niids-tracked))`),
+    fact: / pids-tracked$/,
   },
 ];

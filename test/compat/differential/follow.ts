@@ -36,6 +36,8 @@ const unwanted =
 /** Returns whether the primary would not pass on all that the command does. Its own replicas differ, too. */
 function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
   const line = args.join(" ").toLowerCase();
+  // PFADD and PFMERGE may change a damaged sparse HyperLogLog before they fail.
+  if (nameOf(args) === "set" && args[2]?.startsWith("HYLL\x01")) return true;
   // The key is created, and then nothing is set.
   if (primary === "valkey9" && /^bitfield .* overflow fail /s.test(line)) return true;
   // The threshold that replaces `~` is read before the entries are deleted.
