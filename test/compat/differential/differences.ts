@@ -338,13 +338,13 @@ export const differences: readonly Difference[] = [
     ],
   },
   {
-    title:
-      "HGETEX and HSETEX cut an unknown argument elsewhere, and take a huge count for a wrong one",
+    title: "HGETEX and HSETEX have other words for an unknown argument and for a wrong count",
     from: redis8,
     on: /^h[gs]etex /,
     replies: [
       [/ERR unknown argument: /, /ERR unknown argument: /],
       [/ERR invalid number of fields/, /ERR wrong number of arguments/],
+      [/ERR wrong number of arguments(?! for)/, /ERR wrong number of arguments for/],
     ],
   },
   {
@@ -438,9 +438,9 @@ export const differences: readonly Difference[] = [
       ),
   },
   {
-    title: "The byte 0xff does not end an inline command",
+    title: "The byte 0xff counts like any other in an inline command and in an ACL selector",
     from: valkey9,
-    unsent: /^inline .*\xff/,
+    unsent: /^(?:inline .*|acl setuser .* \(\S*)\xff/,
   },
   {
     title: "A key that gets a time in the past counts as deleted, not as expired",

@@ -151,8 +151,11 @@ export class Followed {
     for (let done = 0, seed = firstSeed; done < count; done += EPISODE_STEPS, seed++) {
       const steps = this.stepsOf(seed, Math.min(EPISODE_STEPS, count - done));
       await this.reconnect();
-      for (let at = 0; at < steps.length; at += ROUND_STEPS) {
-        await this.send(steps.slice(at, at + ROUND_STEPS));
+      for (let at = 0, end = 0; at < steps.length; at = end) {
+        end = at + ROUND_STEPS;
+        // Something expires during the pause. It must not do so between reading the primary and the replica.
+        if (steps[end]?.kind === "sleep") end++;
+        await this.send(steps.slice(at, end));
         const difference = await this.replicasDifference();
         if (difference !== undefined) return `seed ${seed}, after step ${at}: ${difference}`;
       }
