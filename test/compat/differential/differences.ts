@@ -137,7 +137,7 @@ export const differences: readonly Difference[] = [
     replies: [
       [/\b(?:embstr|raw)\b/, /\b(?:embstr|raw)\b/],
       [/\blistpack\b/, /\b(?:quicklist|hashtable|intset)\b/],
-      [/\bembstr\b/, /\bint\b/],
+      [/\b(?:embstr|raw)\b/, /\bint\b/],
       [/\bhashtable\b/, /\blistpackex\b/],
       [/^-ERR Not a quicklist/, /^\+Quicklist/],
       [/^\+Listpack/, /^-ERR Not a listpack/],
@@ -166,7 +166,7 @@ export const differences: readonly Difference[] = [
     title: "BITCOUNT and BITPOS look for the key before they check their arguments",
     from: later,
     on: /^bit(?:count|pos) /,
-    replies: [[/ERR (?:syntax error|value is not an integer)/, /^:(?:0|-1)\r|WRONGTYPE/]],
+    replies: [[/ERR (?:syntax error|value is not an integer)/, /^:(?:0|-1)\r|WRONGTYPE/m]],
   },
   {
     title: "SET with a time in the past stores a key that has expired",
@@ -239,7 +239,7 @@ export const differences: readonly Difference[] = [
     title: "GETEX looks for the key before it checks the time",
     from: valkey9,
     on: /^getex /,
-    replies: [[/ERR (?:value is not an integer|invalid expire time)/, /^(?:\$-1|_)\r|WRONGTYPE/]],
+    replies: [[/ERR (?:value is not an integer|invalid expire time)/, /^(?:\$-1|_)\r|WRONGTYPE/m]],
   },
   {
     title: "SORT reads an empty element as 0, and skips blanks before a number",
@@ -483,7 +483,7 @@ export const differences: readonly Difference[] = [
     title: "A cluster with one database refuses SELECT, MOVE and COPY ... DB as Redis does",
     from: valkey9,
     inCluster: true,
-    unsent: /^(?:select (?!0$)|move |copy .* db )/,
+    unsent: /^(?:acl dryrun \w+ )?(?:select (?!0$)|move |copy .* db )|^acl dryrun \w+ swapdb /,
   },
   {
     title: "While a slot moves, the commands of a transaction are redirected when they are queued",
@@ -598,5 +598,12 @@ export const differences: readonly Difference[] = [
     // An earlier entry has removed `iids-tracked`, if that is 0.
     rewrite: withoutFields(String.raw`pids-tracked(?=\r\n:\d+\r\n(?!\$12\r\niids-tracked))`),
     fact: / pids-tracked$/,
+  },
+  {
+    title: "A negative offset of LIMIT gives no members, also in a large sorted set",
+    from: valkey9,
+    on: /^z(?:rev)?range(?:byscore|bylex)? .* limit -\d/,
+    replies: [[/^\*[1-9]/, /^\*0\r/]],
+    unsent: /^zrangestore .* limit -\d/,
   },
 ];

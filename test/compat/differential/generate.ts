@@ -107,9 +107,11 @@ class Generator implements Source {
   private laterStep(later: Dialect): void {
     const { prng } = this;
     const kind = prng.below(1000);
+    // The filters of clients are many, so covering them takes more of these commands.
+    const share = this.options.mostlyLater ? 300 : 80;
     if (kind < 3 && later.hasExpiringFields) this.steps.push(...expiredField(this));
-    else if (kind < 80) this.add(choose(later.host, this));
-    else if (kind < 160 && this.options.cluster) this.add(choose(later.cluster, this));
+    else if (kind < share) this.add(choose(later.host, this));
+    else if (kind < 2 * share && this.options.cluster) this.add(choose(later.cluster, this));
     else this.add(withoutSoon(this.mutated(choose(later.data, this))));
   }
 
