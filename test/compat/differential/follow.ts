@@ -198,6 +198,12 @@ export class Followed {
     const client = await this.primary.connect();
     await client.must("CONFIG", "SET", "aof-use-rdb-preamble", preamble);
     await rewrite(client);
+    if (preamble === "no") {
+      // Every server loses a pending entry whose stream entry is deleted when it loads these commands. Atoll then
+      // creates no consumer for it (docs/differences.md). So the files are written again without such entries.
+      await client.must("DEBUG", "LOADAOF");
+      await rewrite(client);
+    }
     client.close();
   }
 
