@@ -9,16 +9,19 @@ import { LoadStatus } from "../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
 import { Coverage } from "../compat/differential/coverage.ts";
 import { generateSteps } from "../compat/differential/generate.ts";
+import { spokenBy } from "../compat/differential/later/dialects.ts";
 import type { Step } from "../compat/differential/step.ts";
+import { effort } from "../support/effort.ts";
 import { type Instance, Session, startEngine } from "../support/engine/harness.ts";
 import { isRefusal, type PressedEngine } from "../support/engine/little-memory.ts";
 import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
 import { header, loadAll, NOW, takeSnapshotBytes } from "../support/engine/rdb.ts";
 import { type Build, entry, loadBuilds } from "../support/engine/unit-module.ts";
+import { laterServers, laterTitles } from "../support/later-servers.ts";
 
 /** ATOLL_SEED repeats one seed; ATOLL_SEEDS sets how many seeds to run. */
 const firstSeed = Number(process.env["ATOLL_SEED"] ?? 1);
-const seedCount = Number(process.env["ATOLL_SEEDS"] ?? 2);
+const seedCount = Number(process.env["ATOLL_SEEDS"] ?? effort(1, 2));
 const stepCount = 1200;
 
 beforeAll(async () => {
@@ -76,11 +79,28 @@ async function runSeeds(
   expect(names.filter((each) => !called.has(each))).toEqual([]);
 }
 
-test("any single allocation may fail", async () => {
-  await runSeeds("engine-verify", (pressed) => {
-    pressed.answer(pressed.prng.chance(0.3) ? pressed.prng.below(3) : undefined);
-  });
-}, 300_000);
+function refuseSometimes(pressed: PressedEngine): void {
+  pressed.answer(pressed.prng.chance(0.3) ? pressed.prng.below(3) : undefined);
+}
+
+test("any single allocation may fail", () => runSeeds("engine-verify", refuseSometimes), 300_000);
+
+for (const server of laterServers) {
+  test(`any single allocation may fail in the commands of ${laterTitles[server]}`, async () => {
+    const later = spokenBy(server);
+    const options = { count: stepCount, protocol: 2, cluster: false, mostlyLater: true } as const;
+    for (let seed = firstSeed; seed < firstSeed + seedCount; seed++) {
+      const pressed = runWithLittleMemory({
+        builds: await buildsOf("engine-verify"),
+        seed,
+        steps: generateSteps(seed, { ...options, later }),
+        coverage: new Coverage(),
+        press: refuseSometimes,
+      });
+      expect(pressed.counts.refused).toBeGreaterThan(20);
+    }
+  }, 300_000);
+}
 
 for (const name of ["engine-verify", "engine-release"] as const) {
   test(`when memory is short: ${name}`, async () => {

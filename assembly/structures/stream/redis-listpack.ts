@@ -6,7 +6,7 @@
  *   entry    flags | ms - key's | seq - key's | [n | field] value ... | elements of this entry before this one
  */
 import { copyBytes } from "../../base/bytes";
-import { alloc, free, resize } from "../../base/memory";
+import { alloc, canAllocate, free, resize } from "../../base/memory";
 import { LP_EMPTY, LP_HEADER, lpAfterValidEntry, lpValid } from "../listpack";
 import {
   backlenSize,
@@ -199,6 +199,7 @@ export function checkStreamNode(ptr: usize, keyMs: u64, keySeq: u64): bool {
   const node = StreamNode.at(ptr);
   if (!checkEntries(node, keyMs, keySeq)) return false;
   const bytes = node.listpackBytes;
+  if (!canAllocate(bytes)) return true;
   const lp = alloc(bytes);
   const isRight = writeListpack(lp, node, keyMs, keySeq) == bytes && lpValid(lp, bytes, true);
   free(lp);

@@ -96,6 +96,7 @@ export const hostCalls: readonly HostCall[] = [
       engine.resetClient(client);
       engine.consumed(client);
       engine.commandsRun(client);
+      if (engine.repeat(client, 4096)) throw new Error("a command was repeated without input");
       engine.freeClient(client);
     }
   },
