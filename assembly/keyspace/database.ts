@@ -319,7 +319,10 @@ export function noteFieldExpiry(database: Database, slot: u32, at: i64): void {
   const facts = database.factsOf(slot);
   ExpiryWalks.fields.noteExpiry(changetype<usize>(facts), <f64>at);
   if (facts.fieldExpiry == 0 || tick < facts.fieldExpiry) facts.fieldExpiry = tick;
-  if (database.fieldExpiry == 0 || tick < database.fieldExpiry) database.fieldExpiry = tick;
+  // A slot that was empty may still have an earlier time, which the database has forgotten.
+  if (database.fieldExpiry == 0 || facts.fieldExpiry < database.fieldExpiry) {
+    database.fieldExpiry = facts.fieldExpiry;
+  }
 }
 
 function largerCount(count: u32): u32 {
