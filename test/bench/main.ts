@@ -60,7 +60,7 @@ const HELP = `usage: npm run bench -- [options]
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel
   --only PATTERN     for cost, items and commands: the rows whose names match this regular expression
   --pipelines LIST   depths of the pipeline (default 1,16,100)
-  --keys N           keys for memory, saving and migration; members of the set for turns (default 5000000)
+  --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
 `;
 

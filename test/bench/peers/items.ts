@@ -1,20 +1,19 @@
 /** Compares the resident memory of an item with all three peers. */
-import { ITEM_KINDS, ITEM_RATIO_MAX, itemRows } from "../item-memory.ts";
-import { type Programs, progress, say } from "../pair.ts";
+
+import { type Programs, progress, type Size, say } from "../pair.ts";
 import { table } from "../report.ts";
 import type { Choice } from "./cost.ts";
 import { CONTENDERS, type Each, FIGURES_HEADER, figureCells, startContender } from "./field.ts";
+import { ITEM_KINDS, ITEM_RATIO_MAX, itemRows } from "./item-memory.ts";
 
-const ITEMS = 1_000_000;
-
-export async function measureItems(choice: Choice, programs: Programs): Promise<void> {
+export async function measureItems(choice: Choice & Size, programs: Programs): Promise<void> {
   const rows = [["item", ...FIGURES_HEADER]];
   for (const kind of ITEM_KINDS.filter(({ name }) => choice.only.test(name))) {
     progress(kind.name);
     const resident = {} as Each<number>;
     const own = {} as Each<number>;
     for (const name of CONTENDERS) {
-      const [row] = await itemRows(() => startContender(name, programs), ITEMS, [kind]);
+      const [row] = await itemRows(() => startContender(name, programs), choice.keys, [kind]);
       resident[name] = row.residentBytes;
       own[name] = row.ownBytes;
     }
@@ -22,6 +21,6 @@ export async function measureItems(choice: Choice, programs: Programs): Promise<
     rows.push(["  without pages of files", ...figureCells(own, undefined, 1)]);
   }
   progress("");
-  say(`\nResident bytes per item, among ${ITEMS}; the ratio is to the better later server\n`);
+  say(`\nResident bytes per item, among ${choice.keys}; the ratio is to the better later server\n`);
   say(table(rows));
 }
