@@ -1,6 +1,8 @@
 /** Compares the replies to damaged input with those of redis-server 7.0.15. ATOLL_SEED selects the seed. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
+import { effort } from "../../support/effort.ts";
 import { describeWithRedis } from "../../support/oracle.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
 import { fixedStreams, randomCuts } from "./stream.ts";
@@ -31,7 +33,7 @@ for (const password of [undefined, "secret"]) {
     }, 60_000);
 
     test(`random streams of seed ${seed}`, async () => {
-      const reports = await compareStreams(real, atoll, randomStreams(seed, 1500));
+      const reports = await compareStreams(real, atoll, randomStreams(seed, effort(400, 1500)));
       expect(reports.join("\n\n"), `ATOLL_SEED=${seed}`).toBe("");
     }, 60_000);
   });
