@@ -5,6 +5,7 @@
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { executablePath } from "../../build/executable.ts";
+import { laterServers, missingLater } from "../support/later-servers.ts";
 import { requireTool } from "../support/oracle.ts";
 import { elapse } from "../support/time.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
@@ -300,9 +301,10 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     "aof",
     "rdb",
     "tls",
-    "cost",
-    "items",
   ];
+  const missing = missingLater(laterServers);
+  if (missing === undefined) all.push("cost", "items");
+  else if (values.tests === undefined) say(`Leaving out cost and items: ${missing}\n`);
   const tests = values.tests?.toLowerCase().split(",") ?? all;
   for (const test of tests) {
     if (!all.includes(test) && !NAMED.has(test)) throw new Error(`--tests knows no "${test}"`);

@@ -4,10 +4,9 @@ import { laterProgram } from "../../support/later-servers.ts";
 import { requireTool } from "../../support/oracle.ts";
 import { runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
-import { median, table, verdict } from "../report.ts";
+import { table, verdict } from "../report.ts";
 import type { BenchServer } from "../server.ts";
 import {
-  CONTENDERS,
   type Contender,
   type Each,
   FIGURES_HEADER,
@@ -82,25 +81,27 @@ async function measureProbe(rounds: number, programs: Programs): Promise<void> {
     atoll: [programs.atoll[0] as string, "cli"],
   };
   await withField(programs, "standalone", async (field) => {
-    const peaks: Each<number[]> = { redis7: [], redis8: [], valkey9: [], atoll: [] };
-    const ms = await inTurns(rounds * 10, async (name) => {
-      // A child of this process would report this process's peak, so GNU time starts the tool.
-      const timed = Bun.which("time") ? ["time", "-f", "%M"] : [];
-      const startedAt = performance.now();
-      const run = Bun.spawnSync([...timed, ...tools[name], "-p", `${field[name].port}`, "ping"]);
-      const elapsedMs = performance.now() - startedAt;
+    const probe = (name: Contender, wrapper: readonly string[] = []): string => {
+      const run = Bun.spawnSync([...wrapper, ...tools[name], "-p", `${field[name].port}`, "ping"]);
       if (`${run.stdout}` !== "PONG\n") throw new Error(`${name}: ${run.stdout}${run.stderr}`);
-      if (timed.length > 0) peaks[name].push(Number(`${run.stderr}`) / 1024);
-      return elapsedMs;
+      return `${run.stderr}`;
+    };
+    const ms = await inTurns(rounds * 10, async (name) => {
+      const startedAt = performance.now();
+      probe(name);
+      return performance.now() - startedAt;
     });
-    const megabytes = Object.fromEntries(CONTENDERS.map((name) => [name, median(peaks[name])]));
+    // A child of this process would report this process's peak, so GNU time starts the tool.
+    const megabytes = await inTurns(rounds, async (name) =>
+      Bun.which("time") ? Number(probe(name, ["time", "-f", "%M"])) / 1024 : Number.NaN,
+    );
     const bar = verdict(ms.atoll <= PROBE_MS_MAX, `<= ${PROBE_MS_MAX} ms`);
     say("\nA health probe: each server's own cli with ping\n");
     say(
       table([
         ["", ...FIGURES_HEADER],
         ["milliseconds", ...figureCells(ms, undefined, 1).slice(0, -1), bar],
-        ["resident MB", ...figureCells(megabytes as Each<number>, undefined, 1)],
+        ["resident MB", ...figureCells(megabytes, undefined, 1)],
       ]),
     );
   });
