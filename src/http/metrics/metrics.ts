@@ -1,5 +1,4 @@
 /** The page `/metrics`: those of redis_exporter (`redis_...`), and our own (`atoll_...`). */
-import type { ReplyValue } from "../../base/reply.ts";
 import { atollVersion } from "../../base/version.ts";
 import { commandRows } from "../../node/info/commands.ts";
 import type { AnyNode, Node } from "../../node/node.ts";
@@ -81,11 +80,7 @@ function addCommands(output: Exposition, node: Node): void {
 }
 
 function addDelays(output: Exposition, { slowlog, latencyMonitor }: Diagnostics): void {
-  const itemsOf = (reply: ReplyValue | undefined) => (reply?.kind === "array" ? reply.items : []);
-  const [newest] = itemsOf(slowlog.reply(1));
-  const [id = 0, , microseconds = 0] = itemsOf(newest).map((item) =>
-    item.kind === "integer" ? Number(item.value) : 0,
-  );
+  const { id, amount: microseconds } = slowlog.newest;
   output.gauge("redis_slowlog_length", "Entries in the slow log.")(slowlog.length);
   output.gauge("redis_slowlog_last_id", "ID of its newest entry.")(id);
   output.gauge(

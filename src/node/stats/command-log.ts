@@ -37,6 +37,7 @@ export class CommandLog {
   /** Newest first. */
   private entries: ReplyValue[] = [];
   private nextId = 0;
+  private lastAmount = 0;
 
   /** A negative threshold turns the log off. */
   configure(threshold: number, lengthMax: number): void {
@@ -48,10 +49,11 @@ export class CommandLog {
   /** Adds a command. The caller has compared `amount` with the threshold. */
   add(client: Sender, nowMs: number, amount: number, command: LoggedCommand): void {
     if (this.lengthMax === 0) return;
+    this.lastAmount = Math.round(amount);
     const entry = array([
       integer(this.nextId++),
       integer(Math.floor(nowMs / 1000)),
-      integer(Math.round(amount)),
+      integer(this.lastAmount),
       bulks(shorten(command, this.limits)),
       bulk(client.link.remoteAddress),
       bulk(client.name),
@@ -62,6 +64,13 @@ export class CommandLog {
 
   get length(): number {
     return this.entries.length;
+  }
+
+  /** Both are 0 while the log is empty. */
+  get newest(): { readonly id: number; readonly amount: number } {
+    return this.length === 0
+      ? { id: 0, amount: 0 }
+      : { id: this.nextId - 1, amount: this.lastAmount };
   }
 
   reset(): void {
