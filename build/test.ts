@@ -11,7 +11,7 @@
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { effort } from "../test/support/effort.ts";
+import { effort, longTests } from "../test/support/effort.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
 import { root, runTool } from "./tools.ts";
 import { buildStale, outputDirectory, serverModules } from "./wasm.ts";
@@ -90,7 +90,9 @@ async function runTests(
       "--no-isolate",
       "--reporter=junit",
       `--reporter-outfile=${report}`,
-      ...(patterns.length > 0 ? patterns : ["./test"]),
+      ...(patterns.length > 0
+        ? patterns
+        : [...longTests.map((glob) => `--path-ignore-patterns=${glob}`), "./test"]),
     ],
     {
       cwd: root,
@@ -221,6 +223,9 @@ async function main(args: readonly string[]): Promise<number> {
     );
   }
   say("");
+  if (!args.includes("--checks") && patterns.length === 0) {
+    for (const glob of longTests) say(`only with ATOLL_FULL=1: ${glob}`);
+  }
   for (const failure of failures) say(`failed: ${failure}`);
   const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : "";
   say(`${counts.passed} passed, ${counts.failed} failed${skipped}`);

@@ -4,3 +4,18 @@ const isFull = process.env["ATOLL_FULL"] === "1";
 export function effort(usual: number, full: number): number {
   return isFull ? full : usual;
 }
+
+/** Scenarios that take long at any size. Without `ATOLL_FULL`, `npm test` runs them only if its arguments select them. */
+export const longTests: readonly string[] = isFull
+  ? []
+  : [
+      "test/compat/differential/cluster.test.ts",
+      "test/docs/examples.test.ts",
+      "test/servers/applications/applications.test.ts",
+      "test/servers/cluster/{accidents,clock-jumps,partitions,reshard}.test.ts",
+      "test/servers/persistence/append-only-accidents.test.ts",
+      "test/servers/replication/{link-cuts,snapshot-turns}.test.ts",
+      "test/servers/sentinel/healing.test.ts",
+      "test/servers/single/{idle,turn-length}.test.ts",
+      "test/src/node/{cluster,replication}/options.test.ts",
+    ];
