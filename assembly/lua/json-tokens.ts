@@ -118,16 +118,22 @@ function afterDigits(from: usize, base: u32 = 10): usize {
 
 /** Returns the end of the number without a sign that begins at `from`; `from` if there is none. */
 function afterNumber(from: usize): usize {
-  let end = afterDigits(from);
-  if (end == from) {
-    if (startsWith(from, "inf", true)) return from + (startsWith(from, "infinity", true) ? 8 : 3);
-    if (startsWith(from, "nan", true)) return from + 3;
-    if (load<u8>(from) != Char.Point || !isDigit(load<u8>(from, 1))) return from;
-  } else if (startsWith(from, "0x", true) && digitValue(load<u8>(from, 2)) < 16) {
-    return afterDigits(from + 2, 16);
+  if (startsWith(from, "inf", true)) return from + (startsWith(from, "infinity", true) ? 8 : 3);
+  if (startsWith(from, "nan", true)) return from + 3;
+  if (startsWith(from, "0x", true)) {
+    const end = afterDigitsAndExponent(from + 2, 16);
+    if (end != from + 2) return end;
   }
-  if (load<u8>(end) == Char.Point) end = afterDigits(end + 1);
-  if (!startsWith(end, "e", true)) return end;
+  return afterDigitsAndExponent(from, 10);
+}
+
+/** Returns `from` if there is no digit before or after a point. */
+function afterDigitsAndExponent(from: usize, base: u32): usize {
+  let end = afterDigits(from, base);
+  const hasPoint = load<u8>(end) == Char.Point;
+  if (end == from && !(hasPoint && digitValue(load<u8>(from, 1)) < base)) return from;
+  if (hasPoint) end = afterDigits(end + 1, base);
+  if (!startsWith(end, base == 16 ? "p" : "e", true)) return end;
   const exponent = end + (isSign(load<u8>(end, 1)) ? 2 : 1);
   return isDigit(load<u8>(exponent)) ? afterDigits(exponent) : end;
 }
