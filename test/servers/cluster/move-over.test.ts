@@ -94,9 +94,10 @@ async function moveByFailovers(kind: LaterServer): Promise<void> {
     await cluster.untilAgreed();
     for (const [old, atoll] of pairs) await replace(old, atoll);
     await writer.untilMore(30);
+    // All start first: nodes need not agree on the role of one that is down.
+    for (const [old] of pairs) await old.start();
+    await cluster.untilAgreed();
     for (const [old, atoll] of pairs) {
-      await old.start();
-      await cluster.untilAgreed();
       await replace(atoll, old);
       expect(atoll.log.match(/Starting BGSAVE for SYNC/g)).toHaveLength(1);
     }
@@ -164,7 +165,7 @@ async function moveBySlots(kind: LaterServer): Promise<void> {
 
 describeWithLater(laterServers, "no expiring field is lost", () => {
   for (const kind of laterServers) {
-    test.concurrent(`${kind}, by failovers`, () => moveByFailovers(kind), TIMEOUT_MS);
+    test(`${kind}, by failovers`, () => moveByFailovers(kind), TIMEOUT_MS);
     test.concurrent(`${kind}, by moving slots`, () => moveBySlots(kind), TIMEOUT_MS);
   }
 });
