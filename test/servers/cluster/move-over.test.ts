@@ -78,7 +78,8 @@ testWithRedis(
 async function moveByFailovers(kind: LaterServer): Promise<void> {
   const shards = effort(1, 3);
   const kinds = [kind, "atoll" as const].flatMap((each) => Array(shards).fill(each));
-  const cluster = await TestCluster.start({ kinds });
+  const args = ["--enable-debug-command", "yes"];
+  const cluster = await TestCluster.start({ kinds, args, nodeTimeoutMs: 5000 });
   let writer: FieldWriter | undefined;
   try {
     // The replicas come when fields expire already.

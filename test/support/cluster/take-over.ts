@@ -3,6 +3,7 @@ import type { ClusterMember } from "./cluster.ts";
 
 /** A manual failover gives up after five seconds. Asking earlier would start it anew. */
 const repeatMs = 6000;
+const pongType = 1;
 
 /** Lets a replica take over by CLUSTER FAILOVER. Returns when its former primary follows it. */
 export async function takeOver(replica: ClusterMember, primary: ClusterMember): Promise<void> {
@@ -10,6 +11,10 @@ export async function takeOver(replica: ClusterMember, primary: ClusterMember): 
     (await member.fields("replication")).get("master_link_status") === "up";
   const logs = (): string => `the failover:\n${replica.log}\n--- primary\n${primary.log}`;
   await until(() => isFollowing(replica), 20_000, logs);
+  // Redis 8.8 hangs if it reads a pong from before the promotion after the news of it, which comes on the other link.
+  // Without pongs it learns from the next ping.
+  const dropsPongs = primary.kind === "redis8";
+  if (dropsPongs) await primary.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", pongType);
   let askedMs = 0;
   await until(
     async () => {
@@ -21,4 +26,5 @@ export async function takeOver(replica: ClusterMember, primary: ClusterMember): 
     40_000,
     logs,
   );
+  if (dropsPongs) await primary.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
 }
