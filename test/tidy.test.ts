@@ -38,7 +38,7 @@ const NODE_ORDER: readonly (readonly string[])[] = [
   ["data-node"],
   ["migration"],
   ["cluster"],
-  ["shutdown"],
+  ["shutdown", "forwarding"],
   ["node"],
   ["info"],
   ["commands", "crash-report"],

@@ -1,12 +1,14 @@
 import type { BareNode } from "./bare-node.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
+import { PlainFront } from "./forwarding/front.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
 /** A whole node, as host commands and reports see it. The parts themselves take only what lies below them. */
 export interface Node extends DataNode {
   /** Undefined without cluster mode. */
   readonly cluster: ClusterRuntime | undefined;
+  readonly plain: PlainFront;
   readonly shutdown: Shutdown;
 }
 
@@ -35,5 +37,5 @@ export function createNode(
     if (isInsideExec || replication.isReplica) system.soon(() => persistence.onFlushed());
     else persistence.onFlushed();
   });
-  return { ...node, cluster, shutdown };
+  return { ...node, cluster, plain: new PlainFront(node), shutdown };
 }

@@ -1,0 +1,29 @@
+/** A client that takes the cluster for one server: one of the plain port, or a request of the REST routes. */
+import type { BareNode } from "../bare-node.ts";
+import type { Client } from "../clients/client.ts";
+
+/** The node's side of such a client. Its replies, and the end of its connection, go to the `ClientLink` that it was opened with. */
+export interface PlainClient {
+  /** The chunk is valid only during the call. */
+  receive(chunk: Uint8Array): void;
+  /** Called when the link has sent all pending bytes. */
+  onDrained(): void;
+  /** Called while reading is paused: the peer has stopped sending. */
+  onPeerDone(): void;
+  /** Called when the connection has ended, for any reason. Does nothing when called again. */
+  close(): void;
+}
+
+/**
+ * A user whose identity this node has checked already, by a certificate or a token. Other nodes get the password if it
+ * is known. Otherwise they must take this node's word.
+ */
+export interface Login {
+  readonly user: string;
+  readonly password?: string | undefined;
+}
+
+/** Makes the client that user. Returns false if the user is missing or disabled. */
+export function applyLogin({ access }: BareNode, client: Client, login: Login): boolean {
+  return access.logInWithoutPassword(client, login.user);
+}
