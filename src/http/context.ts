@@ -1,4 +1,5 @@
 /** What the routes of the HTTP port work with. */
+import type { HttpPeer } from "../base/http-peer.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { Node } from "../node/node.ts";
 import type { Context } from "../sentinel/context.ts";
@@ -15,5 +16,5 @@ export interface SentinelHttpModules extends HttpModules<BareNode> {
 
 /** What is known about each request. */
 export interface HttpEnv {
-  readonly Bindings: { readonly remoteIp: string };
+  readonly Bindings: HttpPeer;
 }

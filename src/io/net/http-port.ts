@@ -1,3 +1,4 @@
+import type { HttpPeer } from "../../base/http-peer.ts";
 import { httpBodyBytesMax, httpConnectionsMax, httpIdleSecondsMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -6,12 +7,13 @@ import type { PolledLoop } from "../epoll/loop.ts";
 import type { EventLoop } from "../event-loop.ts";
 import { usesMoreDescriptors } from "../process/open-files.ts";
 import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
+import { endpoint } from "./socket.ts";
 
 /** A page of metrics leaves much more garbage than a connection. */
 const garbagePerRequest = 50;
 
 interface Routes {
-  fetch(request: Request, peer: { readonly remoteIp: string }): Response | Promise<Response>;
+  fetch(request: Request, peer: HttpPeer): Response | Promise<Response>;
 }
 
 interface HttpPortModules {
@@ -71,12 +73,18 @@ export class HttpPort {
       maxRequestBodySize: httpBodyBytesMax,
       fetch: async (request, server) => {
         this.garbage += garbagePerRequest;
-        const remoteIp = server.requestIP(request)?.address ?? "";
+        const { address = "", port = 0 } = server.requestIP(request) ?? {};
+        const peer = {
+          remoteIp: address,
+          remoteAddress: endpoint(address, port),
+          localAddress: endpoint(options.hostname, options.port),
+          usesTls: false,
+        };
         const routes = await app;
         const complete = withHost(request);
         // Our loop serves clients between such actions, so a flood of requests does not stall them.
         return new Promise<Response>((resolve) =>
-          this.modules.loop.soon(() => resolve(routes.fetch(complete, { remoteIp }))),
+          this.modules.loop.soon(() => resolve(routes.fetch(complete, peer))),
         );
       },
     });

@@ -1,0 +1,8 @@
+/** What the HTTP port tells the routes about a connection. All requests of one connection get the same object. */
+export interface HttpPeer {
+  readonly remoteIp: string;
+  /** The two ends with their ports, as in CLIENT LIST. */
+  readonly remoteAddress: string;
+  readonly localAddress: string;
+  readonly usesTls: boolean;
+}
