@@ -4,6 +4,8 @@
 export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-failover-on-shutdown",
   "cluster-internal-networks",
+  "cluster-plain-port",
+  "cluster-plain-tls-port",
   "cluster-witness",
   "file-family",
   "http-auth",

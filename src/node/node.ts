@@ -37,5 +37,5 @@ export function createNode(
     if (isInsideExec || replication.isReplica) system.soon(() => persistence.onFlushed());
     else persistence.onFlushed();
   });
-  return { ...node, cluster, plain: new PlainFront(node), shutdown };
+  return { ...node, cluster, plain: new PlainFront(node, cluster), shutdown };
 }

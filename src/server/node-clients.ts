@@ -5,10 +5,15 @@ import type { BareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
 import { certificateNames } from "../tls/peer-names.ts";
 
-export function nodeClients(
-  node: BareNode,
-  busLinkCount: () => number | undefined = () => undefined,
-): ClientHost<Client> {
+/** Connections that count for `maxclients`, but are not clients of the node. */
+export interface OtherConnections {
+  /** Returns undefined without a cluster. */
+  busLinkCount(): number | undefined;
+  /** Clients of the plain ports that another node serves, or that wait. */
+  plainCount(): number;
+}
+
+export function nodeClients(node: BareNode, others?: OtherConnections): ClientHost<Client> {
   const { clients, log } = node;
   return {
     open: (link) => node.sessions.open(link),
@@ -18,11 +23,15 @@ export function nodeClients(
         log.verbose(`Client closed connection ${clients.describeForLog(client)}`);
       node.sessions.close(client);
     },
-    clientCount: () => clients.size,
-    busLinkCount,
+    clientCount: () => clients.size + (others?.plainCount() ?? 0),
+    busLinkCount: () => others?.busLinkCount(),
     isOpenToAll: () => node.access.defaultUser.passwords === "nopass",
     stats: node.diagnostics.stats,
-    onSecured: (client, certificate) => logInByCertificate(node, client, certificate),
+    onSecured: (client, certificate) => {
+      if (client.closed) return;
+      const user = certificateUser(node, certificate, () => clients.describe(client));
+      if (user !== undefined) node.access.logInWithoutPassword(client, user);
+    },
     onDrained: (client) => node.sessions.onDrained(client),
     onPeerDone: (client) => node.sessions.onPeerDone(client),
     replyBarrier: node.journal.barrier,
@@ -34,25 +43,26 @@ export function nodeClients(
 }
 
 /**
- * `tls-auth-clients-user`: logs a client in as the user that its certificate names. Without an enabled user of that
- * name, the client stays as it is.
+ * `tls-auth-clients-user`: returns the first enabled user that a client's certificate names. If there is none, the ACL
+ * log gets an entry, and the client stays as it is.
  */
-function logInByCertificate(
-  { configuration, access, clients }: BareNode,
-  client: Client,
+export function certificateUser(
+  { configuration, access }: BareNode,
   certificate: () => Uint8Array | undefined,
-): void {
+  describeClient: () => string,
+): string | undefined {
   const field = configuration.get("tls-auth-clients-user");
-  if (field === "off" || client.closed) return;
+  if (field === "off") return undefined;
   const names = certificateNames(certificate(), field);
   const [first] = names;
-  if (first === undefined || names.some((name) => access.logInWithoutPassword(client, name)))
-    return;
+  const user = names.find((name) => access.user(name)?.isEnabled === true);
+  if (first === undefined || user !== undefined) return user;
   access.addToLog({
     reason: "tls-cert",
     context: "toplevel",
     object: "",
     username: first.slice(0, Region.DeniedName),
-    clientInfo: clients.describe(client),
+    clientInfo: describeClient(),
   });
+  return undefined;
 }

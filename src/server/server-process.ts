@@ -28,7 +28,7 @@ import { type BareNode, createBareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
 import { applySettings } from "../node/settings.ts";
 import { logBanner, logStart } from "./banner.ts";
-import { nodeClients } from "./node-clients.ts";
+import { nodeClients, type OtherConnections } from "./node-clients.ts";
 import { setTitle, writePid } from "./pid-and-title.ts";
 import { type StartConfiguration, startLogger } from "./start-configuration.ts";
 
@@ -140,9 +140,9 @@ export class ServerProcess {
   }
 
   /** Opens the ports for clients. Returns undefined if that fails; the reason is in the log. */
-  listen(busLinkCount?: () => number | undefined): Listener<Client> | undefined {
+  listen(counts?: OtherConnections): Listener<Client> | undefined {
     const { configuration, log, polledLoop, tls } = this;
-    const host = nodeClients(this.node, busLinkCount);
+    const host = nodeClients(this.node, counts);
     const openSession = tls.forClient;
     this.listener = new Listener(host, { configuration, log, loop: polledLoop, openSession });
     return this.listener.open() ? this.listener : undefined;

@@ -12,6 +12,7 @@ import { openDataServices } from "./data-services.ts";
 import { loadData } from "./load-data.ts";
 import { type OpenCluster, openCluster } from "./open-cluster.ts";
 import { setTitle } from "./pid-and-title.ts";
+import { PlainPort } from "./plain-port.ts";
 import { needsDaemon, type ServerOptions, ServerProcess } from "./server-process.ts";
 import { onSignal } from "./signals.ts";
 import { loadStart } from "./start-configuration.ts";
@@ -34,7 +35,12 @@ function start(server: ServerProcess): number | undefined {
   const data = openDataServices(server.node, tls);
   if (!server.prepare()) return 1;
   let joined: OpenCluster | undefined;
-  const listener = server.listen(() => joined?.cluster.router.linkCount);
+  let plainPort: PlainPort | undefined;
+  const others = {
+    busLinkCount: () => joined?.cluster.router.linkCount,
+    plainCount: () => plainPort?.countWithoutClient ?? 0,
+  };
+  const listener = server.listen(others);
   if (listener === undefined) return 1;
   if (configuration.get("cluster-enabled")) {
     joined = openCluster(data, tls, loop, polledLoop);
@@ -42,10 +48,15 @@ function start(server: ServerProcess): number | undefined {
   }
   const node = createNode(data.node, joined?.cluster, {
     reportStopping: () => server.supervision.reportStopping(),
-    closeEverything: () => server.close(),
+    closeEverything: () => {
+      plainPort?.close();
+      server.close();
+    },
     exit: (code) => process.exit(code),
   });
   addCommands(node, data.connect);
+  plainPort = new PlainPort(node, server, others);
+  if (!plainPort.open()) return 1;
   const routeModules = { node, certificateExpiryMs: tls.expiryMs };
   // Few servers need this code, and a static import would delay every start.
   if (!server.openHttp(async () => (await import("../http/app.ts")).createApp(routeModules)))
@@ -53,11 +64,12 @@ function start(server: ServerProcess): number | undefined {
   server.announce((signal) => onSignal(node, signal));
   log.warning("Server initialized");
   watchConfiguration(server, listener);
+  plainPort.watchConfiguration();
   logCrashes(node, sections);
   const oomScore = new OomScore(node);
   server.runCron(() => oomScore.followRole(), {
-    open: () => node.cluster?.router.linkCount ?? 0,
-    opened: () => joined?.bus.openedCount ?? 0,
+    open: () => (others.busLinkCount() ?? 0) + others.plainCount(),
+    opened: () => (joined?.bus.openedCount ?? 0) + plainPort.acceptedCount,
   });
   loadData(node, data, () => server.reportReady());
   return undefined;

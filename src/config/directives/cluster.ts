@@ -26,6 +26,8 @@ export const clusterDirectives = {
   "cluster-config-file": text("nodes.conf", { immutable: true }),
   "cluster-node-timeout": integer(15000, natural64, "milliseconds"),
   "cluster-port": integer(0, portNumber, "port", { immutable: true }),
+  "cluster-plain-port": integer(0, portNumber, "port"),
+  "cluster-plain-tls-port": integer(0, portNumber, "port"),
   "cluster-bus-port-protected-mode": yesOrNo(false),
   "cluster-replica-validity-factor": integer(10, natural, "count", {
     alias: "cluster-slave-validity-factor",

@@ -18,8 +18,9 @@ import { descriptorOf, endpoint, isDisconnected, throwIfBug } from "./socket.ts"
 import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
-const portDirectives = { TCP: "port", TLS: "tls-port" } as const;
-type PortKind = keyof typeof portDirectives;
+export const usualPorts = { TCP: "port", TLS: "tls-port" } as const;
+export const plainPorts = { TCP: "cluster-plain-port", TLS: "cluster-plain-tls-port" } as const;
+type PortKind = keyof typeof usualPorts;
 type SocketKind = PortKind | "unix";
 const portKinds: readonly PortKind[] = ["TCP", "TLS"];
 
@@ -31,7 +32,10 @@ interface ListenerModules {
   readonly openSession: OpenSession;
 }
 
-/** The client ports and the unix socket: accepts or refuses connections and creates a `Connection` for each socket. */
+/**
+ * A pair of client ports, with and without TLS, and the unix socket. Accepts or refuses connections and creates a
+ * `Connection` for each socket.
+ */
 export class Listener<Client> {
   /** Number of connections so far, with those that were refused. */
   acceptedCount = 0;
@@ -42,17 +46,13 @@ export class Listener<Client> {
   constructor(
     private readonly host: ClientHost<Client>,
     private readonly modules: ListenerModules,
+    private readonly ports: typeof usualPorts | typeof plainPorts = usualPorts,
   ) {}
 
   /** Opens the configured ports and unix socket. Returns false if that fails; the reason is in the log. */
   open(): boolean {
     const { configuration, log } = this.modules;
-    for (const kind of portKinds) {
-      if (this.openTcp(kind)) continue;
-      const port = configuration.get(portDirectives[kind]);
-      log.warning(`Failed listening on port ${port} (${kind}), aborting.`);
-      return false;
-    }
+    if (!this.openPorts()) return false;
     const path = configuration.get("unixsocket");
     if (path !== "" && !this.openUnix(path)) return false;
     if (this.tcp.length === 0 && this.unix === undefined) {
@@ -60,6 +60,17 @@ export class Listener<Client> {
       return false;
     }
     return true;
+  }
+
+  /** Does the same without the unix socket. Both ports may be off. */
+  openPorts(): boolean {
+    const { configuration, log } = this.modules;
+    const failed = portKinds.find((kind) => !this.openTcp(kind));
+    if (failed === undefined) return true;
+    const name = this.ports[failed];
+    const label = this.ports === usualPorts ? failed : name;
+    log.warning(`Failed listening on port ${configuration.get(name)} (${label}), aborting.`);
+    return false;
   }
 
   /** Changes to the configured ports and addresses. Keeps the old ones if that fails. */
@@ -82,7 +93,7 @@ export class Listener<Client> {
 
   private openTcp(kind: PortKind): boolean {
     const { configuration, log } = this.modules;
-    const port = configuration.get(portDirectives[kind]);
+    const port = configuration.get(this.ports[kind]);
     if (port === 0) return true;
     const opened = listenOnAll(
       configuration.get("bind"),

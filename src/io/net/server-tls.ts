@@ -83,7 +83,10 @@ export class ServerTls {
   /** Reads the files if TLS is on. If that fails, logs the reason, keeps the old certificates, and returns false. */
   load(): boolean {
     const { configuration, log, contexts: old } = this;
-    if (configuration.get("tls-port") === 0 && !hasTlsPeers(configuration)) return true;
+    const hasPlainPort =
+      configuration.mode !== "sentinel" && configuration.get("cluster-plain-tls-port") !== 0;
+    if (configuration.get("tls-port") === 0 && !hasPlainPort && !hasTlsPeers(configuration))
+      return true;
     // Taken first, so that a file that changes meanwhile is loaded again.
     const files = filesState(configuration);
     let server: TlsContext | undefined;

@@ -1,0 +1,70 @@
+import { afterAll, expect, test } from "bun:test";
+import { freePort } from "../../support/ports.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { spawnServer, startServer } from "../../support/server.ts";
+import { TestAuthority, visit } from "../../support/tls.ts";
+
+const authority = new TestAuthority();
+afterAll(() => authority.remove());
+
+test("without cluster mode it is a second port, which CONFIG SET moves and maxclients limits", async () => {
+  const [port, moved] = [freePort(), freePort()];
+  const server = await startServer({ args: ["--cluster-plain-port", String(port)] });
+  try {
+    const [usual, plain] = [await server.connect(), await RespClient.connect({ port })];
+    expect(await plain.call("SET", "a", "1")).toBe("OK");
+    expect(await usual.call("GET", "a")).toBe("1");
+
+    expect(String(await usual.call("CONFIG", "SET", "cluster-plain-port", server.port))).toContain(
+      `cluster-plain-port and port must differ, but both are ${server.port}`,
+    );
+    expect(await usual.call("CONFIG", "SET", "cluster-plain-port", moved)).toBe("OK");
+    await expect(RespClient.connect({ port })).rejects.toThrow();
+    expect(await plain.call("GET", "a")).toBe("1");
+    expect(await (await RespClient.connect({ port: moved })).call("GET", "a")).toBe("1");
+
+    await usual.call("CONFIG", "SET", "maxclients", 3);
+    const refused = await RespClient.connect({ port: moved });
+    expect(String(await refused.call("PING"))).toContain("max number of clients reached");
+  } finally {
+    await server.stop();
+  }
+});
+
+test("the TLS port works without tls-port, and a certificate names the user", async () => {
+  const port = freePort();
+  const server = await startServer({
+    args: [...authority.serverArguments, "--tls-auth-clients-user", "CN"],
+  });
+  try {
+    const usual = await server.connect();
+    expect(await usual.call("CONFIG", "SET", "cluster-plain-tls-port", port)).toBe("OK");
+    const whoAmI = async (options: object) =>
+      (await visit(port, options, "ACL WHOAMI\r\nQUIT\r\n")).reply;
+    expect(await whoAmI(authority.clientOptions)).toBe("$7\r\ndefault\r\n+OK\r\n");
+    expect(String(await usual.call("ACL", "LOG"))).toContain("tls-cert");
+    await usual.call("ACL", "SETUSER", "client", "on", "+@all");
+    expect(await whoAmI(authority.clientOptions)).toBe("$6\r\nclient\r\n+OK\r\n");
+    expect(await whoAmI({ ca: authority.ca.cert })).toBe("");
+  } finally {
+    await server.stop();
+  }
+});
+
+test("a port that is taken, or that the bus has, stops the start with the cause", async () => {
+  const [port, taken] = [freePort(), freePort()];
+  const other = Bun.listen({ hostname: "127.0.0.1", port: taken, socket: { data() {} } });
+  const cases = [
+    [taken, `Address already in use`],
+    [port + 10_000, "cluster-plain-port and the cluster bus must differ"],
+  ] as const;
+  for (const [plainPort, cause] of cases) {
+    const args = ["--cluster-plain-port", String(plainPort)];
+    const server = await spawnServer({ port, cluster: true, args });
+    await server.outputEnded;
+    expect(await server.process.exited).toBe(1);
+    expect(server.log).toContain(cause);
+    await server.stop();
+  }
+  other.stop(true);
+});
