@@ -1,4 +1,6 @@
 import { Prng } from "../base/prng.ts";
+import { dialIn } from "../io/epoll/dial.ts";
+import type { PolledLoop } from "../io/epoll/loop.ts";
 import { diskAppendFiles } from "../io/files/append-files.ts";
 import { DiskDataFiles } from "../io/files/data-files.ts";
 import { DiskSnapshotFiles } from "../io/files/snapshot-files.ts";
@@ -27,10 +29,12 @@ export interface DataServices {
   readonly saveCheck: SaveCheck;
   /** Opens a connection to another server. */
   readonly connect: Connect<PrimarySocket>;
+  /** Does the same for the commands of plain clients: in our own loop, if there is one. So events also come during a long script. */
+  readonly forward: Connect<PrimarySocket>;
 }
 
 /** Creates the node's replication and persistence, with their sockets and files. */
-export function openDataServices(node: BareNode, tls?: ServerTls): DataServices {
+export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledLoop): DataServices {
   const { engine, configuration, clock, log, system, libraries } = node;
   const { soon } = system;
   const files = new DiskSnapshotFiles((purpose, bytes) =>
@@ -58,15 +62,18 @@ export function openDataServices(node: BareNode, tls?: ServerTls): DataServices 
   const onJournal = (): void => node.journal.schedule();
   const loader = new DatasetLoader({ engine, clock, log, soon, onJournal, pace, libraries });
   const connectWith =
-    (directive: "tls-cluster" | "tls-replication"): Connect<PrimarySocket> =>
+    (directive: "tls-cluster" | "tls-replication", isForwarding = false): Connect<PrimarySocket> =>
     (host, port, events) =>
       new ServerConnection({ host, port }, events, {
         soon,
         tls: tls?.forPeer(directive, "client"),
         sourceAddress: configuration.get("bind-source-addr"),
+        dial: isForwarding && loop !== undefined ? dialIn(loop) : undefined,
+        keepAliveMs: isForwarding ? configuration.get("tcp-keepalive") * 1000 : 0,
       });
   // As in Redis, MIGRATE follows `tls-cluster`, also without a cluster.
   const connect = connectWith("tls-cluster");
+  const forward = connectWith("tls-cluster", true);
   const dataFiles = new DiskDataFiles(configuration, log);
   // Replication uses persistence, which calls it only through the functions that it gets here.
   const appendOnly: AppendOnly = new AppendOnly(node, {
@@ -98,5 +105,5 @@ export function openDataServices(node: BareNode, tls?: ServerTls): DataServices 
   });
   const saveCheck = new SaveCheck(node, { persistence, obstacle: (path) => files.obstacle(path) });
   const dataNode = { ...node, persistence, appendOnly, replication };
-  return { node: dataNode, snapshots, dataFiles, saveCheck, connect };
+  return { node: dataNode, snapshots, dataFiles, saveCheck, connect, forward };
 }

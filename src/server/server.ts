@@ -32,7 +32,7 @@ export async function serve(options: ServerOptions): Promise<number | undefined>
 function start(server: ServerProcess): number | undefined {
   const { loop, polledLoop, tls } = server;
   const { configuration, log } = server.node;
-  const data = openDataServices(server.node, tls);
+  const data = openDataServices(server.node, tls, polledLoop);
   if (!server.prepare()) return 1;
   let joined: OpenCluster | undefined;
   let plainPort: PlainPort | undefined;

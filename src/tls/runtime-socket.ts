@@ -81,7 +81,7 @@ export function socketHandler<Data = undefined>(
   };
 }
 
-function channelOf(stream: TlsStream): Channel {
+export function channelOf(stream: TlsStream): Channel {
   return {
     write: (bytes, offset, length) => stream.write(bytes, offset, length),
     pause: () => stream.pause(),

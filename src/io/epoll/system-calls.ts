@@ -6,7 +6,10 @@ import { systemFunctions } from "../system-library.ts";
 export enum Errno {
   EINTR = 4,
   EAGAIN = 11,
+  EINVAL = 22,
   ECONNABORTED = 103,
+  EALREADY = 114,
+  EINPROGRESS = 115,
 }
 
 export enum EpollEvent {
@@ -27,12 +30,12 @@ const EPOLL_CTL_DEL = 2;
 const EPOLL_CLOEXEC = 0o2000000;
 /** System call numbers of recvfrom(2) and sendto(2). */
 const SYS = process.arch === "x64" ? { recvfrom: 45, sendto: 44 } : { recvfrom: 207, sendto: 206 };
-const SOCK_NONBLOCK = 0o4000;
-const SOCK_CLOEXEC = 0o2000000;
+export const SOCK_NONBLOCK = 0o4000;
+export const SOCK_CLOEXEC = 0o2000000;
 const MSG_DONTWAIT = 0x40;
 const MSG_NOSIGNAL = 0x4000;
-const AF_INET = 2;
-const AF_INET6 = 10;
+export const AF_INET = 2;
+export const AF_INET6 = 10;
 const INET6_ADDRSTRLEN = 46;
 const SOL_SOCKET = 1;
 const SO_KEEPALIVE = 9;
@@ -45,6 +48,8 @@ const TCP_KEEPCNT = 6;
 
 /** Maximum number of pairs for `sendParts`. */
 const partsMax = 3;
+/** The runtime moves the memory of an array up to this length when a view of it is made. */
+const movableBytesMax = 1000;
 
 const { i32, i64_fast, ptr: pointer, u64_fast } = FFIType;
 
@@ -102,8 +107,8 @@ export class SystemCalls {
   private readonly messagePtr = ptr(this.message);
   private readonly text = new Uint8Array(INET6_ADDRSTRLEN);
   private readonly errnoPtr: Pointer;
-  private heldMemory: Uint8Array = new Uint8Array(1);
-  private heldPtr: number = ptr(this.heldMemory);
+  private heldMemory: Uint8Array | undefined;
+  private heldPtr = 0;
 
   private constructor(private readonly library: Functions) {
     this.errnoPtr = library.__errno_location() as Pointer;
@@ -262,7 +267,7 @@ export class SystemCalls {
    */
   private at(memory: Uint8Array, offset: number): Pointer {
     if (memory !== this.heldMemory) {
-      this.heldMemory = memory;
+      this.heldMemory = memory.length > movableBytesMax ? memory : undefined;
       this.heldPtr = ptr(memory);
     }
     return (this.heldPtr + offset) as Pointer;

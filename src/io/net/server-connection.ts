@@ -1,13 +1,12 @@
-import type { Socket } from "bun";
 import { isIpAddress } from "../../base/identifiers.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
 import type { SocketEvents } from "../../resp/link.ts";
-import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { errorCodeText } from "../system-error.ts";
 import { addressesOf } from "./addresses.ts";
-import { connectFrom, descriptorOf, endpoint, isDisconnected, throwIfBug } from "./socket.ts";
+import { type Dial, type Dialed, type DialedChannel, dialInRuntime } from "./dial.ts";
+import { endpoint } from "./socket.ts";
 
 /** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
 const readBytesMax = 256 * 1024;
@@ -19,8 +18,8 @@ export class ServerConnection implements PrimarySocket {
   remoteIp = "";
   localIp = "";
   fileDescriptor = -1;
-  private socket: Socket | undefined;
-  private channel: Channel | undefined;
+  private abort: (() => void) | undefined;
+  private channel: DialedChannel | undefined;
   private readonly unsent = new SendQueue();
   private closed = false;
   /** Reading stops until `resumeReading` is called. */
@@ -34,6 +33,9 @@ export class ServerConnection implements PrimarySocket {
       readonly lookUp?: typeof addressesOf;
       readonly tls?: OpenSession | undefined;
       readonly sourceAddress?: string;
+      /** Default: the runtime's loop. */
+      readonly dial?: Dial | undefined;
+      readonly keepAliveMs?: number;
     },
   ) {
     this.connect(host, port).catch((reason: unknown) => this.onClose(reasonText(reason)));
@@ -56,25 +58,23 @@ export class ServerConnection implements PrimarySocket {
   }
 
   /** Rejects the promise instead of throwing: the runtime refuses some addresses at once. */
-  private async open(hostname: string, port: number): Promise<void> {
+  private async open(address: string, port: number): Promise<void> {
     if (this.closed) return;
-    await connectFrom(this.modules.sourceAddress ?? "", {
-      hostname,
-      port,
-      socket: socketHandler(() => this.modules.tls, {
-        open: (socket, channel) => this.onOpen(socket, channel),
-        data: (_, chunk) => this.onData(chunk),
-        drain: () => {
-          this.flush();
-          if (this.unsentBytes === 0) this.events.onDrained?.();
+    const { dial = dialInRuntime, sourceAddress = "", tls } = this.modules;
+    await dial(
+      { address, port, sourceAddress, tls },
+      {
+        onAbortable: (abort) => {
+          this.abort = abort;
+          if (this.closed) abort();
         },
-        close: (_, tlsFault) => this.onClose(tlsFault ?? "Connection reset by peer"),
-        error: (_, reason) => {
-          throwIfBug(reason);
-          this.onClose(reasonText(reason));
-        },
-      }),
-    });
+        onOpen: (dialed) => this.onOpen(dialed),
+        onData: (chunk) => this.onData(chunk),
+        onDrain: () => this.onDrain(),
+        onReturned: (bytes, offset, length) => this.unsent.addCopy(bytes, offset, length),
+        onClose: (reason) => this.onClose(reasonText(reason)),
+      },
+    );
   }
 
   get unsentBytes(): number {
@@ -82,7 +82,18 @@ export class ServerConnection implements PrimarySocket {
   }
 
   write(bytes: Uint8Array): void {
-    if (!this.closed) this.unsent.send(this.channel, bytes);
+    if (!this.closed && bytes.length > 0) this.unsent.send(this.channel, bytes);
+  }
+
+  send(memory: Uint8Array, offset: number, length: number): void {
+    const { channel, unsent } = this;
+    if (this.closed || length === 0) return;
+    let taken = 0;
+    if (channel !== undefined && unsent.bytes === 0) {
+      if (channel.writeSoon?.(memory, offset, length) === true) return;
+      taken = Math.max(0, channel.write(memory, offset, length));
+    }
+    unsent.addCopy(memory, offset + taken, length - taken);
   }
 
   pauseReading(): void {
@@ -108,45 +119,44 @@ export class ServerConnection implements PrimarySocket {
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    // The system still sends the last acknowledgement; `terminate` would reset the connection.
-    this.channel?.end();
+    // The system still sends the last acknowledgement; an abort might reset the connection.
+    if (this.channel === undefined) this.abort?.();
+    else this.channel.end();
   }
 
-  private onOpen(socket: Socket, channel: Channel): void {
-    if (this.closed) {
-      socket.terminate();
-      return;
-    }
-    this.socket = socket;
+  private onOpen({ channel, options, fileDescriptor, remote, local }: Dialed): void {
+    if (this.closed) return;
     this.channel = channel;
-    if (isDisconnected(socket)) {
-      this.onClose("Connection reset by peer");
-      return;
-    }
-    socket.setNoDelay(true);
-    this.remoteIp = socket.remoteAddress;
-    this.localIp = socket.localAddress;
-    this.remoteAddress = endpoint(this.remoteIp, socket.remotePort);
-    this.localAddress = endpoint(this.localIp, socket.localPort);
-    this.fileDescriptor = descriptorOf(socket);
+    const { keepAliveMs = 0 } = this.modules;
+    options.setNoDelay(true);
+    if (keepAliveMs > 0) options.setKeepAlive(true, keepAliveMs);
+    if (this.paused) channel.pause();
+    this.remoteIp = remote.address;
+    this.localIp = local.address;
+    this.remoteAddress = endpoint(remote.address, remote.port);
+    this.localAddress = endpoint(local.address, local.port);
+    this.fileDescriptor = fileDescriptor;
     this.events.onOpen();
     // What was written before the connection was open.
-    this.flush();
+    if (this.unsent.bytes > 0) this.onDrain();
+  }
+
+  private onDrain(): void {
+    if (this.channel === undefined || this.closed) return;
+    this.unsent.flush(this.channel);
+    if (this.unsent.bytes === 0 && !this.closed) this.events.onDrained?.();
   }
 
   private onClose(reason: string): void {
     if (this.closed) return;
     this.closed = true;
-    this.socket?.terminate();
+    this.abort?.();
     this.events.onClose(reason);
-  }
-
-  private flush(): void {
-    if (this.channel !== undefined && !this.closed) this.unsent.flush(this.channel);
   }
 }
 
 function reasonText(reason: unknown): string {
+  if (typeof reason === "string") return reason;
   const { code, message } = (reason ?? {}) as { readonly code?: string; readonly message?: string };
   return code === undefined ? (message ?? "Connection lost") : errorCodeText(code);
 }

@@ -12,6 +12,8 @@ export interface PrimarySocket extends LinkSocket {
   readonly localAddress: string;
   /** -1 if there is none. */
   readonly fileDescriptor: number;
+  /** Like `write`, but the memory may change after the call: what the socket does not accept is copied. */
+  send(memory: Uint8Array, offset: number, length: number): void;
   /** Stops reading. Data that was already read may still arrive. */
   pauseReading(): void;
   resumeReading(): void;

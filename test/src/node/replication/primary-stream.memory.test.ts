@@ -16,6 +16,7 @@ const socket: PrimarySocket = {
   fileDescriptor: -1,
   unsentBytes: 0,
   write: ignore,
+  send: ignore,
   pauseReading: ignore,
   resumeReading: ignore,
   close: ignore,
