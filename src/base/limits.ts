@@ -80,6 +80,19 @@ export const heldInputBytesMax = 64 * 1024 * 1024;
  */
 export const readAheadBytesMax = 64 * 1024;
 
+/**
+ * A tunnel for plain clients takes no more of their data while `tunnelAheadBytesMax` are unsent. Its other frames are small,
+ * and reach `tunnelUnsentBytesMax` only if the other node does not read. The tunnel ends then.
+ */
+export const tunnelAheadBytesMax = 256 * 1024;
+export const tunnelUnsentBytesMax = 64 * 1024 * 1024;
+/** Of one reply to the commands that open a tunnel. */
+export const tunnelGreetingBytesMax = 4096;
+/** Each end of a tunnel sends this many pings per node timeout, and gives up when none was answered. */
+export const tunnelPingsMax = 4;
+/** The shortest time between two pings. During a long script a node shows this often that it is alive. */
+export const tunnelScriptPongMs = 50;
+
 /** Bytes of published messages that wait to be sent; and the same bytes counted once per subscriber. */
 export const outboxBytesMax = 256 * 1024;
 export const outboxCopiedBytesMax = 8 * 1024 * 1024;

@@ -13,6 +13,8 @@ export interface ClientLink {
   readonly fileDescriptor: number;
   readonly unixSocket: boolean;
   readonly usesTls?: boolean;
+  /** The client of the tunnel that carries this one. */
+  readonly carrier?: Client;
   /** Bytes of replies that have not been written to the socket yet. */
   readonly pendingBytes: number;
   /** Number of buffers that hold those bytes. */
@@ -36,7 +38,7 @@ export interface ClientLink {
 }
 
 /** Classes of clients for `client-output-buffer-limit`, CLIENT LIST TYPE and CLIENT KILL TYPE. */
-export type ClientKind = "normal" | "replica" | "pubsub" | "master";
+export type ClientKind = "normal" | "replica" | "pubsub" | "master" | "tunnel";
 
 /** Whether input of a client is executed now, and if not, why. */
 export enum ClientState {
@@ -51,9 +53,11 @@ export enum ClientState {
    * snapshot has saved a value. It runs no commands until that has changed. In the last two cases its socket is not read.
    */
   Congested = 3,
+  /** Its input is no longer commands, and goes to `diversion`. */
+  Diverted = 4,
   /** The connection closes when the last replies are sent. */
-  Closing = 4,
-  Closed = 5,
+  Closing = 5,
+  Closed = 6,
 }
 
 /** What a client has asked for with CLIENT TRACKING ON. */
@@ -130,6 +134,8 @@ export class Client {
   onClosed: (() => void) | undefined;
   /** Called when input that had to wait for a later turn has been executed. */
   onCaughtUp: (() => void) | undefined;
+  /** Gets the events of the connection in the state `Diverted`. */
+  diversion: { receive(chunk: Uint8Array): void; onDrained(): void } | undefined;
 
   constructor(
     readonly id: number,
@@ -151,5 +157,6 @@ export class Client {
  */
 export function isLocal(client: Client): boolean {
   const { link } = client;
+  if (link.carrier !== undefined && !isLocal(link.carrier)) return false;
   return link.unixSocket || /^(?:127\.|\[::1\])/.test(link.remoteAddress);
 }

@@ -208,6 +208,7 @@ export function flagLetters(client: Client, flags: number): string {
   if (client.isMonitor) letters += "O";
   if (client.kind === "replica") letters += "S";
   if (client.kind === "master") letters += "M";
+  if (client.kind === "tunnel") letters += "F";
   if (client.kind === "pubsub") letters += "P";
   if (flags & ClientFlag.Multi) letters += "x";
   if (isBlocked(client)) letters += "b";

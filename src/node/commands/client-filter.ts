@@ -18,10 +18,11 @@ const kinds: ReadonlyMap<string, ClientKind> = new Map([
   ["slave", "replica"],
   ["master", "master"],
   ["primary", "master"],
+  ["tunnel", "tunnel"],
 ]);
 
-/** The letters of Valkey. No client of Atoll has some of them. */
-const knownFlags = /^[OSMPxbtRBdcuAUreTIiEN]*$/;
+/** The letters of Valkey, and F for a tunnel. No client of Atoll has some of them. */
+const knownFlags = /^[OSMFPxbtRBdcuAUreTIiEN]*$/;
 
 /** Each of these has a form with `NOT-`. */
 const properties: Readonly<Record<string, Filter>> = {
@@ -88,7 +89,12 @@ function olderThan(time: "createdMs" | "lastActiveMs"): Filter {
 function skipMe(value: string, call: BareCall): Test | string {
   const word = value.toLowerCase();
   if (word !== "yes" && word !== "no") return "syntax error";
-  return (client) => word === "no" || client !== call.client;
+  return (client) => word === "no" || isOther(client, call);
+}
+
+/** A client would end with the tunnel that carries it. */
+function isOther(client: Client, call: BareCall): boolean {
+  return client !== call.client && client !== call.client.link.carrier;
 }
 
 const filters: ReadonlyMap<string, Filter> = new Map([
@@ -108,7 +114,7 @@ const failure = (text: string): ReplyValue => error(latin1(`ERR ${text}`));
 export function filterClients(call: BareCall, command: "list" | "kill"): Client[] | ReplyValue {
   const { clients } = call.node;
   const tests = new Map<string | number, Test>();
-  if (command === "kill") tests.set("skipme", (client) => client !== call.client);
+  if (command === "kill") tests.set("skipme", (client) => isOther(client, call));
   let ids: number[] | undefined;
   for (let at = 2; at < call.count; ) {
     const name = call.word(at++);

@@ -3,6 +3,8 @@ import { latin1Text } from "../../base/bytes.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
+import { type ExitHost, TunnelExit } from "../forwarding/tunnel/exit.ts";
+import { tunnelOption, tunnelVersion } from "../forwarding/tunnel/frames.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { NodeReplication } from "../replication/replication.ts";
 import { type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
@@ -39,8 +41,27 @@ function replconf(replication: NodeReplication, call: HostCall): HostReply {
     if (call.word(1) === "getack") replication.upstream.acknowledge();
     return noReply;
   }
+  if (call.word(1) === tunnelOption) return openTunnel(call);
   const args = call.argv.slice(1).map(latin1Text);
   return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
+}
+
+/** `REPLCONF atoll-tunnel <version>`: from now on the connection carries the plain clients of another node. */
+function openTunnel(call: HostCall): HostReply {
+  const { client, node } = call;
+  if (call.count !== 3) return syntaxError;
+  if (call.text(2) !== tunnelVersion) return error("ERR unsupported version of the tunnel");
+  if (call.insideExec) return error("ERR a tunnel cannot be opened inside a transaction");
+  if (client.link.carrier !== undefined) return error("ERR a plain client cannot open a tunnel");
+  // Messages for the client would land between the frames.
+  if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
+    return error("ERR a tunnel needs a connection in RESP2 that receives no messages");
+  }
+  const host: ExitHost = {
+    openDirect: (link) => node.plain.openDirect(link),
+    connectionCount: () => node.clients.size + (node.cluster?.router.linkCount ?? 0),
+  };
+  return { kind: "later", begin: () => new TunnelExit(node, client, host) };
 }
 
 function psync(replication: NodeReplication, call: HostCall): HostReply {
@@ -57,6 +78,9 @@ function sync(
 ): HostReply {
   // As in Redis. The lines for a monitor would be in the middle of the data.
   if (call.client.isMonitor) return noReply;
+  if (call.client.link.carrier !== undefined) {
+    return error("ERR replication is not forwarded. Connect to the usual port of the primary");
+  }
   const { cluster } = call.node;
   if (cluster !== undefined && request !== null && mayBeAhead(cluster, replication, request)) {
     const isRefused = cluster.onReplicaAhead();

@@ -27,6 +27,8 @@ export class Execution {
   readonly flushed: Observers<boolean>;
   /** A replica has sent an empty line: it is alive, and loading. */
   readonly replicaNewline = new Observers<Client>();
+  /** Called when others are served in the middle of a script, for work that otherwise waits for the next turn. */
+  readonly duringScript = new Set<() => void>();
   /** Undefined without cluster mode. */
   private router: Router | undefined;
   private readonly engine: Engine;
@@ -261,6 +263,7 @@ export class Execution {
     this.replies.flushOutput(client);
     call.client = undefined;
     this.node.system.serveClients();
+    for (const work of this.duringScript) work();
     this.router?.serveDuringScript();
     call.client = client;
     call.nowMs = nowMs;

@@ -95,6 +95,10 @@ export class Parking {
 
   /** Keeps input of a client that cannot be executed now. */
   holdInput(client: Client, chunk: Uint8Array): void {
+    if (client.state === ClientState.Diverted) {
+      client.diversion?.receive(chunk);
+      return;
+    }
     if (client.state >= ClientState.Closing) {
       client.inputBytes += chunk.length;
       return;
@@ -170,6 +174,7 @@ export class Parking {
   /** Called when the transport has sent all pending bytes. */
   onDrained(client: Client): void {
     client.overSoftLimitSinceMs = 0;
+    client.diversion?.onDrained();
     if (client.state === ClientState.Congested) this.unparkLater(client);
   }
 

@@ -2,7 +2,7 @@ import type { ClientLink } from "../clients/client.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { DataNode } from "../data-node.ts";
 import { ownersOf } from "./owners.ts";
-import { applyLogin, type Login, type PlainClient } from "./plain-client.ts";
+import { applyLogin, type DirectClient, type Login } from "./plain-client.ts";
 
 /** Opens plain clients. */
 export class PlainFront {
@@ -15,7 +15,7 @@ export class PlainFront {
   ) {}
 
   /** Opens a client that this node serves itself. Returns undefined unless it is the only primary now. */
-  openDirect(link: ClientLink, login?: Login): PlainClient | undefined {
+  openDirect(link: ClientLink, login?: Login): DirectClient | undefined {
     if (this.cluster === undefined) return this.open(link, login);
     const owners = ownersOf(this.cluster);
     const [id, second] = owners.primaries();
@@ -24,7 +24,7 @@ export class PlainFront {
   }
 
   /** Returns undefined if there is no memory for the client, or its user is gone. */
-  open(link: ClientLink, login?: Login): PlainClient | undefined {
+  open(link: ClientLink, login?: Login): DirectClient | undefined {
     const { sessions, execution } = this.node;
     const client = sessions.open(link);
     if (client === undefined) return undefined;
@@ -33,6 +33,7 @@ export class PlainFront {
       return undefined;
     }
     return {
+      client,
       receive: (chunk) => execution.receive(client, chunk),
       onDrained: () => sessions.onDrained(client),
       onPeerDone: () => sessions.onPeerDone(client),
