@@ -6,6 +6,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-internal-networks",
   "cluster-plain-port",
   "cluster-plain-tls-port",
+  "cluster-replicas-vote",
   "cluster-witness",
   "file-family",
   "http-auth",

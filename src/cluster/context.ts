@@ -8,10 +8,11 @@
  */
 import type { Prng } from "../base/prng.ts";
 import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts";
+import { voterListText } from "./bus/voter-list.ts";
 import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
 import type { ReplicationFacts } from "./events.ts";
 import { toConfig } from "./file/saved-state.ts";
-import { announcedPorts } from "./membership/identity.ts";
+import { announcedPorts, stanceOf } from "./membership/identity.ts";
 import type { ClusterOptions } from "./options.ts";
 import type { ClusterNode, ClusterState, Link } from "./state.ts";
 
@@ -226,7 +227,7 @@ export class ClusterContext {
   }
 
   /**
-   * Epochs, votes and the history of our replicas must never be forgotten once other nodes rely on them, so the save is
+   * Epochs, votes, voters and the history of our replicas must never be forgotten once other nodes rely on them, so the save is
    * vital when any of them has changed. It is durable when we have got slots: nobody would tell us again, and clients would be
    * sent to and fro. So it is when a replica lacks data: the cause may be a full disk. Everything else can be learned again from the other nodes.
    */
@@ -236,7 +237,9 @@ export class ClusterContext {
     const epochs = config.nodes.map(({ id, configEpoch }) => `${id} ${configEpoch}`);
     if (this.facts.shortfall === undefined) this.promisedData = heldData;
     const { promisedData } = this;
-    const promises = [currentEpoch, lastVoteEpoch, promisedData, sharedHistory, ...epochs].join();
+    const voters = config.voterList && voterListText(config.voterList);
+    const votes = [currentEpoch, lastVoteEpoch, voters];
+    const promises = [...votes, promisedData, sharedHistory, ...epochs].join();
     const { slotCount } = this.myself;
     const isDurable = slotCount > this.savedSlotCount || heldData !== promisedData;
     let need: SaveNeed = isDurable ? "durable" : "written";
@@ -270,6 +273,7 @@ export class ClusterContext {
       flags: myself.flags,
       state: state.state,
       messageFlags,
+      stance: stanceOf(options),
       body,
     };
   }

@@ -54,6 +54,15 @@ export const electionDelayPerRankMs = 1000;
 /** Replicas of several shards that have split the votes ask again, so far apart. It doubles with each attempt. */
 export const splitVoteDelayMs = 200;
 
+/** Listed voters are at least a primary and two replicas. Replicas beyond the maximum do not vote, but may be elected. */
+export const listedVotersMin = 3;
+export const listedVotersMax = 15;
+/**
+ * The delay per rank among listed voters, and before they ask again. They have exchanged their offsets with their reports
+ * of the failure, and refuse a replica that has less data, so they need no random delay.
+ */
+export const listedElectionDelayMs = 400;
+
 /**
  * The reason why no failover starts is logged again after `cannotFailoverRelogMs`. After a FAIL, nothing is logged for
  * the node timeout plus `cannotFailoverQuietMs`.

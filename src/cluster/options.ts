@@ -46,6 +46,8 @@ export interface ClusterOptions {
   readonly replicaNoFailover: boolean;
   /** `cluster-witness`: this node only votes. */
   readonly isWitness: boolean;
+  /** `cluster-replicas-vote`: this node asks that the replicas of a single primary vote. */
+  readonly asksForVotes: boolean;
   /** `repl-ping-replica-period`. Data may be older by this time and still be promoted. */
   readonly replicaPingPeriodMs: number;
 }

@@ -17,6 +17,7 @@ import type { ClusterContext } from "./context.ts";
 import type { LinkId } from "./effects.ts";
 import { onVote, onVoteRequest, repeatVoteRequest } from "./failover/election.ts";
 import { clearFailure, onFail, onNodeReachable } from "./failover/failure.ts";
+import { noteList, noteStance, reviseList } from "./failover/listing.ts";
 import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";
 import { remindOfLaterFile } from "./file/old-file.ts";
 import { learnOwnAddress, onUnexpectedNode, updateAddress } from "./membership/addresses.ts";
@@ -114,6 +115,7 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
     context.due.save = true;
   }
   sender.replicationOffset = message.replicationOffset;
+  noteStance(context, sender, message);
   notePausedOffset(context, sender, message);
 }
 
@@ -157,6 +159,8 @@ function onPing(
   if (remindOfLaterFile(context, link, sender, message)) return;
   noteRole(context, sender, message);
   noteSlots(context, sender, message);
+  noteList(context, sender, body.extensions.voters ?? null);
+  reviseList(context);
   learnFromGossip(context, body.gossip, sender);
   noteNames(context, sender, body.extensions);
   // A peer that has just started reports none of its nodes as down, so it may have brought a forgotten one back.

@@ -4,7 +4,8 @@
  */
 import { assert } from "../base/assert.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
-import { NodeFlag, SLOT_BITMAP_BYTES } from "./bus/message.ts";
+import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
+import type { VoterList } from "./bus/voter-list.ts";
 import type { LinkId } from "./effects.ts";
 import type { HeldData } from "./file/nodes-conf.ts";
 import {
@@ -91,6 +92,9 @@ export class ClusterNode {
   gossipMark = 0;
   /** The slots in the last message of this node. A replica shows those of its primary. */
   shownSlots: Uint8Array | null = null;
+  /** From the last message of this node, and the list from its last ping (`listing.ts`). */
+  stance: Stance | undefined = undefined;
+  shownList: VoterList | null = null;
   link: Link | null = null;
   inboundLink: Link | null = null;
   /** The nodes that reported this one as failing, and when. */
@@ -212,6 +216,9 @@ export class ClusterState {
   /** The number of nodes that vote, and whether replicas are among them (`voters.ts`). */
   voters = 1;
   replicasVote = false;
+  /** The last list of voters that we have made or accepted, and the same list while it decides who votes. */
+  voterList: VoterList | null = null;
+  listInForce: VoterList | null = null;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */
   suspectedCount = 0;
 

@@ -7,6 +7,7 @@ import type { ClusterContext } from "./context.ts";
 import { advanceElection, watchCandidate } from "./failover/election.ts";
 import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
+import { reviseList } from "./failover/listing.ts";
 import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
@@ -48,6 +49,7 @@ export function onTick(context: ClusterContext): void {
   followGrandPrimary(context);
   advanceHandOver(context);
   watchCandidate(context);
+  reviseList(context);
   if (myself.isReplica && myself.primary !== null) replicate(context, myself.primary);
   expireManualFailover(context);
   if (myself.isReplica) {

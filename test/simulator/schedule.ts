@@ -91,7 +91,7 @@ const faults: Readonly<Record<string, Fault>> = {
   },
 };
 
-function disturb(simulation: Simulation): void {
+export function disturb(simulation: Simulation): void {
   const { prng, nodes } = simulation;
   const [name, fault] = prng.pick(Object.entries(faults));
   const node = prng.pick(nodes);

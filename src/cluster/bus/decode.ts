@@ -14,6 +14,7 @@ import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
   EXTENSION_HEADER_BYTES,
+  EXTENSION_VOTERS,
   Extension,
   extensionPort,
   FAIL_BYTES,
@@ -32,6 +33,8 @@ import {
   Publish,
   portExtensions,
   SIGNATURE,
+  STANCE_OFFSET,
+  StanceBits,
   textExtensions,
   UPDATE_BYTES,
   Update,
@@ -50,6 +53,7 @@ import {
   type PingExtensions,
   type UnknownExtension,
 } from "./message.ts";
+import { parseVoterList } from "./voter-list.ts";
 
 export type DecodedMessage = { message: BusMessage } | { reason: string };
 
@@ -102,6 +106,7 @@ function readHeader(wire: Reader): MessageHeader {
     flags: wire.uint16(0, Header.flags),
     state: wire.bytes[Header.state.offset] === 0 ? "ok" : "fail",
     messageFlags: wire.bytes[Header.messageFlags.offset] ?? 0,
+    ...readStance(wire),
   };
 }
 
@@ -176,6 +181,12 @@ function readPing(wire: Reader, type: PingBody["type"]): PingBody | undefined {
   return extensions === undefined ? undefined : { type, gossip, extensions };
 }
 
+function readStance({ bytes }: Reader): Pick<MessageHeader, "stance"> {
+  const bits = (bytes[STANCE_OFFSET] ?? 0) & StanceBits.asks;
+  if (bits === StanceBits.asks) return { stance: "asks" };
+  return bits === StanceBits.agrees ? { stance: "agrees" } : {};
+}
+
 /** Parses the extensions from `start` to the end of the message. Returns undefined when they do not fill it exactly. */
 function readExtensions(wire: Reader, start: number): PingExtensions | undefined {
   const extensions: PingExtensions = {};
@@ -214,6 +225,10 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
       const start = at + EXTENSION_HEADER_BYTES;
       const nodeId = wire.nodeId(start, Forgotten.nodeId);
       forgotten.push({ nodeId, seconds: wire.uint64(start, Forgotten.seconds) });
+    } else if (type === EXTENSION_VOTERS) {
+      const voters = parseVoterList(untilZero(latin1Part(payload, 0, payload.length)));
+      if (voters === undefined) return wire.refuse("a malformed list of voters");
+      extensions.voters = voters;
     } else {
       unknown.push({ type, payload });
     }

@@ -9,6 +9,7 @@ import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
   EXTENSION_HEADER_BYTES,
+  EXTENSION_VOTERS,
   Extension,
   extensionPort,
   FAIL_BYTES,
@@ -27,6 +28,8 @@ import {
   Publish,
   portExtensions,
   SIGNATURE,
+  STANCE_OFFSET,
+  StanceBits,
   textExtensions,
   UPDATE_BYTES,
   Update,
@@ -40,6 +43,7 @@ import {
   type PingExtensions,
   SLOT_BITMAP_BYTES,
 } from "./message.ts";
+import { voterListText } from "./voter-list.ts";
 
 /** Encodes a message. Asserts that its values fit the format; one that does not fit is a bug of the caller. */
 export function encodeMessage(message: BusMessage): Uint8Array {
@@ -63,6 +67,7 @@ export function encodeMessage(message: BusMessage): Uint8Array {
   wire.uint16(0, Header.flags, message.flags);
   bytes[Header.state.offset] = message.state === "ok" ? 0 : 1;
   bytes[Header.messageFlags.offset] = message.messageFlags;
+  if (message.stance !== undefined) bytes[STANCE_OFFSET] = StanceBits[message.stance];
   writeBody(wire, body);
   return bytes;
 }
@@ -146,9 +151,7 @@ function writePing(wire: Writer, body: PingBody): void {
   const { hostname = "", unknown = [] } = body.extensions;
   assert(isHostnameText(hostname), "an announced hostname is a hostname");
   let count = 0;
-  for (const [name, type] of textExtensions) {
-    const text = body.extensions[name] ?? "";
-    if (text === "") continue;
+  for (const [type, text] of textsOf(body.extensions)) {
     const length = textExtensionBytes(text);
     wire.uint32(at, Extension.length, length);
     wire.uint16(at, Extension.type, type);
@@ -191,15 +194,24 @@ function writePing(wire: Writer, body: PingBody): void {
 function extensionsBytes(extensions: PingExtensions): number {
   const { forgotten = [], unknown = [] } = extensions;
   let length = forgotten.length * (EXTENSION_HEADER_BYTES + FORGOTTEN_BYTES);
-  for (const [name] of textExtensions) {
-    const text = extensions[name] ?? "";
-    if (text !== "") length += textExtensionBytes(text);
-  }
+  for (const [, text] of textsOf(extensions)) length += textExtensionBytes(text);
   for (const [name] of portExtensions) {
     if (extensions[name] !== undefined) length += PORT_EXTENSION_BYTES;
   }
   for (const { payload } of unknown) length += EXTENSION_HEADER_BYTES + aligned(payload.length);
   return length;
+}
+
+/** Returns the type and the text of each extension that is a text. */
+function textsOf(extensions: PingExtensions): [type: number, text: string][] {
+  const texts: [number, string][] = [];
+  for (const [name, type] of textExtensions) {
+    const text = extensions[name] ?? "";
+    if (text !== "") texts.push([type, text]);
+  }
+  const { voters } = extensions;
+  if (voters !== undefined) texts.push([EXTENSION_VOTERS, voterListText(voters)]);
+  return texts;
 }
 
 /** Includes a closing NUL, for which Redis always reserves a byte. */

@@ -94,6 +94,13 @@ export const Forgotten = layout(FORGOTTEN_BYTES, {
   seconds: { offset: 40, bytes: 8 },
 });
 
+/** Atoll's own extension, far from the numbers of Redis and Valkey: a list of voters as text, and a closing NUL. */
+export const EXTENSION_VOTERS = 0xa701;
+
+/** Where the header has the sender's stance, and its values. Others would use the low bits of this byte first. */
+export const STANCE_OFFSET = Header.messageFlags.offset + 2;
+export const StanceBits = { agrees: 0x80, asks: 0xc0 } as const;
+
 /** The body of FAIL is one node ID. */
 export const FAIL_BYTES = NODE_ID_BYTES;
 

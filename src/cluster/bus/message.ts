@@ -4,6 +4,7 @@
  * replica where the protocol says master and slave.
  */
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import type { VoterList } from "./voter-list.ts";
 
 /** Size of a slot bitmap: slot `s` is bit `s & 7` of byte `s >> 3`. */
 export const SLOT_BITMAP_BYTES = SLOT_COUNT / 8;
@@ -60,7 +61,7 @@ export const NodeFlag = {
   witness: 32768,
 } as const;
 
-/** Bits of the first byte of the message flags (CLUSTERMSG_FLAG0_*). The other two bytes are unused and zero. */
+/** Bits of the first byte of the message flags (CLUSTERMSG_FLAG0_*). Redis uses neither of the other two. */
 export const MessageFlag = {
   /** The sender, a primary, has paused its clients for a manual failover. */
   paused: 1,
@@ -69,6 +70,12 @@ export const MessageFlag = {
   /** Extensions may follow the gossip sections. From Redis 7.2 on, only nodes that set this flag are sent any. */
   extensions: 4,
 } as const;
+
+/**
+ * Atoll's own, in the last byte of the message flags. `agrees`: the sender understands lists of voters, and keeps to them.
+ * `asks`: it also wants its shard to have one (`cluster-replicas-vote`).
+ */
+export type Stance = "agrees" | "asks";
 
 /** One node as seen by another: the 104-byte gossip section of PING, PONG and MEET. */
 export interface GossipEntry {
@@ -104,6 +111,8 @@ export interface PingExtensions {
   clientTlsPort?: number;
   /** Nodes that the sender has forgotten by CLUSTER FORGET, and for how long they must not return (7.2). */
   forgotten?: readonly { readonly nodeId: string; readonly seconds: number }[];
+  /** Atoll's own, and only for nodes that have a stance: the last list that the sender has saved. */
+  voters?: VoterList;
   /** Extensions of later versions. They are sent last. */
   unknown?: readonly UnknownExtension[];
 }
@@ -179,6 +188,8 @@ export interface MessageHeader {
   state: "ok" | "fail";
   /** `MessageFlag` bits. */
   messageFlags: number;
+  /** Undefined for Redis, Valkey and older versions of Atoll. */
+  stance?: Stance;
 }
 
 export interface BusMessage extends MessageHeader {

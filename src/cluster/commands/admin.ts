@@ -7,6 +7,7 @@ import { type ClusterContext, noElection } from "../context.ts";
 import type { AdminReply, RequestId } from "../effects.ts";
 import type { AdminCommand } from "../events.ts";
 import { replacePrimary } from "../failover/election.ts";
+import { setList } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
 import { blacklistMs, busPortIncrement, manualFailoverTimeoutMs } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
@@ -158,7 +159,7 @@ function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"
     // TAKEOVER asks for no votes. It is meant for operators who know that the majority of the primaries is lost.
     context.log("warning", "Taking over the master (user request).");
     bumpEpochWithoutConsensus(context);
-    replacePrimary(context);
+    replacePrimary(context, []);
   } else if (mode === "force") {
     context.log("warning", "Forced failover user request accepted.");
     manual.canStart = true;
@@ -181,6 +182,7 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     becomePrimary(context);
     context.addLocalEffect({ kind: "flushData" });
   }
+  setList(context, null);
   state.closeAllSlots();
   resetManualFailover(context);
   for (const node of [...state.nodes.values()]) {

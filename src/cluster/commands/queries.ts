@@ -11,6 +11,7 @@ import type { ClusterContext } from "../context.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
+import { canFailOver, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
 import { toConfig, toRecord } from "../file/saved-state.ts";
@@ -246,6 +247,16 @@ export class ClusterQueries {
       lines.push([`cluster_stats_messages_${direction}`, total]);
     }
     lines.push(["total_cluster_links_buffer_limit_exceeded", stats.sendBuffersExceeded]);
+    const isAsked =
+      state.listInForce !== null || state.nodeList.some((node) => node.stance === "asks");
+    if (state.size === 1 && isAsked) {
+      lines.push(
+        ["cluster_replicas_vote", Number(state.replicasVote)],
+        ["cluster_voters", state.voters],
+        ["cluster_voters_reachable", reachableVoters(state).length],
+        ["cluster_automatic_failover", Number(canFailOver(state))],
+      );
+    }
     return lines.map(([name, value]) => `${name}:${value}\r\n`).join("");
   }
 

@@ -8,6 +8,7 @@
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
+import { isAhead } from "../bus/voter-list.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
 import {
   cannotFailoverQuietMs,
@@ -17,6 +18,7 @@ import {
   electionDelayRandomMs,
   electionTimeoutMinMs,
   electionTimeoutNodeTimeouts,
+  listedElectionDelayMs,
   manualFailoverMarginMs,
   singleCandidateDelayMs,
   splitVoteDelayMs,
@@ -31,6 +33,7 @@ import type { ClusterNode, Link } from "../state.ts";
 import { isHandingOver } from "./hand-over.ts";
 import { mayBeOutdated } from "./health.ts";
 import { lacksData } from "./held-data.ts";
+import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
 import { hasVote } from "./voters.ts";
 
@@ -65,16 +68,27 @@ export function advanceElection(context: ClusterContext): void {
   if (nowMs < election.startMs) logCannotFailover(context, "waitingDelay");
   else if (ageMs > timeoutMs) logCannotFailover(context, "expired");
   else if (!election.requested) requestVotes(context);
-  else if (election.votes.size >= context.state.quorum) winElection(context);
+  else if (hasMajority(context)) winElection(context);
   else if (ageMs >= splitVoteRetryMs(context)) retryElection(context);
   else logCannotFailover(context, "waitingVotes");
+}
+
+/** The voters may have changed since they voted. */
+function hasMajority({ election, state }: ClusterContext): boolean {
+  const votes = [...election.votes].filter((id) => state.listInForce?.ids.includes(id) ?? true);
+  return votes.length >= state.quorum;
 }
 
 /**
  * Returns how long to wait for the missing votes before we ask in a new epoch. A primary has one vote per epoch for all
  * shards, so elections at the same time take votes from each other. The rivals repeat them in the order of their IDs.
+ * Listed voters compete with each other, and each votes for itself. They repeat in the order of their ranks.
  */
-function splitVoteRetryMs({ election, myself }: ClusterContext): number {
+function splitVoteRetryMs(context: ClusterContext): number {
+  const { election, myself, state } = context;
+  if (state.listInForce !== null) {
+    return (rankAmongSiblings(context) + 1) * listedElectionDelayMs * 2 ** election.retries;
+  }
   if (election.rivals.size === 0) return Number.POSITIVE_INFINITY;
   const earlier = [...election.rivals].filter((id) => id < myself.id).length;
   return (earlier + 1) * splitVoteDelayMs * 2 ** election.retries;
@@ -82,7 +96,9 @@ function splitVoteRetryMs({ election, myself }: ClusterContext): number {
 
 function retryElection(context: ClusterContext): void {
   const { election } = context;
-  context.log("warning", `Replicas of other masters have taken votes of epoch ${election.epoch}.`);
+  const cause =
+    election.rivals.size > 0 ? "Replicas of other masters have taken votes" : "Too few votes";
+  context.log("warning", `${cause} of epoch ${election.epoch}.`);
   election.retries++;
   election.startMs = context.nowMs;
   requestVotes(context);
@@ -123,7 +139,7 @@ function scheduleElection(context: ClusterContext): void {
     context.due.failover = true;
   } else {
     election.rank = rankAmongSiblings(context);
-    election.startMs = nowMs + electionDelay(context) + election.rank * electionDelayPerRankMs;
+    election.startMs = nowMs + electionDelay(context) + election.rank * delayPerRankMs(context);
   }
   context.log(
     "warning",
@@ -138,8 +154,12 @@ function scheduleElection(context: ClusterContext): void {
 function electionDelay(context: ClusterContext): number {
   const unfit = NodeFlag.noFailover | NodeFlag.fail;
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
-  if (candidates.length <= 1) return singleCandidateDelayMs;
+  if (candidates.length <= 1 || context.state.listInForce !== null) return singleCandidateDelayMs;
   return electionDelayMs + context.prng.below(electionDelayRandomMs);
+}
+
+function delayPerRankMs({ state }: ClusterContext): number {
+  return state.listInForce === null ? electionDelayPerRankMs : listedElectionDelayMs;
 }
 
 /**
@@ -153,6 +173,7 @@ function rankAmongSiblings(context: ClusterContext): number {
   let rank = 0;
   for (const replica of myself.primary?.replicas ?? []) {
     if (replica === myself || replica.is(NodeFlag.noFailover)) continue;
+    if (context.state.listInForce !== null && replica.stance === undefined) continue;
     const isFirst = replica.replicationOffset === offset && replica.id < myself.id;
     const isUp = !replica.is(NodeFlag.fail | NodeFlag.pfail);
     if (replica.replicationOffset > offset || (isFirst && isUp)) rank++;
@@ -169,7 +190,7 @@ function updateRank(context: ClusterContext): void {
   if (election.requested || manual.endMs !== 0) return;
   const rank = rankAmongSiblings(context);
   if (rank <= election.rank) return;
-  const addedMs = (rank - election.rank) * electionDelayPerRankMs;
+  const addedMs = (rank - election.rank) * delayPerRankMs(context);
   election.startMs += addedMs;
   election.rank = rank;
   context.log(
@@ -186,6 +207,8 @@ function requestVotes(context: ClusterContext): void {
   election.votes.clear();
   election.rivals.clear();
   context.log("warning", `Starting a failover election for epoch ${election.epoch}.`);
+  // The voters need to know our list.
+  if (state.listInForce !== null) broadcastPong(context, "all");
   for (const message of voteRequest(context)) context.broadcast(message);
   if (hasVote(state, myself)) {
     // This replica is a voter itself. Its vote for this epoch is its own.
@@ -223,11 +246,14 @@ function winElection(context: ClusterContext): void {
     myself.configEpoch = election.epoch;
     context.log("warning", `configEpoch set to ${election.epoch} after successful failover`);
   }
-  replacePrimary(context);
+  replacePrimary(context, context.state.listInForce?.ids ?? []);
 }
 
-/** Takes over the slots of our primary. The caller has already given us a config epoch greater than the primary's. */
-export function replacePrimary(context: ClusterContext): void {
+/**
+ * Takes over the slots of our primary. The caller has already given us a config epoch greater than the primary's.
+ * `listed` are the IDs on the list of voters by which we were elected.
+ */
+export function replacePrimary(context: ClusterContext, listed: readonly string[]): void {
   const { state, myself } = context;
   const old = myself.primary;
   if (myself.isPrimary || old === null) return;
@@ -235,6 +261,7 @@ export function replacePrimary(context: ClusterContext): void {
   state.wonEpoch = myself.configEpoch;
   context.replacedPrimary = old;
   state.give(old.slots, myself);
+  continueList(context, listed);
   context.due.save = true;
   context.due.updateHealth = true;
   // All nodes receive the new claim at once.
@@ -273,6 +300,11 @@ export function onVoteRequest(
     sender.primary.votedMs = nowMs;
     sender.primary.votedFor = sender.id;
   }
+  if (state.listInForce !== null && election.startMs !== 0) {
+    // Our own election must not undo the one that we have voted in.
+    election.requested = false;
+    election.startMs = Math.max(election.startMs, nowMs + electionDelayPerRankMs);
+  }
   // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
   context.due.save = true;
   // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
@@ -309,7 +341,8 @@ function voteRefusal(
   }
   if (state.lastVoteEpoch === currentEpoch) return `already voted for epoch ${currentEpoch}`;
   if (!sender.isReplica) return "it is a master node";
-  const refusal = refusalForPrimary(context, sender, request);
+  const refusal =
+    refusalForPrimary(context, sender, request) ?? refusalByList(context, sender, request);
   if (refusal !== null) return refusal;
   for (let slot = 0; slot < SLOT_COUNT; slot++) {
     if (!hasSlot(request.slots, slot)) continue;
@@ -344,6 +377,24 @@ function refusalForPrimary(
     return `can't vote about this master before ${pauseMs - sinceVoteMs} milliseconds`;
   }
   return null;
+}
+
+/** Returns why a listed voter refuses the sender, or null. */
+function refusalByList(
+  context: ClusterContext,
+  sender: ClusterNode,
+  request: BusMessage,
+): string | null {
+  const list = context.state.listInForce;
+  if (list === null) return null;
+  const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
+  // As a primary it would not stop in a minority, and could not be replaced.
+  if (sender.stance === undefined) return forced ? null : "it does not count the votes of replicas";
+  if (isAhead(list, sender.shownList)) return "its list of voters is old";
+  const isCandidate =
+    mayReplacePrimary(context, false) && !lacksData(context) && !dataTooOld(context);
+  if (forced || !isCandidate || context.comparableOffset <= request.replicationOffset) return null;
+  return `its offset (${request.replicationOffset}) < my offset (${context.comparableOffset})`;
 }
 
 const explanations: Record<Exclude<CannotFailover, "none">, string> = {

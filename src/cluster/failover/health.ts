@@ -5,11 +5,10 @@
  */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
 import { rejoinDelayMaxMs, rejoinDelayMinMs, writableDelayMs } from "../limits.ts";
 import { awaitsReplicas, isHandingOver } from "./hand-over.ts";
-import { hasVote, updateVoters } from "./voters.ts";
+import { mayBeOutvoted, reachableVoters, updateVoters } from "./voters.ts";
 
 export function updateHealth(context: ClusterContext): void {
   context.due.updateHealth = false;
@@ -74,14 +73,7 @@ export function distrustRole(context: ClusterContext): void {
 export function countVoters(context: ClusterContext): boolean {
   const { state } = context;
   updateVoters(state);
-  let reachable = 0;
-  for (const node of state.nodes.values()) {
-    if (!hasVote(state, node)) continue;
-    // A node that has just started suspects no node yet, so only nodes that have sent something count.
-    const hasSentData = node === state.myself || node.dataReceivedMs !== 0;
-    if (hasSentData && !node.is(NodeFlag.fail | NodeFlag.pfail)) reachable++;
-  }
-  return reachable >= state.quorum;
+  return reachableVoters(state).length >= state.quorum && !mayBeOutvoted(state);
 }
 
 function allSlotsServed(context: ClusterContext): boolean {

@@ -5,11 +5,15 @@
  *
  * While a witness is known and one primary has all slots, its replicas also vote. A primary, a replica and a witness are
  * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
+ *
+ * Without a witness, the voters of a single shard are those on its primary's list, if it has made one (`listing.ts`).
  */
 import { NodeFlag } from "../bus/message.ts";
+import type { VoterList } from "../bus/voter-list.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 
 export function hasVote(state: ClusterState, node: ClusterNode): boolean {
+  if (state.listInForce !== null) return state.listInForce.ids.includes(node.id);
   if (node.is(NodeFlag.witness)) return true;
   if (node.isPrimary) return node.slotCount > 0;
   return (
@@ -25,8 +29,51 @@ export function updateVoters(state: ClusterState): void {
     if (node.is(NodeFlag.witness)) anyWitness = true;
     else if (node.isPrimary && node.slotCount > 0) primaries++;
   }
+  const { myself } = state;
+  const ownsAll = primaries === 1 && (myself.primary ?? myself).slotCount > 0;
   state.size = primaries;
-  state.replicasVote = anyWitness && primaries === 1;
-  state.voters = 0;
-  for (const node of state.nodes.values()) if (hasVote(state, node)) state.voters++;
+  state.listInForce = ownsAll && !anyWitness ? shardList(state) : null;
+  state.replicasVote = state.listInForce !== null || (anyWitness && primaries === 1);
+  // A listed node counts even if we do not know it.
+  state.voters =
+    state.listInForce?.ids.length ?? state.nodeList.filter((node) => hasVote(state, node)).length;
+}
+
+/** Returns the list that the primary of our shard has made, unless it is empty. */
+export function shardList({ myself, voterList }: ClusterState): VoterList | null {
+  const isOurs = voterList?.primaryId === (myself.primary ?? myself).id;
+  return isOurs && voterList.ids.length > 0 ? voterList : null;
+}
+
+export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+
+/** A node that has just started suspects no node yet, so only nodes that have sent something count. */
+export function isReachable({ myself }: ClusterState, node: ClusterNode): boolean {
+  const hasSentData = node === myself || node.dataReceivedMs !== 0;
+  return hasSentData && !node.is(NodeFlag.fail | NodeFlag.pfail);
+}
+
+export function reachableVoters(state: ClusterState): ClusterNode[] {
+  return state.nodeList.filter((node) => hasVote(state, node) && isReachable(state, node));
+}
+
+/**
+ * Returns true for a primary whose list is not in force any more, because a second primary has got slots, and whose
+ * replicas may not know that: they could still elect one of them.
+ */
+export function mayBeOutvoted(state: ClusterState): boolean {
+  const list = shardList(state);
+  if (list === null || state.replicasVote || state.myself.slotCount === 0) return false;
+  const listed = state.nodeList.filter(({ id }) => list.ids.includes(id));
+  return listed.filter((node) => isReachable(state, node)).length < majorityOf(list.ids.length);
+}
+
+/** Returns true when the other voters could elect a replica if the only primary failed now. */
+export function canFailOver(state: ClusterState): boolean {
+  const primary = state.nodeList.find((node) => node.slotCount > 0);
+  if (!state.replicasVote || primary === undefined) return false;
+  const voters = reachableVoters(state).filter((node) => node !== primary);
+  const isCandidate = (node: ClusterNode): boolean =>
+    node.primary === primary && !node.is(NodeFlag.noFailover);
+  return voters.length >= state.quorum && voters.some(isCandidate);
 }

@@ -16,6 +16,7 @@ import { cleanText } from "../../base/saved-text.ts";
 import { withSlip } from "../../base/typing-slips.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { NodeFlag } from "../bus/message.ts";
+import { parseVoterList, type VoterList } from "../bus/voter-list.ts";
 import { busPortIncrement } from "../limits.ts";
 import { addSlot, emptySlots, hasSlot } from "../slots/slot-bitmap.ts";
 import { flagOfName, type NodeRecord, type SlotMove } from "./node-line.ts";
@@ -54,6 +55,7 @@ class ConfigParser {
   private sharedHistory = "";
   private copiedSlots: (readonly [number, number])[] = [];
   private witnesses: readonly string[] = [];
+  private voterList: VoterList | undefined;
   private readonly files: Partial<ClusterConfig> = {};
 
   take(line: string): string {
@@ -88,6 +90,7 @@ class ConfigParser {
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
+    if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
     return { ...config, ...this.files };
   }
@@ -176,6 +179,11 @@ class ConfigParser {
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
       Object.assign(this.files, fileVariable(name, text));
       if (name === "witnesses") this.witnesses = text.split(",");
+      if (name === "voters") {
+        this.voterList = parseVoterList(text);
+        // Without the list, a primary would serve alone while its replicas elect another one.
+        if (this.voterList === undefined) return "a malformed list of voters";
+      }
       if (name !== "currentepoch" && name !== "lastvoteepoch") continue;
       const epoch = leadingInteger(text);
       if (!isEpoch(epoch)) return `a ${fields[i]} beyond 2^53 - 1`;

@@ -5,6 +5,7 @@
  */
 import { latin1 } from "../../base/bytes.ts";
 import { NodeFlag } from "../bus/message.ts";
+import { type VoterList, voterListText } from "../bus/voter-list.ts";
 import { type NodeRecord, nodeLine } from "./node-line.ts";
 
 /**
@@ -31,6 +32,8 @@ export interface ClusterConfig {
   sharedHistory?: string;
   /** The epoch in which this node last took over. 0 or undefined: never. */
   wonEpoch?: number;
+  /** Who votes in a cluster of one shard (`listing.ts`). */
+  voterList?: VoterList;
   /** First and last of the slots whose keys are copies that a migration has left. The core does not use them. */
   copiedSlots?: readonly (readonly [number, number])[];
   /** The data files at an orderly stop, and the digest of restored ones. The core does not use them (`start-files.ts`). */
@@ -65,6 +68,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.shardId) text += ` shardId ${config.shardId}`;
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
+  if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
   if (config.copiedSlots?.length) {
     text += ` copiedSlots ${config.copiedSlots.map((range) => range.join("-")).join(",")}`;
   }

@@ -18,7 +18,8 @@ export function toConfig(source: Source): ClusterConfig {
     if (!node.inHandshake) nodes.push(toRecord(source, node, node.port));
   }
   const { currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch } = state;
-  return { nodes, currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch };
+  const config = { nodes, currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch };
+  return state.voterList === null ? config : { ...config, voterList: state.voterList };
 }
 
 /** Returns the record of one node. `port` is the client port to show. */
@@ -64,6 +65,13 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.wonEpoch = config.wonEpoch ?? 0;
   state.shardId = config.shardId ?? "";
   state.sharedHistory = config.sharedHistory ?? "";
+  state.voterList = config.voterList ?? null;
+  // Until they tell us otherwise, the listed nodes want to stay so.
+  const { primaryId = "", ids = [] } = config.voterList ?? {};
+  for (const node of state.nodeList) {
+    if (ids.includes(node.id)) node.stance = "asks";
+    else if (node.id === primaryId) node.stance = "agrees";
+  }
   return state;
 }
 

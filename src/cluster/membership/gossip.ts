@@ -48,6 +48,8 @@ export function sendPing(
   if (clientIpv6 !== "") extensions.clientIpv6 = clientIpv6;
   if (clientPort !== 0) extensions.clientPort = clientPort;
   if (clientTlsPort !== 0) extensions.clientTlsPort = clientTlsPort;
+  const { voterList } = context.state;
+  if (voterList !== null && link.node?.stance !== undefined) extensions.voters = voterList;
   const gossip = pickGossip(context).map((node) => gossipEntry(context, node));
   // Any replica that waits for this flag would take over, so only the one that we have paused for gets it.
   const isPausedFor = link.node !== null && link.node === context.manual.replica;

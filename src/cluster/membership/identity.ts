@@ -1,5 +1,5 @@
 /** What this node announces about itself: address, ports, hostname and the no-failover flag, all from directives. */
-import { NodeFlag } from "../bus/message.ts";
+import { NodeFlag, type Stance } from "../bus/message.ts";
 import type { ClusterOptions } from "../options.ts";
 import type { ClusterNode } from "../state.ts";
 
@@ -17,6 +17,9 @@ export function announcedPorts(options: ClusterOptions): Ports {
   return { port, plainPort, busPort: options.announceBusPort || options.busPort };
 }
 
+export const stanceOf = (options: ClusterOptions): Stance =>
+  options.asksForVotes ? "asks" : "agrees";
+
 /** Applies the directives to our own node. Returns true if something has changed that nodes.conf contains. */
 export function applyIdentity(
   myself: ClusterNode,
@@ -33,6 +36,7 @@ export function applyIdentity(
   myself.clientIpv6 = options.announceClientIpv6;
   myself.clientPort = options.announceClientPort;
   myself.clientTlsPort = options.announceClientTlsPort;
+  myself.stance = stanceOf(options);
   myself.flags &= ~(NodeFlag.noFailover | NodeFlag.witness);
   if (options.replicaNoFailover) myself.flags |= NodeFlag.noFailover;
   if (options.isWitness) myself.flags |= NodeFlag.witness;

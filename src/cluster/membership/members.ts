@@ -1,5 +1,6 @@
 /** Deletes nodes, and remembers IDs that must not return yet. */
 import type { ClusterContext } from "../context.ts";
+import { unlist } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
 import { blacklistMs, nodesMax } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
@@ -25,6 +26,7 @@ export function forgetNode(
   const [oldest = ""] = forgotten;
   if (forgotten.size > nodesMax) forgotten.delete(oldest);
   deleteNode(context, node);
+  unlist(context, node);
   context.due.save = true;
   context.due.updateHealth = true;
 }

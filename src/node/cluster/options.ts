@@ -30,8 +30,19 @@ export function clusterOptions(configuration: Configuration): ClusterOptions {
     allowReadsWhenDown: configuration.get("cluster-allow-reads-when-down"),
     replicaNoFailover: configuration.get("cluster-replica-no-failover"),
     isWitness: configuration.get("cluster-witness"),
+    asksForVotes: asksForVotes(configuration),
     replicaPingPeriodMs: configuration.get("repl-ping-replica-period") * 1000,
   };
+}
+
+/** Voting can stop a primary that would serve without it, so it is not the default. A plain port implies it. */
+function asksForVotes(configuration: Configuration): boolean {
+  const setting = configuration.get("cluster-replicas-vote");
+  if (setting !== "auto") return setting === "yes";
+  return (
+    configuration.get("cluster-plain-port") !== 0 ||
+    configuration.get("cluster-plain-tls-port") !== 0
+  );
 }
 
 /** Returns why other nodes cannot work with this one, if the settings of TLS do not fit together. */
@@ -63,6 +74,9 @@ export const clusterDirectives = [
   "cluster-require-full-coverage",
   "cluster-allow-reads-when-down",
   "cluster-replica-no-failover",
+  "cluster-replicas-vote",
+  "cluster-plain-port",
+  "cluster-plain-tls-port",
   "repl-ping-replica-period",
   "port",
   "tls-port",

@@ -24,5 +24,6 @@ export const defaultClusterOptions: ClusterOptions = {
   allowReadsWhenDown: false,
   replicaNoFailover: false,
   isWitness: false,
+  asksForVotes: false,
   replicaPingPeriodMs: 10000,
 };

@@ -1,0 +1,158 @@
+/**
+ * How the nodes of a single shard agree on who votes. A replica may be elected without its primary only if that primary
+ * stops in a minority, and both must mean the same majority. So no node counts the replicas that it happens to know: the
+ * primary makes a list, and all save it and pass it on with their pings.
+ *
+ * - The first list has the primary and two replicas. It is made when a node of the shard asks for it.
+ * - Each later list has one node more or less, and is made only when the majority of the current one has saved that. So
+ *   the majorities of two lists in use always share a node, and it refuses its vote to a replica with the older list.
+ * - The list becomes empty when no majority is possible without the primary. Then the primary serves alone again.
+ * - An elected replica continues the list, so its former primary has a vote as soon as it returns.
+ *
+ * Redis, Valkey and older versions of Atoll announce no stance. They get no lists, and are on none.
+ * Source: Ongaro, "Consensus: Bridging Theory and Practice", 4.1 (changes of one server at a time).
+ */
+import { type BusMessage, NodeFlag } from "../bus/message.ts";
+import { isAhead, type VoterList } from "../bus/voter-list.ts";
+import type { ClusterContext } from "../context.ts";
+import { listedVotersMax, listedVotersMin } from "../limits.ts";
+import { broadcastPong } from "../membership/gossip.ts";
+import { nextEpoch } from "../slots/epochs.ts";
+import type { ClusterNode, ClusterState } from "../state.ts";
+import { isReachable, majorityOf, shardList, updateVoters } from "./voters.ts";
+
+/** Stores whether the sender takes part. A primary that does not would not stop in a minority. */
+export function noteStance(
+  context: ClusterContext,
+  sender: ClusterNode,
+  { stance }: BusMessage,
+): void {
+  sender.stance = stance;
+  if (stance === undefined && context.state.voterList?.primaryId === sender.id) {
+    setList(context, null);
+  }
+}
+
+/** Handles the list in a ping. Any node may bring a later one: its primary may have failed before it told us. */
+export function noteList(
+  context: ClusterContext,
+  sender: ClusterNode,
+  list: VoterList | null,
+): void {
+  const { state, myself } = context;
+  sender.shownList = list;
+  const primary = myself.primary ?? myself;
+  const isForUs = list?.primaryId === primary.id && primary.stance !== undefined;
+  if (isForUs && isAhead(list, state.voterList)) {
+    setList(context, list);
+    broadcastPong(context, "all");
+  }
+}
+
+/** On a primary: makes the next list, if one is needed and allowed. */
+export function reviseList(context: ClusterContext): void {
+  const { state, myself } = context;
+  if (!myself.isPrimary) return;
+  const list = shardList(state);
+  const ids = list === null ? firstVoters(state) : nextVoters(state, list);
+  if (ids === null) return;
+  makeList(context, ids);
+  broadcastPong(context, "all");
+}
+
+/** CLUSTER FORGET needs no majority: it is how an operator revives a primary whose replicas are lost for good. */
+export function unlist(context: ClusterContext, node: ClusterNode): void {
+  const ids = shardList(context.state)?.ids ?? [];
+  if (!context.myself.isPrimary || !ids.includes(node.id)) return;
+  makeList(context, without(ids, node.id));
+}
+
+/** Called on a replica that has become the primary. `ids` are those that have elected it; none after a TAKEOVER. */
+export function continueList(context: ClusterContext, ids: readonly string[]): void {
+  if (context.state.voterList !== null) makeList(context, ids);
+}
+
+function firstVoters(state: ClusterState): readonly string[] | null {
+  if (!isWanted(state, [])) return null;
+  const ids = [state.myself.id, ...newcomers(state, [])];
+  return ids.length < listedVotersMin ? null : ids.slice(0, listedVotersMin);
+}
+
+function nextVoters(state: ClusterState, list: VoterList): readonly string[] | null {
+  const { myself } = state;
+  const { ids } = list;
+  const others = ids.filter((id) => id !== myself.id).map((id) => ({ id, node: state.find(id) }));
+  const gone = others.filter(({ node }) => node !== null && hasLeft(state, node));
+  const behind = others.filter(
+    (other) => !gone.includes(other) && isAhead(list, other.node?.shownList ?? null),
+  );
+  if (ids.length - behind.length < majorityOf(ids.length)) return null;
+  if (!ids.includes(myself.id)) {
+    return ids.length < listedVotersMax ? [...ids, myself.id] : ids.slice(1);
+  }
+  if (ids.length - gone.length < listedVotersMin) return [];
+  if (gone[0] !== undefined) return without(ids, gone[0].id);
+  const down = others.find(({ node }) => node === null || !isReachable(state, node));
+  if (!isWanted(state, ids)) return without(ids, (down ?? others[0])?.id);
+  const [newcomer] = newcomers(state, ids);
+  if (newcomer !== undefined && ids.length < listedVotersMax) return [...ids, newcomer];
+  // Otherwise the failed nodes that were replaced by new ones would become the majority.
+  const failed = others.find(({ node }) => node === null || node.isFailed);
+  const isSurplus = ids.length % 2 === 0 || newcomer !== undefined;
+  return failed !== undefined && isSurplus ? without(ids, failed.id) : null;
+}
+
+/** Returns true when we are the only primary with slots, and a node of our shard asks for votes. */
+function isWanted(state: ClusterState, ids: readonly string[]): boolean {
+  const { myself } = state;
+  const asks = (node: ClusterNode | null): boolean => node?.stance === "asks";
+  if (myself.slotCount === 0) return false;
+  if (!asks(myself) && !myself.replicas.some(asks) && !ids.some((id) => asks(state.find(id)))) {
+    return false;
+  }
+  return state.nodeList.every((node) => node === myself || node.slotCount === 0);
+}
+
+/** Returns the IDs of our replicas that could vote and are not listed. */
+function newcomers(state: ClusterState, ids: readonly string[]): string[] {
+  return state.myself.replicas
+    .filter((node) => node.stance !== undefined && isReachable(state, node))
+    .map(({ id }) => id)
+    .filter((id) => !ids.includes(id));
+}
+
+/** Returns true when the node has shown that it does not vote in our shard any more. A replaced primary has not. */
+function hasLeft({ myself }: ClusterState, node: ClusterNode): boolean {
+  if (node.stance === undefined || node.is(NodeFlag.witness)) return true;
+  const primary = node.primary ?? node;
+  if (primary === myself) return false;
+  return primary.slotCount > 0 || node.shownSlots?.some((bits) => bits !== 0) === false;
+}
+
+function without(ids: readonly string[], unwanted: string | undefined): string[] {
+  return ids.filter((id) => id !== unwanted);
+}
+
+function makeList(context: ClusterContext, ids: readonly string[]): void {
+  const { myself, state } = context;
+  const last = state.voterList;
+  const epoch = Math.max(myself.configEpoch, last?.primaryId === myself.id ? last.epoch : 0);
+  setList(context, { primaryId: myself.id, epoch, version: nextEpoch(last?.version ?? 0), ids });
+}
+
+/** The effects save the list before any message shows it. */
+export function setList(context: ClusterContext, list: VoterList | null): void {
+  const { state } = context;
+  const [before, count] = [state.voterList?.ids.length ?? 0, list?.ids.length ?? 0];
+  state.voterList = list;
+  updateVoters(state);
+  context.due.save = true;
+  context.due.updateHealth = true;
+  if (count === before) return;
+  context.log(
+    "notice",
+    count === 0
+      ? "Replicas do not vote any more."
+      : `Replicas vote: the master and a failover need ${majorityOf(count)} of ${count} nodes.`,
+  );
+}
