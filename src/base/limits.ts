@@ -248,11 +248,20 @@ export const linkUnsentBytesMax = 256 * 1024 * 1024;
 
 // HTTP.
 
-/** No route reads a body. */
+/** The URL and the headers of a request. */
+export const httpHeadBytesMax = 16 * 1024;
+/** Without `http-rest`, no route reads a body. */
 export const httpBodyBytesMax = 4096;
-/** Connections without traffic are closed after this time. */
-export const httpIdleSecondsMax = 10;
-export const httpConnectionsMax = 500;
+/** More of a body is read only when its route asks for it. So much must then arrive within each `http-timeout`. */
+export const httpEagerBodyBytesMax = 16 * 1024;
+/** While the bodies and the unsent responses of other connections take this much, long bodies are refused. */
+export const httpHeldBytesMax = 128 * 1024 * 1024;
+/** Input is parsed in slices of this length. It bounds the pipelined requests that wait as objects. */
+export const httpParseBytesMax = 4096;
+/** Connections above `http-max-connections` that are kept until their request is known. */
+export const httpSpareConnectionsMax = 16;
+/** For how long the rest of a refused request is read and dropped. */
+export const httpLingerSeconds = 5;
 
 // TLS.
 

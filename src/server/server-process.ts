@@ -150,8 +150,19 @@ export class ServerProcess {
 
   /** Opens `http-port`, if it is set. Returns false if that fails; the reason is in the log. */
   openHttp(loadRoutes: ConstructorParameters<typeof HttpPort>[0]["loadRoutes"]): boolean {
-    const { configuration, log, loop } = this;
-    this.http = new HttpPort({ configuration, log, loop, loadRoutes }, this.polledLoop);
+    const { configuration, log, loop, polledLoop } = this;
+    configuration.onChange(["http-tls", "http-tls-auth-clients"], () =>
+      this.tls.load() ? undefined : "Unable to update TLS configuration. Check server logs.",
+    );
+    this.http = new HttpPort({
+      configuration,
+      log,
+      loop,
+      polledLoop,
+      barrier: this.node.journal.barrier,
+      openSession: this.tls.forHttp,
+      loadRoutes,
+    });
     return this.http.open();
   }
 
@@ -164,13 +175,13 @@ export class ServerProcess {
     handleSignals(onSignal, () => this.log.warning("Received SIGALRM"));
   }
 
-  /** Runs the cron, and after it `task`. `links` counts the connections to other servers: those that are open, and all so far. */
-  runCron(task?: () => void, links?: { open(): number; opened(): number }): void {
+  /** Runs the cron, and after it `task`. `openedCount` counts all connections so far that are not of the usual ports or HTTP. */
+  runCron(task?: () => void, openedCount?: () => number): void {
     const { node, http, listener } = this;
     assert(http !== undefined && listener !== undefined, "the ports are open");
     const { cron } = node;
     const garbage = new GarbageWatch(
-      () => listener.acceptedCount + (links?.opened() ?? 0) + http.garbage + node.access.garbage,
+      () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
     );
     const tick = (): void => {
       cron.tick();
@@ -178,7 +189,7 @@ export class ServerProcess {
       garbage.check();
       task?.();
       this.tls.reloadIfChanged();
-      http.limitConnections(node.clients.size + (links?.open() ?? 0));
+      http.checkConnections();
       this.loop.after(cron.intervalMs, tick, cron.slackMs);
     };
     this.loop.after(cron.intervalMs, tick);

@@ -67,10 +67,10 @@ function start(server: ServerProcess): number | undefined {
   plainPort.watchConfiguration();
   logCrashes(node, sections);
   const oomScore = new OomScore(node);
-  server.runCron(() => oomScore.followRole(), {
-    open: () => (others.busLinkCount() ?? 0) + others.plainCount(),
-    opened: () => (joined?.bus.openedCount ?? 0) + plainPort.acceptedCount,
-  });
+  server.runCron(
+    () => oomScore.followRole(),
+    () => (joined?.bus.openedCount ?? 0) + plainPort.acceptedCount,
+  );
   loadData(node, data, () => server.reportReady());
   return undefined;
 }

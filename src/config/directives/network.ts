@@ -1,6 +1,7 @@
 import {
   enumeration,
   integer,
+  memory,
   natural,
   optionalText,
   permissions,
@@ -58,6 +59,12 @@ export const tlsDirectives = {
 export const httpDirectives = {
   "http-port": integer(0, portNumber, "port"),
   "http-bind": addresses(["127.0.0.1"]),
+  "http-tls": yesOrNo(false),
+  "http-tls-auth-clients": yesOrNo(false),
+  "http-max-connections": integer(500, range(1n, uint32Max), "count"),
+  "http-max-body-size": memory(16 * 1024 * 1024, range(4096n, 1024n ** 3n)),
+  "http-timeout": integer(10, range(1n, uint32Max), "seconds"),
   "http-auth": enumeration("acl", ["acl", "none"]),
   "http-token": optionalText({ sensitive: true }),
+  "http-rest": yesOrNo(false),
 };

@@ -1,118 +1,119 @@
-import type { HttpPeer } from "../../base/http-peer.ts";
-import { httpBodyBytesMax, httpConnectionsMax, httpIdleSecondsMax } from "../../base/limits.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Configuration } from "../../config/configuration.ts";
-import { HttpStandIn } from "../epoll/http-stand-in.ts";
+import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
-import type { EventLoop } from "../event-loop.ts";
-import { usesMoreDescriptors } from "../process/open-files.ts";
-import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
+import { PolledSocket } from "../epoll/socket.ts";
+import { EpollEvent, type SocketAddress } from "../epoll/system-calls.ts";
+import type { HttpServer, HttpServerModules } from "../http/server.ts";
+import { reserveForHttp } from "../process/open-files.ts";
+import { acceptOn } from "./accept.ts";
+import type { AcceptedSocket, ClientSocketEvents } from "./client-socket.ts";
+import { type Listening, listenOnAll } from "./listen.ts";
 import { endpoint } from "./socket.ts";
+import { TlsSocket } from "./tls-socket.ts";
 
-/** A page of metrics leaves much more garbage than a connection. */
-const garbagePerRequest = 50;
-
-interface Routes {
-  fetch(request: Request, peer: HttpPeer): Response | Promise<Response>;
+interface HttpPortModules extends HttpServerModules {
+  /** Serves the sockets; if undefined, the runtime's loop does. */
+  readonly polledLoop: PolledLoop | undefined;
+  readonly openSession: OpenSession;
 }
 
-interface HttpPortModules {
-  readonly configuration: Configuration;
-  readonly log: Logger;
-  readonly loop: Pick<EventLoop, "soon">;
-  /** Called whenever the port is opened. */
-  loadRoutes(): Promise<Routes>;
-}
-
-/** The sockets of `http-port`. The runtime's loop serves them; the routes are in `src/http/`. */
+/** The sockets of `http-port`. The protocol is in `src/io/http/`, and the routes are in `src/http/`. */
 export class HttpPort {
-  /** The garbage of all requests so far, as a number of connections: see `GarbageWatch`. */
-  garbage = 0;
-  private servers: Listening[] = [];
-  private readonly standIn: HttpStandIn | undefined;
+  private listenings: Listening[] = [];
+  private server: HttpServer | undefined;
+  private nextTickMs = 0;
 
-  constructor(
-    private readonly modules: HttpPortModules,
-    polledLoop: PolledLoop | undefined,
-  ) {
-    this.standIn = polledLoop && new HttpStandIn(polledLoop);
-    modules.configuration.onChange(["http-port", "http-bind"], () =>
+  constructor(private readonly modules: HttpPortModules) {
+    modules.configuration.onChange(["http-port", "http-bind", "http-tls"], () =>
       this.open() ? undefined : "Unable to listen on this port. Check server logs.",
     );
   }
 
-  /** Changes to the configured port and addresses. Returns false if that fails; the reason is in the log. */
-  open(): boolean {
-    const { configuration, log } = this.modules;
-    for (const server of this.servers.splice(0)) server.stop(true);
-    this.standIn?.forget();
-    const port = configuration.get("http-port");
-    if (port === 0) return true;
-    const app = this.modules.loadRoutes();
-    const listen = () =>
-      listenOnAll(
-        configuration.get("http-bind"),
-        port,
-        (options) => this.serve(options, app),
-        (address, reason) => log.warning(`Could not listen for HTTP on ${address}: ${reason}`),
-      );
-    const opened = this.standIn === undefined ? listen() : this.standIn.adopt(listen);
-    this.servers = opened ?? [];
-    if (this.servers.length > 0)
-      log.notice(`Serving /metrics, /healthz and /readyz on HTTP port ${port}`);
-    return opened !== undefined;
+  /** The garbage of all requests so far, as a number of connections: see `GarbageWatch`. */
+  get garbage(): number {
+    return this.server?.garbage ?? 0;
   }
 
-  private serve(options: ListenOptions, app: Promise<Routes>): Listening {
-    return Bun.serve({
-      ...options,
-      development: false,
-      // Otherwise two nodes could share the port, and each would answer some of the requests.
-      reusePort: false,
-      idleTimeout: httpIdleSecondsMax,
-      maxRequestBodySize: httpBodyBytesMax,
-      fetch: async (request, server) => {
-        this.garbage += garbagePerRequest;
-        const { address = "", port = 0 } = server.requestIP(request) ?? {};
-        const peer = {
-          remoteIp: address,
-          remoteAddress: endpoint(address, port),
-          localAddress: endpoint(options.hostname, options.port),
-          usesTls: false,
-        };
-        const routes = await app;
-        const complete = withHost(request);
-        // Our loop serves clients between such actions, so a flood of requests does not stall them.
-        return new Promise<Response>((resolve) =>
-          this.modules.loop.soon(() => resolve(routes.fetch(complete, peer))),
-        );
-      },
+  /**
+   * Closes all connections, and changes to the configured port and addresses. Returns false if that fails; the reason is
+   * in the log.
+   */
+  open(): boolean {
+    const { configuration, log, polledLoop } = this.modules;
+    for (const listening of this.listenings.splice(0)) listening.stop();
+    this.server?.closeAll();
+    const port = configuration.get("http-port");
+    if (port === 0) return true;
+    // Few servers need this code, and a static import would delay every start.
+    const { HttpServer }: typeof import("../http/server.ts") = require("../http/server.ts");
+    this.server ??= new HttpServer(this.modules);
+    const { server } = this;
+    const opened = listenOnAll(
+      configuration.get("http-bind"),
+      port,
+      (options) =>
+        acceptOn((socket) => Bun.listen({ ...options, socket }), {
+          log,
+          loop: polledLoop,
+          accept: (socket, remote, local) => this.accept(server, socket, remote, local),
+        }),
+      (address, reason) => log.warning(`Could not listen for HTTP on ${address}: ${reason}`),
+    );
+    this.listenings = opened ?? [];
+    if (this.listenings.length === 0) return opened !== undefined;
+    const withTls = configuration.get("http-tls") ? ", with TLS" : "";
+    log.notice(`Serving /metrics, /healthz and /readyz on HTTP port ${port}${withTls}`);
+    reserveForHttp(configuration, log);
+    return true;
+  }
+
+  private accept(
+    server: HttpServer,
+    socket: AcceptedSocket,
+    remote: SocketAddress,
+    local: SocketAddress,
+  ): ClientSocketEvents {
+    const { configuration } = this.modules;
+    const peer = {
+      remoteIp: remote.address,
+      remoteAddress: endpoint(remote.address, remote.port),
+      localAddress: endpoint(local.address, local.port),
+      usesTls: configuration.get("http-tls"),
+    };
+    socket.setNoDelay(true);
+    // Nothing else finds the dead peer of a quiet event stream.
+    const keepAliveMs = configuration.get("tcp-keepalive") * 1000;
+    if (keepAliveMs > 0) socket.setKeepAlive(true, keepAliveMs);
+    const tls = peer.usesTls ? this.secure(socket, peer.remoteAddress) : undefined;
+    const connection = server.open(tls ?? socket, peer, () => {
+      if (socket instanceof PolledSocket) socket.onReady(EpollEvent.In);
+    });
+    tls?.open(connection);
+    return tls ?? connection;
+  }
+
+  private secure(socket: AcceptedSocket, remoteAddress: string): TlsSocket {
+    const { log, polledLoop, openSession } = this.modules;
+    // The built-in library starts a session there.
+    polledLoop?.yieldToRuntime();
+    return new TlsSocket(socket, {
+      openSession,
+      outbox: undefined,
+      onEstablished: () => undefined,
+      // Not a warning: some probes only open a connection.
+      onFault: (reason) =>
+        log.verbose(`TLS error on the HTTP port with ${remoteAddress}: ${reason}`),
     });
   }
 
   /** Called regularly while a script runs long. */
   serveDuringScript(): void {
-    this.standIn?.accept();
+    this.server?.serveDuringScript();
   }
 
-  /**
-   * Closes all HTTP connections if they are too many: clients and files need the descriptors. The runtime neither counts
-   * nor limits them, so descriptors that nothing else explains are taken for theirs. Must be called regularly.
-   */
-  limitConnections(otherSocketCount: number): void {
-    if (this.servers.length === 0) return;
-    if (!usesMoreDescriptors(otherSocketCount + httpConnectionsMax)) return;
-    this.modules.log.warning(
-      `More than ${httpConnectionsMax} HTTP connections: closing all of them`,
-    );
-    this.open();
+  /** Closes the connections of slow and idle peers. Called by the cron. */
+  checkConnections(): void {
+    if (this.server === undefined || performance.now() < this.nextTickMs) return;
+    this.nextTickMs = performance.now() + 1000;
+    this.server.tick();
   }
-}
-
-/** HAProxy's health checks use HTTP/1.0 without `Host`. Their URL is only a path, which the router does not understand. */
-function withHost(request: Request): Request {
-  const { url, method } = request;
-  return url.startsWith("/")
-    ? new Request(`http://localhost${url}`, { method, headers: request.headers })
-    : request;
 }

@@ -1,20 +1,19 @@
 import { chmodSync, existsSync, unlinkSync } from "node:fs";
-import type { Socket, SocketHandler } from "bun";
 import { latin1 } from "../../base/bytes.ts";
 import { isLoopback } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { OpenSession } from "../../tls/session.ts";
-import { PolledListener } from "../epoll/listener.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import type { SocketAddress } from "../epoll/system-calls.ts";
 import { pathBytes } from "../files/path.ts";
-import { codeOf, errorCodeText, errorNumberText } from "../system-error.ts";
+import { codeOf, errorCodeText } from "../system-error.ts";
+import { acceptOn } from "./accept.ts";
 import type { ClientHost } from "./client-host.ts";
 import type { AcceptedSocket, ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 import { Connection } from "./connection.ts";
 import { type Listening, listenOnAll, listenOnPath } from "./listen.ts";
-import { descriptorOf, endpoint, isDisconnected, throwIfBug } from "./socket.ts";
+import { endpoint } from "./socket.ts";
 import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
@@ -98,7 +97,7 @@ export class Listener<Client> {
     const opened = listenOnAll(
       configuration.get("bind"),
       port,
-      (options) => this.polled(Bun.listen({ ...options, socket: this.handlers(kind) }), kind),
+      (options) => this.acceptOn((socket) => Bun.listen({ ...options, socket }), kind),
       (address, reason) =>
         log.warning(
           `Warning: Could not create server TCP listening socket ${address}: bind: ${reason}`,
@@ -113,10 +112,10 @@ export class Listener<Client> {
     try {
       const file = pathBytes(path);
       if (existsSync(file)) unlinkSync(file);
-      const listening = listenOnPath(path, (unix) =>
-        Bun.listen({ unix, socket: this.handlers("unix") }),
+      this.unix = this.acceptOn(
+        (socket) => listenOnPath(path, (unix) => Bun.listen({ unix, socket })),
+        "unix",
       );
-      this.unix = this.polled(listening, "unix");
       this.unixPath = path;
       const groupFault = setSocketGroup(file, configuration.get("unixsocketgroup"));
       if (groupFault !== undefined) {
@@ -132,56 +131,14 @@ export class Listener<Client> {
     }
   }
 
-  // Sockets in our own loop.
-
-  private polled(listening: Listening, kind: SocketKind): Listening {
+  private acceptOn(listen: Parameters<typeof acceptOn>[0], kind: SocketKind): Listening {
     const { loop, log } = this.modules;
-    const fd = descriptorOf(listening);
-    if (loop === undefined || fd < 0) return listening;
-    const described = { fd, stop: () => listening.stop() };
-    const errorText = (): string => errorNumberText(loop.system.errno);
-    const polled = PolledListener.open(loop, described, {
-      accepted: (socket, remote, local) => {
-        const events = this.accept(socket, { remote, local, kind });
-        if (events === undefined || socket.open(events)) return;
-        log.warning(`Error registering fd event for the new client: ${errorText()}`);
-      },
-      onFault: (call, errno) =>
-        log.warning(`Accepting client connection: ${call}: ${errorNumberText(errno)}`),
+    return acceptOn(listen, {
+      loop,
+      log,
+      isUnix: kind === "unix",
+      accept: (socket, remote, local) => this.accept(socket, { remote, local, kind }),
     });
-    if (polled !== undefined) return polled;
-    log.warning(
-      `Falling back to the runtime's event loop for this listener: epoll_ctl: ${errorText()}`,
-    );
-    return listening;
-  }
-
-  // Sockets in the runtime's loop.
-
-  private handlers(kind: SocketKind): SocketHandler<ClientSocketEvents> {
-    return {
-      open: (socket) => this.opened(socket, kind),
-      data: (socket, chunk) => socket.data?.onData(chunk),
-      drain: (socket) => socket.data?.onDrain?.(),
-      close: (socket) => socket.data?.onClose(),
-      error: (socket, reason) => {
-        throwIfBug(reason);
-        this.modules.log.verbose(`Error on a client's connection: ${reason.message}`);
-        socket.data?.onClose();
-      },
-    };
-  }
-
-  private opened(socket: Socket<ClientSocketEvents>, kind: SocketKind): void {
-    if (kind !== "unix" && isDisconnected(socket)) {
-      socket.terminate();
-      return;
-    }
-    const remote = { address: socket.remoteAddress, port: socket.remotePort };
-    const local = { address: socket.localAddress, port: socket.localPort };
-    // The types of the runtime's sockets lack the descriptor.
-    const events = this.accept(socket as unknown as AcceptedSocket, { remote, local, kind });
-    if (events !== undefined) socket.data = events;
   }
 
   /** Returns the receiver of the socket's events; undefined if the connection was refused and closed. */

@@ -38,6 +38,12 @@ export class ServerTls {
   readonly forClient: OpenSession = (events) =>
     this.opener({ side: "server", peerCheck: this.configuration.get("tls-auth-clients") })(events);
 
+  /** Opens a session of the HTTP port. It has its own directive, because probes and edge functions have no certificate. */
+  readonly forHttp: OpenSession = (events) => {
+    const peerCheck = this.configuration.get("http-tls-auth-clients") ? "yes" : "no";
+    return this.opener({ side: "server", peerCheck })(events);
+  };
+
   /** Returns undefined if `directive` is off. Servers always check each other, whatever `tls-auth-clients` says. */
   forPeer(
     directive: "tls-cluster" | "tls-replication",
@@ -83,10 +89,13 @@ export class ServerTls {
   /** Reads the files if TLS is on. If that fails, logs the reason, keeps the old certificates, and returns false. */
   load(): boolean {
     const { configuration, log, contexts: old } = this;
-    const hasPlainPort =
-      configuration.mode !== "sentinel" && configuration.get("cluster-plain-tls-port") !== 0;
-    if (configuration.get("tls-port") === 0 && !hasPlainPort && !hasTlsPeers(configuration))
-      return true;
+    if (configuration.get("http-tls-auth-clients") && !configuration.get("http-tls")) {
+      log.warning("http-tls-auth-clients needs 'http-tls yes'.");
+      return false;
+    }
+    const isOn =
+      hasTlsClients(configuration) || hasTlsPeers(configuration) || configuration.get("http-tls");
+    if (!isOn) return true;
     // Taken first, so that a file that changes meanwhile is loaded again.
     const files = filesState(configuration);
     let server: TlsContext | undefined;
@@ -156,6 +165,11 @@ function filesState(configuration: Configuration): string {
   return paths.map(stateOf).join();
 }
 
+function hasTlsClients(configuration: Configuration): boolean {
+  if (configuration.get("tls-port") !== 0) return true;
+  return configuration.mode !== "sentinel" && configuration.get("cluster-plain-tls-port") !== 0;
+}
+
 function hasTlsPeers(configuration: Configuration): boolean {
   return configuration.get("tls-cluster") || configuration.get("tls-replication");
 }
@@ -166,8 +180,12 @@ function serverSettings(configuration: Configuration): TlsSettings {
   }
   const caFile = configuration.get("tls-ca-cert-file");
   const caDirectory = configuration.get("tls-ca-cert-dir");
-  const checksPeers = configuration.get("tls-auth-clients") !== "no" || hasTlsPeers(configuration);
-  if (checksPeers && caFile === "" && caDirectory === "") {
+  const hasAuthority = caFile !== "" || caDirectory !== "";
+  if (configuration.get("http-tls-auth-clients") && !hasAuthority)
+    throw new Error("http-tls-auth-clients needs tls-ca-cert-file or tls-ca-cert-dir.");
+  const checksClients =
+    hasTlsClients(configuration) && configuration.get("tls-auth-clients") !== "no";
+  if ((checksClients || hasTlsPeers(configuration)) && !hasAuthority) {
     throw new Error(
       "Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or " +
         "tls-auth-clients are enabled!",

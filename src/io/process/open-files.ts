@@ -1,8 +1,8 @@
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
+import { httpSpareConnectionsMax } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { codeOf } from "../system-error.ts";
 
 /** Descriptors reserved for files, listeners and the runtime (CONFIG_MIN_RESERVED_FDS). */
 const reserved = 32;
@@ -29,25 +29,46 @@ export function limitMaxClients(configuration: Configuration, log: Logger): bool
         "to compensate for low ulimit. If you need higher maxclients increase 'ulimit -n'.",
     );
   }
-  configuration.onChange(["maxclients"], () =>
-    configuration.get("maxclients") <= available
+  const refusal = (name: "maxclients" | "http-max-connections", others: number) =>
+    configuration.get(name) + others <= available
       ? undefined
       : "The operating system is not able to handle the specified number of clients, " +
-        `try with ${available}`,
+        `try with ${available - others}`;
+  configuration.onChange(["maxclients"], () => refusal("maxclients", httpShare(configuration)));
+  configuration.onChange(["http-max-connections"], () =>
+    httpShare(configuration) === 0
+      ? undefined
+      : refusal("http-max-connections", configuration.get("maxclients") + httpSpareConnectionsMax),
   );
   return true;
 }
 
-/** Returns true if more than `count` descriptors are open beside the reserved ones, or if none is left. */
-export function usesMoreDescriptors(count: number): boolean {
-  try {
-    // A new descriptor has the lowest free number.
-    const lowest = openSync("/", "r");
-    closeSync(lowest);
-    return lowest > count + reserved;
-  } catch (reason) {
-    return codeOf(reason) === "EMFILE";
-  }
+function httpShare(configuration: Configuration): number {
+  if (configuration.get("http-port") === 0) return 0;
+  return configuration.get("http-max-connections") + httpSpareConnectionsMax;
+}
+
+/**
+ * Makes room for the connections of the HTTP port, which has just opened. If the descriptors are too few for both,
+ * HTTP gets what `maxclients` leaves, but at least a quarter of them, and the clients get the rest.
+ */
+export function reserveForHttp(configuration: Configuration, log: Logger): void {
+  const limit = openFilesMax();
+  const available = limit - reserved - httpSpareConnectionsMax;
+  const reduce = (name: "maxclients" | "http-max-connections", room: number): void => {
+    const [wanted, possible] = [configuration.get(name), Math.max(1, Math.floor(room))];
+    if (wanted <= possible) return;
+    configuration.overwrite(name, BigInt(possible));
+    log.warning(
+      `Current maximum open files is ${limit}. ${name} has been reduced from ${wanted} to ${possible}, ` +
+        "because clients and the HTTP port share them. If you need more, increase 'ulimit -n'.",
+    );
+  };
+  reduce(
+    "http-max-connections",
+    Math.max(available - configuration.get("maxclients"), available / 4),
+  );
+  reduce("maxclients", available - configuration.get("http-max-connections"));
 }
 
 /** Returns what each open descriptor is, for example `socket:[1234]` (proc(5)). Empty without /proc. */

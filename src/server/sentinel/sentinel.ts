@@ -84,10 +84,10 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   for (const group of context.state.groups.values())
     context.report("warning", "+monitor", group, group.primary, `quorum ${group.settings.quorum}`);
   const oomScore = new OomScore({ configuration, log, replication: { isReplica: false } });
-  server.runCron(() => oomScore.followRole(), {
-    open: () => context.links.size,
-    opened: () => host.openedCount,
-  });
+  server.runCron(
+    () => oomScore.followRole(),
+    () => host.openedCount,
+  );
   // Before any script runs, which would inherit the pipe to the process that waits for a daemon.
   server.reportReady();
   driver.start();

@@ -72,17 +72,27 @@ test("during an endless script the node is alive and not ready", async () => {
   for (const each of unfinished) each.close();
 });
 
-test("a flood of connections is closed, and the port stays open", async () => {
-  const node = await HttpNode.start();
-  const flood: RespClient[] = [];
-  for (let count = 0; count < 600; count++) {
-    await RespClient.connect({ port: node.httpPort }).then(
-      (client) => flood.push(client),
-      () => 0,
-    );
+test("connections above the limit are refused, the others stay, and health checks get through", async () => {
+  const node = await HttpNode.start("--http-timeout", "600");
+  const flood = Array.from({ length: 600 }, () => ({ reply: "", isClosed: false }));
+  const sockets: Bun.Socket[] = [];
+  for (const peer of flood) {
+    const socket: Bun.SocketHandler = {
+      data: (_, bytes) => void Object.assign(peer, { reply: peer.reply + bytes }),
+      close: () => void Object.assign(peer, { isClosed: true }),
+    };
+    sockets.push(await Bun.connect({ hostname: "127.0.0.1", port: node.httpPort, socket }));
   }
-  await node.server.untilLogged(/HTTP connections: closing.*Serving/s);
-  await expect(flood[0]?.next()).rejects.toThrow();
-  for (const client of flood) client.close();
-  expect((await fetch(`http://127.0.0.1:${node.httpPort}/healthz`)).status).toBe(200);
+  const [admitted, refused] = [flood.slice(0, 500), flood.slice(500)];
+  for (const socket of sockets) socket.write("GET /other HTTP/1.1\r\nHost: a\r\n\r\n");
+  await until(() => refused.every(({ isClosed }) => isClosed));
+  await until(() => admitted.every(({ reply }) => reply.startsWith("HTTP/1.1 404 ")));
+  for (const { reply } of refused) expect(reply).toMatch(/^HTTP.1.1 503 .*connections is 500/s);
+  expect(await node.get("/readyz")).toBe("200 ok\n");
+  expect(await node.get("/metrics")).toStartWith("200 ");
+  expect(admitted.filter(({ isClosed }) => isClosed)).toEqual([]);
+  await node.server.untilLogged(/Too many HTTP connections/);
+  sockets[0]?.end();
+  await until(async () => (await node.get("/other")).startsWith("404 "));
+  for (const socket of sockets) socket.end();
 });

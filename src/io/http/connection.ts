@@ -1,0 +1,288 @@
+import type { HttpPeer } from "../../base/http-peer.ts";
+import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
+import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
+import { HttpInput } from "./input.ts";
+import { HttpOutput, type ReplyBarrier } from "./output.ts";
+import type { IncomingRequest, Refusal } from "./request.ts";
+import {
+  busyResponse,
+  type Fields,
+  hasBody,
+  headLines,
+  refusalResponse,
+  type WholeResponse,
+} from "./response.ts";
+
+/** What a connection needs from its server. */
+export interface ConnectionHost {
+  readonly barrier: ReplyBarrier;
+  readonly timeoutSeconds: number;
+  /** The value of the header Date. */
+  readonly date: string;
+  /** Returns the limit that the request exceeds. Called again whenever its body has grown. */
+  admit(connection: HttpConnection, request: IncomingRequest): Refusal | undefined;
+  /** The host must soon pass `takeRequest` to the routes, or call `answerBusy`. */
+  onReady(connection: HttpConnection): void;
+  /** Called when `heldBytes` has changed. */
+  onHeld(change: number): void;
+  onClosed(connection: HttpConnection): void;
+}
+
+/**
+ * `ready`: the current request waits for the routes. `routed`: they have it. `sending`: its whole response is written,
+ * but not yet accepted. `lingering`: the last response has left, and input is dropped. A close would reset the
+ * connection of a peer that still sends, and it would not learn the cause.
+ */
+type Phase = "reading" | "ready" | "routed" | "streaming" | "sending" | "lingering" | "closed";
+
+/**
+ * One connection of the HTTP port. It serves one request at a time, and reads only what that needs. A short body is read
+ * before the routes get the request; a long one only when they ask for it, which they do after authentication.
+ */
+export class HttpConnection implements ClientSocketEvents {
+  /** True if it is above the limit of connections. It then gets one response. */
+  isSpare = false;
+  /** The memory of the current body and of unsent output. */
+  heldBytes = 0;
+  private phase: Phase = "reading";
+  private afterResponse: "reading" | "lingering" | "closed" = "reading";
+  private readonly input = new HttpInput();
+  private readonly output: HttpOutput;
+  private bodyReader: PromiseWithResolvers<Uint8Array> | undefined;
+  private isPaused = false;
+  /** True if no byte of the next request has come. */
+  private isIdle = true;
+  /** For how long the peer has made no progress, and the length of the body at its last progress. */
+  private waitedSeconds = 0;
+  private notedBodyBytes = 0;
+
+  constructor(
+    private readonly socket: ClientSocket,
+    readonly peer: HttpPeer,
+    private readonly host: ConnectionHost,
+  ) {
+    this.output = new HttpOutput(socket, host.barrier, () => this.countHeld());
+  }
+
+  /** True while the peer waits for us. */
+  get isAwaited(): boolean {
+    if (this.phase === "streaming") return this.output.pendingBytes === 0;
+    return this.phase === "ready" || (this.phase === "routed" && this.bodyReader === undefined);
+  }
+
+  // Requests.
+
+  onData(chunk: Uint8Array): void {
+    if (this.phase === "lingering" || this.phase === "closed") return;
+    if (this.isIdle) this.waitedSeconds = 0;
+    this.isIdle = false;
+    this.input.receive(chunk, this.advance);
+  }
+
+  private readonly advance = (): void => {
+    const { input } = this;
+    while (this.phase === "reading" || this.bodyReader !== undefined) {
+      if (input.current !== undefined && this.inspect(input.current)) break;
+      if (!input.parseSlice()) break;
+    }
+    this.pauseOrResume();
+  };
+
+  /** Returns true if no more of the request is needed for now. */
+  private inspect(request: IncomingRequest): boolean {
+    this.countHeld();
+    const refusal = request.refusal ?? this.host.admit(this, request);
+    if (refusal !== undefined) this.refuse(refusal);
+    else if (this.bodyReader !== undefined) {
+      if (!request.isComplete) return false;
+      this.bodyReader.resolve(request.body);
+      this.bodyReader = undefined;
+    } else {
+      const isLong = (request.declaredBytes ?? request.bodyBytes) > httpEagerBodyBytesMax;
+      if (!request.isComplete && !isLong && !request.expectsContinue) return false;
+      this.phase = "ready";
+      this.host.onReady(this);
+    }
+    return true;
+  }
+
+  /** The pause also lets a peer that has closed its side get the response. During a stream, we look for that close. */
+  private pauseOrResume(): void {
+    const { phase } = this;
+    const reads =
+      phase === "reading" ||
+      phase === "lingering" ||
+      this.bodyReader !== undefined ||
+      (phase === "streaming" && !this.input.hasUnread);
+    if (phase === "closed" || reads !== this.isPaused) return;
+    this.isPaused = !reads;
+    if (reads) this.socket.resume();
+    else this.socket.pause();
+  }
+
+  /** Returns the request that `onReady` has announced; undefined if it has been answered since. */
+  takeRequest(): Request | undefined {
+    const request = this.input.current;
+    if (this.phase !== "ready" || request === undefined) return undefined;
+    this.phase = "routed";
+    return request.forRoutes(this.peer.usesTls, () => this.readBody(request));
+  }
+
+  private readBody(request: IncomingRequest): Promise<Uint8Array> {
+    if (this.phase !== "routed" || request !== this.input.current) return Promise.reject(aborted());
+    const reader = Promise.withResolvers<Uint8Array>();
+    this.bodyReader = reader;
+    this.waitedSeconds = this.notedBodyBytes = 0;
+    if (request.expectsContinue) this.output.write("HTTP/1.1 100 Continue\r\n\r\n");
+    this.advance();
+    return reader.promise;
+  }
+
+  // Responses.
+
+  /** Sends the answer of the routes, unless the request has been refused meanwhile. */
+  respond(response: WholeResponse): void {
+    if (this.phase === "routed") this.send(response, true);
+  }
+
+  /** Does the same for a body that goes on for long. Rejects if the stream fails. */
+  async respondWithStream(
+    status: number,
+    fields: Fields,
+    body: ReadableStream<Uint8Array>,
+  ): Promise<void> {
+    const request = this.input.current;
+    if (this.phase !== "routed" || request === undefined) return body.cancel();
+    const isChunked = !request.isHttp10;
+    const framing = isChunked ? "Transfer-Encoding: chunked\r\n" : "";
+    this.output.write(this.beginResponse(headLines(status, fields) + framing, isChunked));
+    this.enter("streaming");
+    await (request.method === "HEAD" ? body.cancel() : this.output.writeStream(body, isChunked));
+    this.enter("sending");
+  }
+
+  answerBusy(): void {
+    const request = this.input.current;
+    if (this.phase === "ready" && request !== undefined)
+      this.send(busyResponse(request.method, request.target), false);
+  }
+
+  /** Called if the routes or their stream have failed. A refusal that has caused this stays as it is. */
+  fail(): void {
+    if (this.phase === "routed" || this.phase === "streaming")
+      this.giveUp({ status: 500, cause: "Internal error." });
+  }
+
+  private refuse(refusal: Refusal): void {
+    this.send(refusalResponse(refusal, this.input.current?.target ?? ""), false);
+  }
+
+  private send({ status, fields, body }: WholeResponse, mayStay: boolean): void {
+    const isHead = this.input.current?.method === "HEAD";
+    let lines = headLines(status, fields);
+    // The routes drop the body of a HEAD request, so its length is not known.
+    if (hasBody(status) && !isHead) lines += `Content-Length: ${body.length}\r\n`;
+    const head = this.beginResponse(lines, mayStay);
+    this.output.write(head, hasBody(status) && !isHead ? body : undefined);
+    this.enter("sending");
+  }
+
+  /** Ends the current request, and returns the whole head. */
+  private beginResponse(lines: string, mayStay: boolean): string {
+    const { input, host } = this;
+    const { isComplete = false, keepsAlive = false, isHttp10 = false } = input.current ?? {};
+    const stays = mayStay && isComplete && keepsAlive && !this.isSpare;
+    this.afterResponse = stays ? "reading" : isComplete ? "closed" : "lingering";
+    this.abortBody();
+    if (stays) input.removeCurrent();
+    else input.clear();
+    const ending = stays
+      ? `${isHttp10 ? "Connection: keep-alive\r\n" : ""}Keep-Alive: timeout=${host.timeoutSeconds}`
+      : "Connection: close";
+    return `${lines}Date: ${host.date}\r\n${ending}\r\n\r\n`;
+  }
+
+  private enter(phase: "streaming" | "sending"): void {
+    if (this.phase === "closed") return;
+    const isSent = phase === "sending" && this.output.pendingBytes === 0;
+    if (isSent && this.afterResponse === "closed") {
+      // With TLS, the socket may still have bytes to send. The timeout stays in force until it reports its close.
+      this.phase = "lingering";
+      this.socket.end();
+    } else {
+      this.phase = isSent ? this.afterResponse : phase;
+      this.isIdle = this.input.current === undefined && !this.input.hasUnread;
+      this.advance();
+    }
+    this.waitedSeconds = this.notedBodyBytes = 0;
+    this.countHeld();
+  }
+
+  onDrain(): void {
+    const before = this.output.pendingBytes;
+    this.output.onDrain();
+    if (this.output.pendingBytes < before) this.waitedSeconds = 0;
+    this.countHeld();
+    if (this.phase === "sending" && this.output.pendingBytes === 0) this.enter("sending");
+  }
+
+  // Limits, and the end.
+
+  private countHeld(): void {
+    const heldBytes = (this.input.current?.buffer.length ?? 0) + this.output.pendingBytes;
+    if (heldBytes !== this.heldBytes) this.host.onHeld(heldBytes - this.heldBytes);
+    this.heldBytes = heldBytes;
+  }
+
+  /** Must be called once a second. Seconds in which the process could not read do not count. */
+  checkProgress(): void {
+    const bodyBytes = this.input.current?.bodyBytes ?? 0;
+    if (this.isAwaited || bodyBytes >= this.notedBodyBytes + httpEagerBodyBytesMax) {
+      this.waitedSeconds = 0;
+      this.notedBodyBytes = bodyBytes;
+      return;
+    }
+    const { phase } = this;
+    const seconds = phase === "lingering" ? httpLingerSeconds : this.host.timeoutSeconds;
+    if (++this.waitedSeconds <= seconds) return;
+    if (this.isIdle) this.destroy();
+    else this.giveUp({ status: 408, cause: "The request came too slowly. See http-timeout." });
+  }
+
+  /** Closes now. Tells the peer why, unless a response has begun. */
+  giveUp(refusal: Refusal): void {
+    if (this.phase === "reading" || this.phase === "ready" || this.phase === "routed")
+      this.refuse(refusal);
+    this.destroy();
+  }
+
+  destroy(): void {
+    if (this.phase === "closed") return;
+    this.onClose();
+    if (this.socket.abort === undefined) this.socket.end();
+    else this.socket.abort();
+  }
+
+  onPeerDone(): void {
+    if (this.phase === "streaming") this.destroy();
+  }
+
+  onClose(): void {
+    if (this.phase === "closed") return;
+    this.phase = "closed";
+    this.abortBody();
+    this.input.clear();
+    this.output.close();
+    this.countHeld();
+    this.host.onClosed(this);
+  }
+
+  private abortBody(): void {
+    this.bodyReader?.reject(aborted());
+    this.bodyReader = undefined;
+  }
+}
+
+function aborted(): DOMException {
+  return new DOMException("The body of the request did not arrive.", "AbortError");
+}

@@ -1,0 +1,122 @@
+/** One request on the HTTP port: the rules of RFC 9112 that the parser leaves to us, and the form that routes get. */
+
+/** Why the port itself answers a request. */
+export interface Refusal {
+  readonly status: number;
+  readonly cause: string;
+}
+
+const noBytes = new Uint8Array(0);
+
+export class IncomingRequest {
+  /** The path and the query. */
+  target = "/";
+  /** Undefined for a chunked body. */
+  declaredBytes: number | undefined = 0;
+  expectsContinue = false;
+  refusal: Refusal | undefined;
+  isComplete = false;
+  /** The body so far is the start of this. */
+  buffer = noBytes;
+  bodyBytes = 0;
+  private host: string | undefined;
+  private readonly fields: [name: string, value: string][] = [];
+
+  constructor(
+    readonly method: string,
+    readonly isHttp10: boolean,
+    readonly keepsAlive: boolean,
+  ) {}
+
+  /** `fields` has names and values in turn. Returns what is wrong with them or with the target. */
+  setHead(target: string, fields: readonly string[]): Refusal | undefined {
+    const absolute = target.startsWith("/") ? null : /^https?:\/\/([^/?#]*)\/?(.*)/i.exec(target);
+    if (absolute !== null) this.target = `/${absolute[2]}`;
+    else if (target.startsWith("/")) this.target = target;
+    else if (target !== "*" || this.method !== "OPTIONS") return bad("The target must be a path.");
+    for (let at = 0; at < fields.length; at += 2) {
+      const refusal = this.addField(fields[at]!.toLowerCase(), fields[at + 1]!);
+      if (refusal !== undefined) return refusal;
+    }
+    if (this.host === undefined && !this.isHttp10) return bad("The header Host is missing.");
+    // Section 3.2.2: the host in the target counts.
+    if (absolute !== null) this.host = absolute[1]!;
+    if (this.host === undefined) return undefined;
+    this.fields.push(["host", this.host]);
+    return /[\s/\\?#@]/.test(this.host) ? bad("The header Host is invalid.") : undefined;
+  }
+
+  /** The parser has refused lengths that are repeated, malformed, or given beside Transfer-Encoding. */
+  private addField(name: string, value: string): Refusal | undefined {
+    if (name === "host") {
+      if (this.host !== undefined) return bad("The header Host is repeated.");
+      this.host = value;
+      return undefined;
+    }
+    if (name === "content-length") this.declaredBytes = Number(value);
+    else if (name === "transfer-encoding") {
+      if (this.isHttp10) return bad("HTTP/1.0 has no Transfer-Encoding.");
+      if (!/(?:^|[ \t,])chunked$/i.test(value))
+        return bad("The last Transfer-Encoding must be chunked.");
+      if (value.length > "chunked".length)
+        return { status: 501, cause: "The only supported Transfer-Encoding is chunked." };
+      this.declaredBytes = undefined;
+    } else if (name === "expect" && !this.isHttp10) {
+      if (value.toLowerCase() !== "100-continue")
+        return { status: 417, cause: "The only supported expectation is 100-continue." };
+      this.expectsContinue = true;
+    }
+    this.fields.push([name, value]);
+    return undefined;
+  }
+
+  /** The buffer grows with what has arrived, so a declared length alone costs nothing. */
+  addBody(bytes: Uint8Array): void {
+    const needed = this.bodyBytes + bytes.length;
+    if (needed > this.buffer.length) {
+      const doubled = Math.min(2 * this.buffer.length, this.declaredBytes ?? Infinity);
+      const larger = new Uint8Array(Math.max(needed, doubled));
+      larger.set(this.buffer);
+      this.buffer = larger;
+    }
+    this.buffer.set(bytes, this.bodyBytes);
+    this.bodyBytes = needed;
+  }
+
+  get body(): Uint8Array<ArrayBuffer> {
+    const { buffer, bodyBytes } = this;
+    return bodyBytes === buffer.length ? buffer : buffer.subarray(0, bodyBytes);
+  }
+
+  /** If the body has not arrived yet, `awaitBody` is called when the route reads it. */
+  forRoutes(usesTls: boolean, awaitBody: () => Promise<Uint8Array>): Request {
+    const { method, target, fields: headers } = this;
+    const url = `${usesTls ? "https" : "http"}://${this.host || "localhost"}${target}`;
+    if (method === "GET" || method === "HEAD" || this.declaredBytes === 0)
+      return new LiteralRequest(url, { method, headers });
+    const body = this.isComplete ? this.body : streamOnDemand(awaitBody);
+    return new LiteralRequest(url, { method, headers, body });
+  }
+}
+
+/** Keeps its URL as it was sent. A path may hold keys, and `/del/a/%2e%2e/b` is not `/del/b`. */
+class LiteralRequest extends Request {
+  override readonly url: string;
+
+  constructor(url: string, options: RequestInit) {
+    super("http://localhost/", options);
+    this.url = url;
+  }
+}
+
+function streamOnDemand(awaitBody: () => Promise<Uint8Array>): ReadableStream<Uint8Array> {
+  const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
+    controller.enqueue(await awaitBody());
+    controller.close();
+  };
+  return new ReadableStream({ pull }, { highWaterMark: 0 });
+}
+
+function bad(cause: string): Refusal {
+  return { status: 400, cause };
+}

@@ -1,0 +1,76 @@
+/** The text of responses, and the answers that the HTTP port gives without its routes. */
+import type { Refusal } from "./request.ts";
+
+/** The reason is optional (RFC 9112, section 4), but some health checks compare the whole line. */
+const reasons: Readonly<Record<number, string>> = {
+  200: "OK",
+  204: "No Content",
+  400: "Bad Request",
+  401: "Unauthorized",
+  403: "Forbidden",
+  404: "Not Found",
+  405: "Method Not Allowed",
+  408: "Request Timeout",
+  413: "Content Too Large",
+  415: "Unsupported Media Type",
+  417: "Expectation Failed",
+  431: "Request Header Fields Too Large",
+  500: "Internal Server Error",
+  501: "Not Implemented",
+  503: "Service Unavailable",
+  505: "HTTP Version Not Supported",
+};
+
+/** The port decides how a body is framed, and whether the connection stays. */
+const ownFields: ReadonlySet<string> = new Set([
+  "connection",
+  "content-length",
+  "transfer-encoding",
+]);
+
+export const busy: Refusal = { status: 503, cause: "busy running a script" };
+
+/** Names are in lower case. */
+export type Fields = Readonly<Record<string, string | string[]>>;
+
+export interface WholeResponse {
+  readonly status: number;
+  readonly fields: Fields;
+  readonly body: Uint8Array;
+}
+
+export function hasBody(status: number): boolean {
+  return status !== 204 && status !== 304;
+}
+
+/** Returns the status line and the lines of the fields. */
+export function headLines(status: number, fields: Fields): string {
+  let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
+  for (const name in fields) if (!ownFields.has(name)) text += `${name}: ${fields[name]}\r\n`;
+  // The runtime does not list the type that a text implies.
+  if (fields["content-type"] === undefined && hasBody(status))
+    text += "content-type: text/plain;charset=utf-8\r\n";
+  return text;
+}
+
+/** Returns true for health checks and metrics. */
+export function isMonitoring(target: string): boolean {
+  return /^\/(?:healthz|readyz|metrics)\/?(?:\?|$)/.test(target);
+}
+
+/** REST clients look for the cause in JSON. */
+export function refusalResponse({ status, cause }: Refusal, target: string): WholeResponse {
+  if (isMonitoring(target)) return { status, fields: {}, body: Buffer.from(`${cause}\n`) };
+  const body = Buffer.from(JSON.stringify({ error: `ERR ${cause}` }));
+  return { status, fields: { "content-type": "application/json" }, body };
+}
+
+/**
+ * The answer while a long script keeps the routes from running. Without it a liveness probe would have the process
+ * killed, and its unsaved data lost, though SCRIPT KILL can still end the script.
+ */
+export function busyResponse(method: string, target: string): WholeResponse {
+  if ((method === "GET" || method === "HEAD") && /^\/healthz\/?(?:\?|$)/.test(target))
+    return { status: 200, fields: {}, body: Buffer.from("ok\n") };
+  return refusalResponse(busy, target);
+}

@@ -1,0 +1,201 @@
+/**
+ * HTTP/1.1 over the same sockets as the client ports: keeps the connections within their limits, and passes their
+ * requests to the routes. The runtime's own server can neither count connections nor answer during a script.
+ */
+import type { HttpPeer } from "../../base/http-peer.ts";
+import {
+  httpBodyBytesMax,
+  httpEagerBodyBytesMax,
+  httpHeldBytesMax,
+  httpSpareConnectionsMax,
+} from "../../base/limits.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import type { EventLoop } from "../event-loop.ts";
+import type { ClientSocket } from "../net/client-socket.ts";
+import { type ConnectionHost, HttpConnection } from "./connection.ts";
+import type { ReplyBarrier } from "./output.ts";
+import type { IncomingRequest, Refusal } from "./request.ts";
+import { busy, isMonitoring } from "./response.ts";
+
+/** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
+const garbageOf = { metrics: 50, request: 0.1, byte: 1 / 8192 };
+const fullWarningEveryMs = 60_000;
+
+export interface Routes {
+  fetch(request: Request, peer: HttpPeer): Response | Promise<Response>;
+}
+
+export interface HttpServerModules {
+  readonly configuration: Configuration;
+  readonly log: Logger;
+  readonly loop: Pick<EventLoop, "soon">;
+  readonly barrier: ReplyBarrier;
+  loadRoutes(): Promise<Routes>;
+}
+
+export class HttpServer implements ConnectionHost {
+  garbage = 0;
+  date = new Date().toUTCString();
+  readonly barrier: ReplyBarrier;
+  private readonly connections = new Set<HttpConnection>();
+  /**
+   * The connections above the limit, the oldest first, each with a function that reads its input at once. They stay
+   * until their request is known: health checks and metrics are served, and all others are refused.
+   */
+  private readonly spares = new Map<HttpConnection, () => void>();
+  private readonly ready = new Set<HttpConnection>();
+  private routes: Routes | undefined;
+  private heldBytes = 0;
+  private isInScript = false;
+  private nextFullWarningMs = 0;
+
+  constructor(private readonly modules: HttpServerModules) {
+    this.barrier = modules.barrier;
+    void modules.loadRoutes().then((routes) => {
+      this.routes = routes;
+      for (const connection of this.ready) this.onReady(connection);
+    });
+  }
+
+  get timeoutSeconds(): number {
+    return this.modules.configuration.get("http-timeout");
+  }
+
+  // Connections.
+
+  /** Returns the receiver of the socket's events. */
+  open(socket: ClientSocket, peer: HttpPeer, readNow: () => void): HttpConnection {
+    this.garbage++;
+    const connection = new HttpConnection(socket, peer, this);
+    // No timeouts run during a script, so peers that send nothing would take all places.
+    if (!this.isInScript && this.hasRoom) this.connections.add(connection);
+    else {
+      if (this.spares.size >= httpSpareConnectionsMax) this.closeOneSpare();
+      connection.isSpare = true;
+      this.spares.set(connection, readNow);
+    }
+    return connection;
+  }
+
+  private get hasRoom(): boolean {
+    return this.connections.size < this.modules.configuration.get("http-max-connections");
+  }
+
+  /** Closes the oldest one that is not a health check about to be answered. */
+  private closeOneSpare(): void {
+    let [chosen] = this.spares.keys();
+    for (const [connection, readNow] of this.spares) {
+      // Its request may have arrived since the loop has last looked.
+      readNow();
+      if (!this.spares.has(connection)) return;
+      if (connection.isAwaited) continue;
+      chosen = connection;
+      break;
+    }
+    chosen?.giveUp(this.isInScript ? busy : this.tooMany());
+  }
+
+  private tooMany(): Refusal {
+    const { configuration, log } = this.modules;
+    const cause = `Too many HTTP connections: http-max-connections is ${configuration.get("http-max-connections")}.`;
+    if (performance.now() >= this.nextFullWarningMs) {
+      this.nextFullWarningMs = performance.now() + fullWarningEveryMs;
+      log.warning(`${cause} New ones are refused.`);
+    }
+    return { status: 503, cause };
+  }
+
+  onClosed(connection: HttpConnection): void {
+    this.connections.delete(connection);
+    this.spares.delete(connection);
+    this.ready.delete(connection);
+  }
+
+  private get all(): HttpConnection[] {
+    return [...this.connections, ...this.spares.keys()];
+  }
+
+  /** Must be called once a second. */
+  tick(): void {
+    this.date = new Date().toUTCString();
+    for (const connection of this.all) connection.checkProgress();
+  }
+
+  closeAll(): void {
+    for (const connection of this.all) connection.destroy();
+  }
+
+  // Requests.
+
+  admit(connection: HttpConnection, request: IncomingRequest): Refusal | undefined {
+    if (connection.isSpare && this.hasRoom) {
+      connection.isSpare = false;
+      this.spares.delete(connection);
+      this.connections.add(connection);
+    }
+    const bodyBytes = request.declaredBytes ?? request.bodyBytes;
+    if (bodyBytes > httpBodyBytesMax) {
+      const { configuration } = this.modules;
+      const bytesMax = configuration.get("http-max-body-size");
+      if (!configuration.get("http-rest"))
+        return tooLarge(httpBodyBytesMax, "the limit without http-rest");
+      if (bodyBytes > bytesMax) return tooLarge(bytesMax, "the limit of http-max-body-size");
+    }
+    // Its own bytes do not count, so that a body of any allowed size can pass. Short requests go on until the
+    // responses that nobody reads have filled as much again.
+    const heldBytesMax = (bodyBytes > httpEagerBodyBytesMax ? 1 : 2) * httpHeldBytesMax;
+    const isFull = this.heldBytes - connection.heldBytes >= heldBytesMax;
+    if ((!connection.isSpare && !isFull) || (bodyBytes === 0 && isMonitoring(request.target)))
+      return undefined;
+    if (connection.isSpare) return this.tooMany();
+    return { status: 503, cause: "Too many large bodies are in transit. Try again later." };
+  }
+
+  onHeld(change: number): void {
+    this.heldBytes += change;
+    if (change > 0) this.garbage += change * garbageOf.byte;
+  }
+
+  onReady(connection: HttpConnection): void {
+    this.ready.add(connection);
+    const { routes } = this;
+    // Our loop serves clients between such actions, so a flood of requests does not stall them.
+    if (routes !== undefined) this.modules.loop.soon(() => void this.serve(connection, routes));
+  }
+
+  private async serve(connection: HttpConnection, routes: Routes): Promise<void> {
+    this.ready.delete(connection);
+    try {
+      const request = connection.takeRequest();
+      if (request === undefined) return;
+      const response = await routes.fetch(request, connection.peer);
+      const { status } = response;
+      const fields = response.headers.toJSON();
+      const type = fields["content-type"];
+      if (type?.startsWith("text/event-stream") && response.body !== null)
+        return await connection.respondWithStream(status, fields, response.body);
+      const body = await response.bytes();
+      this.garbage += garbageOf.request + body.length * garbageOf.byte;
+      if (request.url.endsWith("/metrics")) this.garbage += garbageOf.metrics;
+      connection.respond({ status, fields, body });
+    } catch (reason) {
+      this.modules.log.verbose(
+        `Error in an HTTP request of ${connection.peer.remoteAddress}: ${reason}`,
+      );
+      connection.fail();
+    }
+  }
+
+  /** Called regularly while a script runs long. */
+  serveDuringScript(): void {
+    if (!this.isInScript) this.modules.loop.soon(() => (this.isInScript = false));
+    this.isInScript = true;
+    for (const connection of this.ready) connection.answerBusy();
+    this.ready.clear();
+  }
+}
+
+function tooLarge(bytesMax: number, limit: string): Refusal {
+  return { status: 413, cause: `The body has more than ${bytesMax} bytes, ${limit}.` };
+}

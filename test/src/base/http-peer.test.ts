@@ -1,0 +1,35 @@
+import { expect, test } from "bun:test";
+import type { HttpPeer } from "../../../src/base/http-peer.ts";
+import { runtimeLoop } from "../../../src/io/event-loop.ts";
+import { HttpPort } from "../../../src/io/net/http-port.ts";
+import { ServerTls } from "../../../src/io/net/server-tls.ts";
+import { bareNode } from "../../support/bare-node.ts";
+import { freePort } from "../../support/ports.ts";
+import { until } from "../../support/server.ts";
+
+test("the routes learn both ends of a connection, by one object for all its requests", async () => {
+  const { configuration, log, journal } = bareNode();
+  const peers: HttpPeer[] = [];
+  new HttpPort({
+    configuration,
+    log,
+    loop: runtimeLoop,
+    polledLoop: undefined,
+    barrier: journal.barrier,
+    openSession: new ServerTls(configuration, log).forHttp,
+    loadRoutes: async () => ({ fetch: (_, peer) => new Response(String(peers.push(peer))) }),
+  });
+  const port = freePort();
+  configuration.set(["http-port", String(port), "http-bind", "127.0.0.2"]);
+  const socket = await Bun.connect({ hostname: "127.0.0.2", port, socket: { data() {} } });
+  socket.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".repeat(2));
+  await until(() => peers.length === 2);
+  expect(peers[0]).toEqual({
+    remoteIp: socket.localAddress,
+    remoteAddress: `${socket.localAddress}:${socket.localPort}`,
+    localAddress: `127.0.0.2:${port}`,
+    usesTls: false,
+  });
+  expect(peers[1]).toBe(peers[0]);
+  configuration.set(["http-port", "0"]);
+});
