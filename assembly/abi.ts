@@ -193,6 +193,12 @@ export enum ClientFlag {
   Redirects = 524288,
   /** Set by CLIENT IMPORT-SOURCE: see `keyspace/import-mode.ts`. */
   ImportSource = 1048576,
+  /** The client takes a node of a cluster for a single server. */
+  Plain = 2097152,
+  /** Its keys may be in any slots. The host sets `Dismissed` before this node ceases to serve all of them. */
+  AnySlots = 4194304,
+  /** Its next command is held, until the host closes the connection. */
+  Dismissed = 8388608,
   /** CLIENT TRACKING is on. */
   Tracking = 16777216,
   /** The keys that the client reads are remembered. */

@@ -70,7 +70,13 @@ export function clientReset(ptr: usize): void {
   freeQueue(state);
   unwatchAll(ptr);
   const kept =
-    ClientFlag.NeedsAuth | ClientFlag.Restricted | ClientFlag.Closing | ClientFlag.Redirects;
+    ClientFlag.NeedsAuth |
+    ClientFlag.Restricted |
+    ClientFlag.Closing |
+    ClientFlag.Redirects |
+    ClientFlag.Plain |
+    ClientFlag.AnySlots |
+    ClientFlag.Dismissed;
   state.flags &= kept;
   state.database = 0;
   state.protocol = 2;

@@ -2,7 +2,7 @@
  * The memory regions that one call uses: arguments, replies, journal, key events, output. `abi.ts` names the words of
  * the frame; `publishFrame` fills them before control returns to the host.
  */
-import { Client, Frame, Region } from "../abi";
+import { Client, ClientFlag, Frame, Region } from "../abi";
 import { Gate, Setting } from "../settings";
 import { equalsWord } from "./bytes";
 import { exemptFromBudget } from "./ceiling";
@@ -110,6 +110,11 @@ export let reportedHeldBytes: u32 = u32.MAX_VALUE;
 
 /** The bits of `gates` that the engine itself sets. */
 let ownGates: u32 = 0;
+
+/** Returns whether the current client knows that this node is part of a cluster. */
+export function showsCluster(): bool {
+  return clusterEnabled && (clientFlags & ClientFlag.Plain) == 0;
+}
 
 export function setOwnGate(gate: u32, on: bool): void {
   ownGates = on ? ownGates | gate : ownGates & ~gate;

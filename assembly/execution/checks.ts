@@ -61,7 +61,11 @@ export const WATCHED_FLAGS: u32 =
   ClientFlag.Primary |
   ClientFlag.Replica |
   ClientFlag.Redirects |
+  ClientFlag.Dismissed |
   ClientFlag.Subscribed;
+
+/** The slots of keys do not matter for clients with one of these flags. */
+export const ANY_SLOT_FLAGS: u32 = ClientFlag.Primary | ClientFlag.Internal | ClientFlag.AnySlots;
 
 /**
  * Runs all checks in the order of Redis 7.0's processCommand: authentication, ACL, slot ownership, then the conditions of
@@ -77,7 +81,7 @@ export function checkAll(row: CommandRow): Verdict {
   const first = row.firstKey;
   const hasKeys = first > 0 && first < <i32>argc;
   if (hasKeys) setSlot(slotOfArgument(first));
-  if (clusterEnabled && !obey) {
+  if (clusterEnabled && (clientFlags & ANY_SLOT_FLAGS) == 0) {
     const exec = row.id == Command.Exec;
     const movable = (row.flags & CommandFlag.MovableKeys) != 0;
     if (exec || movable || (hasKeys && !isSingleOwnedKey(row))) {
@@ -121,6 +125,7 @@ function allHave(row: CommandRow, flag: u32): bool {
 
 /** Checks the conditions of client and node: transactions, memory, disk errors, pauses. */
 function checkConditions(row: CommandRow): Verdict {
+  if ((clientFlags & ClientFlag.Dismissed) != 0) return Verdict.Paused;
   const flags = effectiveFlags(row);
   const obey = (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
   const inMulti = (clientFlags & ClientFlag.Multi) != 0;

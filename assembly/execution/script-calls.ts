@@ -60,7 +60,14 @@ import { refreshClock } from "../keyspace/keyspace";
 import { Lookahead } from "../keyspace/prefetch";
 import { replyError } from "../protocol/reply";
 import { Gate, Setting } from "../settings";
-import { examinedSlot, isSingleOwnedKey, SlotFault, slotFaultOf, slotOfArgument } from "./checks";
+import {
+  ANY_SLOT_FLAGS,
+  examinedSlot,
+  isSingleOwnedKey,
+  SlotFault,
+  slotFaultOf,
+  slotOfArgument,
+} from "./checks";
 import { Keys } from "./command-keys";
 import {
   completeFailure,
@@ -158,6 +165,8 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
     ClientFlag.Asking |
     ClientFlag.Primary |
     ClientFlag.Internal |
+    ClientFlag.Plain |
+    ClientFlag.AnySlots |
     ClientFlag.ImportSource;
   const tracking = from.flags & (ClientFlag.Tracking | ClientFlag.TracksReads | ClientFlag.Caching);
   hasUntrackedKeys = tracking != 0;
@@ -183,7 +192,8 @@ function mayBegin(flags: u32): bool {
     if ((gates & Gate.MasterDown) == 0) return true;
     return refuseScript(masterDown);
   }
-  if ((flags & ScriptFlag.NoCluster) != 0 && clusterEnabled) {
+  const hasSlotRules = clusterEnabled && (clientFlags & ClientFlag.AnySlots) == 0;
+  if ((flags & ScriptFlag.NoCluster) != 0 && hasSlotRules) {
     return refuseScript("ERR Can not run script on cluster, 'no-cluster' flag is set.");
   }
   if ((gates & Gate.MasterDown) != 0 && (flags & ScriptFlag.AllowStale) == 0) {
@@ -264,7 +274,8 @@ function checkAndCall(): i32 {
   const first = row.firstKey;
   if (first > 0 && first < <i32>argc) setFirstKey(first);
   if ((flags & CommandFlag.Write) != 0) hasWritten = true;
-  if (clusterEnabled && !obeys() && !checkSlots(row, first)) return Yield.Idle;
+  if (clusterEnabled && (clientFlags & ANY_SLOT_FLAGS) == 0 && !checkSlots(row, first))
+    return Yield.Idle;
   const isMonitored = (gates & Gate.Monitored) != 0;
   if (isMonitored) beginRecord(row, KeyEvent.ScriptCommand);
   if ((flags & CommandFlag.Host) != 0) return yieldToHost(row);

@@ -3,7 +3,7 @@
  * Redis 7.0 server.c, cluster.c.
  */
 import { ClientFlag } from "../abi";
-import { Arg, argc, changeFlags, clientFlags, clusterEnabled, resp3 } from "../base/frame";
+import { Arg, argc, changeFlags, clientFlags, resp3, showsCluster } from "../base/frame";
 import {
   replyArray,
   replyBulk,
@@ -34,7 +34,7 @@ export function echo(): void {
 }
 
 export function asking(): void {
-  if (!clusterEnabled) {
+  if (!showsCluster()) {
     replyError("ERR This instance has cluster support disabled");
     return;
   }
@@ -43,7 +43,7 @@ export function asking(): void {
 }
 
 export function readOnly(on: bool): void {
-  if (!clusterEnabled && (clientFlags & ClientFlag.Redirects) == 0) {
+  if (!showsCluster() && (clientFlags & ClientFlag.Redirects) == 0) {
     replyError("ERR This instance has cluster support disabled");
     return;
   }

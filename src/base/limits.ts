@@ -92,6 +92,13 @@ export const tunnelGreetingBytesMax = 4096;
 export const tunnelPingsMax = 4;
 /** The shortest time between two pings. During a long script a node shows this often that it is alive. */
 export const tunnelScriptPongMs = 50;
+/** A plain client waits for a way to the data for the node timeout and this long. Of its input, about this much is read meanwhile. */
+export const plainWaitExtraMs = 5000;
+export const plainWaitingBytesMax = 64 * 1024;
+/** A plain client whose input or whose way has ended has this long to get its last replies. */
+export const plainEndingMsMax = 30_000;
+/** A primary that has refused a tunnel is asked again after this long. */
+export const tunnelRefusedMs = 1000;
 
 /** Bytes of published messages that wait to be sent; and the same bytes counted once per subscriber. */
 export const outboxBytesMax = 256 * 1024;

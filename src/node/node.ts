@@ -2,6 +2,7 @@ import type { BareNode } from "./bare-node.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
 import { PlainFront } from "./forwarding/front.ts";
+import { layoutOf } from "./forwarding/layout.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
 /** A whole node, as host commands and reports see it. The parts themselves take only what lies below them. */
@@ -37,5 +38,7 @@ export function createNode(
     if (isInsideExec || replication.isReplica) system.soon(() => persistence.onFlushed());
     else persistence.onFlushed();
   });
-  return { ...node, cluster, plain: new PlainFront(node, cluster), shutdown };
+  const plain = new PlainFront(node, cluster && layoutOf(cluster));
+  cron.add(plain);
+  return { ...node, cluster, plain, shutdown };
 }

@@ -1,10 +1,10 @@
 /** Connects the sockets of `cluster-plain-port` and `cluster-plain-tls-port` to the node's front. */
-import { latin1 } from "../base/bytes.ts";
 import type { Configuration } from "../config/configuration.ts";
 import type { ClientHost } from "../io/net/client-host.ts";
 import { Listener, plainPorts } from "../io/net/listener.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import { clusterOptions } from "../node/cluster/options.ts";
+import { noSession } from "../node/forwarding/front.ts";
 import type { Login, PlainClient } from "../node/forwarding/plain-client.ts";
 import type { Node } from "../node/node.ts";
 import { certificateUser, nodeClients, type OtherConnections } from "./node-clients.ts";
@@ -92,6 +92,7 @@ export class PlainPort {
       input: { receive: ({ client }, chunk) => client?.receive(chunk) },
       onDrained: ({ client }) => client?.onDrained(),
       onPeerDone: ({ client }) => client?.onPeerDone(),
+      onInputEnd: ({ client, link }) => (client?.onInputEnd ? client.onInputEnd() : link.destroy()),
       onClosed: (visitor) => {
         inHandshake.delete(visitor);
         visitor.client?.close();
@@ -103,8 +104,7 @@ export class PlainPort {
     const { link } = visitor;
     visitor.client = this.node.plain.open(link, login);
     if (visitor.client !== undefined) return;
-    const reply = latin1("-ERR the server could not open a session for this connection\r\n");
-    link.send(reply, 0, reply.length);
+    link.send(noSession, 0, noSession.length);
     link.closeAfterSending();
   }
 

@@ -1,7 +1,9 @@
 /** Clusters whose nodes have a plain port. */
+import { connect } from "node:net";
 import { type ClusterMember, TestCluster, type TestClusterOptions } from "./cluster/cluster.ts";
 import { freePorts } from "./ports.ts";
 import { RespClient } from "./resp-client.ts";
+import { until } from "./server.ts";
 
 export interface PlainClusterOptions extends Partial<TestClusterOptions> {
   readonly shards: number;
@@ -55,8 +57,28 @@ export class PlainCluster {
     return client;
   }
 
+  /** Waits until a member gives new plain clients this way. */
+  untilWay(index: number, way: string): Promise<void> {
+    const hasWay = async (): Promise<boolean> =>
+      String(await this.member(index).call("INFO", "cluster")).includes(`plain_way:${way}\r`);
+    return until(hasWay, 20_000, () => `the way ${way}; the log:\n${this.member(index).log}`);
+  }
+
   async stop(): Promise<void> {
     for (const client of this.clients) client.close();
     await this.cluster.stop();
   }
+}
+
+/** Sends the text and closes the sending half, as `nc -N` does. Returns all that arrives until the server closes. */
+export function sendAndEnd(port: number, text: string): Promise<string> {
+  let received = "";
+  const socket = connect({ host: "127.0.0.1", port, allowHalfOpen: true }, () => socket.end(text));
+  socket.on("data", (bytes) => {
+    received += bytes.toString("latin1");
+  });
+  return new Promise((resolve, reject) => {
+    socket.on("end", () => resolve(received));
+    socket.on("error", reject);
+  });
 }

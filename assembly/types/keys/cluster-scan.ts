@@ -1,6 +1,6 @@
 /** CLUSTERSCAN of Valkey 9.1: SCAN through all slots of a cluster. `cluster-cursor.ts` describes the cursor. */
 import { SlotState } from "../../abi";
-import { Arg, argc, clusterEnabled } from "../../base/frame";
+import { Arg, argc, showsCluster } from "../../base/frame";
 import { SLOT_COUNT } from "../../keyspace/database";
 import { slotState } from "../../keyspace/slot-states";
 import { parsedInt64, parseInt64 } from "../../protocol/number";
@@ -25,7 +25,7 @@ const SLOTS_AT_ONCE: u32 = 128;
 let givenSlot: i32 = -1;
 
 export function clusterScan(): void {
-  if (!clusterEnabled) return replyError("ERR This instance has cluster support disabled");
+  if (!showsCluster()) return replyError("ERR This instance has cluster support disabled");
   if (!parseOptions()) return;
   const isStart = ClusterCursor.isStart();
   if (!isStart) {

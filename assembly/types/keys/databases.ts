@@ -1,7 +1,16 @@
 /** Commands on whole databases, and RANDOMKEY. Behaviour: Redis 7.0 db.c. */
 
+import { ClientFlag } from "../../abi";
 import { ClientState } from "../../base/client";
-import { Arg, argc, client, clusterEnabled, Settings } from "../../base/frame";
+import {
+  Arg,
+  argc,
+  client,
+  clientFlags,
+  clusterEnabled,
+  Settings,
+  showsCluster,
+} from "../../base/frame";
 import { canAllocate } from "../../base/memory";
 import { signalDatabase } from "../../keyspace/blocking";
 import {
@@ -37,16 +46,23 @@ import { DirtyCount } from "../dirty";
 
 /**
  * Returns true if clients can use only database 0: on a cluster node, unless `cluster-databases` (Valkey 9.0) allows more.
+ * A plain client gets the replies of a single server with `databases 1` instead.
  */
 export function hasOneDatabase(): bool {
-  return clusterEnabled && Settings.value(Setting.ClusterDatabases) < 2;
+  return showsCluster() && Settings.value(Setting.ClusterDatabases) < 2;
+}
+
+/** Returns how many databases the current client may name. */
+function usableDatabases(): i64 {
+  const isPlain = (clientFlags & ClientFlag.Plain) != 0;
+  return isPlain ? <i64>Settings.value(Setting.ClusterDatabases) : <i64>countDatabases();
 }
 
 /** Returns the database that the argument names, or -1. Replies nothing. */
 export function databaseOfArgument(argument: u32): i32 {
   if (!parseInt64(Arg.ptr(argument), <i32>Arg.length(argument))) return -1;
   const index = parsedInt64();
-  return index >= 0 && index < <i64>countDatabases() ? <i32>index : -1;
+  return index >= 0 && index < usableDatabases() ? <i32>index : -1;
 }
 
 /** Parses a database index. Returns -1 after an error reply. */
@@ -57,7 +73,7 @@ export function parseDatabase(argument: u32): i32 {
     replyError("ERR value is out of range, value must between -2147483648 and 2147483647");
     return -1;
   }
-  if (index < 0 || index >= <i64>countDatabases()) {
+  if (index < 0 || index >= usableDatabases()) {
     replyError("ERR DB index is out of range");
     return -1;
   }
@@ -121,7 +137,9 @@ export function flushCommand(all: bool): void {
 }
 
 export function swapDb(): void {
-  if (clusterEnabled) {
+  // It changes all slots at once, so only a primary that has all of them runs it, and then its replicas and its files.
+  const swappers = ClientFlag.AnySlots | ClientFlag.Primary | ClientFlag.Internal;
+  if (hasOneDatabase() || (clusterEnabled && (clientFlags & swappers) == 0)) {
     replyError("ERR SWAPDB is not allowed in cluster mode");
     return;
   }
@@ -135,7 +153,7 @@ export function swapDb(): void {
     return;
   }
   const second = parsedInt64();
-  const count = <i64>countDatabases();
+  const count = usableDatabases();
   if (first < 0 || second < 0 || first >= count || second >= count) {
     replyError("ERR DB index is out of range");
     return;
@@ -158,7 +176,8 @@ export function swapDb(): void {
     signalDatabase(<u32>second, false, -1);
   }
   DirtyCount.increment();
-  Journal.verbatim(<i32>currentDatabase().index);
+  // Redis refuses the command in a cluster, even from its primary.
+  if (first != second || !clusterEnabled) Journal.verbatim(<i32>currentDatabase().index);
   replyOk();
 }
 

@@ -1,5 +1,6 @@
 /** The options of SORT. Behaviour: Redis 7.0 sort.c; patterns in a cluster as in Redis 7.4. */
-import { Arg, argc, clusterEnabled, slot } from "../../base/frame";
+import { ClientFlag } from "../../abi";
+import { Arg, argc, clientFlags, clusterEnabled, slot } from "../../base/frame";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { beginError, endError, errorText, replySyntaxError } from "../../protocol/reply";
@@ -23,7 +24,8 @@ export class Options {
 
 /** A pattern may name any key, also one of another slot or another user. Returns false after an error reply. */
 function checkPattern(index: u32, mayReadAllKeys: bool, beginning: string): bool {
-  const leavesSlot = clusterEnabled && !staysInSlot(index, slot);
+  const leavesSlot =
+    clusterEnabled && (clientFlags & ClientFlag.AnySlots) == 0 && !staysInSlot(index, slot);
   Options.readsKeys = true;
   if (!leavesSlot && mayReadAllKeys) return true;
   beginError();

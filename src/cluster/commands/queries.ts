@@ -180,6 +180,8 @@ export class ClusterQueries {
     readonly port: number;
     readonly isPrimary: boolean;
     readonly isFailed: boolean;
+    readonly isSuspected: boolean;
+    readonly slotCount: number;
     /** When its last message arrived. */
     readonly dataReceivedMs: number;
   } | null {
@@ -190,6 +192,8 @@ export class ClusterQueries {
         port: node.port,
         isPrimary: !node.isReplica,
         isFailed: node.isFailed,
+        isSuspected: node.isSuspected,
+        slotCount: node.slotCount,
         dataReceivedMs: node.dataReceivedMs,
       }
     );

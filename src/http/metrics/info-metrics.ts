@@ -20,6 +20,8 @@ const instanceLabels = [
   "run_id",
   "tcp_port",
 ];
+/** Its value is a word, which becomes a label. */
+const wayField = "cluster_plain_way";
 const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 
 /** Returns the lines of a data server's INFO and CLUSTER INFO that become metrics. */
@@ -39,7 +41,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
       counter ??
       gaugeNames[field] ??
       (field.startsWith("cluster_") ? field.replaceAll("-", "_") : undefined);
-    if (name === undefined) continue;
+    if (name === undefined || field === wayField) continue;
     output.metric(
       counter === undefined ? "gauge" : "counter",
       `redis_${name}`,
@@ -54,6 +56,8 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
     "redis_latest_fork_seconds",
     helpOf("latest_fork_usec"),
   )(numberOf(fields.get("latest_fork_usec")) / 1e6);
+  const way = fields.get(wayField);
+  if (way !== undefined) output.gauge(`redis_${wayField}`, helpOf(wayField))(1, labelsOf({ way }));
   addReplicas(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
 }

@@ -100,6 +100,7 @@ export class PolledSocket implements AcceptedSocket {
       return length;
     }
     this.readable = false;
+    if (length === 0 && events.onInputEnd?.() === true) return 0;
     if (length === 0 || !isTemporary(system.errno)) this.close(false);
     else {
       this.readUntilEmpty = false;

@@ -55,6 +55,9 @@ function runtimeHandler(modules: AcceptModules): SocketHandler<ClientSocketEvent
     open: (socket) => opened(socket, modules),
     data: (socket, chunk) => socket.data?.onData(chunk),
     drain: (socket) => socket.data?.onDrain?.(),
+    end: (socket) => {
+      if (socket.data?.onInputEnd?.() !== true) socket.end();
+    },
     close: (socket) => socket.data?.onClose(),
     error: (socket, reason) => {
       throwIfBug(reason);

@@ -25,6 +25,11 @@ export interface ClientHost<Client> {
   onDrained?(client: Client): void;
   /** Called while reading is paused: the peer has stopped sending. */
   onPeerDone?(client: Client): void;
+  /**
+   * Called once when no more input will come, for a host that needs time to reply. The host must then close the link
+   * within a bounded time; `onClosed` comes only after that, even if the peer is gone.
+   */
+  onInputEnd?(client: Client): void;
   /** Passed before replies leave the process. It may close connections. */
   readonly replyBarrier?: { pass(): void };
   /** The total of the pending bytes of those clients that count. */

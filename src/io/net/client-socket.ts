@@ -49,6 +49,8 @@ export interface ClientSocketEvents {
   onSecured?(certificate: () => Uint8Array | undefined): void;
   /** Called while reading is paused: the peer has stopped sending, but what has already arrived is still unread. */
   onPeerDone?(): void;
+  /** Called when all input has been read, maybe several times. Returns true if the socket must stay open for output. */
+  onInputEnd?(): boolean;
   /**
    * The memory that input may be read into directly: `directInput.bytes` from `offset` on, at most `lengthMax` bytes.
    * If undefined, input is passed to `onData`.

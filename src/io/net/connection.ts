@@ -20,6 +20,9 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   private countedBytes = 0;
   private ending = false;
   private socketClosed = false;
+  private inputEnded = false;
+  /** The peer has closed the socket, but the host still works on its input. */
+  private isOrphan = false;
 
   constructor(
     private readonly socket: ClientSocket,
@@ -109,10 +112,12 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
   closeAfterSending(): void {
     this.socket.sendNow?.();
     this.ending = true;
-    if (this.pendingBytes === 0 && !this.socketClosed) this.socket.end();
+    if (this.isOrphan) this.onClose();
+    else if (this.pendingBytes === 0 && !this.socketClosed) this.socket.end();
   }
 
   destroy(): void {
+    if (this.isOrphan) this.onClose();
     if (this.socketClosed) return;
     this.socketClosed = true;
     this.dropPending();
@@ -167,10 +172,28 @@ export class Connection<Client> implements ClientLink, ClientSocketEvents {
     if (this.client !== undefined) this.host.onPeerDone?.(this.client);
   }
 
+  onInputEnd(): boolean {
+    const { client, host } = this;
+    if (client === undefined || host.onInputEnd === undefined) return false;
+    const isFirst = !this.inputEnded;
+    this.inputEnded = true;
+    if (isFirst && !this.ending) host.onInputEnd(client);
+    return true;
+  }
+
   onClose(): void {
+    const { client, host } = this;
     const byPeer = !this.socketClosed && !this.ending;
+    const hadPending = this.pendingBytes > 0;
     this.socketClosed = true;
     this.dropPending();
-    if (this.client !== undefined) this.host.onClosed(this.client, byPeer);
+    if (client === undefined) return;
+    this.isOrphan = byPeer && host.onInputEnd !== undefined;
+    if (!this.isOrphan) {
+      host.onClosed(client, byPeer);
+      return;
+    }
+    if (hadPending) host.onDrained?.(client);
+    if (this.isOrphan) this.onInputEnd();
   }
 }

@@ -94,10 +94,12 @@ export class Listener<Client> {
     const { configuration, log } = this.modules;
     const port = configuration.get(this.ports[kind]);
     if (port === 0) return true;
+    const allowHalfOpen = kind === "TCP" && this.host.onInputEnd !== undefined;
     const opened = listenOnAll(
       configuration.get("bind"),
       port,
-      (options) => this.acceptOn((socket) => Bun.listen({ ...options, socket }), kind),
+      (options) =>
+        this.acceptOn((socket) => Bun.listen({ ...options, allowHalfOpen, socket }), kind),
       (address, reason) =>
         log.warning(
           `Warning: Could not create server TCP listening socket ${address}: bind: ${reason}`,

@@ -40,6 +40,8 @@ export interface ClientLink {
 /** Classes of clients for `client-output-buffer-limit`, CLIENT LIST TYPE and CLIENT KILL TYPE. */
 export type ClientKind = "normal" | "replica" | "pubsub" | "master" | "tunnel";
 
+export type PlainKeys = "one slot" | "any slots";
+
 /** Whether input of a client is executed now, and if not, why. */
 export enum ClientState {
   /** Input is executed as it arrives. */
@@ -85,6 +87,8 @@ export class Client {
   /** The engine keeps the rest of its input, which `resume` continues. */
   parked = false;
   kind: ClientKind = "normal";
+  /** Set for a client that takes this node of a cluster for a single server: which keys one command may have. */
+  plain: PlainKeys | undefined;
   /** True after MONITOR. */
   isMonitor = false;
   tracking: TrackingState | undefined;

@@ -12,6 +12,7 @@ import type { Connect } from "../../resp/link.ts";
 import type { DataNode } from "../data-node.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { SlotMigrations } from "../migration/slot-migrations.ts";
+import { Observers } from "../observers.ts";
 import type { DataFiles } from "../persistence/data-files.ts";
 import type { Snapshots } from "../persistence/snapshots.ts";
 import { DuringScript } from "./during-script.ts";
@@ -37,6 +38,14 @@ export interface ClusterModules {
 /** How many milliseconds early a timer may fire. */
 const tickToleranceMs = 5;
 
+const layoutEffects: ReadonlySet<ClusterEffect["kind"]> = new Set([
+  "slotsChanged",
+  "stateChanged",
+  "replicate",
+  "deleteSlotKeys",
+  "flushData",
+]);
+
 /** The cluster side of one node: passes events to the core and performs its effects strictly in order. */
 export class ClusterRuntime implements BusEvents {
   readonly core: ClusterCore;
@@ -45,6 +54,8 @@ export class ClusterRuntime implements BusEvents {
   readonly startFiles: StartFiles;
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
+  /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
+  readonly layoutChanging = new Observers();
   private readonly queue: ClusterEvent[] = [];
   private readonly duringScript: DuringScript;
   private handling = false;
@@ -220,7 +231,9 @@ export class ClusterRuntime implements BusEvents {
   private perform(effects: readonly ClusterEffect[]): void {
     for (const effect of effects) {
       if (effect.kind !== "send") this.node.system.cancelSlack();
-      if (!this.duringScript.holds(effect)) this.performOne(effect);
+      if (this.duringScript.holds(effect)) continue;
+      if (layoutEffects.has(effect.kind)) this.layoutChanging.notify();
+      this.performOne(effect);
     }
   }
 

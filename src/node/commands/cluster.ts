@@ -56,7 +56,10 @@ export function clusterHandlers(
   for (const [name, handler] of Object.entries(handlers)) {
     subcommands[name] = (call) => handler(cluster, call, layout);
   }
-  return new Map([[Command.Cluster, container(subcommands)]]);
+  const handler = container(subcommands);
+  return new Map([
+    [Command.Cluster, (call) => (call.client.plain ? clusterDisabled : handler(call))],
+  ]);
 }
 
 /** A single server may follow a node of a cluster, or load its files. */

@@ -11,6 +11,7 @@ import { setFailureText } from "../../config/errors.ts";
 import { rewriteConfiguration } from "../../config/rewrite.ts";
 import { dropIgnoredPassword, userLines } from "../access/stored-users.ts";
 import { isLocal } from "../clients/client.ts";
+import { plainDirectives } from "../info/plain-looks.ts";
 import { container, type Handler, type HostCall } from "./host-call.ts";
 
 export const configHandler: Handler = container({
@@ -25,17 +26,19 @@ const lastOfAll = memoize((_: Configuration) => ({ changeCount: -1, reply: empty
 
 function get(call: HostCall): ReplyValue {
   const { configuration } = call.node;
-  if (call.count > 3 || call.text(2) !== "*") return matching(configuration, call.textsFrom(2));
+  if (call.client.plain) return pairs(plainDirectives(configuration, call.textsFrom(2)));
+  if (call.count > 3 || call.text(2) !== "*")
+    return pairs(configuration.matching(call.textsFrom(2)));
   const last = lastOfAll(configuration);
   if (last.changeCount !== configuration.changeCount) {
     last.changeCount = configuration.changeCount;
-    last.reply = new KeptReply(() => matching(configuration, ["*"]));
+    last.reply = new KeptReply(() => pairs(configuration.matching(["*"])));
   }
   return last.reply;
 }
 
-function matching(configuration: Configuration, patterns: readonly string[]): ReplyValue {
-  return map(configuration.matching(patterns).map((pair) => [bulk(pair[0]), bulk(pair[1])]));
+function pairs(found: readonly (readonly [string, string])[]): ReplyValue {
+  return map(found.map((pair) => [bulk(pair[0]), bulk(pair[1])]));
 }
 
 function set(call: HostCall): ReplyValue {

@@ -97,10 +97,13 @@ function greeting(call: HostCall<AnyNode>): ReplyValue {
     ["version", bulk(reportedVersion(node.configuration))],
     ["proto", integer(call.protocol)],
     ["id", integer(client.id)],
-    ["mode", bulk(node.configuration.mode)],
+    ["mode", bulk(client.plain ? "standalone" : node.configuration.mode)],
   ];
   if (node.replication)
-    entries.push(["role", bulk(node.replication.isReplica ? "replica" : "master")]);
+    entries.push([
+      "role",
+      bulk(node.replication.isReplica && !client.plain ? "replica" : "master"),
+    ]);
   entries.push(["modules", emptyArray]);
   if (zone !== "") entries.push(["availability_zone", bulk(zone)]);
   return bulkMap(entries);

@@ -10,6 +10,7 @@ import {
 } from "../../commands/introspect.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type HostReply, noReply } from "../host-command.ts";
+import { plainRole, plainSections } from "../info/plain-looks.ts";
 import { sections } from "../info/sections.ts";
 import { busyError } from "../scripts/scripts.ts";
 import type { ShutdownRequest } from "../shutdown.ts";
@@ -28,10 +29,10 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.Command, commandHandler()],
   [Command.Config, configHandler],
   [Command.Debug, debug],
-  [Command.Info, (call) => info(call, sections)],
+  [Command.Info, (call) => info(call, call.client.plain ? plainSections(call.client) : sections)],
   [Command.Time, time],
   [Command.Monitor, monitor],
-  [Command.Role, (call) => call.node.replication.role()],
+  [Command.Role, ({ node, client }) => (client.plain ? plainRole(node) : node.replication.role())],
   [Command.LastSave, (call) => integer(Math.floor(call.node.persistence.lastSaveMs / 1000))],
   [Command.Latency, latencyHandler],
   [Command.Lolwut, lolwut],

@@ -72,7 +72,8 @@ export const trimSlotsHandlers: ReadonlyMap<Command, Handler> = new Map([
 /** The keys are deleted at once, because the next command of a primary may bring them again. */
 function trimSlots(call: HostCall): ReplyValue {
   const { node } = call;
-  if (node.cluster === undefined && !isFromPrimary(call)) return clusterDisabled;
+  if ((node.cluster === undefined || call.client.plain) && !isFromPrimary(call))
+    return clusterDisabled;
   const slots = slotsToTrim(call);
   if (!Array.isArray(slots)) return slots;
   if (node.cluster !== undefined && !isFromPrimary(call)) {

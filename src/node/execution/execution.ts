@@ -107,7 +107,6 @@ export class Execution {
     const { node, call, router } = this;
     call.beginSegment();
     const started = call.segmentStartMs;
-    if (router !== undefined && started > router.stallDeadlineMs) router.onStalled();
     this.turnShare.begin(started);
     client.lastActiveMs = started;
     client.inputBytes += length;
@@ -116,6 +115,8 @@ export class Execution {
     call.inputLength = length;
     call.chunkCommands = 0;
     call.client = client;
+    // After the line above: what this does to clients, also to the current one, then waits for the end of the turn.
+    if (router !== undefined && started > router.stallDeadlineMs) router.onStalled();
     if (client.kind === "replica" && call.input()[0] === newline) {
       this.replicaNewline.notify(client);
     }

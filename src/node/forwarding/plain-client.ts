@@ -10,6 +10,11 @@ export interface PlainClient {
   onDrained(): void;
   /** Called while reading is paused: the peer has stopped sending. */
   onPeerDone(): void;
+  /**
+   * Called once when all input has arrived. The client runs it, sends the replies and closes the link; if it blocks, it
+   * closes at once. Without this method it is closed now.
+   */
+  onInputEnd?(): void;
   /** Called when the connection has ended, for any reason. Does nothing when called again. */
   close(): void;
 }

@@ -157,7 +157,23 @@ function cpu(node: AnyNode): string {
 }
 
 function cluster(node: Node): string {
-  return fields`cluster_enabled:${node.configuration.get("cluster-enabled") ? 1 : 0}\n`;
+  const { configuration, plain } = node;
+  const text = fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n`;
+  if (!plain.isInUse) return text;
+  const counts = plain.countClients();
+  return (
+    text +
+    fields`
+      cluster_plain_port:${configuration.get("cluster-plain-port")}
+      cluster_plain_tls_port:${configuration.get("cluster-plain-tls-port")}
+      cluster_plain_way:${plain.way}
+      cluster_plain_clients_direct:${counts.direct}
+      cluster_plain_clients_tunnel:${counts.tunnel}
+      cluster_plain_clients_spread:${counts.spread}
+      cluster_plain_clients_waiting:${counts.waiting}
+      cluster_plain_wait_timeouts:${plain.timeoutCount}
+    `
+  );
 }
 
 function keyspace(node: Node): string {

@@ -212,6 +212,8 @@ export class SlotMigrations {
     for (let at = this.jobs.length - 1; at >= jobsMax; at--) {
       if (hasEnded(this.jobs[at] as SlotJob)) this.jobs.splice(at, 1);
     }
+    // An export finds the slot of a write by its first key, so from now on all keys of a command must share one.
+    this.cluster.layoutChanging.notify();
     return job;
   }
 

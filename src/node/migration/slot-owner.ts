@@ -2,6 +2,7 @@ import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
 import type { DataNode } from "../data-node.ts";
+import type { Observers } from "../observers.ts";
 import type { SlotDeletions } from "./slot-deletions.ts";
 
 /** The cluster side of this node, as migrations of slots use it; `ClusterRuntime` implements it. */
@@ -9,6 +10,7 @@ export interface SlotOwner {
   readonly node: DataNode;
   readonly core: { readonly queries: ClusterQueries };
   readonly slotDeletions: SlotDeletions;
+  readonly layoutChanging: Observers;
   /** Runs a CLUSTER subcommand that changes state. */
   admin(command: AdminCommand): AdminReply;
   /** Writes these ranges to nodes.conf, if they have changed (`copies.ts`). */

@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
+import { sendAndEnd } from "../../support/plain.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { spawnServer, startServer } from "../../support/server.ts";
@@ -26,6 +27,22 @@ test("without cluster mode it is a second port, which CONFIG SET moves and maxcl
     await usual.call("CONFIG", "SET", "maxclients", 3);
     const refused = await RespClient.connect({ port: moved });
     expect(String(await refused.call("PING"))).toContain("max number of clients reached");
+  } finally {
+    await server.stop();
+  }
+});
+
+test("the runtime's loop keeps a half-closed connection open for the replies, too", async () => {
+  const port = freePort();
+  const preload = `${import.meta.dir}/../../support/runtime-loop.ts`;
+  const server = await startServer({ preload, args: ["--cluster-plain-port", String(port)] });
+  try {
+    const usual = await server.connect();
+    const size = 8_000_000;
+    await usual.call("SETRANGE", "large", size - 1, "x");
+    expect((await sendAndEnd(port, "GET large\r\n")).length).toBe(`$${size}\r\n`.length + size + 2);
+    expect(await sendAndEnd(port, "PING\r\nBLPOP list 0\r\n")).toBe("+PONG\r\n");
+    expect(String(await usual.call("INFO"))).toContain("cluster_plain_clients_direct:0");
   } finally {
     await server.stop();
   }

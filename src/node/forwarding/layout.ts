@@ -1,0 +1,46 @@
+/** What the cluster's layout means for plain clients. */
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import type { ClusterRuntime } from "../cluster/cluster.ts";
+import { hasEnded } from "../migration/slot-job.ts";
+import type { Observers } from "../observers.ts";
+import { type Owner, ownersOf } from "./owners.ts";
+
+export type Route =
+  | { readonly way: "direct" }
+  /** The reason is given if there is only one primary: its answer to a tunnel. */
+  | { readonly way: "spread"; readonly reason?: string }
+  | { readonly way: "tunnel"; readonly owner: Owner }
+  | { readonly way: "waiting"; readonly reason: string };
+
+export type Way = Route["way"];
+
+export interface Layout {
+  /** Notified before a change of this node's slots or state reaches the engine. Other changes of `route` are not reported. */
+  readonly changing: Observers;
+  route(): Route;
+}
+
+const direct: Route = { way: "direct" };
+const spread: Route = { way: "spread" };
+const down: Route = { way: "waiting", reason: "the cluster is down" };
+const unassigned: Route = { way: "waiting", reason: "not all slots have a primary" };
+const silent: Route = { way: "waiting", reason: "the primary does not answer" };
+
+export function layoutOf(cluster: ClusterRuntime): Layout {
+  const owners = ownersOf(cluster);
+  const { queries } = cluster.core;
+  const route = (): Route => {
+    if (queries.hasOpenSlots || !cluster.migrations.jobs.every(hasEnded)) return spread;
+    const id = owners.idOf(0);
+    const primary = id === null ? null : queries.node(id);
+    if (id === null || primary?.slotCount !== SLOT_COUNT) {
+      // A spread client stays one, so those of a single shard that still lacks slots wait.
+      return queries.size > 1 || (queries.size === 1 && owners.isUp) ? spread : unassigned;
+    }
+    const owner = owners.reachable(id);
+    if (owner?.isSelf) return owners.isUp ? direct : down;
+    // The primary knows best whether it may serve clients. A node that is cut off never learns that it has failed.
+    return owner === undefined || primary.isSuspected ? silent : { way: "tunnel", owner };
+  };
+  return { changing: cluster.layoutChanging, route };
+}

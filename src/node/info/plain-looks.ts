@@ -1,0 +1,47 @@
+/**
+ * INFO, ROLE and CONFIG GET for plain clients: those of a single primary without replicas. Libraries that find a cluster
+ * or the addresses of replicas there would connect to the usual ports.
+ */
+import { array, bulk, emptyArray, integer, type ReplyValue } from "../../base/reply.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import type { Client } from "../clients/client.ts";
+import type { Node } from "../node.ts";
+import { type Section, sections } from "./sections.ts";
+
+export function plainSections({ link }: Client): Section[] {
+  const port = /:([1-9]\d*)$/.exec(link.localAddress)?.[1];
+  const changes: Readonly<Record<string, (text: string) => string>> = {
+    server: (text) =>
+      text
+        .replace("redis_mode:cluster", "redis_mode:standalone")
+        .replace(/^tcp_port:\d+/m, (line) => (port === undefined ? line : `tcp_port:${port}`)),
+    clients: (text) => text.replace(/^cluster_connections:\d+/m, "cluster_connections:0"),
+    replication: (text) =>
+      `role:master\r\nconnected_slaves:0\r\n${text.slice(text.indexOf("master_failover_state:"))}`,
+    cluster: () => "cluster_enabled:0\r\n",
+  };
+  return sections.map((section) => {
+    const change = changes[section.name];
+    if (change === undefined) return section;
+    return { ...section, text: (node, nowMs) => change(section.text(node, nowMs)) };
+  });
+}
+
+export function plainRole({ journal, replication }: Node): ReplyValue {
+  journal.take();
+  return array([bulk("master"), integer(replication.core.role().offset), emptyArray]);
+}
+
+/** Returns the names and values that CONFIG GET shows for these patterns. */
+export function plainDirectives(
+  configuration: Configuration,
+  patterns: readonly string[],
+): (readonly [string, string])[] {
+  const shown = new Map([
+    ["cluster-enabled", "no"],
+    ["databases", configuration.text("cluster-databases")],
+  ]);
+  return configuration
+    .matching(patterns)
+    .map(([name, value]) => [name, shown.get(name.toLowerCase()) ?? value]);
+}
