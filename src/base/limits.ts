@@ -97,6 +97,8 @@ export const plainWaitExtraMs = 5000;
 export const plainWaitingBytesMax = 64 * 1024;
 /** A plain client whose input or whose way has ended has this long to get its last replies. */
 export const plainEndingMsMax = 30_000;
+/** A node that is no longer the only primary keeps its tunnels this long for the last replies. */
+export const tunnelRetireMsMax = 1000;
 /** A primary that has refused a tunnel is asked again after this long. */
 export const tunnelRefusedMs = 1000;
 

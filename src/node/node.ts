@@ -1,7 +1,7 @@
 import type { BareNode } from "./bare-node.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
-import { PlainFront } from "./forwarding/front.ts";
+import { PlainFront, type RemoteWays } from "./forwarding/front.ts";
 import { layoutOf } from "./forwarding/layout.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
@@ -21,6 +21,7 @@ export function createNode(
   node: DataNode,
   cluster: ClusterRuntime | undefined,
   ending: ShutdownSystem,
+  ways?: RemoteWays,
 ): Node {
   const { replication, persistence, appendOnly, cron, clients, clock, system } = node;
   const shutdown = new Shutdown(node, cluster, ending);
@@ -38,7 +39,7 @@ export function createNode(
     if (isInsideExec || replication.isReplica) system.soon(() => persistence.onFlushed());
     else persistence.onFlushed();
   });
-  const plain = new PlainFront(node, cluster && layoutOf(cluster));
+  const plain = new PlainFront(node, cluster && layoutOf(cluster), ways);
   cron.add(plain);
   return { ...node, cluster, plain, shutdown };
 }

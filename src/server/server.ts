@@ -3,6 +3,7 @@ import { startDaemon } from "../io/process/daemon.ts";
 import { OomScore } from "../io/process/oom-score.ts";
 import { keepAddressesForStacks } from "../io/wasm/start-engine.ts";
 import type { Client } from "../node/clients/client.ts";
+import { remoteWays } from "../node/forwarding/remote-ways.ts";
 import { sections } from "../node/info/sections.ts";
 import { createNode } from "../node/node.ts";
 import { watchIgnoredDirectives } from "../node/unsupported-settings.ts";
@@ -46,14 +47,16 @@ function start(server: ServerProcess): number | undefined {
     joined = openCluster(data, tls, loop, polledLoop);
     if (joined === undefined) return 1;
   }
-  const node = createNode(data.node, joined?.cluster, {
+  const ending = {
     reportStopping: () => server.supervision.reportStopping(),
     closeEverything: () => {
       plainPort?.close();
       server.close();
     },
-    exit: (code) => process.exit(code),
-  });
+    exit: (code: number) => process.exit(code),
+  };
+  const ways = joined && remoteWays(joined.cluster, data.forward);
+  const node = createNode(data.node, joined?.cluster, ending, ways);
   addCommands(node, data.connect);
   plainPort = new PlainPort(node, server, others);
   if (!plainPort.open()) return 1;

@@ -9,6 +9,8 @@ export interface PlainClusterOptions extends Partial<TestClusterOptions> {
   readonly shards: number;
   /** In all, given to the primaries in turns. With `kinds`, all nodes after the primaries are replicas. */
   readonly replicas?: number;
+  /** Primaries without slots. They come last. */
+  readonly empty?: number;
 }
 
 /** The first members are the primaries. Nodes of Redis and Valkey have no plain port. */
@@ -22,9 +24,9 @@ export class PlainCluster {
 
   /** Returns when all nodes agree and all replicas are in sync. */
   static async start(options: PlainClusterOptions): Promise<PlainCluster> {
-    const { shards, replicas = 0 } = options;
+    const { shards, replicas = 0, empty = 0 } = options;
     const kinds =
-      options.kinds ?? Array.from({ length: shards + replicas }, () => "atoll" as const);
+      options.kinds ?? Array.from({ length: shards + replicas + empty }, () => "atoll" as const);
     const firstPort = freePorts(kinds.length);
     const ownArgs = kinds.map((kind, index) => [
       ...(kind === "atoll" ? ["--cluster-plain-port", String(firstPort + index)] : []),
@@ -32,7 +34,7 @@ export class PlainCluster {
     ]);
     const cluster = await TestCluster.start({ ...options, kinds, ownArgs });
     try {
-      await cluster.form(shards);
+      await cluster.form(shards, (index) => (index < kinds.length - empty ? index % shards : null));
     } catch (reason) {
       await cluster.stop();
       throw reason;

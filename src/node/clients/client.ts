@@ -139,7 +139,7 @@ export class Client {
   /** Called when input that had to wait for a later turn has been executed. */
   onCaughtUp: (() => void) | undefined;
   /** Gets the events of the connection in the state `Diverted`. */
-  diversion: { receive(chunk: Uint8Array): void; onDrained(): void } | undefined;
+  diversion: { receive(chunk: Uint8Array): void; onDrained(): void; retire(): void } | undefined;
 
   constructor(
     readonly id: number,

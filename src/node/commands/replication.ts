@@ -57,6 +57,10 @@ function openTunnel(call: HostCall): HostReply {
   if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
     return error("ERR a tunnel needs a connection in RESP2 that receives no messages");
   }
+  const { way } = node.plain;
+  if (way === "spread")
+    return error("ERR the slots are not all at one primary, or are being moved");
+  if (way !== "direct") return error("TRYAGAIN this node is not the primary of a working cluster");
   const host: ExitHost = {
     openDirect: (link) => node.plain.openDirect(link),
     connectionCount: () => node.clients.size + (node.cluster?.router.linkCount ?? 0),

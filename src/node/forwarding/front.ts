@@ -2,7 +2,6 @@ import { latin1 } from "../../base/bytes.ts";
 import { plainWaitExtraMs } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { ClientLink } from "../clients/client.ts";
-import { Observers } from "../observers.ts";
 import { FrontClient } from "./front-client.ts";
 import type { Layout, Route, Way } from "./layout.ts";
 import { DirectClient, dismissDirectClients } from "./local-client.ts";
@@ -17,8 +16,6 @@ export interface RemoteWays {
 
 /** Chooses the way of each new plain client, lets it wait while there is none, and closes clients whose way has ended. */
 export class PlainFront {
-  /** This node has ceased to be the only primary, and has closed its direct clients. */
-  readonly directEnded = new Observers();
   /** Number of clients that have waited in vain. */
   timeoutCount = 0;
   private readonly clients = new Set<FrontClient>();
@@ -112,10 +109,7 @@ export class PlainFront {
       this.keeper = undefined;
       keeper.close();
     }
-    if (before?.way === "direct" && route.way !== "direct") {
-      dismissDirectClients(this.node);
-      this.node.execution.onTurnEnd(() => this.directEnded.notify());
-    }
+    if (before?.way === "direct" && route.way !== "direct") dismissDirectClients(this.node);
     return route;
   }
 

@@ -64,7 +64,7 @@ export class DirectClient implements PlainClient {
   }
 }
 
-/** Closes all direct clients. They get the replies of the commands that have run, and run no more. */
+/** Closes all direct clients, and the tunnels that bring some. They get the replies of the commands that have run, and run no more. */
 export function dismissDirectClients(node: BareNode): void {
   const direct = [...node.clients].filter((client) => client.plain === "any slots");
   for (const client of direct) {
@@ -74,6 +74,7 @@ export function dismissDirectClients(node: BareNode): void {
   }
   node.execution.onTurnEnd(() => {
     for (const client of direct) closeAfterReplies(node, client);
+    for (const { diversion } of node.clients) diversion?.retire();
   });
 }
 

@@ -19,11 +19,6 @@ export interface PlainClient {
   close(): void;
 }
 
-/** A plain client that this node serves itself. */
-export interface DirectClient extends PlainClient {
-  readonly client: Client;
-}
-
 /**
  * A user whose identity this node has checked already, by a certificate or a token. Other nodes get the password if it
  * is known. Otherwise they must take this node's word.

@@ -1,7 +1,7 @@
 import { latin1 } from "../../../base/bytes.ts";
 import { type Client, type ClientLink, ClientState } from "../../clients/client.ts";
 import type { ClientMemory } from "../../clients/memory.ts";
-import type { DirectClient } from "../plain-client.ts";
+import type { DirectClient } from "../local-client.ts";
 import { FrameType, type Opening } from "./frames.ts";
 import { Lane, type LaneWire } from "./lane.ts";
 

@@ -1,9 +1,11 @@
 /** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
 import { latin1 } from "../../../base/bytes.ts";
+import { tunnelRetireMsMax } from "../../../base/limits.ts";
 import type { BareNode } from "../../bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../../clients/client.ts";
 import type { ClientMemory } from "../../clients/memory.ts";
-import type { DirectClient, Login } from "../plain-client.ts";
+import type { DirectClient } from "../local-client.ts";
+import type { Login } from "../plain-client.ts";
 import { ExitLane, type ExitWire } from "./exit-lane.ts";
 import { decodeOpening, FrameType } from "./frames.ts";
 import { Wire } from "./wire.ts";
@@ -21,6 +23,7 @@ const setUser = ["ACL", "SETUSER", "default"].map(latin1);
 export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   readonly memory: ClientMemory;
   private readonly unsettled = new Set<ExitLane>();
+  private isRetired = false;
 
   /** `carrier` must be parked in its command, which it never leaves. */
   constructor(
@@ -36,11 +39,19 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     carrier.diversion = {
       receive: (chunk) => this.onInput(chunk),
       onDrained: () => this.schedule(),
+      retire: () => this.retire(),
     };
     carrier.onClosed = () => this.end("the connection was closed");
     this.begin();
     this.watch();
     carrier.link.send(accepted, 0, accepted.length);
+  }
+
+  /** Closes the tunnel after the last replies, so that the other node looks for a new way. */
+  private retire(): void {
+    this.isRetired = true;
+    this.schedule();
+    this.node.system.after(tunnelRetireMsMax, () => this.carrier.link.destroy());
   }
 
   /** Commands run after the read, so that the socket can be read again during a long script. */
@@ -58,6 +69,7 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
       lane.settle();
     }
     this.flush();
+    if (this.isRetired && this.lanes.size === 0) this.carrier.link.closeAfterSending();
   }
 
   protected override get hasWork(): boolean {

@@ -70,8 +70,6 @@ test("when the way ends, paused, blocked and idle clients are closed before they
   expect(blocked.say("PING", "BLPOP a b 0", "SET late 1")).toBe("+PONG\r\n");
   node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
   expect(paused.say("GET a", "SET late 1", "GET a")).toBe("$-1\r\n");
-  let endings = 0;
-  rig.front.directEnded.add(() => endings++);
   node.execution.asTurn(() => {
     // These continue first.
     node.pauses.end("failover");
@@ -82,7 +80,7 @@ test("when the way ends, paused, blocked and idle clients are closed before they
   });
   for (const link of [paused, blocked, idle])
     expect([link.say(), link.isClosed]).toEqual(["", true]);
-  expect([usual.say("DBSIZE"), endings, node.clients.size]).toEqual([":0\r\n", 1, 1]);
+  expect([usual.say("DBSIZE"), node.clients.size]).toEqual([":0\r\n", 1]);
   expect(rig.front.openDirect(new TestLink())).toBeUndefined();
 });
 

@@ -1,0 +1,14 @@
+/** Creates the ways to other nodes. Few servers need their code, and static imports would delay every start. */
+import type { Connect } from "../../resp/link.ts";
+import type { ClusterRuntime } from "../cluster/cluster.ts";
+import type { PrimarySocket } from "../replication/primary-stream.ts";
+import type { RemoteWays } from "./front.ts";
+
+export function remoteWays({ node }: ClusterRuntime, connect: Connect<PrimarySocket>): RemoteWays {
+  return {
+    openTunnel: (owner, events) => {
+      const { Tunnel }: typeof import("./tunnel/tunnel.ts") = require("./tunnel/tunnel.ts");
+      return new Tunnel(node, connect, owner, events);
+    },
+  };
+}
