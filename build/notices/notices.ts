@@ -7,6 +7,7 @@ import { LUA_PARTS, type Part, RUNTIME_PARTS } from "./parts.ts";
 
 /** Packages with code in the executable, and their files with notices. Of AssemblyScript it is the library. */
 export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
+  "@msgpack/msgpack": ["LICENSE"],
   assemblyscript: ["NOTICE", "LICENSE"],
   hono: ["LICENSE"],
   "wasmoon-lua5.1": ["LICENSE"],
