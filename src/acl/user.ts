@@ -124,7 +124,7 @@ function addSelector(user: User, text: string, channelDefault: ChannelDefault): 
   return undefined;
 }
 
-function hashOf(password: string): string {
+export function hashOf(password: string): string {
   return Bun.CryptoHasher.hash("sha256", latin1(password), "hex");
 }
 

@@ -44,6 +44,8 @@ LOAD
     Reload users from the ACL file.
 LOG [<count> | RESET]
     Show the ACL log entries.
+RESTTOKEN <username> <password>
+    Return a token that gives REST requests the rights of the user.
 SAVE
     Save the current config to the ACL file.
 SETUSER <username> <attribute> [<attribute> ...]
@@ -77,6 +79,11 @@ WHOAMI
       subcommand("log", -2, "Shows the latest refused commands and failed logins", {
         complexity: "O(N) for N entries",
         syntax: "[operation(count:integer | RESET)]",
+      }),
+      subcommand("resttoken", 4, "Returns a user's token for REST requests", {
+        since: "255.255.255",
+        complexity: "O(N) for N passwords",
+        syntax: "username password",
       }),
       subcommand("save", 2, "Writes all users to the ACL file"),
       subcommand("setuser", -3, "Creates or changes a user", {

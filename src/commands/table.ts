@@ -64,7 +64,9 @@ export function originalRow(fullName: string): CommandRow | undefined {
 export function sentinelRows(): CommandRow[] {
   const shared = dataServerRows.filter(({ name }) => namesSharedWithSentinel.includes(name));
   return [
-    ...shared.map((row) => row.without("capa", "import-source", "no-touch", "setinfo")),
+    ...shared.map((row) =>
+      row.without("capa", "import-source", "no-touch", "resttoken", "setinfo"),
+    ),
     ...sentinelCommands,
   ];
 }

@@ -1,6 +1,7 @@
 /** The ACL command. */
 import { aclFileLines } from "../../acl/files.ts";
 import type { AclLogEntry } from "../../acl/log.ts";
+import { makeRestToken } from "../../acl/rest-token.ts";
 import {
   channelRules,
   commandRules,
@@ -10,7 +11,7 @@ import {
   ruleFaults,
   type Selector,
 } from "../../acl/selector.ts";
-import { flagsOf, hashesOf, newUser, withRules } from "../../acl/user.ts";
+import { acceptsPassword, flagsOf, hashesOf, newUser, withRules } from "../../acl/user.ts";
 import { latin1, untilZero } from "../../base/bytes.ts";
 import {
   array,
@@ -49,6 +50,7 @@ export const aclHandler: Handler<BareNode> = container({
   genpass: generatePassword,
   log,
   dryrun: dryRun,
+  resttoken: restToken,
   load,
   save,
 });
@@ -167,6 +169,16 @@ function dryRun(call: BareCall): ReplyValue {
     return bulk(`User ${name} has no permissions to access database ${object}`);
   const verb = reason === "command" ? "run" : "access";
   return bulk(`This user has no permissions to ${verb} the '${untilZero(object)}' ${reason}`);
+}
+
+function restToken(call: BareCall): ReplyValue {
+  const { access } = call.node;
+  const [name = "", password = ""] = call.textsFrom(2);
+  const user = access.user(name);
+  if (user?.passwords === "nopass") return failure("A REST token needs a user with a password");
+  if (acceptsPassword(user, password)) return bulk(makeRestToken(name, password));
+  access.onLoginFailed(call.client, "acl|resttoken", latin1(name), call.insideExec);
+  return error("WRONGPASS invalid username-password pair or user is disabled.");
 }
 
 const noAclFile = failure(

@@ -21,6 +21,7 @@ export function withoutSecrets(
   switch (row.fullName) {
     case "auth":
       return [argv[0] as Uint8Array, ...argv.slice(1).map(() => hidden)];
+    case "acl|resttoken":
     case "acl|setuser":
       return argv.map((argument, at) => (at < 2 ? argument : hidden));
     case "hello":

@@ -48,8 +48,8 @@ export function aclCommand(prng: Prng): string[] {
       ["DELUSER", name, "nobody"],
       ["DELUSER", name, "default"],
     ],
-    ...["LIST", "LIST", "USERS", "WHOAMI", "HELP", "CAT", "CAT no", "CAT a b", "LOAD", "SAVE"].map(
-      (line) => line.split(" "),
+    ...["LIST", "LIST", "USERS", "WHOAMI", "CAT", "CAT no", "CAT a b", "LOAD", "SAVE"].map((line) =>
+      line.split(" "),
     ),
     ...["GET a", "SET a b", "PUBLISH a b", "GET", "no"].map((line) => [
       "DRYRUN",

@@ -7,6 +7,7 @@ import type { Step } from "./step.ts";
 /** Commands of Redis 7.0 that no run sends, with the reason. */
 const leftOut: Readonly<Record<string, string>> = {
   "acl|genpass": "random: test/src/acl/acl.test.ts",
+  "acl|help": "also lists RESTTOKEN: test/src/commands/introspect.test.ts",
   "acl|log": "shows times and addresses: test/src/acl/acl.test.ts",
   subscribe: "its replies are pushes: test/src/node/pubsub/publisher.test.ts",
   unsubscribe: "as subscribe",
