@@ -272,6 +272,23 @@ export const httpSpareConnectionsMax = 16;
 /** For how long the rest of a refused request is read and dropped. */
 export const httpLingerSeconds = 5;
 
+// REST.
+
+/** Arguments of all commands of one request. */
+export const restArgumentsMax = 1024 * 1024;
+/** All replies to one request, in RESP. */
+export const restReplyBytesMax = 64 * 1024 * 1024;
+/** Events that wait for the peer of one stream. */
+export const restEventBytesMax = 8 * 1024 * 1024;
+/** A request whose commands are not answered in this time fails. */
+export const restWaitSecondsMax = 60;
+/** Clients that are kept for later requests, each for two seconds at most. */
+export const restIdleClientsMax = 512;
+/** Checked credentials that are remembered. */
+export const restCallersMax = 1024;
+/** An event stream gets a comment after this time, so that proxies keep it open. */
+export const restKeepAliveSeconds = 5;
+
 // TLS.
 
 /** How much is encrypted at once. If the socket does not accept it, it is kept, and nothing more is encrypted. */

@@ -3,7 +3,12 @@ import type { AnyDirective, Directive } from "./directive.ts";
 import { clusterDirectives } from "./directives/cluster.ts";
 import { generalDirectives, observationDirectives } from "./directives/general.ts";
 import { memoryDirectives } from "./directives/memory.ts";
-import { httpDirectives, networkDirectives, tlsDirectives } from "./directives/network.ts";
+import {
+  httpDirectives,
+  networkDirectives,
+  restDirectives,
+  tlsDirectives,
+} from "./directives/network.ts";
 import { persistenceDirectives } from "./directives/persistence.ts";
 import { replicationDirectives } from "./directives/replication.ts";
 import { securityDirectives } from "./directives/security.ts";
@@ -14,6 +19,7 @@ import { directivesWithoutEffect } from "./directives/without-effect.ts";
 export const directives = {
   ...networkDirectives,
   ...tlsDirectives,
+  ...restDirectives,
   ...httpDirectives,
   ...generalDirectives,
   ...securityDirectives,

@@ -40,6 +40,8 @@ const plainTexts = {
     "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]",
   "peer-names":
     "tls-expected-peer-name needs at least one name in ASCII, and no whitespace but spaces",
+  origins:
+    "http-rest-origins needs '*' or origins such as https://app.example:8443, in lower case and without a path",
   "zone-characters": "availability-zone can't contain control characters",
   "version-form": "the version must be three numbers from 0 to 255, such as 7.0.15",
   "dbfilename-path": "dbfilename can't be a path, just a filename",

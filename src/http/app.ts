@@ -2,6 +2,7 @@
  * All routes of the HTTP port. Each feature has its own file or folder, and is added here together with the right that it
  * needs. This folder knows no sockets; it is loaded when `src/io/net/http-port.ts` opens the port.
  */
+import type { Context, HonoRequest } from "hono";
 import { Hono } from "hono/tiny";
 import { printableUnicode } from "../base/printable.ts";
 import type { BareNode } from "../node/bare-node.ts";
@@ -12,10 +13,33 @@ import { metricsText } from "./metrics/metrics.ts";
 import { whyNotReady } from "./readiness.ts";
 
 export function createApp(modules: HttpModules): Hono<HttpEnv> {
-  return createRoutes(modules.node, {
+  const { node } = modules;
+  const app = createRoutes(node, {
     whyNotReady: () => whyNotReady(modules),
     metricsText: () => metricsText(modules),
   });
+  let rest: Hono<HttpEnv> | undefined;
+  let loading: Promise<Hono<HttpEnv>> | undefined;
+  // Any other path can be a command. The code for that is loaded only when it is needed.
+  return app.notFound((context) => {
+    if (!node.configuration.get("http-rest") || isReserved(context.req)) return notFound(context);
+    if (rest !== undefined) return rest.fetch(context.req.raw, context.env);
+    loading ??= import("./rest/routes.ts").then(({ createRest }) => createRest(node));
+    return loading.then((routes) => {
+      rest = routes;
+      return routes.fetch(context.req.raw, context.env);
+    });
+  });
+}
+
+/** Returns true for requests that are never commands. */
+function isReserved({ path, method }: HonoRequest): boolean {
+  if (path === "/") return method === "GET" || method === "HEAD";
+  return path === "/metrics" || path === "/healthz" || path === "/readyz";
+}
+
+function notFound(context: Context<HttpEnv>): Response {
+  return context.text("Not found. Use GET with /metrics, /healthz or /readyz.\n", 404);
 }
 
 /** What a data server and a sentinel answer differently. */
@@ -36,9 +60,7 @@ export function createRoutes(node: BareNode, pages: Pages): Hono<HttpEnv> {
   app.get("/metrics", requireCommand(node, "info"), (context) =>
     context.body(pages.metricsText(), 200, { "Content-Type": expositionType }),
   );
-  app.notFound((context) =>
-    context.text("Not found. Use GET with /metrics, /healthz or /readyz.\n", 404),
-  );
+  app.notFound(notFound);
   app.onError((error, context) => {
     const report = `Error in an HTTP request: ${error.stack ?? error.message}`;
     for (const line of report.split("\n")) node.log.warning(line);

@@ -63,6 +63,8 @@ const warnings: readonly Check[] = [
   },
 ];
 
+const tokenNames = ["http-token", "http-rest-token", "http-rest-read-only-token"] as const;
+
 const refusals: readonly Check[] = [
   {
     names: ["cluster-bus-port-protected-mode", "tls-cluster"],
@@ -73,6 +75,17 @@ const refusals: readonly Check[] = [
         "cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so anyone who reaches the bus port " +
         "could join the cluster. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' behind a firewall."
       );
+    },
+  },
+  {
+    names: tokenNames,
+    text(configuration) {
+      const tokens = tokenNames.map((name) => configuration.get(name));
+      const equal = tokenNames.filter((_, at) =>
+        tokens.some((token, other) => token !== "" && token === tokens[at] && other !== at),
+      );
+      if (equal.length === 0) return undefined;
+      return `${equal.join(" and ")} give different rights, so they must not have the same value.`;
     },
   },
 ];

@@ -1,6 +1,6 @@
 import { latin1Part } from "../base/bytes.ts";
 import { replyBytesMax, replyDepthMax } from "../base/limits.ts";
-import type { ListType, Reply, ScalarType } from "./reply.ts";
+import { type ListType, nilArray, type Reply, type ScalarType } from "./reply.ts";
 
 export interface ReplyLimits {
   /** Bytes of one reply, with all its elements. */
@@ -126,8 +126,10 @@ export class ReplyReader {
         `got ${JSON.stringify(line.slice(0, 40))} as ${kind === "line" ? type : "length"}`,
       );
     } else if (kind === "line") this.addScalar(type, type === "bool" ? String(line === "t") : line);
-    else if (line === "-1") this.addScalar("nil", "");
-    else if (kind === "list") this.openList(type, Number(line));
+    else if (line === "-1") {
+      this.add(kind === "list" ? nilArray : { type: "nil", text: "", items: noItems });
+      this.endValue();
+    } else if (kind === "list") this.openList(type, Number(line));
     else {
       this.missing = Number(line) + 2;
       this.checkSize();

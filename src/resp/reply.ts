@@ -20,6 +20,9 @@ export interface Reply {
   readonly items: readonly Reply[];
 }
 
+/** `*-1` is always this object, so that it can be told from `$-1`. */
+export const nilArray: Reply = { type: "nil", text: "", items: [] };
+
 /** Returns true for an error whose text matches. */
 export function isError(reply: Reply, pattern: RegExp): boolean {
   return reply.type === "error" && pattern.test(reply.text);

@@ -27,6 +27,23 @@ export const networkDirectives = {
   maxclients: integer(10000, range(1n, uint32Max), "count"),
 };
 
+/** The REST routes of the HTTP port. */
+export const restDirectives = {
+  "http-rest": yesOrNo(false),
+  "http-rest-token": optionalText({ sensitive: true }),
+  "http-rest-read-only-token": optionalText({ sensitive: true }),
+  "http-rest-origins": optionalText({
+    schema: textWhere([
+      (origins) => origins.split(" ").every((origin) => originForm.test(origin)),
+      "origins",
+    ]),
+  }),
+  "http-rest-max-commands": integer(10000, range(1n, uint32Max), "count"),
+};
+
+/** Browsers send an origin in lower case and without a path, so any other form would never match. */
+const originForm = /^(?:|\*|[a-z][a-z\d+.-]*:\/\/[a-z\d_.:[\]-]+)$/;
+
 export const tlsDirectives = {
   "tls-port": integer(0, portNumber, "port"),
   "tls-cert-file": optionalText({ volatile: true }),
@@ -66,5 +83,4 @@ export const httpDirectives = {
   "http-timeout": integer(10, range(1n, uint32Max), "seconds"),
   "http-auth": enumeration("acl", ["acl", "none"]),
   "http-token": optionalText({ sensitive: true }),
-  "http-rest": yesOrNo(false),
 };

@@ -38,6 +38,8 @@ export function readShebang(body: Uint8Array): Shebang | string {
       .slice(6)
       .split(",")
       .filter((each) => each !== "" || option.length > 6)) {
+      // Upstash's libraries set it. It allows locks on keys there, and has no meaning with one thread.
+      if (name === "allow-key-locking") continue;
       const flag = scriptFlagNamed(name);
       if (flag === undefined) return `Unexpected flag in script shebang: ${name}`;
       flags |= flag;

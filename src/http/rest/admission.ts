@@ -1,0 +1,145 @@
+/** Who sends a REST request, and whether it may run commands at all. */
+import { Region } from "../../../assembly/abi.ts";
+import { nameInRestToken, passwordInRestToken } from "../../acl/rest-token.ts";
+import { hashOf, isOpen } from "../../acl/user.ts";
+import { latin1, latin1Text } from "../../base/bytes.ts";
+import type { HttpPeer } from "../../base/http-peer.ts";
+import { isLoopback } from "../../base/ip.ts";
+import { restCallersMax } from "../../base/limits.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { Login } from "../../node/forwarding/plain-client.ts";
+import { refusalOfBasic, refusalWithoutSecret } from "./browsers.ts";
+import { Refusal } from "./refusal.ts";
+
+export interface Caller {
+  readonly login: Login;
+  /** What was shown: a token of the configuration, a user's password or token, or nothing secret. */
+  readonly proof: "token" | "password" | "none";
+  readonly isReadOnly: boolean;
+  /** Returns false once the token, the password or the user is gone. */
+  holds(): boolean;
+  /** Returns false also if the caller holds, but would now have another `login`. */
+  isCurrent?(): boolean;
+}
+
+type TokenName = "http-rest-token" | "http-rest-read-only-token";
+
+export class Admission {
+  /** By the `Authorization` header. A lookup compares hashes, so its time does not show where two texts differ. */
+  private readonly callers = new Map<string, Caller>();
+  private changeCount = -1;
+
+  constructor(private readonly node: BareNode) {}
+
+  /** `token` is `_token` of the query. */
+  admit(headers: Headers, token: string | undefined, peer: HttpPeer): Caller | Refusal {
+    const { access, configuration } = this.node;
+    const header = headers.get("authorization");
+    const shown = token === undefined ? (header ?? "") : `Bearer ${token}`;
+    const caller = this.remembered(shown) ?? this.check(shown, peer);
+    if (caller instanceof Refusal || caller.proof === "token") return caller;
+    const isProtected =
+      configuration.get("protected-mode") && access.defaultUser.passwords === "nopass";
+    if (isProtected && !isLoopback(peer.remoteIp)) {
+      const advice = "Set a password for the default user, or use http-rest-token.";
+      return new Refusal(403, `DENIED Protected mode admits only local clients. ${advice}`);
+    }
+    const refusal = /^basic /i.test(shown) ? refusalOfBasic(headers) : undefined;
+    if (refusal !== undefined || caller.proof !== "none") return refusal ?? caller;
+    return refusalWithoutSecret(headers, /^bearer\b/i.test(header ?? "")) ?? caller;
+  }
+
+  private remembered(shown: string): Caller | undefined {
+    const { changeCount } = this.node.configuration;
+    if (changeCount !== this.changeCount) this.callers.clear();
+    this.changeCount = changeCount;
+    const caller = this.callers.get(shown);
+    return (caller?.isCurrent?.() ?? caller?.holds()) ? caller : undefined;
+  }
+
+  private check(shown: string, peer: HttpPeer): Caller | Refusal {
+    const { name, caller } = this.identify(shown);
+    if (caller?.holds()) {
+      if (this.callers.size >= restCallersMax) this.callers.clear();
+      this.callers.set(shown, caller);
+      return caller;
+    }
+    this.callers.delete(shown);
+    if (shown === "")
+      return new Refusal(401, "NOAUTH Send a token, or the name and password of a user.");
+    this.node.access.addToLog({
+      reason: "auth",
+      object: "AUTH",
+      context: "toplevel",
+      username: name.slice(0, Region.DeniedName),
+      clientInfo: `addr=${peer.remoteAddress} laddr=${peer.localAddress} name=http`,
+    });
+    return new Refusal(401, "WRONGPASS invalid token or password, or the user is disabled.");
+  }
+
+  /** Returns the user that the credentials claim, and the caller if they may be right. */
+  private identify(shown: string): { name: string; caller: Caller | undefined } {
+    const { access, configuration } = this.node;
+    const [, scheme = "", value = ""] = /^(\w+) +(.*)$/s.exec(shown) ?? [];
+    if (scheme.toLowerCase() === "basic") {
+      const [given, ...rest] = latin1Text(Buffer.from(value, "base64")).split(":");
+      // Some programs send a token in the place of the name, and names appear in ACL LOG.
+      const name = given || "default";
+      if (access.user(name) === undefined) return { name: "(unknown)", caller: undefined };
+      const isAnyone = access.user(name)?.passwords === "nopass";
+      return { name, caller: isAnyone ? this.anyone(name) : this.byPassword(name, rest.join(":")) };
+    }
+    const token = scheme.toLowerCase() === "bearer" ? value : "";
+    for (const directive of ["http-rest-token", "http-rest-read-only-token"] as const) {
+      if (token !== "" && isSame(token, configuration.get(directive)))
+        return { name: "default", caller: this.byToken(directive, token) };
+    }
+    const name = nameInRestToken(token);
+    // The SDK always sends a token, also to a node that needs none.
+    if (name === undefined) return { name: "default", caller: this.anyone("default") };
+    const user = access.user(name);
+    const password = user && passwordInRestToken(token, name, user);
+    return { name, caller: password === undefined ? undefined : this.byPassword(name, password) };
+  }
+
+  private byToken(directive: TokenName, token: string): Caller {
+    const { access, configuration } = this.node;
+    const required = configuration.get("requirepass");
+    const withPassword = this.byPassword("default", required);
+    const isKnown = withPassword.holds();
+    const holds = (): boolean =>
+      configuration.get(directive) === token && access.defaultUser.isEnabled;
+    return {
+      login: isKnown ? withPassword.login : { user: "default" },
+      proof: "token",
+      isReadOnly: directive === "http-rest-read-only-token",
+      holds,
+      isCurrent: () => holds() && withPassword.holds() === isKnown,
+    };
+  }
+
+  private byPassword(name: string, password: string): Caller {
+    const hash = hashOf(password);
+    const holds = (): boolean => {
+      const user = this.node.access.user(name);
+      return user?.isEnabled === true && user.passwords !== "nopass" && user.passwords.has(hash);
+    };
+    return { login: { user: name, password }, proof: "password", isReadOnly: false, holds };
+  }
+
+  /** A user without a password admits anyone, unless the operator has set a token for this port. */
+  private anyone(name: string): Caller {
+    const { access, configuration } = this.node;
+    const holds = (): boolean => {
+      const user = access.user(name);
+      return user !== undefined && isOpen(user) && allTokens.every((it) => !configuration.get(it));
+    };
+    return { login: { user: name }, proof: "none", isReadOnly: false, holds };
+  }
+}
+
+const allTokens = ["http-token", "http-rest-token", "http-rest-read-only-token"] as const;
+
+function isSame(left: string, right: string): boolean {
+  return crypto.timingSafeEqual(latin1(hashOf(left)), latin1(hashOf(right)));
+}

@@ -1,0 +1,67 @@
+/**
+ * What web pages may do. A page can make the browser send requests to any address, and the browser adds the Basic
+ * credentials that it has cached. So only a secret token proves that the sender has the rights.
+ */
+import { isIpv4 } from "../../base/ip.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { Refusal } from "./refusal.ts";
+
+/**
+ * Browsers send no `Origin` for an image, and no `Sec-Fetch-Site` if they are old or the address is not secure. But a
+ * page cannot change `User-Agent` in a request to another origin without asking the server first.
+ */
+function isFromBrowser(headers: Headers, hasBearer: boolean): boolean {
+  if (headers.has("origin") || headers.has("sec-fetch-site")) return true;
+  // A page must ask for a bearer token, too. So the program that sends one may call itself what it likes.
+  if (hasBearer) return false;
+  return headers.has("referer") || /^(?:Mozilla|Opera)\//.test(headers.get("user-agent") ?? "");
+}
+
+const useToken = "Use http-rest-token or a token of ACL RESTTOKEN.";
+
+export function refusalOfBasic(headers: Headers): Refusal | undefined {
+  if (!isFromBrowser(headers, false)) return undefined;
+  return new Refusal(403, `DENIED Basic authentication is not accepted from browsers. ${useToken}`);
+}
+
+/** Checks a request that has shown no secret. */
+export function refusalWithoutSecret(headers: Headers, hasBearer: boolean): Refusal | undefined {
+  // Whoever owns a name can point it at this node. The browser then takes the node for that owner's site.
+  const host = (headers.get("host") ?? "localhost").replace(/:\d*$/, "").toLowerCase();
+  if (!isIpv4(host) && !/^(?:localhost|\[[\da-f:.]+\])$/.test(host)) {
+    const rule = "Without a password, the host in the URL must be an IP address or localhost.";
+    return new Refusal(403, `DENIED ${rule} ${useToken}`);
+  }
+  if (!isFromBrowser(headers, hasBearer)) return undefined;
+  return new Refusal(403, `DENIED A web page must not use a node without a password. ${useToken}`);
+}
+
+/** Returns the headers that let the sender's page read the response; undefined if it must not. */
+export function corsHeaders(
+  headers: Headers,
+  configuration: Configuration,
+): Record<string, string> | undefined {
+  const origin = headers.get("origin");
+  if (!origin) return undefined;
+  const origins = configuration.get("http-rest-origins").split(" ");
+  if (!origins.includes("*") && !origins.includes(origin)) return undefined;
+  return {
+    "Access-Control-Allow-Origin": origin,
+    "Access-Control-Expose-Headers": "Upstash-Sync-Token",
+    Vary: "Origin",
+  };
+}
+
+/** Answers a browser's question whether a page may send a request. Cached credentials are never allowed. */
+export function preflight(headers: Headers, configuration: Configuration): Response | Refusal {
+  const cors = corsHeaders(headers, configuration);
+  if (cors === undefined)
+    return new Refusal(403, "DENIED This origin is not in http-rest-origins.");
+  const allowed = {
+    ...cors,
+    "Access-Control-Allow-Methods": "GET, HEAD, POST, PUT",
+    "Access-Control-Allow-Headers": headers.get("access-control-request-headers") ?? "",
+    "Access-Control-Max-Age": "600",
+  };
+  return new Response(null, { status: 204, headers: allowed });
+}

@@ -1,0 +1,79 @@
+/** Which commands a request may contain. The user's ACL rules apply in addition, where the command runs. */
+import { CommandFlag } from "../../../assembly/command-ids.ts";
+import { latin1 } from "../../base/bytes.ts";
+import type { CommandRow } from "../../commands/row.ts";
+import type { CommandTable } from "../../commands/table.ts";
+import type { Words } from "./words.ts";
+
+export interface Verdict {
+  /** The error that takes the place of the reply, if the command must not run. */
+  readonly error?: string;
+  readonly mayWrite?: boolean;
+  /** The command may change its client, which must then serve no other request. */
+  readonly mayLeaveState?: boolean;
+}
+
+const needsConnection = "each request is on its own, and this command needs a connection";
+const blocks = "it blocks";
+
+const causes: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    "use /multi-exec for a transaction": "multi exec discard",
+    "use /subscribe/CHANNEL or /psubscribe/PATTERN for an event stream":
+      "subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe",
+    "use /monitor for an event stream": "monitor",
+    "send the credentials in the Authorization header": "auth",
+    [blocks]: "wait waitaof",
+    [needsConnection]: `select watch unwatch hello reset quit asking readonly readwrite sync psync
+      replconf cluster|syncslots script|debug client|reply client|tracking client|caching
+      client|setname client|capa client|no-evict client|no-touch client|import-source`,
+  }).flatMap(([cause, names]) => names.split(/\s+/).map((name) => [name, cause] as const)),
+);
+
+const harmless: ReadonlySet<string> = new Set(["ping", "echo", "time"]);
+
+/**
+ * The read-only token is often public. So it does not find keys whose names are secret, and runs no script of its own:
+ * even a read-only script can list keys, call administrative commands, and keep the server busy.
+ */
+const tooMighty: ReadonlySet<string> = new Set([
+  ...["keys", "scan", "clusterscan", "randomkey"],
+  ...["eval_ro", "lolwut"],
+]);
+
+export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Verdict {
+  const row = rowOf(commands, words);
+  // Another node may know the command.
+  if (row === undefined && !isReadOnly) return { mayWrite: true, mayLeaveState: true };
+  if (row === undefined) return { error: readOnlyError("this") };
+  const { fullName, flags } = row;
+  const cause = causes.get(fullName) ?? (mayBlock(row, words) ? blocks : undefined);
+  if (cause !== undefined) return { error: `ERR '${fullName}' is not served over REST: ${cause}` };
+  const reads = (flags & CommandFlag.ReadOnly) !== 0 || harmless.has(fullName);
+  if (isReadOnly && (!reads || tooMighty.has(fullName)))
+    return { error: readOnlyError(`the '${fullName}'`) };
+  const mayLeaveState = (flags & CommandFlag.Admin) !== 0 || fullName.startsWith("client|");
+  return { mayWrite: !reads, mayLeaveState };
+}
+
+export function readOnlyError(command: string): string {
+  return `NOPERM the read-only token has no permissions to run ${command} command`;
+}
+
+function rowOf(commands: CommandTable, [name = "", second]: Words): CommandRow | undefined {
+  const row = name.includes("|") ? undefined : commands.lookup(name);
+  if (row === undefined || row.subcommands.length === 0 || second === undefined) return row;
+  return commands.lookupLine([latin1(name), latin1(second)]);
+}
+
+function mayBlock({ flags, name }: CommandRow, words: Words): boolean {
+  if ((flags & CommandFlag.Blocking) === 0) return false;
+  if (!name.startsWith("xread")) return true;
+  for (let at = 1; at < words.length; at++) {
+    const option = (words[at] as string).toLowerCase();
+    if (option === "block") return true;
+    if (option === "streams") break;
+    if (option === "group") at += 2;
+  }
+  return false;
+}

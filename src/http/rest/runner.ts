@@ -1,0 +1,72 @@
+import type { HttpPeer } from "../../base/http-peer.ts";
+import type { Node } from "../../node/node.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { Caller } from "./admission.ts";
+import { errorReply } from "./formats.ts";
+import { judge } from "./policy.ts";
+import { SessionPool } from "./pool.ts";
+import { Refusal } from "./refusal.ts";
+import type { Answer, Session } from "./session.ts";
+import type { Words } from "./words.ts";
+
+/** Runs the commands of requests. */
+export class Runner {
+  private readonly pool: SessionPool;
+  private readonly runId: string;
+  private writeCount = 0;
+
+  constructor(private readonly node: Node) {
+    this.pool = new SessionPool(node);
+    this.runId = node.system.randomHex(8);
+  }
+
+  /**
+   * Changes with each request that may have written. The SDK sends it back to read its own writes. That needs no check
+   * here, because every command goes to the primary.
+   */
+  get syncToken(): string {
+    return `${this.runId}-${this.writeCount}`;
+  }
+
+  /** Returns one reply for each command. With `isAtomic`, they run in a transaction or not at all. */
+  run(
+    commands: readonly Words[],
+    isAtomic: boolean,
+    caller: Caller,
+    peer: HttpPeer,
+  ): Answer | Promise<Answer> {
+    const verdicts = commands.map((words) => judge(this.node.commands, words, caller.isReadOnly));
+    const error = verdicts.find((verdict) => verdict.error !== undefined)?.error;
+    if (isAtomic && error !== undefined) return new Refusal(400, error);
+    const admitted = commands.filter((_, at) => verdicts[at]?.error === undefined);
+    const withErrors = (replies: Reply[]): Reply[] => {
+      let next = 0;
+      return verdicts.map((it) => (it.error ? errorReply(it.error) : (replies[next++] as Reply)));
+    };
+    if (admitted.length === 0) return withErrors([]);
+    const session = this.pool.take(caller, peer);
+    if (session instanceof Refusal) return session;
+    const finish = (answer: Answer): Answer => {
+      const hasFailed = answer instanceof Refusal;
+      this.pool.release(session, caller, !hasFailed && !verdicts.some((it) => it.mayLeaveState));
+      if (verdicts.some((verdict) => verdict.mayWrite)) this.writeCount++;
+      return hasFailed || error === undefined ? answer : withErrors(answer);
+    };
+    const answer = isAtomic ? transact(session, admitted) : session.run(admitted);
+    return answer instanceof Promise ? answer.then(finish) : finish(answer);
+  }
+}
+
+async function transact(session: Session, commands: readonly Words[]): Promise<Answer> {
+  // If MULTI is refused, commands that were sent with it would run one by one.
+  const begun = await session.run([["MULTI"]]);
+  if (begun instanceof Refusal) return begun;
+  if (begun[0]?.type === "error") return new Refusal(400, begun[0].text);
+  const replies = await session.run([...commands, ["EXEC"]]);
+  if (replies instanceof Refusal) return replies;
+  const results = replies.at(-1) as Reply;
+  if (results.type === "array") return [...results.items];
+  // The first error is the cause of EXECABORT.
+  const cause = replies.find(({ type }) => type === "error");
+  return new Refusal(400, cause?.text ?? "EXECABORT Transaction discarded");
+}

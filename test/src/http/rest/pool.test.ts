@@ -1,0 +1,90 @@
+/** Requests as clients: reuse, limits, and ends without a reply. */
+import { expect, test } from "bun:test";
+import { restReplyBytesMax, restWaitSecondsMax } from "../../../../src/base/limits.ts";
+import { basic, nextTurn, RestNode } from "./support.ts";
+
+/** Starts requests that wait until CLIENT UNPAUSE. */
+async function waiting(rest: RestNode, count: number): Promise<Promise<string>[]> {
+  await rest.ask("/ping");
+  rest.must("CLIENT PAUSE 1000000 WRITE");
+  const answers = Array.from({ length: count }, () => rest.ask("/incr/n"));
+  await nextTurn();
+  return answers;
+}
+
+test("requests of one caller and host share a client, until it has been idle for a while", async () => {
+  const rest = new RestNode();
+  rest.must("ACL SETUSER app on >pass +ping");
+  for (let count = 0; count < 3; count++) await rest.post("/multi-exec", [["PING"]]);
+  expect(rest.clientCount).toBe(1);
+  await rest.status("/ping", basic("app:pass"));
+  await rest.status("/ping", {}, "127.0.0.2");
+  rest.runTimers();
+  expect(rest.clientCount).toBe(3);
+  await rest.ask("/ping");
+  rest.runTimers();
+  expect(rest.clientCount).toBe(1);
+  rest.runTimers();
+  expect(rest.clientCount).toBe(0);
+});
+
+test("a command sees the peer of its request, and nothing that an earlier request has set", async () => {
+  const rest = new RestNode("protected-mode no");
+  expect(await rest.ask("/client/setinfo/lib-name/first")).toContain("OK");
+  await rest.ask("/ping");
+  expect(await rest.ask("/client/info")).toMatch(
+    / addr=127.0.0.1:5003 laddr=127.0.0.1:8080 .* lib-name= /,
+  );
+  rest.node.configuration.overwrite("enable-protected-configs", "local");
+  const status = (from: string) => rest.status("/config/set/dbfilename/other.rdb", {}, from);
+  expect([await status("127.0.0.1"), await status("192.0.2.1")]).toEqual([200, 400]);
+});
+
+test("an idle client that was killed is not used again", async () => {
+  const rest = new RestNode();
+  await rest.ask("/ping");
+  expect(rest.say("CLIENT KILL TYPE normal")).toBe(":1\r\n");
+  expect(await rest.ask("/incr/n")).toBe('200 {"result":1}');
+});
+
+test("maxclients refuses the request too many, and idle clients leave room for others", async () => {
+  const rest = new RestNode("maxclients 4");
+  const answers = await waiting(rest, 3);
+  expect(await rest.ask("/ping")).toBe('503 {"error":"ERR max number of clients reached"}');
+  rest.must("CLIENT UNPAUSE");
+  expect(await Promise.all(answers)).toEqual([1, 2, 3].map((n) => `200 {"result":${n}}`));
+  expect(rest.clientCount).toBe(0);
+});
+
+test("a request whose client ends without a reply says that its fate is unknown", async () => {
+  const rest = new RestNode();
+  const [killed] = await waiting(rest, 1);
+  rest.must("CLIENT KILL TYPE normal");
+  expect(await killed).toMatch(/^500 .*closed before the reply. It is unknown whether/);
+  const [late] = await waiting(rest, 1);
+  rest.runTimers(restWaitSecondsMax);
+  expect(rest.clientCount).toBe(1);
+  rest.runTimers();
+  expect(await late).toMatch(/^500 .*no reply in 60 seconds/);
+  expect(rest.clientCount).toBe(0);
+});
+
+test("a response waits for the append-only file, and promises nothing if the disk fails", async () => {
+  const rest = new RestNode();
+  const { barrier } = rest.node.journal;
+  const synced: boolean[] = [];
+  let works = true;
+  barrier.isActive = true;
+  barrier.log = { isDirty: true, hasFailed: false, syncNow: () => synced.push(works) > 0 && works };
+  expect([await rest.ask("/incr/n"), synced]).toEqual(['200 {"result":1}', [true]]);
+  works = false;
+  barrier.noteWriter([...rest.node.clients].at(-1)!);
+  expect(await rest.ask("/incr/n")).toMatch(/^500 .*append-only file.*unknown/);
+});
+
+test("the replies to one request are bounded", async () => {
+  const rest = new RestNode();
+  rest.must(`SETRANGE k ${restReplyBytesMax} x`);
+  expect(await rest.ask("/get/k")).toMatch(/^413 .*replies are longer/);
+  expect(await rest.ask("/ping")).toContain("PONG");
+});
