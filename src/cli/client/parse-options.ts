@@ -11,6 +11,7 @@ export const clusterOptions: Readonly<Record<string, boolean>> = {
   "only-masters": false,
   "only-replicas": false,
   replicas: true,
+  shards: true,
   "master-id": true,
   from: true,
   to: true,
@@ -42,7 +43,7 @@ export const clusterAliases: ReadonlyMap<string, string> = new Map([
   ["fix-with-unreachable-primaries", "fix-with-unreachable-masters"],
 ]);
 
-const clusterNumbers = ["replicas", "slots", "timeout", "pipeline", "threshold"];
+const clusterNumbers = ["replicas", "shards", "slots", "timeout", "pipeline", "threshold"];
 
 /** The options that are not the cluster manager's own. */
 const clientOptionNames: readonly string[] = [

@@ -4,7 +4,7 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { fixCoverage } from "./fix-coverage.ts";
 import { fixOpenSlot } from "./fix-open-slot.ts";
 import { checkOwners } from "./fix-owners.ts";
-import { doAgree, type Views, viewsOf } from "./join.ts";
+import { doAgree, failoverOf, type Views, viewsOf } from "./join.ts";
 import type { ClusterManager } from "./manager.ts";
 import { describeNode, type ManagedNode } from "./node.ts";
 import type { ClusterTool } from "./tool.ts";
@@ -51,6 +51,16 @@ export function checkCoverage(tool: ClusterTool, nodes: readonly ManagedNode[]):
   if (covered.size === SLOT_COUNT) tool.log("success", `[OK] All ${SLOT_COUNT} slots covered.\n`);
   else tool.report(`[ERR] Not all ${SLOT_COUNT} slots are covered by nodes.\n`);
   return covered;
+}
+
+/** For one shard, says whether it fails over by itself. That is no part of the result. */
+export async function checkFailover(manager: ClusterManager): Promise<void> {
+  const verdict = await failoverOf(manager);
+  if (verdict === undefined) return;
+  if (verdict.isAutomatic) manager.log("success", `[OK] ${verdict.text}\n`);
+  else if (!verdict.isOff) manager.warnOnce(verdict.text);
+  // Programs read the output for such clusters, so it stays that of redis-cli.
+  else if (manager.options.isOwnCommand) manager.output.printError(`${verdict.text}\n`);
 }
 
 function reportOpenSlots(manager: ClusterManager): number[] {

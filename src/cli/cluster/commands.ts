@@ -31,7 +31,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     arity: -2,
     args: "host1:port1 ... hostN:portN",
     options: ["replicas <arg>"],
-    moreOptions: ["yes"],
+    moreOptions: ["shards <arg>", "yes"],
     about: "Make a cluster of empty nodes.",
   },
   check: {

@@ -1,7 +1,7 @@
 /** `create`: makes a cluster of empty nodes. */
 import { infoNumber } from "../shared/info-fields.ts";
 import { meetCommand, parseAddress } from "./addresses.ts";
-import { checkCluster } from "./check.ts";
+import { checkCluster, checkFailover } from "./check.ts";
 import {
   applyPlan,
   countPrimaries,
@@ -9,14 +9,19 @@ import {
   planReplica,
   planSlots,
   printPlan,
+  replicasOfShard,
+  TWO_SHARDS,
 } from "./formation.ts";
-import { untilServed } from "./join.ts";
+import { untilProtected, untilServed } from "./join.ts";
 import { wouldLoseLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { ManagedNode } from "./node.ts";
 import { alternateHosts, assignReplicas, describeScore, improve, rate } from "./placement.ts";
+import { VOTERS_MIN } from "./single-shard.ts";
 
 const SERVED_WITHIN_MS = 5000;
+/** By default, a primary waits five seconds before it synchronizes new replicas. */
+const PROTECTED_WITHIN_MS = 20_000;
 
 export async function create(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   for (const text of args) {
@@ -38,8 +43,12 @@ export async function create(manager: ClusterManager, args: readonly string[]): 
   const first = manager.nodes[0]!;
   if (!(await applyPlan(manager, await meetCommand(manager, first)))) return false;
   await untilServed(manager, SERVED_WITHIN_MS);
+  if (manager.primaries.length === 1 && manager.nodes.length >= VOTERS_MIN) {
+    await untilProtected(manager, PROTECTED_WITHIN_MS);
+  }
   await manager.load(first);
   await checkCluster(manager);
+  await checkFailover(manager);
   return true;
 }
 
@@ -75,8 +84,33 @@ export function hasKnownId(manager: ClusterManager, node: ManagedNode): boolean 
   return true;
 }
 
-function plan(manager: ClusterManager): boolean {
-  const { nodes, output } = manager;
+interface Size {
+  readonly primaryCount: number;
+  /** Of each primary. The nodes that remain become additional ones. */
+  readonly replicas: number;
+}
+
+function sizeByShards(manager: ClusterManager): Size {
+  const { nodes } = manager;
+  const primaryCount = manager.number("shards", 0);
+  if (!Number.isInteger(primaryCount) || primaryCount < 1 || primaryCount > nodes.length) {
+    manager.fail(
+      `[ERR] The number of shards must be from 1 to ${nodes.length}, the number of nodes.\n`,
+    );
+  }
+  const replicas = replicasOfShard(nodes.length, primaryCount);
+  const given = manager.number("replicas", replicas);
+  if (given !== replicas) {
+    manager.fail(
+      `[ERR] ${nodes.length} nodes in ${primaryCount} shard(s) give each primary ${replicas} replica(s), not ${given}.\n`,
+    );
+  }
+  if (primaryCount === 2) manager.warnOnce(TWO_SHARDS);
+  return { primaryCount, replicas };
+}
+
+function sizeByReplicas(manager: ClusterManager): Size | false {
+  const { nodes } = manager;
   const replicas = Math.trunc(manager.number("replicas", 0));
   if (replicas < 0) manager.fail("[ERR] The number of replicas must not be negative.\n");
   const primaryCount = countPrimaries(nodes.length, replicas);
@@ -89,6 +123,14 @@ function plan(manager: ClusterManager): boolean {
     );
     return manager.refuse(`\n*** At least ${PRIMARIES_MIN * (replicas + 1)} nodes are required.\n`);
   }
+  return { primaryCount, replicas };
+}
+
+function plan(manager: ClusterManager): boolean {
+  const { nodes, output, clusterOptions } = manager;
+  const size = clusterOptions.has("shards") ? sizeByShards(manager) : sizeByReplicas(manager);
+  if (size === false) return false;
+  const { primaryCount, replicas } = size;
   const ordered = alternateHosts(nodes);
   const primaries = ordered.slice(0, primaryCount);
   planSlots(manager, primaries);

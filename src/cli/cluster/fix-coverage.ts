@@ -5,6 +5,7 @@ import { Exit } from "../client/exit.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveStrayKeys } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";
+import { soleOwnerForPlainClients, warnOfSecondShard } from "./second-shard.ts";
 import { holdingsOf, nodeWithMostKeys, takeSlot } from "./slots.ts";
 
 /** The nodes that have keys of a slot. */
@@ -40,6 +41,9 @@ export async function fixCoverage(
     const found = uncovered.filter(({ holders }) => matches(holders.length));
     if (found.length === 0) continue;
     manager.output.print(`${text}\n${slotsText(found.map(({ slot }) => slot))}\n`);
+    for (const holder of new Set(found.flatMap(({ holders }) => holders))) {
+      await warnOfSecondShard(manager, holder);
+    }
     // --cluster-yes is no answer to these questions.
     if (!(await manager.confirm(question, true))) continue;
     for (const each of found) {
@@ -76,9 +80,10 @@ const cases: readonly Case[] = [
     text: "The following uncovered slots have no keys across the cluster:",
     question: "Fix these slots by covering with a random node?",
     matches: (count) => count === 0,
-    fix: (manager, { slot }) => {
+    fix: async (manager, { slot }) => {
       const { primaries } = manager;
-      return cover(manager, slot, primaries[Math.floor(Math.random() * primaries.length)]);
+      const random = primaries[Math.floor(Math.random() * primaries.length)];
+      return cover(manager, slot, (await soleOwnerForPlainClients(manager)) ?? random);
     },
   },
   {

@@ -7,9 +7,17 @@ import type { ClusterTool } from "./tool.ts";
 /** With fewer primaries, no majority remains after a failure. redis-cli refuses them too. */
 export const PRIMARIES_MIN = 3;
 
+export const TWO_SHARDS =
+  "Two shards do not fail over by themselves: one primary is no majority. Add a witness or a third shard.";
+
 /** The nodes that remain become additional replicas. */
 export function countPrimaries(nodeCount: number, replicasPerPrimary: number): number {
   return Math.floor(nodeCount / (replicasPerPrimary + 1));
+}
+
+/** Returns how many replicas each of so many primaries gets at least; -1 if there are too few nodes. */
+export function replicasOfShard(nodeCount: number, shards: number): number {
+  return Math.floor(nodeCount / shards) - 1;
 }
 
 /** Plans equal shares of the slots, rounded to the nearest slot as in redis-cli. */

@@ -15,6 +15,7 @@ export interface CommandFacts {
 /** The value and the meaning of each option. A key with a command's name comes first. */
 const optionTexts: Readonly<Record<string, readonly [value: string, meaning: string]>> = {
   replicas: ["<count>", "replicas of each primary (default 0)"],
+  shards: ["<count>", "number of primaries, also 1; all other nodes are replicas"],
   yes: ["", "do not ask before the change"],
   "search-multiple-owners": ["", "also look for slots with keys on several nodes"],
   "fix-with-unreachable-masters": [

@@ -4,6 +4,7 @@ import { messageOf } from "../../base/attempt.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection } from "../client/connection.ts";
+import { isPlainPort } from "../client/plain-port.ts";
 import { infoNumber } from "../shared/info-fields.ts";
 import { addressIn, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
@@ -37,6 +38,11 @@ export async function importKeys(
   if (info === undefined) return false;
   if (infoNumber(info.text, "cluster_enabled") === 1) {
     return manager.refuse("[ERR] The source node should not be a cluster node.\n");
+  }
+  if (await isPlainPort(source.connection)) {
+    return manager.refuse(
+      "[ERR] The source is the plain port of a cluster node, not a single server.\n",
+    );
   }
   const size = await callSource(manager, source, "DBSIZE");
   if (size === undefined) return false;

@@ -3,7 +3,7 @@
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { fixed } from "../client/modes/numbers.ts";
 import { addressIn } from "./addresses.ts";
-import { checkCluster } from "./check.ts";
+import { checkCluster, checkFailover } from "./check.ts";
 import { checkClientAddresses } from "./client-addresses.ts";
 import { untilNodesAgree } from "./join.ts";
 import type { ClusterManager } from "./manager.ts";
@@ -17,6 +17,7 @@ export async function info(manager: ClusterManager, args: readonly string[]): Pr
 export async function check(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   await info(manager, args);
   const isOk = await checkCluster(manager);
+  await checkFailover(manager);
   await checkClientAddresses(manager);
   return isOk;
 }

@@ -5,6 +5,7 @@ import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 import { type NodeLine, parseClusterNodes, slotSignature } from "./node-lines.ts";
+import { type FailoverVerdict, judgeFailover } from "./single-shard.ts";
 import type { ClusterTool } from "./tool.ts";
 
 const POLL_MS = 100;
@@ -89,6 +90,18 @@ export function untilServed(tool: ClusterTool, withinMs: number): Promise<boolea
     const infos = await askAll(tool, "INFO");
     return infos.every((info) => info === undefined || info.includes("cluster_state:ok"));
   }, withinMs);
+}
+
+/** Waits until the replicas of a single shard could take over, if they are asked to vote. */
+export async function untilProtected(tool: ClusterTool, withinMs: number): Promise<void> {
+  await poll(async () => {
+    const verdict = await failoverOf(tool);
+    return verdict === undefined || verdict.isOff || verdict.isAutomatic;
+  }, withinMs);
+}
+
+export async function failoverOf(tool: ClusterTool): Promise<FailoverVerdict | undefined> {
+  return judgeFailover((await askAll(tool, "INFO")).map((info) => info ?? ""));
 }
 
 /** Waits in silence. */

@@ -8,6 +8,7 @@ import { Exit } from "../client/exit.ts";
 import type { ClusterOptions, Options } from "../client/options.ts";
 import type { Output } from "../client/output.ts";
 import { PipedLines } from "../client/piped-lines.ts";
+import { isPlainPort } from "../client/plain-port.ts";
 import { infoNumber } from "../shared/info-fields.ts";
 import { ManagedNode, type NodeAddress } from "./node.ts";
 import { type NodeLine, parseClusterNodes } from "./node-lines.ts";
@@ -215,7 +216,7 @@ export class ClusterManager implements ClusterTool {
     const info = await this.tryCall(node, "INFO");
     if (info === undefined) return undefined;
     if (info.type === "error" || infoNumber(info.text, "cluster_enabled") !== 1) {
-      const reason = info.type === "error" ? info.text : "is not configured as a cluster node.";
+      const reason = info.type === "error" ? info.text : await whyNoCluster(node);
       this.log("error", `[ERR] Node ${node.address} ${reason}\n`);
       return undefined;
     }
@@ -297,4 +298,10 @@ export class ClusterManager implements ClusterTool {
     this.printError(reason);
     throw new Exit(1);
   }
+}
+
+async function whyNoCluster({ connection }: ManagedNode): Promise<string> {
+  return (await isPlainPort(connection))
+    ? "is a plain port, which hides the cluster. Use the node's usual port."
+    : "is not configured as a cluster node.";
 }

@@ -6,6 +6,7 @@ import { untilAllConnected, untilNodesAgree, waitForJoin } from "./join.ts";
 import { reportAllDifferences, wouldLoseLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { ManagedNode } from "./node.ts";
+import { warnOfSecondShard } from "./second-shard.ts";
 
 export async function addNode(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const member = addressIn(manager, args.slice(1));
@@ -26,6 +27,7 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
   if (!(await isEmpty(manager, node)) || hasKnownId(manager, node)) return false;
   if (primary !== undefined && (await wouldLoseLibraries(manager, node, primary))) return false;
   if (node.slots.size > 0 && !(await removeSlots(manager, node))) return false;
+  if (primary === undefined) await warnOfSecondShard(manager, node);
   const first = manager.nodes[0]!;
   manager.nodes.push(node);
   // A replica gets the functions from its primary.

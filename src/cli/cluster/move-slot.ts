@@ -4,6 +4,7 @@ import { forEachDatabase } from "./databases.ts";
 import { copyLibraries, reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
+import { warnOfSecondShard } from "./second-shard.ts";
 import { closeSlot, setSlot } from "./slots.ts";
 
 export const MIGRATE_TIMEOUT_MS = 60_000;
@@ -32,6 +33,7 @@ export async function moveSlot(
   { onlyKeys = false, isShown = true, hasLibraries = false }: MoveOptions = {},
 ): Promise<boolean> {
   const { output } = manager;
+  if (!onlyKeys) await warnOfSecondShard(manager, target);
   // A node with stray keys may also have libraries that the others have deleted.
   if (onlyKeys) await reportLibraries(manager, source, target);
   else if (!hasLibraries) await copyLibraries(manager, source, target);

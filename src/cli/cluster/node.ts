@@ -25,6 +25,8 @@ export class ManagedNode {
   replicaCount = 0;
   /** Undefined until the node was asked. */
   keyCount: number | undefined;
+  /** Undefined until the node was asked. */
+  hasPlainPort: boolean | undefined;
   /** 0: not known yet. See `forEachDatabase`. */
   databaseCount = 0;
 

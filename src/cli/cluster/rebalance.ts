@@ -10,6 +10,7 @@ import type { ClusterManager } from "./manager.ts";
 import { moveSlots } from "./move-slots.ts";
 import type { ManagedNode } from "./node.ts";
 import { chooseSlots } from "./reshard.ts";
+import { warnOfSecondShard } from "./second-shard.ts";
 
 /** In percent of a node's slots. */
 const THRESHOLD = 2;
@@ -112,6 +113,7 @@ async function moveSurplus(manager: ClusterManager, shares: readonly Share[]): P
     const source = shares[from]!;
     const count = Math.min(Math.abs(target.surplus), Math.abs(source.surplus));
     if (count > 0) {
+      await warnOfSecondShard(manager, target.node);
       await reportLibraries(manager, source.node, target.node);
       output.print(`Moving ${count} slots from ${source.node.address} to ${target.node.address}\n`);
       const moves = chooseSlots([source.node], count);

@@ -9,6 +9,7 @@ import { reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlots, type SlotMove } from "./move-slots.ts";
 import { describeNode, type ManagedNode, slotsText } from "./node.ts";
+import { warnOfSecondShard } from "./second-shard.ts";
 
 export async function reshard(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const { clusterOptions, output } = manager;
@@ -37,6 +38,7 @@ export async function reshard(manager: ClusterManager, args: readonly string[]):
   for (const source of new Set(moves.map((move) => move.source))) {
     await reportLibraries(manager, source, target);
   }
+  if (moves.length > 0) await warnOfSecondShard(manager, target);
   if (!clusterOptions.has("yes")) {
     const question = "Do you want to proceed with the proposed reshard plan (yes/no)? ";
     if ((await manager.ask(question)) !== "yes") return false;

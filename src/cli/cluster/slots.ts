@@ -2,6 +2,7 @@
 import { forEachDatabase } from "./databases.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
+import { warnOfSecondShard } from "./second-shard.ts";
 
 export type SlotState = "importing" | "migrating" | "node";
 
@@ -72,6 +73,7 @@ export async function takeSlotFromAll(
   owner: ManagedNode,
   slot: number,
 ): Promise<boolean> {
+  await warnOfSecondShard(manager, owner);
   for (const node of manager.primaries) {
     if (node !== owner && !(await clearOwner(manager, node, slot))) return false;
     node.slots.delete(slot);
