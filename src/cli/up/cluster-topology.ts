@@ -1,21 +1,33 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
-import { countPrimaries } from "../cluster/formation.ts";
-import { untilServed } from "../cluster/join.ts";
+import { isIPv6 } from "node:net";
+import { TWO_SHARDS } from "../cluster/formation.ts";
+import { failoverOf, untilProtected, untilServed } from "../cluster/join.ts";
 import { ManagedNode } from "../cluster/node.ts";
 import { type NodeLine, parseClusterNodes } from "../cluster/node-lines.ts";
+import { VOTERS_MIN } from "../cluster/single-shard.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import { RespClient } from "../shared/resp-client.ts";
 import { UpCluster } from "./cluster.ts";
+import { plainDirective } from "./config-file.ts";
 import { placesOf } from "./layout.ts";
 import type { NodePlace } from "./node.ts";
 import { passwordOf } from "./options.ts";
+import { primariesOf } from "./shape.ts";
+import { describeRoles } from "./status.ts";
 import { commandLine, suggest } from "./suggestion.ts";
 import { connectTo, promoteFreshest, TAKEOVER_POLL_MS, TAKEOVER_TIMEOUTS_MAX } from "./takeover.ts";
 import { OK_WITHIN_MS, type Topology, type UpContext } from "./topology.ts";
 
+interface View {
+  readonly nodes: readonly NodeLine[];
+  readonly nodeTimeoutMs: number;
+  readonly doReplicasVote: boolean;
+}
+
 export interface Takeover {
   /** Working replicas of the lost primary; at least one. */
   readonly replicas: readonly NodeLine[];
-  /** Enough primaries are left to vote. */
+  /** Enough voters are left. */
   readonly canElect: boolean;
 }
 
@@ -27,19 +39,27 @@ export function takeoverOf(
   nodes: readonly NodeLine[],
   port: number,
   isRunning: (port: number) => boolean,
+  doReplicasVote = false,
 ): Takeover | undefined {
   const lives = (node: NodeLine): boolean => !node.flags.includes("fail") && isRunning(node.port);
   const lost = nodes.find((node) => node.port === port);
   if (lost === undefined || !lost.isPrimary || lost.slots.length === 0) return undefined;
   const replicas = nodes.filter((node) => node.primaryId === lost.id && lives(node));
   if (replicas.length === 0) return undefined;
-  const voters = nodes.filter(({ isPrimary, slots }) => isPrimary && slots.length > 0);
+  const voters = nodes.filter(({ isPrimary, slots, primaryId }) =>
+    isPrimary ? slots.length > 0 : doReplicasVote && primaryId === lost.id,
+  );
   return { replicas, canElect: voters.filter(lives).length * 2 > voters.length };
 }
+
+const SEVERAL_SHARDS =
+  "With several shards, the keys of a transaction or script must have one slot. Job queues need --shards 1.";
 
 export class ClusterTopology implements Topology {
   readonly password: string | undefined;
   private readonly places: NodePlace[];
+  /** The primaries with slots when the nodes had settled. The operator may have changed their number. */
+  private shards = 0;
 
   constructor(private readonly context: UpContext) {
     this.password = passwordOf(context.options.serverArguments);
@@ -51,10 +71,21 @@ export class ClusterTopology implements Topology {
   }
 
   howToConnect(access: (port: number) => string[]): string[] {
-    const { host, port, nodes } = this.context.layout;
-    return [
+    const { host, port, plainPort, nodes, tls } = this.context.layout;
+    const range = (first: number): string =>
+      nodes === 1 ? `${host}:${first}` : `${host}:${first} to ${host}:${first + nodes - 1}`;
+    const lines = [
       `Connect with     ${commandLine("cli", "-c", ...access(port))}`,
-      `or any client    ${host}:${port} to ${host}:${port + nodes - 1}, in cluster mode`,
+      `or any client    ${range(port)}, in cluster mode`,
+    ];
+    if (plainPort === undefined) return lines;
+    const url = `${tls ? "rediss" : "redis"}://${isIPv6(host) ? `[${host}]` : host}:${plainPort}`;
+    return [
+      ...lines,
+      `Plain ports      ${range(plainPort)}, each like a single server`,
+      `Connect with     ${commandLine("cli", ...access(plainPort))}`,
+      `or any client    ${url}`,
+      ...(this.shards > 1 ? [SEVERAL_SHARDS] : []),
     ];
   }
 
@@ -67,6 +98,7 @@ export class ClusterTopology implements Topology {
     const cluster = new UpCluster(clients, print);
     try {
       if (layout.formed) {
+        if (options.plainPort !== undefined) await this.setPlainPorts([...clients.values()]);
         this.context.print(
           "The nodes have loaded their files; waiting until the cluster is ok...\n",
         );
@@ -74,21 +106,39 @@ export class ClusterTopology implements Topology {
         await cluster.check();
         const status = suggest("status", options.directory);
         if (!isOk) print(`[WARNING] The cluster is not ok yet; ${status} shows its nodes.\n`);
+        else await this.reportFailover(cluster);
         return;
       }
-      const { nodes, replicas } = layout;
-      const primaries = countPrimaries(nodes, replicas);
+      const primaries = primariesOf(layout);
       this.context.print(
-        `Creating a cluster of ${primaries} primaries and ${nodes - primaries} replicas...\n`,
+        `Creating a cluster of ${describeRoles(primaries, layout.nodes - primaries)}...\n`,
       );
+      if (primaries === 2) print(`[WARNING] ${TWO_SHARDS}\n`);
       await cluster.create(primaries);
       if (!(await untilServed(cluster, OK_WITHIN_MS))) {
         throw new Error(`cluster_state is not ok within ${OK_WITHIN_MS / 1000} s`);
       }
       const problem = await cluster.check();
       if (problem !== undefined) throw new Error(problem);
+      await this.reportFailover(cluster);
     } finally {
+      this.shards = cluster.shards;
       for (const client of clients.values()) client.close();
+    }
+  }
+
+  private async reportFailover(cluster: UpCluster): Promise<void> {
+    if (cluster.shards !== 1) return;
+    if (this.places.length >= VOTERS_MIN) await untilProtected(cluster, OK_WITHIN_MS);
+    const verdict = await failoverOf(cluster);
+    if (verdict === undefined) return;
+    this.context.print(`${verdict.isAutomatic ? "" : "[WARNING] "}${verdict.text}\n`);
+  }
+
+  /** Nodes that were already running have not read their changed files. */
+  private async setPlainPorts(clients: readonly RespClient[]): Promise<void> {
+    for (const [at, place] of this.places.entries()) {
+      await clients[at]!.call("CONFIG", "SET", plainDirective(place), String(place.plainPort ?? 0));
     }
   }
 
@@ -103,7 +153,7 @@ export class ClusterTopology implements Topology {
   }
 
   /**
-   * When too few primaries are left for an election, a replica gets the command to take over. That is safe here,
+   * When too few voters are left for an election, a replica gets the command to take over. That is safe here,
    * because the primary's process has certainly ended.
    */
   async waitForTakeover(place: NodePlace): Promise<void> {
@@ -111,7 +161,7 @@ export class ClusterTopology implements Topology {
     while (!this.context.isStopping()) {
       const view = await this.view();
       const isRunning = (port: number): boolean => port !== place.port && this.isRunning(port);
-      const succession = view && takeoverOf(view.nodes, place.port, isRunning);
+      const succession = view && takeoverOf(view.nodes, place.port, isRunning, view.doReplicasVote);
       if (view === undefined || succession === undefined) return;
       if (!succession.canElect) await this.forceFailover(succession.replicas);
       deadline ??= Date.now() + view.nodeTimeoutMs * TAKEOVER_TIMEOUTS_MAX;
@@ -137,7 +187,7 @@ export class ClusterTopology implements Topology {
   }
 
   /** Returns the cluster's state as the first node that responds sees it, or undefined when no node responds. */
-  private async view(): Promise<{ nodes: NodeLine[]; nodeTimeoutMs: number } | undefined> {
+  private async view(): Promise<View | undefined> {
     for (const { exit, place } of this.context.nodes.values()) {
       if (exit !== undefined) continue;
       const client = await connectTo(place, this.password);
@@ -145,7 +195,12 @@ export class ClusterTopology implements Topology {
       try {
         const nodes = parseClusterNodes(await client.text("CLUSTER", "NODES"));
         const timeout = await client.call("CONFIG", "GET", "cluster-node-timeout");
-        return { nodes, nodeTimeoutMs: Number(timeout.items[1]?.text ?? 0) };
+        const vote = infoNumber(await client.text("CLUSTER", "INFO"), "cluster_replicas_vote");
+        return {
+          nodes,
+          nodeTimeoutMs: Number(timeout.items[1]?.text ?? 0),
+          doReplicasVote: vote === 1,
+        };
       } catch {
         // Try the next node.
       } finally {

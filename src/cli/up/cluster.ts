@@ -15,6 +15,8 @@ const LOADED_WITHIN_MS = 600_000;
 /** Each failure is thrown, as one line. */
 export class UpCluster implements ClusterTool {
   readonly nodes: readonly ManagedNode[];
+  /** The number of primaries with slots at the last check. */
+  shards = 0;
   private isAtLineStart = true;
 
   constructor(
@@ -55,6 +57,7 @@ export class UpCluster implements ClusterTool {
       node.replicaCount = firstView.filter(({ primaryId }) => primaryId === line.id).length;
       return node;
     });
+    this.shards = listed.filter(({ slots }) => slots.size > 0).length;
     const isAgreed = checkAgreement(this, views, listed);
     this.print(">>> Check for open slots...\n");
     const migrating = [...views.values()].flat().filter(({ openSlots }) => openSlots.length > 0);

@@ -4,22 +4,24 @@ import { join } from "node:path";
 import { toByteText } from "../../base/bytes.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { cleanText } from "../../base/saved-text.ts";
-import { quote } from "../../config/quoting.ts";
+import { quote, splitArguments } from "../../config/quoting.ts";
 import { runNow } from "../../io/files/disk-steps.ts";
 import { replaceContent } from "../../io/files/replace-file.ts";
 import { configName, type NodePlace } from "./node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
+import type { Shape } from "./shape.ts";
 import { tlsDirectives } from "./tls.ts";
 
 /** After a failed attempt, sentinels wait twice as long for the next. Their default would make that six minutes. */
 const FAILOVER_TIMEOUT_MS = 30_000;
 
-export function configText(place: NodePlace, firstPort: number, nodeTimeoutMs: number): string {
+export function configText(place: NodePlace, shape: Shape, nodeTimeoutMs: number): string {
   const { host, port, kind } = place;
   const lines = [
     "# Created by atoll up. You can edit this file: it is read at every start. To start only this node:",
     `# atoll ${kind ?? "server"} <this file>`,
     ...(place.tls === undefined ? [`port ${port}`] : tlsDirectives(port, kind === undefined)),
+    ...plainPortLines(place),
     `bind ${host}`,
     // Nodes learn each other's address from their connections, which on this network would all come from 127.0.0.1.
     ...(host.startsWith("127.") && host !== "127.0.0.1" ? [`bind-source-addr ${host}`] : []),
@@ -28,9 +30,9 @@ export function configText(place: NodePlace, firstPort: number, nodeTimeoutMs: n
     directoryLine(place),
     // `atoll up`, `status` and `down` find the process by this file, even if it was started by hand.
     "pidfile atoll.pid",
-    ...(kind === undefined ? clusterLines(nodeTimeoutMs) : []),
+    ...(kind === undefined ? clusterLines(shape, nodeTimeoutMs) : []),
     ...(kind === "sentinel"
-      ? sentinelLines(host, firstPort, nodeTimeoutMs)
+      ? sentinelLines(host, shape.port, nodeTimeoutMs)
       : [
           "# Synchronize new replicas at once: until then they cannot take over.",
           "repl-diskless-sync-delay 0",
@@ -39,11 +41,28 @@ export function configText(place: NodePlace, firstPort: number, nodeTimeoutMs: n
   return `${lines.join("\n")}\n`;
 }
 
-function clusterLines(nodeTimeoutMs: number): string[] {
+export function plainDirective({ tls }: NodePlace): string {
+  return tls === undefined ? "cluster-plain-port" : "cluster-plain-tls-port";
+}
+
+function plainPortLines(place: NodePlace): string[] {
+  return place.plainPort === undefined ? [] : [`${plainDirective(place)} ${place.plainPort}`];
+}
+
+/** Adds, changes or removes the plain port in a node's file. All other lines are kept. */
+export function writePlainPort(place: NodePlace): void {
+  const others = readConfig(place).filter(
+    (line) => splitArguments(line)?.[0]?.toLowerCase() !== plainDirective(place),
+  );
+  writeConfig(place, [...others, ...plainPortLines(place)]);
+}
+
+function clusterLines({ shards }: Shape, nodeTimeoutMs: number): string[] {
   return [
     "cluster-enabled yes",
     "cluster-config-file nodes.conf",
     `cluster-node-timeout ${nodeTimeoutMs}`,
+    ...(shards === 1 ? ["cluster-replicas-vote yes"] : []),
   ];
 }
 

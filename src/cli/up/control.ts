@@ -1,6 +1,7 @@
 /** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
 
 import { resolve } from "node:path";
+import { judgeFailover } from "../cluster/single-shard.ts";
 import { clientVariable } from "../shared/environment.ts";
 import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
 import { writeText } from "../shared/visible.ts";
@@ -45,12 +46,16 @@ export async function status(argv: readonly string[]): Promise<number> {
       const probe = new StatusProbe(place, PROBE_TIMEOUT_MS, password);
       const reading = await probe.read();
       probe.close();
-      return { place, reading, pid: NodeProcess.find(place)?.pid, failure: probe.failure };
+      const { failure, clusterInfo } = probe;
+      return { place, reading, pid: NodeProcess.find(place)?.pid, failure, clusterInfo };
     }),
   );
   for (const { place, reading, pid, failure } of nodes) {
-    print(`${place.host}:${place.port}  ${describeNode(reading, pid, failure)}\n`);
+    const plain = place.plainPort === undefined ? "" : ` | plain port ${place.plainPort}`;
+    print(`${place.host}:${place.port}  ${describeNode(reading, pid, failure)}${plain}\n`);
   }
+  const failover = judgeFailover(nodes.map(({ clusterInfo }) => clusterInfo));
+  if (failover?.isOff === false) print(`${failover.text}\n`);
   const { health, load, isOk } = summarize(
     found.layout,
     nodes.map(({ reading }) => reading),

@@ -13,15 +13,14 @@ import {
   readConfig,
   writeAtomically,
   writeConfig,
+  writePlainPort,
 } from "./config-file.ts";
 import { configName, type NodePlace } from "./node.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
+import { plainPortsProblem, primariesOf, type Shape } from "./shape.ts";
 import { clientOptions, writeCertificates } from "./tls.ts";
 
-export interface Layout {
-  readonly nodes: number;
-  readonly replicas: number;
-  readonly port: number;
+export interface Layout extends Shape {
   readonly host: string;
   readonly tls?: true;
   /** The first node and `replicas` more are servers, and the others sentinels. */
@@ -53,17 +52,26 @@ export function nounOf({ sentinel }: Pick<Layout, "sentinel">): string {
 
 /**
  * Returns what to start: the existing cluster of the directory, or a new one. Options that were given must match an
- * existing cluster; the others are taken from it. Writes nothing except a test file.
+ * existing cluster; the others are taken from it. Only --plain-port may change it. Writes nothing except a test file.
  */
 export function readLayout(options: UpOptions): LayoutResult {
+  const found = matchDirectory(options);
+  if (!found.ok || options.plainPort === undefined) return found;
+  const layout = { ...found.layout, plainPort: options.plainPort || undefined };
+  const reason = plainPortsProblem(layout);
+  return reason === undefined ? { ...found, layout } : { ok: false, reason };
+}
+
+function matchDirectory(options: UpOptions): LayoutResult {
   const directory = resolve(options.directory);
   const unwritable = probeDisk(directory);
   if (unwritable !== undefined) return { ok: false, reason: unwritable };
 
-  const { nodes, replicas, port, host } = options;
+  const { nodes, replicas, shards, port, host } = options;
   const asked: Layout = {
     nodes,
     replicas,
+    shards,
     port,
     host,
     formed: false,
@@ -98,9 +106,10 @@ export function readLayout(options: UpOptions): LayoutResult {
       reason: `${contains} that was created without --tls; choose another --dir`,
     };
   }
-  const differing = [...options.given].filter((name) => found[name] !== asked[name]);
+  const created = { ...found, shards: primariesOf(found) };
+  const differing = [...options.given].filter((name) => created[name] !== asked[name]);
   if (differing.length > 0) {
-    const was = differing.map((name) => `--${name} ${found[name]}`).join(" ");
+    const was = differing.map((name) => `--${name} ${created[name]}`).join(" ");
     const wanted = differing.map((name) => `--${name} ${asked[name]}`).join(" ");
     return {
       ok: false,
@@ -129,6 +138,7 @@ export function placesOf(directory: string, layout: Layout): NodePlace[] {
     tls,
     host: layout.host,
     port,
+    ...(layout.plainPort && { plainPort: layout.plainPort + index }),
     directory: nodeDirectory(directory, port),
   }));
 }
@@ -149,7 +159,7 @@ export function writeLayout(directory: string, layout: Layout, nodeTimeoutMs: nu
   if (layout.tls) writeCertificates(directory, layout.host);
   for (const place of placesOf(directory, layout)) {
     mkdirSync(place.directory, { recursive: true });
-    const text = configText(place, layout.port, nodeTimeoutMs);
+    const text = configText(place, layout, nodeTimeoutMs);
     // The files of a Sentinel setup get its password.
     const mode = layout.sentinel ? 0o600 : 0o666;
     writeFileSync(join(place.directory, configName(place)), text, { encoding: "latin1", mode });
@@ -182,6 +192,12 @@ export function updateDirectories(directory: string, layout: Layout): void {
   saveRecord(directory, layout);
 }
 
+/** Writes the plain ports of an existing cluster. The record is last, so that an interrupted change can be repeated. */
+export function updatePlainPorts(directory: string, layout: Layout): void {
+  for (const place of placesOf(directory, layout)) writePlainPort(place);
+  saveRecord(directory, layout);
+}
+
 export function saveRecord(directory: string, layout: Layout): void {
   const realHome = layout.sentinel && realpathSync(directory);
   const record = JSON.stringify({ ...layout, home: directory, realHome }, null, 2);
@@ -202,24 +218,22 @@ export function clearUnfinished(directory: string): void {
 function parseRecord(text: string): Layout | undefined {
   const value: unknown = attempt(() => JSON.parse(text));
   if (typeof value !== "object" || value === null) return undefined;
-  const { nodes, replicas, port, host, formed, home, realHome, tls, sentinel } = value as Record<
-    string,
-    unknown
-  >;
+  const record = value as Record<string, unknown>;
+  const { nodes, replicas, shards, port, plainPort, host, formed, home, realHome, tls } = record;
   if (!isCount(nodes) || !isCount(replicas) || !isCount(port)) return undefined;
   if (typeof host !== "string" || typeof formed !== "boolean") return undefined;
-  const kind = sentinel === true ? ({ sentinel } as const) : {};
-  if (layoutProblem({ nodes, replicas, port, ...kind }) !== undefined) return undefined;
+  if (shards !== undefined && !isCount(shards)) return undefined;
+  if (plainPort !== undefined && !isCount(plainPort)) return undefined;
+  const kind = record["sentinel"] === true ? ({ sentinel: true } as const) : {};
+  const shape = { nodes, replicas, shards, port, plainPort, ...kind };
+  if ((layoutProblem(shape) ?? plainPortsProblem(shape)) !== undefined) return undefined;
   return {
-    nodes,
-    replicas,
-    port,
+    ...shape,
     host,
     formed,
     home: typeof home === "string" ? home : undefined,
     ...(typeof realHome === "string" && { realHome }),
     ...(tls === true && { tls }),
-    ...kind,
   };
 }
 

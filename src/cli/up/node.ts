@@ -19,6 +19,7 @@ import type { TlsOptions } from "../shared/tls-options.ts";
 export interface NodePlace {
   readonly host: string;
   readonly port: number;
+  readonly plainPort?: number | undefined;
   readonly tls?: TlsOptions | undefined;
   /** The node's own directory, as an absolute path. */
   readonly directory: string;

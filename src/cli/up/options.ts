@@ -2,14 +2,11 @@
 import { isIP } from "node:net";
 import { PORT_MAX } from "../../base/ip.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
-import { countPrimaries, PRIMARIES_MIN } from "../cluster/formation.ts";
+import { PRIMARIES_MIN } from "../cluster/formation.ts";
 import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts";
+import { clusterProblem, primariesOf, type Shape, sizeForShards } from "./shape.ts";
 
-export interface UpOptions {
-  readonly nodes: number;
-  readonly replicas: number;
-  /** The port of the first node. The others have the following ports. */
-  readonly port: number;
+export interface UpOptions extends Shape {
   readonly host: string;
   readonly tls: boolean;
   /** A primary, its replicas and sentinels instead of a cluster. */
@@ -26,8 +23,9 @@ export interface UpOptions {
   readonly given: ReadonlySet<LayoutOption>;
 }
 
-/** Options that affect the nodes' files. */
-export type LayoutOption = "nodes" | "replicas" | "port" | "host";
+/** Options that must match an existing directory. */
+const LAYOUT_OPTIONS = ["shards", "nodes", "replicas", "port", "host"] as const;
+export type LayoutOption = (typeof LAYOUT_OPTIONS)[number];
 
 export type UpArguments =
   | { readonly kind: "options"; readonly options: UpOptions }
@@ -59,10 +57,13 @@ Nodes that are still running are kept.
 
   --sentinel           instead of a cluster: a primary and two replicas on the ports 7050 to 7052,
                        and three sentinels on 7053 to 7055, which call the primary "mymaster"
-  --nodes N            number of nodes (default 6)
-  --replicas N         replicas of each primary (default 1)
+  --shards N           number of primaries, which share the slots (default 3)
+  --replicas N         replicas of each primary (default 1; with --shards 1 it is 2)
+  --nodes N            number of nodes (default 6, or what --shards needs)
   --port P             port of the first node; the others use the following ports (default 7000);
                        the cluster bus uses the same ports + ${busPortIncrement}
+  --plain-port P       a second port for each node, from P on, for clients without a cluster mode;
+                       can be changed at a later start; 0 removes these ports
   --host ADDRESS       IP address to listen on and to announce (default 127.0.0.1)
   --tls                use only TLS, with certificates that are created in <dir>/tls
   --dir PATH           directory for the files of the nodes (default ./atoll-data)
@@ -82,9 +83,11 @@ atoll down             saves their data and stops them
 
 const OPTIONS = {
   sentinel: { type: "boolean" },
+  shards: { type: "string" },
   nodes: { type: "string" },
   replicas: { type: "string" },
   port: { type: "string" },
+  "plain-port": { type: "string" },
   host: { type: "string" },
   tls: { type: "boolean" },
   dir: { type: "string" },
@@ -126,32 +129,31 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
       "--nodes and --replicas are for a cluster; --sentinel starts a primary, two replicas and three sentinels",
     );
   }
+  if (sentinel && (values.shards ?? values["plain-port"]) !== undefined) {
+    return failure("--shards and --plain-port are for a cluster, not for --sentinel");
+  }
   const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: 7000 };
   const portMax = sentinel ? PORT_MAX - preset.nodes + 1 : PORT_MAX - busPortIncrement;
   try {
+    const shards = parseCount("--shards", values.shards, 1, NODES_MAX);
+    const nodes = parseCount("--nodes", values.nodes, 1, NODES_MAX);
+    const replicas = parseCount("--replicas", values.replicas, 0, REPLICAS_MAX);
     return check({
-      nodes: parseCount("--nodes", values.nodes, preset.nodes, 1, NODES_MAX),
-      replicas: parseCount("--replicas", values.replicas, preset.replicas, 0, REPLICAS_MAX),
-      port: parseCount("--port", values.port, preset.port, 1, portMax),
+      ...(shards === undefined
+        ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
+        : { shards, ...sizeForShards(shards, nodes, replicas) }),
+      port: parseCount("--port", values.port, 1, portMax) ?? preset.port,
+      plainPort: parseCount("--plain-port", values["plain-port"], 0, PORT_MAX),
       host: parseAddress(values.host ?? "127.0.0.1"),
       tls: values.tls ?? false,
       ...(sentinel ? { sentinel } : {}),
       directory: values.dir ?? DIRECTORY,
-      nodeTimeoutMs: parseCount(
-        "--node-timeout",
-        values["node-timeout"],
-        5000,
-        1,
-        NODE_TIMEOUT_MS_MAX,
-      ),
+      nodeTimeoutMs:
+        parseCount("--node-timeout", values["node-timeout"], 1, NODE_TIMEOUT_MS_MAX) ?? 5000,
       detach: values.detach ?? false,
       ...(values.verbose ? { verbose: true } : {}),
       serverArguments: withPrimaryPassword(serverArguments),
-      given: new Set(
-        (["nodes", "replicas", "port", "host"] as const).filter(
-          (name) => values[name] !== undefined,
-        ),
-      ),
+      given: new Set(LAYOUT_OPTIONS.filter((name) => values[name] !== undefined)),
     });
   } catch (error) {
     if (error instanceof BadArgument) return failure(error.message);
@@ -159,33 +161,12 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
   }
 }
 
-/**
- * Checks whether a cluster with this number of nodes, replicas and first port is possible. Returns the reason if not.
- */
-export function layoutProblem(
-  layout: Pick<UpOptions, "nodes" | "replicas" | "port" | "sentinel">,
-): string | undefined {
-  const { nodes, replicas } = layout;
-  if (layout.sentinel) {
-    const isUsual = nodes === SENTINEL_SETUP.nodes && replicas === SENTINEL_SETUP.replicas;
-    return isUsual && layout.port + nodes - 1 <= PORT_MAX ? undefined : "not a Sentinel setup";
-  }
-  const primaries = countPrimaries(nodes, replicas);
-  if (primaries < PRIMARIES_MIN) {
-    const needed = PRIMARIES_MIN * (replicas + 1);
-    const possible = Math.floor(nodes / PRIMARIES_MIN) - 1;
-    const remedy = possible < 0 ? "" : `; use --replicas ${possible} or --nodes ${needed}`;
-    return (
-      `${nodes} nodes with ${replicas} replicas for each primary make ${primaries} primaries; ` +
-      `a cluster needs ${PRIMARIES_MIN}, so at least ${needed} nodes${remedy}`
-    );
-  }
-  const lastBusPort = layout.port + nodes - 1 + busPortIncrement;
-  if (lastBusPort > PORT_MAX) {
-    return `${nodes} nodes starting at port ${layout.port} need bus ports up to ${lastBusPort}; the last port is ${PORT_MAX}`;
-  }
-  if (nodes > busPortIncrement) return "too many nodes";
-  return undefined;
+/** Returns why such a cluster or Sentinel setup is not possible, or undefined. */
+export function layoutProblem(layout: Shape & Pick<UpOptions, "sentinel">): string | undefined {
+  if (!layout.sentinel) return clusterProblem(layout);
+  const { nodes, replicas, port } = layout;
+  const isUsual = nodes === SENTINEL_SETUP.nodes && replicas === SENTINEL_SETUP.replicas;
+  return isUsual && port + nodes - 1 <= PORT_MAX ? undefined : "not a Sentinel setup";
 }
 
 class BadArgument extends Error {}
@@ -197,11 +178,10 @@ function failure(reason: string): UpArguments {
 function parseCount(
   name: string,
   text: string | undefined,
-  preset: number,
   min: number,
   max: number,
-): number {
-  if (text === undefined) return preset;
+): number | undefined {
+  if (text === undefined) return undefined;
   const value = Number(text);
   if (!/^\d+$/.test(text) || value < min || value > max) {
     throw new BadArgument(`${name} must be a whole number from ${min} to ${max}, not "${text}"`);
@@ -220,6 +200,18 @@ function parseAddress(host: string): string {
 }
 
 function check(options: UpOptions): UpArguments {
-  const problem = layoutProblem(options);
-  return problem === undefined ? { kind: "options", options } : failure(problem);
+  const { nodes, shards, serverArguments } = options;
+  if (nodes > NODES_MAX) {
+    return failure(`--shards ${shards} makes ${nodes} nodes; at most ${NODES_MAX} are possible`);
+  }
+  const plain = serverArguments.find(
+    (word, at) => /^--cluster-plain-(tls-)?port$/.test(word) && serverArguments[at + 1] !== "0",
+  );
+  if (plain !== undefined && nodes > 1) {
+    return failure(`${plain} would give all nodes the same port; use --plain-port before "--"`);
+  }
+  const reason = layoutProblem(options);
+  if (reason === undefined) return { kind: "options", options };
+  const isSmall = shards === undefined && primariesOf(options) < PRIMARIES_MIN;
+  return { kind: "error", reason, advice: isSmall ? "--shards 1 makes a single primary." : "" };
 }

@@ -4,6 +4,7 @@ import { PORT_MAX } from "../../base/ip.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { listenErrorCode } from "../../io/net/listen.ts";
 import { errorCodeText } from "../../io/system-error.ts";
+import type { NodePlace } from "./node.ts";
 
 /** Returns an error text for the first port that cannot be used, or undefined when all are free. */
 export function portProblem(
@@ -16,13 +17,28 @@ export function portProblem(
     if (problem === undefined) continue;
     const client = ports.includes(port) ? port : port - busPortIncrement;
     const what = port === client ? `port ${port}` : `port ${port} (cluster bus of ${client})`;
-    if (problem !== "EADDRINUSE")
-      return `cannot listen on ${host} ${what}: ${errorCodeText(problem)}`;
-    const free = freePorts(host, ports, hasBus);
+    const free = problem === "EADDRINUSE" ? freePorts(host, ports, hasBus) : undefined;
     const other = free === undefined ? "another --port" : `--port ${free}`;
-    return `${what} on ${host} is in use; stop the program that uses it, or choose ${other}`;
+    return problemText(host, what, problem, other);
   }
   return undefined;
+}
+
+/** Does the same for the plain ports of these nodes. */
+export function plainPortProblem(places: readonly NodePlace[]): string | undefined {
+  for (const { host, port, plainPort } of places) {
+    const problem = plainPort === undefined ? undefined : listenProblem(host, plainPort);
+    if (problem === undefined) continue;
+    const what = `port ${plainPort} (plain port of ${port})`;
+    return problemText(host, what, problem, "another --plain-port");
+  }
+  return undefined;
+}
+
+function problemText(host: string, what: string, code: string, otherChoice: string): string {
+  return code === "EADDRINUSE"
+    ? `${what} on ${host} is in use; stop the program that uses it, or choose ${otherChoice}`
+    : `cannot listen on ${host} ${what}: ${errorCodeText(code)}`;
 }
 
 /** Returns the first port of a free range of the same length. Tries steps of 100 above the requested ports. */

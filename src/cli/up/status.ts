@@ -114,6 +114,10 @@ export function describeHealth(status: ClusterStatus): string {
   );
 }
 
+export function describeRoles(primaries: number, replicas: number): string {
+  return `${primaries} ${primaries === 1 ? "primary" : "primaries"} and ${replicas} ${replicas === 1 ? "replica" : "replicas"}`;
+}
+
 /** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */
 export function describeNode(
   node: NodeStatus | undefined,
@@ -181,6 +185,8 @@ export function commandRate(
 export class StatusProbe {
   /** Why the last reading has failed. */
   failure = "";
+  /** The last reply to CLUSTER INFO. */
+  clusterInfo = "";
   private client: RespClient | undefined;
   private last: { readonly status: NodeStatus; readonly at: number } | undefined;
 
@@ -206,6 +212,7 @@ export class StatusProbe {
         client.text("INFO"),
         isWatched ? "" : client.text("CLUSTER", "INFO"),
       ]);
+      this.clusterInfo = clusterInfo;
       const status = readNodeStatus(info, clusterInfo);
       const at = performance.now();
       const last = this.last;

@@ -15,12 +15,13 @@ import {
   placesOf,
   readLayout,
   updateDirectories,
+  updatePlainPorts,
   writeLayout,
 } from "./layout.ts";
 import { lockDirectory } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
-import { portProblem } from "./ports.ts";
+import { plainPortProblem, portProblem } from "./ports.ts";
 import { fail, type UpModules, UpSession } from "./session.ts";
 import { directoryProblem, suggest } from "./suggestion.ts";
 
@@ -70,8 +71,12 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
     );
   }
   const taken = new Set(running.map(({ place }) => place.port));
-  const free = placesOf(directory, layout).flatMap(({ port }) => (taken.has(port) ? [] : port));
-  const busy = portProblem(layout.host, free, !layout.sentinel);
+  const free = placesOf(directory, layout).filter(({ port }) => !taken.has(port));
+  const ports = free.map(({ port }) => port);
+  // Running nodes open other plain ports without a restart.
+  const opening =
+    layout.plainPort === findLayout(directory)?.plainPort ? free : placesOf(directory, layout);
+  const busy = portProblem(layout.host, ports, !layout.sentinel) ?? plainPortProblem(opening);
   if (busy !== undefined) return fail(modules, busy);
 
   try {
@@ -83,6 +88,7 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
     }
     if (layout.formed) updateDirectories(directory, layout);
     else writeLayout(directory, layout, options.nodeTimeoutMs);
+    if (layout.formed && options.plainPort !== undefined) updatePlainPorts(directory, layout);
   } catch (error) {
     return fail(modules, `cannot write to ${directory}: ${messageOf(error)}`);
   }

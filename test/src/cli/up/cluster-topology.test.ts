@@ -28,3 +28,16 @@ test("a replica takes over from a primary with slots, by votes when a majority i
   // A primary without a replica, one without slots, a replica, and an unknown node.
   for (const port of [1, 5, 4, 9]) expect(succession(port)).toBe("nobody");
 });
+
+test("replicas that vote elect one of them without help", () => {
+  const shard = parseClusterNodes(
+    [
+      "a 127.0.0.1:1@11 master - 0 0 1 connected 0-16383",
+      "b 127.0.0.1:2@12 myself,slave a 0 0 1 connected",
+      "c 127.0.0.1:3@13 slave a 0 0 1 connected",
+    ].join("\n"),
+  );
+  expect(takeoverOf(shard, 1, (port) => port > 1, true)?.canElect).toBe(true);
+  expect(takeoverOf(shard, 1, (port) => port > 2, true)?.canElect).toBe(false);
+  expect(takeoverOf(shard, 1, (port) => port > 1, false)?.canElect).toBe(false);
+});

@@ -19,6 +19,7 @@ import {
   readLayout,
   saveRecord,
   updateDirectories,
+  updatePlainPorts,
   writeLayout,
 } from "../../../../src/cli/up/layout.ts";
 import { parseUpArguments } from "../../../../src/cli/up/options.ts";
@@ -148,5 +149,61 @@ describe("the directory of a Sentinel setup", () => {
     cpSync(real, copy, { recursive: true });
     updateDirectories(copy, findLayout(copy));
     expect(readFileSync(join(copy, "7053", "sentinel.conf"), "utf8")).toBe(`dir "${copy}/7053"\n`);
+  });
+});
+
+describe("shards and plain ports", () => {
+  const config = (port: number): string =>
+    readFileSync(join(directory, String(port), "redis.conf"), "utf8");
+
+  function change(plainPort: string): void {
+    const found = read("--plain-port", plainPort);
+    if (!found.ok) throw new Error(found.reason);
+    updatePlainPorts(directory, found.layout);
+  }
+
+  test("are kept in the directory", () => {
+    write(true, "--shards", "1", "--plain-port", "6379");
+    expect(read()).toMatchObject({ layout: { shards: 1, nodes: 3, plainPort: 6379 } });
+    expect(config(7002)).toContain("\ncluster-plain-port 6381\n");
+    expect(config(7002)).toContain("\ncluster-replicas-vote yes\n");
+  });
+
+  test("--shards must match a directory that was created without it", () => {
+    write(true);
+    expect(config(7000)).not.toMatch(/plain|vote/);
+    expect(read("--shards", "3")).toMatchObject({ ok: true });
+    const reason = expect.stringContaining("created with --shards 3, not --shards 1");
+    expect(read("--shards", "1")).toEqual({ ok: false, reason });
+  });
+
+  test("with --tls, the plain ports have TLS", () => {
+    write(true, "--tls", "--plain-port", "6379");
+    expect(config(7001).match(/^cluster-plain.*/gm)).toEqual(["cluster-plain-tls-port 6380"]);
+  });
+
+  test("plain ports are added, moved and removed, and other lines stay", () => {
+    write(true);
+    appendFileSync(join(directory, "7001", "redis.conf"), "maxmemory 1gb\n");
+    const before = config(7001);
+    change("6379");
+    change("6400");
+    expect(config(7001)).toBe(`${before}cluster-plain-port 6401\n`);
+    change("0");
+    expect(config(7001)).toBe(before);
+    expect(findLayout(directory)?.plainPort).toBeUndefined();
+  });
+
+  test.each([
+    ["7098", "plain ports 7098 to 7100, but their ports are 7100 to 7102"],
+    ["17102", "but their bus ports are 17100 to 17102"],
+    ["65534", "the last port is 65535"],
+  ])("--plain-port %s is checked against the ports of the directory", (port, text) => {
+    write(true, "--shards", "1", "--port", "7100");
+    expect(read("--plain-port", port)).toEqual({
+      ok: false,
+      reason: expect.stringContaining(text),
+    });
+    for (const free of ["7000", "7097", "7103"]) expect(read("--plain-port", free).ok).toBe(true);
   });
 });

@@ -37,6 +37,18 @@ test("given options are remembered, and arguments after -- are passed to the ser
   });
 });
 
+test.each([
+  [["--shards", "1"], 3, 2],
+  [["--shards", "1", "--replicas", "0"], 1, 0],
+  [["--shards", "1", "--nodes", "5"], 5, 4],
+  [["--shards", "4"], 8, 1],
+  [["--shards", "3", "--replicas", "2"], 9, 2],
+  [["--shards", "3", "--nodes", "5"], 5, 0],
+])("%j makes %d nodes with %d replicas for each primary", (argv, nodes, replicas) => {
+  const shards = Number(argv[1]);
+  expect(parseUpArguments(argv)).toMatchObject({ options: { shards, nodes, replicas } });
+});
+
 test("--help has priority over other options", () =>
   expect(parseUpArguments(["--help"])).toEqual({ kind: "help" }));
 
@@ -55,6 +67,25 @@ describe("a short error for", () => {
     [
       ["--port", "55535"],
       "6 nodes starting at port 55535 need bus ports up to 65540; the last port is 65535",
+    ],
+    [["--shards", "0"], '--shards must be a whole number from 1 to 100, not "0"'],
+    [["--shards", "51"], "--shards 51 makes 102 nodes; at most 100 are possible"],
+    [
+      ["--shards", "2", "--replicas", "2", "--nodes", "4"],
+      "--shards 2 with 2 replicas for each primary makes 6 nodes, not 4; omit --nodes",
+    ],
+    [
+      ["--shards", "4", "--nodes", "3"],
+      "--shards 4 with 0 replicas for each primary makes 4 nodes, not 3; omit --nodes",
+    ],
+    [["--plain-port", "65536"], '--plain-port must be a whole number from 0 to 65535, not "65536"'],
+    [
+      ["--sentinel", "--plain-port", "6379"],
+      "--shards and --plain-port are for a cluster, not for --sentinel",
+    ],
+    [
+      ["--", "--cluster-plain-port", "6379"],
+      '--cluster-plain-port would give all nodes the same port; use --plain-port before "--"',
     ],
     [
       ["--nodes", "4"],
