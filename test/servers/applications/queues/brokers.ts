@@ -1,0 +1,58 @@
+/** The servers of `scenario.ts`: one shard behind a plain port, and a single redis-server for comparison. */
+import { PlainCluster } from "../../../support/plain.ts";
+import { startServer, until } from "../../../support/server.ts";
+import { elapse } from "../../../support/time.ts";
+
+export interface Broker {
+  /** Where the applications connect. */
+  readonly port: number;
+  /** Kills the process that has the data. Returns the time of the signal. */
+  kill(): Promise<number>;
+  /** Returns when the data is served again. */
+  recover(): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** A primary and two replicas. The applications connect to a replica, and nobody helps with the failover. */
+export async function startShard(nodeTimeoutMs: number): Promise<Broker> {
+  const shard = await PlainCluster.start({ shards: 1, replicas: 2, nodeTimeoutMs });
+  const { cluster } = shard;
+  const hasPrimary = async (): Promise<boolean> => {
+    const roles = await Promise.all(cluster.runningMembers.map((each) => each.must("ROLE")));
+    return roles.some((role) => Array.isArray(role) && role[0] === "master");
+  };
+  return {
+    port: shard.plainPort(1),
+    async kill() {
+      const atMs = Date.now();
+      await cluster.member(0).kill();
+      return atMs;
+    },
+    recover: () => until(hasPrimary, 60_000 + 4 * nodeTimeoutMs, () => "a new primary"),
+    stop: () => shard.stop(),
+  };
+}
+
+/** It comes back with its append-only file after `downMs`. */
+export async function startSingleRedis(downMs: number): Promise<Broker> {
+  const options = { real: true, args: ["--appendonly", "yes"] };
+  const first = await startServer(options);
+  const { port, directory } = first;
+  let current = first;
+  return {
+    port,
+    async kill() {
+      const atMs = Date.now();
+      await first.signal("SIGKILL");
+      return atMs;
+    },
+    async recover() {
+      await elapse(downMs);
+      current = await startServer({ ...options, port, directory });
+    },
+    async stop() {
+      await current.stop();
+      await first.stop();
+    },
+  };
+}
