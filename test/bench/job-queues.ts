@@ -2,10 +2,15 @@
  * Debian's Sidekiq, Celery and RQ on the plain port of a replica, while the primary is killed. `--redis` runs them with
  * one redis-server instead, which is started again after the same time.
  *
- *     node build/run.mjs bun test/bench/job-queues.ts [--jobs 10000] [--node-timeout 5000] [--only RQ] [--redis] [--log]
+ *     node build/run.mjs bun test/bench/job-queues.ts [--jobs 10000] [--node-timeout 5000] [--only RQ]
+ *         [--fault kill|freeze|handover] [--redis] [--log]
  */
 import { parseArgs } from "node:util";
-import { startShard, startSingleRedis } from "../servers/applications/queues/brokers.ts";
+import {
+  type Fault,
+  startShard,
+  startSingleRedis,
+} from "../servers/applications/queues/brokers.ts";
 import { runQueue } from "../servers/applications/queues/scenario.ts";
 import { queueSystems } from "../servers/applications/queues/systems.ts";
 
@@ -13,6 +18,7 @@ const { values } = parseArgs({
   options: {
     jobs: { type: "string", default: "10000" },
     "node-timeout": { type: "string", default: "5000" },
+    fault: { type: "string", default: "kill" },
     only: { type: "string" },
     redis: { type: "boolean" },
     log: { type: "boolean" },
@@ -23,7 +29,10 @@ const seconds = (milliseconds: number): string => `${(milliseconds / 1000).toFix
 
 for (const system of queueSystems) {
   if ((values.only ?? system.name) !== system.name) continue;
-  const broker = await (values.redis ? startSingleRedis : startShard)(timeoutMs);
+  const broker = await (values.redis ? startSingleRedis : startShard)(
+    timeoutMs,
+    values.fault as Fault,
+  );
   const result = await runQueue(system, broker, Number(values.jobs)).finally(() => broker.stop());
   if (values.log) console.log(result.workerLog);
   console.log(

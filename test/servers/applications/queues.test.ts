@@ -17,7 +17,7 @@ for (const system of queueSystems) {
     continue;
   }
   test(name, async () => {
-    const broker = await startShard(2000);
+    const broker = await startShard(2000, "kill");
     const result = await runQueue(system, broker, JOBS).finally(() => broker.stop());
     expect(result.workerLog).not.toMatch(/CROSSSLOT|MOVED|CLUSTERDOWN|READONLY/);
     expect(result.refused + result.missing.length).toBeLessThan(INTERRUPTED_MAX);

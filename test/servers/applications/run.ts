@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { TestCluster } from "../../support/cluster/cluster.ts";
+import { PlainCluster } from "../../support/plain.ts";
 import { startServer } from "../../support/server.ts";
 
 /** Defines the tests that run `applications.mjs` with this many jobs, a multiple of 200. */
@@ -43,4 +44,18 @@ export function testApplications(size: number, timeoutMs: number): void {
     },
     2 * timeoutMs,
   );
+
+  for (const [layout, shards, replicas] of [
+    ["a replica of one shard", 1, 1],
+    ["one of three primaries", 3, 0],
+  ] as const) {
+    test(
+      `applications from npm on the plain port of ${layout}, ${size} jobs`,
+      async () => {
+        const cluster = await PlainCluster.start({ shards, replicas, nodeTimeoutMs: 15_000 });
+        await run("standalone", cluster.plainPort(1)).finally(() => cluster.stop());
+      },
+      2 * timeoutMs,
+    );
+  }
 }

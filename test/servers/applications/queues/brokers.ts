@@ -1,4 +1,5 @@
 /** The servers of `scenario.ts`: one shard behind a plain port, and a single redis-server for comparison. */
+import type { TestCluster } from "../../../support/cluster/cluster.ts";
 import { PlainCluster } from "../../../support/plain.ts";
 import { startServer, until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
@@ -6,28 +7,32 @@ import { elapse } from "../../../support/time.ts";
 export interface Broker {
   /** Where the applications connect. */
   readonly port: number;
-  /** Kills the process that has the data. Returns the time of the signal. */
-  kill(): Promise<number>;
+  /** Takes away the process that has the data. */
+  fail(): Promise<unknown>;
   /** Returns when the data is served again. */
   recover(): Promise<void>;
   stop(): Promise<void>;
 }
 
+export const faults = {
+  kill: (cluster: TestCluster) => cluster.member(0).kill(),
+  /** As when its machine loses power: no connection is closed. */
+  freeze: async (cluster: TestCluster) => cluster.member(0).pause(),
+  handover: (cluster: TestCluster) => cluster.member(2).must("CLUSTER", "FAILOVER"),
+};
+export type Fault = keyof typeof faults;
+
 /** A primary and two replicas. The applications connect to a replica, and nobody helps with the failover. */
-export async function startShard(nodeTimeoutMs: number): Promise<Broker> {
+export async function startShard(nodeTimeoutMs: number, fault: Fault): Promise<Broker> {
   const shard = await PlainCluster.start({ shards: 1, replicas: 2, nodeTimeoutMs });
   const { cluster } = shard;
   const hasPrimary = async (): Promise<boolean> => {
-    const roles = await Promise.all(cluster.runningMembers.map((each) => each.must("ROLE")));
+    const roles = await Promise.all(cluster.members.slice(1).map((each) => each.must("ROLE")));
     return roles.some((role) => Array.isArray(role) && role[0] === "master");
   };
   return {
     port: shard.plainPort(1),
-    async kill() {
-      const atMs = Date.now();
-      await cluster.member(0).kill();
-      return atMs;
-    },
+    fail: () => faults[fault](cluster),
     recover: () => until(hasPrimary, 60_000 + 4 * nodeTimeoutMs, () => "a new primary"),
     stop: () => shard.stop(),
   };
@@ -41,11 +46,7 @@ export async function startSingleRedis(downMs: number): Promise<Broker> {
   let current = first;
   return {
     port,
-    async kill() {
-      const atMs = Date.now();
-      await first.signal("SIGKILL");
-      return atMs;
-    },
+    fail: () => first.signal("SIGKILL"),
     async recover() {
       await elapse(downMs);
       current = await startServer({ ...options, port, directory });

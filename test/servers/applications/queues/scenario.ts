@@ -44,7 +44,8 @@ export async function runQueue(
     await run.until("the first half", () => run.lines("producer").length === half);
     run.startWorker();
     await run.until("a quarter of the jobs", () => run.lines("done").length >= half / 2);
-    const killedAtMs = await broker.kill();
+    const killedAtMs = Date.now();
+    await broker.fail();
     run.enqueue(half, jobCount);
     await broker.recover();
     const servedAfterMs = Date.now() - killedAtMs;
