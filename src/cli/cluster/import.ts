@@ -4,14 +4,13 @@ import { messageOf } from "../../base/attempt.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection } from "../client/connection.ts";
-import { isPlainPort } from "../client/plain-port.ts";
 import { infoNumber } from "../shared/info-fields.ts";
 import { addressIn, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { reportAllDifferences } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { loginFor, MIGRATE_TIMEOUT_MS } from "./move-slot.ts";
-import { ManagedNode } from "./node.ts";
+import { isPlainPort, ManagedNode } from "./node.ts";
 import { ProgressBar } from "./progress-bar.ts";
 
 const KEYS_PER_SCAN = "1000";
@@ -39,7 +38,7 @@ export async function importKeys(
   if (infoNumber(info.text, "cluster_enabled") === 1) {
     return manager.refuse("[ERR] The source node should not be a cluster node.\n");
   }
-  if (await isPlainPort(source.connection)) {
+  if (isPlainPort(info.text)) {
     return manager.refuse(
       "[ERR] The source is the plain port of a cluster node, not a single server.\n",
     );

@@ -8,9 +8,8 @@ import { Exit } from "../client/exit.ts";
 import type { ClusterOptions, Options } from "../client/options.ts";
 import type { Output } from "../client/output.ts";
 import { PipedLines } from "../client/piped-lines.ts";
-import { isPlainPort } from "../client/plain-port.ts";
 import { infoNumber } from "../shared/info-fields.ts";
-import { ManagedNode, type NodeAddress } from "./node.ts";
+import { ManagedNode, type NodeAddress, whyNoCluster } from "./node.ts";
 import { type NodeLine, parseClusterNodes } from "./node-lines.ts";
 import type { ProgressBar } from "./progress-bar.ts";
 import type { ClusterTool, Level } from "./tool.ts";
@@ -216,7 +215,7 @@ export class ClusterManager implements ClusterTool {
     const info = await this.tryCall(node, "INFO");
     if (info === undefined) return undefined;
     if (info.type === "error" || infoNumber(info.text, "cluster_enabled") !== 1) {
-      const reason = info.type === "error" ? info.text : await whyNoCluster(node);
+      const reason = info.type === "error" ? info.text : whyNoCluster(info.text);
       this.log("error", `[ERR] Node ${node.address} ${reason}\n`);
       return undefined;
     }
@@ -298,10 +297,4 @@ export class ClusterManager implements ClusterTool {
     this.printError(reason);
     throw new Exit(1);
   }
-}
-
-async function whyNoCluster({ connection }: ManagedNode): Promise<string> {
-  return (await isPlainPort(connection))
-    ? "is a plain port, which hides the cluster. Use the node's usual port."
-    : "is not configured as a cluster node.";
 }

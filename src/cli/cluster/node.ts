@@ -1,5 +1,6 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 import type { ServerConnection } from "../client/connection.ts";
+import { infoNumber } from "../shared/info-fields.ts";
 import { type NodeLine, rangesText, type SlotRange } from "./node-lines.ts";
 
 export interface NodeAddress {
@@ -57,6 +58,17 @@ export class ManagedNode {
       (direction === ">" ? this.migrating : this.importing).set(Number(slot), id);
     }
   }
+}
+
+/** `info` is a reply to INFO. */
+export function isPlainPort(info: string): boolean {
+  return infoNumber(info, "plain_client") === 1;
+}
+
+export function whyNoCluster(info: string): string {
+  return isPlainPort(info)
+    ? "is a plain port, which hides the cluster. Use the node's usual port."
+    : "is not configured as a cluster node.";
 }
 
 export function numbersOf({ first, last }: SlotRange): number[] {

@@ -1,4 +1,5 @@
 /** The warning before a second primary gets slots, which takes much from the clients of plain ports. */
+import { infoText } from "../shared/info-fields.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 
@@ -35,6 +36,7 @@ export async function warnOfSecondShard(
 }
 
 async function hasPlainPort(manager: ClusterManager, node: ManagedNode): Promise<boolean> {
-  const reply = await manager.tryCall(node, "CONFIG", "GET", "cluster-plain-*port");
-  return reply?.items.some(({ text }, at) => at % 2 === 1 && text !== "0") ?? false;
+  const reply = await manager.tryCall(node, "INFO", "cluster");
+  // The field is also there if the node has had REST requests, whose transactions break in the same way.
+  return infoText(reply?.text ?? "", "cluster_plain_way") !== undefined;
 }
