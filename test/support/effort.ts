@@ -17,5 +17,6 @@ export const longTests: readonly string[] = isFull
       "test/servers/replication/{link-cuts,snapshot-turns}.test.ts",
       "test/servers/sentinel/healing.test.ts",
       "test/servers/single/{idle,turn-length}.test.ts",
+      "test/src/cli/up/up.plain.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
     ];

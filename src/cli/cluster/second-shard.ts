@@ -1,5 +1,4 @@
 /** The warning before a second primary gets slots, which takes much from the clients of plain ports. */
-import { infoText } from "../shared/info-fields.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 
@@ -37,6 +36,5 @@ export async function warnOfSecondShard(
 
 async function hasPlainPort(manager: ClusterManager, node: ManagedNode): Promise<boolean> {
   const reply = await manager.tryCall(node, "INFO", "cluster");
-  // The field is also there if the node has had REST requests, whose transactions break in the same way.
-  return infoText(reply?.text ?? "", "cluster_plain_way") !== undefined;
+  return /^cluster_plain_(?:tls_)?port:[1-9]/m.test(reply?.text ?? "");
 }

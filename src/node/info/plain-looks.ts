@@ -18,7 +18,8 @@ export function plainSections({ link }: Client): Section[] {
     clients: (text) => text.replace(/^cluster_connections:\d+/m, "cluster_connections:0"),
     replication: (text) =>
       `role:master\r\nconnected_slaves:0\r\n${text.slice(text.indexOf("master_failover_state:"))}`,
-    cluster: () => "cluster_enabled:0\r\n",
+    // The second field lets the cluster tools explain why they cannot use this port.
+    cluster: () => "cluster_enabled:0\r\nplain_client:1\r\n",
   };
   return sections.map((section) => {
     const change = changes[section.name];
