@@ -19,4 +19,5 @@ export const longTests: readonly string[] = isFull
       "test/servers/single/{idle,turn-length}.test.ts",
       "test/src/cli/up/up.plain.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
+      "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",
     ];

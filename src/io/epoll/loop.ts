@@ -5,7 +5,7 @@ import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
 import { descriptorOf } from "../net/socket.ts";
 import { descriptorTargets } from "../process/open-files.ts";
-import { Outbox } from "./socket.ts";
+import { Outbox, type PolledSocket } from "./socket.ts";
 import { EpollEvent, SystemCalls } from "./system-calls.ts";
 import { WaitMode, WaitPolicy } from "./wait-policy.ts";
 
@@ -64,6 +64,8 @@ export class PolledLoop implements EventLoop {
   /** How many of `actions` have run. */
   private actionsDone = 0;
   readonly outbox: Outbox;
+  /** Sockets with input that waits for a later turn. During a script none comes, so `serveNow` reads them. */
+  readonly unread = new Set<PolledSocket>();
   readonly counts = { turns: 0, busyMs: 0 };
   private readonly epoll: number;
   /** Number of descriptors that the last `wait` found ready, and how many of them have been served. */
@@ -146,6 +148,7 @@ export class PolledLoop implements EventLoop {
 
   serveNow(): void {
     if (this.urgent.size > 0) this.runUrgentTimer();
+    for (const socket of [...this.unread]) socket.readRest();
     // The rest of the interrupted pass comes first: the system does not report it again.
     this.serve();
     if (this.servedCount === this.readyCount) {

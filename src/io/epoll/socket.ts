@@ -29,6 +29,7 @@ const canWrite = EpollEvent.Out | EpollEvent.HangUp | EpollEvent.Error;
 interface SocketLoop {
   readonly system: SystemCalls;
   readonly outbox: Outbox;
+  readonly unread: Set<PolledSocket>;
   watch(fd: number, events: number, socket: PolledSocket): boolean;
   unwatch(fd: number): void;
   soon(action: () => void): void;
@@ -97,6 +98,7 @@ export class PolledSocket implements AcceptedSocket {
       else this.readAgain();
       if (direct === undefined) events.onData(readBuffer.subarray(0, length));
       else events.onDirectInput?.(length);
+      if (this.readable && !this.closed) this.loop.unread.add(this);
       return length;
     }
     this.readable = false;
@@ -110,9 +112,12 @@ export class PolledSocket implements AcceptedSocket {
   }
 
   private readAgain(): void {
-    this.loop.soon(() => {
-      if (this.readable) this.read();
-    });
+    this.loop.soon(() => this.readRest());
+  }
+
+  readRest(): void {
+    this.loop.unread.delete(this);
+    if (this.readable) this.read();
   }
 
   write(bytes: Uint8Array, offset: number, length: number): number {
@@ -204,6 +209,7 @@ export class PolledSocket implements AcceptedSocket {
     this.closed = true;
     const { loop, fd } = this;
     loop.unwatch(fd);
+    loop.unread.delete(this);
     // Closing a socket with unread input resets the connection, and the peer may lose our last reply.
     for (let reads = 0; mayHaveInput && reads < drainReadsMax; reads++) {
       if (loop.system.receive(fd, wasteBuffer, 0, readBytesMax) <= 0) break;
