@@ -43,6 +43,7 @@ import {
   times,
   verdict,
 } from "./report.ts";
+import { measureRest } from "./rest.ts";
 import { measureSaving } from "./saving.ts";
 import { measureSentinel } from "./sentinel.ts";
 import { BenchServer, type Mode } from "./server.ts";
@@ -56,7 +57,7 @@ const HELP = `usage: npm run bench -- [options]
   --quick            fewer requests, rounds and keys: a first impression
   --rounds N         rounds of each measurement, of which the median counts (default 5)
   --mode MODE        standalone, cluster or both (default both)
-  --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items;
+  --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel
   --only PATTERN     for cost, items and commands: the rows whose names match this regular expression
@@ -92,6 +93,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["cost", measureCost],
   ["items", measureItems],
   ["commands", measureEveryCommand],
+  ["rest", measureRest],
   ["turns", measureTurns],
   ["saving", measureSaving],
   ["arguments", measureLongArguments],
