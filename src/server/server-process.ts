@@ -154,15 +154,8 @@ export class ServerProcess {
     configuration.onChange(["http-tls", "http-tls-auth-clients"], () =>
       this.tls.load() ? undefined : "Unable to update TLS configuration. Check server logs.",
     );
-    this.http = new HttpPort({
-      configuration,
-      log,
-      loop,
-      polledLoop,
-      barrier: this.node.journal.barrier,
-      openSession: this.tls.forHttp,
-      loadRoutes,
-    });
+    const openSession = this.tls.forHttp;
+    this.http = new HttpPort({ configuration, log, loop, polledLoop, openSession, loadRoutes });
     return this.http.open();
   }
 

@@ -2,7 +2,7 @@ import type { HttpPeer } from "../../base/http-peer.ts";
 import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
 import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { HttpInput } from "./input.ts";
-import { HttpOutput, type ReplyBarrier } from "./output.ts";
+import { HttpOutput } from "./output.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
 import {
   busyResponse,
@@ -15,7 +15,6 @@ import {
 
 /** What a connection needs from its server. */
 export interface ConnectionHost {
-  readonly barrier: ReplyBarrier;
   readonly timeoutSeconds: number;
   /** The value of the header Date. */
   readonly date: string;
@@ -61,7 +60,7 @@ export class HttpConnection implements ClientSocketEvents {
     readonly peer: HttpPeer,
     private readonly host: ConnectionHost,
   ) {
-    this.output = new HttpOutput(socket, host.barrier, () => this.countHeld());
+    this.output = new HttpOutput(socket, () => this.countHeld());
   }
 
   /** True while the peer waits for us. */

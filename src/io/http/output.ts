@@ -4,11 +4,6 @@ import type { ClientSocket } from "../net/client-socket.ts";
 /** A head and a short body are joined here, and sent in one packet. There is only one write at a time. */
 const joined = Buffer.alloc(32 * 1024);
 
-/** Passed before a response leaves the process: the writes that it confirms must be in the append-only file. */
-export interface ReplyBarrier {
-  pass(): void;
-}
-
 /** The output of one HTTP connection. It keeps what the socket does not accept; the owner then stops writing. */
 export class HttpOutput {
   private readonly unsent = new SendQueue();
@@ -18,7 +13,6 @@ export class HttpOutput {
 
   constructor(
     private readonly socket: ClientSocket,
-    private readonly barrier: ReplyBarrier,
     /** Called when the socket has left some bytes. */
     private readonly onKept: () => void,
   ) {}
@@ -29,7 +23,6 @@ export class HttpOutput {
 
   /** Writes a text of one character per byte, then `body`, which must not change afterwards, then `end`. */
   write(text: string, body?: Uint8Array, end = ""): void {
-    this.barrier.pass();
     if (this.isClosed) return;
     const { unsent, socket } = this;
     const length = text.length + (body?.length ?? 0) + end.length;

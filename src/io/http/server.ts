@@ -14,7 +14,6 @@ import type { Configuration } from "../../config/configuration.ts";
 import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { type ConnectionHost, HttpConnection } from "./connection.ts";
-import type { ReplyBarrier } from "./output.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
 import { busy, isMonitoring } from "./response.ts";
 
@@ -30,14 +29,12 @@ export interface HttpServerModules {
   readonly configuration: Configuration;
   readonly log: Logger;
   readonly loop: Pick<EventLoop, "soon">;
-  readonly barrier: ReplyBarrier;
   loadRoutes(): Promise<Routes>;
 }
 
 export class HttpServer implements ConnectionHost {
   garbage = 0;
   date = new Date().toUTCString();
-  readonly barrier: ReplyBarrier;
   private readonly connections = new Set<HttpConnection>();
   /**
    * The connections above the limit, the oldest first, each with a function that reads its input at once. They stay
@@ -51,7 +48,6 @@ export class HttpServer implements ConnectionHost {
   private nextFullWarningMs = 0;
 
   constructor(private readonly modules: HttpServerModules) {
-    this.barrier = modules.barrier;
     void modules.loadRoutes().then((routes) => {
       this.routes = routes;
       for (const connection of this.ready) this.onReady(connection);

@@ -8,14 +8,13 @@ import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/server.ts";
 
 test("the routes learn both ends of a connection, by one object for all its requests", async () => {
-  const { configuration, log, journal } = bareNode();
+  const { configuration, log } = bareNode();
   const peers: HttpPeer[] = [];
   new HttpPort({
     configuration,
     log,
     loop: runtimeLoop,
     polledLoop: undefined,
-    barrier: journal.barrier,
     openSession: new ServerTls(configuration, log).forHttp,
     loadRoutes: async () => ({ fetch: (_, peer) => new Response(String(peers.push(peer))) }),
   });

@@ -129,15 +129,6 @@ test("100 Continue is sent only when a route wants the body", async () => {
   expect(answers(await peer.say(expecting("/denied")))).toEqual(["401 denied"]);
 });
 
-test("a response waits for the append-only file", async () => {
-  const http = new TestHttp();
-  const peer = http.connect();
-  const seen: string[] = [];
-  http.onBarrier = () => seen.push(peer.received);
-  expect(await peer.say(head("GET /"))).toStartWith("HTTP/1.1 200");
-  expect(seen).toEqual([""]);
-});
-
 function eventSource(pieces: number) {
   const state = { pulled: 0, isCancelled: false };
   const source: UnderlyingDefaultSource = {

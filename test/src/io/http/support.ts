@@ -20,7 +20,6 @@ export async function turns(): Promise<void> {
 export class TestHttp {
   readonly configuration = newConfiguration();
   readonly server: HttpServer;
-  onBarrier = () => {};
 
   constructor(fetch: Routes["fetch"] = echo) {
     const { localTime } = loadLogSystem();
@@ -29,7 +28,6 @@ export class TestHttp {
       configuration: this.configuration,
       log: new Logger({ pid: 1 }, { nowMs: () => 0, localTime, write: () => undefined }),
       loop: runtimeLoop,
-      barrier: { pass: () => this.onBarrier() },
       loadRoutes: async () => ({ fetch }),
     });
   }
