@@ -2,8 +2,9 @@
  * All routes of the HTTP port. Each feature has its own file or folder, and is added here together with the right that it
  * needs. This folder knows no sockets; it is loaded when `src/io/net/http-port.ts` opens the port.
  */
-import type { Context, HonoRequest } from "hono";
+import type { Context, ErrorHandler } from "hono";
 import { Hono } from "hono/tiny";
+import { getPath } from "hono/utils/url";
 import { printableUnicode } from "../base/printable.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { requireCommand } from "./access.ts";
@@ -12,29 +13,35 @@ import { expositionType } from "./metrics/exposition.ts";
 import { metricsText } from "./metrics/metrics.ts";
 import { whyNotReady } from "./readiness.ts";
 
-export function createApp(modules: HttpModules): Hono<HttpEnv> {
+export function createApp(modules: HttpModules): Pick<Hono<HttpEnv>, "fetch"> {
   const { node } = modules;
-  const app = createRoutes(node, {
+  const pages = createRoutes(node, {
     whyNotReady: () => whyNotReady(modules),
     metricsText: () => metricsText(modules),
   });
   let rest: Hono<HttpEnv> | undefined;
   let loading: Promise<Hono<HttpEnv>> | undefined;
-  // Any other path can be a command. The code for that is loaded only when it is needed.
-  return app.notFound((context) => {
-    if (!node.configuration.get("http-rest") || isReserved(context.req)) return notFound(context);
-    if (rest !== undefined) return rest.fetch(context.req.raw, context.env);
-    loading ??= import("./rest/routes.ts").then(({ createRest }) => createRest(node));
-    return loading.then((routes) => {
-      rest = routes;
-      return routes.fetch(context.req.raw, context.env);
-    });
-  });
+  return {
+    // Any other path can be a command. The code for that is loaded only when it is needed.
+    fetch: (request, peer) => {
+      if (!node.configuration.get("http-rest") || isReserved(request))
+        return pages.fetch(request, peer);
+      if (rest !== undefined) return rest.fetch(request, peer);
+      loading ??= import("./rest/routes.ts").then(({ createRest }) =>
+        createRest(node).onError(logError(node)),
+      );
+      return loading.then<Response>((routes) => {
+        rest = routes;
+        return routes.fetch(request, peer);
+      });
+    },
+  };
 }
 
 /** Returns true for requests that are never commands. */
-function isReserved({ path, method }: HonoRequest): boolean {
-  if (path === "/") return method === "GET" || method === "HEAD";
+function isReserved(request: Request): boolean {
+  const path = getPath(request);
+  if (path === "/") return request.method === "GET" || request.method === "HEAD";
   return path === "/metrics" || path === "/healthz" || path === "/readyz";
 }
 
@@ -61,10 +68,13 @@ export function createRoutes(node: BareNode, pages: Pages): Hono<HttpEnv> {
     context.body(pages.metricsText(), 200, { "Content-Type": expositionType }),
   );
   app.notFound(notFound);
-  app.onError((error, context) => {
+  return app.onError(logError(node));
+}
+
+function logError(node: BareNode): ErrorHandler<HttpEnv> {
+  return (error, context) => {
     const report = `Error in an HTTP request: ${error.stack ?? error.message}`;
     for (const line of report.split("\n")) node.log.warning(line);
     return context.text("Internal error. See the server's log.\n", 500);
-  });
-  return app;
+  };
 }

@@ -14,7 +14,7 @@ export interface SentinelHttpModules extends HttpModules<BareNode> {
   readonly context: Context;
 }
 
-/** What is known about each request. */
+/** What is known about each request. Of `Request`, routes may use only what `HttpRequest` has. */
 export interface HttpEnv {
   readonly Bindings: HttpPeer;
 }

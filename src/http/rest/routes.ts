@@ -2,6 +2,7 @@
 import type { Context } from "hono";
 import { Hono } from "hono/tiny";
 import { latin1Text } from "../../base/bytes.ts";
+import { WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -30,16 +31,20 @@ export function createRest(node: Node): Hono<HttpEnv> {
   const rest = new Rest(node);
   const serve = (route: Route) => (context: Context<HttpEnv>) =>
     rest.serve(route, context.req.raw, context.env);
-  // Names of commands have any case.
-  const app = new Hono<HttpEnv>({ getPath: ({ url }) => `/${targetOf(url).path.toLowerCase()}` });
+  const app = new Hono<HttpEnv>({ getPath });
   app.all("/", serve("body"));
   app.all("/pipeline", serve("pipeline"));
   app.all("/multi-exec", serve("transaction"));
-  app.all("/:name{subscribe|psubscribe|monitor}/*", serve("stream"));
-  app.notFound(serve("url"));
-  return app.onError((error) => {
-    throw error;
-  });
+  app.all("/stream", serve("stream"));
+  app.all("/command", serve("url"));
+  return app;
+}
+
+/** Names of commands have any case. Each request matches exactly one route, because only then hono needs no promises. */
+function getPath({ url }: Request): string {
+  const { path } = targetOf(url);
+  if (/^(?:|(?:pipeline|multi-exec)\/?)$/i.test(path)) return `/${path.toLowerCase()}`;
+  return /^(?:p?subscribe|monitor)(?:\/|$)/i.test(path) ? "/stream" : "/command";
 }
 
 const methods = ["GET", "HEAD", "POST", "PUT"];
@@ -82,10 +87,9 @@ class Rest {
       return outcome instanceof Promise ? outcome.then(respond) : respond(outcome);
     };
     if (method === "GET" || method === "HEAD") return run(noBody);
-    return request.arrayBuffer().then(
-      (body) => run(new Uint8Array(body)),
-      () => respond(badRequest("the body has not arrived completely")),
-    );
+    return request
+      .bytes()
+      .then(run, () => respond(badRequest("the body has not arrived completely")));
   }
 
   private run(route: Route, call: Call, body: Uint8Array): Outcome | Promise<Outcome> {
@@ -122,13 +126,13 @@ class Rest {
     const headers = this.headersFor(request, contentTypes[format]);
     if (!(outcome instanceof Refusal)) {
       headers["Upstash-Sync-Token"] = this.runner.syncToken;
-      return new Response(bodyOf(format, outcome), { headers });
+      return new WholeResponse(200, headers, bodyOf(format, outcome)).asResponse();
     }
     const { status, text } = outcome;
     // Not Basic: a browser would ask the operator for the password, on behalf of any page.
     if (status === 401) headers["WWW-Authenticate"] = 'Bearer realm="atoll"';
     if (status === 405) headers["Allow"] = methods.join(", ");
-    return new Response(bodyOf(format, errorReply(text)), { status, headers });
+    return new WholeResponse(status, headers, bodyOf(format, errorReply(text))).asResponse();
   }
 
   private headersFor({ headers }: Request, type: string): Record<string, string> {

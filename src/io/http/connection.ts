@@ -1,17 +1,11 @@
+import type { WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
 import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
 import { HttpInput } from "./input.ts";
 import { HttpOutput } from "./output.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
-import {
-  busyResponse,
-  type Fields,
-  hasBody,
-  headLines,
-  refusalResponse,
-  type WholeResponse,
-} from "./response.ts";
+import { busyResponse, hasBody, headLines, refusalResponse } from "./response.ts";
 
 /** What a connection needs from its server. */
 export interface ConnectionHost {
@@ -45,7 +39,7 @@ export class HttpConnection implements ClientSocketEvents {
   heldBytes = 0;
   private phase: Phase = "reading";
   private afterResponse: "reading" | "lingering" | "closed" = "reading";
-  private readonly input = new HttpInput();
+  private readonly input: HttpInput;
   private readonly output: HttpOutput;
   private bodyReader: PromiseWithResolvers<Uint8Array> | undefined;
   private isPaused = false;
@@ -60,6 +54,7 @@ export class HttpConnection implements ClientSocketEvents {
     readonly peer: HttpPeer,
     private readonly host: ConnectionHost,
   ) {
+    this.input = new HttpInput(peer.usesTls);
     this.output = new HttpOutput(socket, () => this.countHeld());
   }
 
@@ -120,11 +115,12 @@ export class HttpConnection implements ClientSocketEvents {
   }
 
   /** Returns the request that `onReady` has announced; undefined if it has been answered since. */
-  takeRequest(): Request | undefined {
+  takeRequest(): IncomingRequest | undefined {
     const request = this.input.current;
     if (this.phase !== "ready" || request === undefined) return undefined;
     this.phase = "routed";
-    return request.forRoutes(this.peer.usesTls, () => this.readBody(request));
+    if (!request.isComplete) request.awaitBody = () => this.readBody(request);
+    return request;
   }
 
   private readBody(request: IncomingRequest): Promise<Uint8Array> {
@@ -145,16 +141,12 @@ export class HttpConnection implements ClientSocketEvents {
   }
 
   /** Does the same for a body that goes on for long. Rejects if the stream fails. */
-  async respondWithStream(
-    status: number,
-    fields: Fields,
-    body: ReadableStream<Uint8Array>,
-  ): Promise<void> {
+  async respondWithStream(head: WholeResponse, body: ReadableStream<Uint8Array>): Promise<void> {
     const request = this.input.current;
     if (this.phase !== "routed" || request === undefined) return body.cancel();
     const isChunked = !request.isHttp10;
     const framing = isChunked ? "Transfer-Encoding: chunked\r\n" : "";
-    this.output.write(this.beginResponse(headLines(status, fields) + framing, isChunked));
+    this.output.write(this.beginResponse(headLines(head) + framing, isChunked));
     this.enter("streaming");
     await (request.method === "HEAD" ? body.cancel() : this.output.writeStream(body, isChunked));
     this.enter("sending");
@@ -176,13 +168,19 @@ export class HttpConnection implements ClientSocketEvents {
     this.send(refusalResponse(refusal, this.input.current?.target ?? ""), false);
   }
 
-  private send({ status, fields, body }: WholeResponse, mayStay: boolean): void {
-    const isHead = this.input.current?.method === "HEAD";
-    let lines = headLines(status, fields);
+  private send(response: WholeResponse, mayStay: boolean): void {
+    const { status, content } = response;
     // The routes drop the body of a HEAD request, so its length is not known.
-    if (hasBody(status) && !isHead) lines += `Content-Length: ${body.length}\r\n`;
-    const head = this.beginResponse(lines, mayStay);
-    this.output.write(head, hasBody(status) && !isHead ? body : undefined);
+    if (!hasBody(status) || this.input.current?.method === "HEAD")
+      this.output.write(this.beginResponse(headLines(response), mayStay));
+    else {
+      const length = typeof content === "string" ? Buffer.byteLength(content) : content.length;
+      const lines = `${headLines(response)}Content-Length: ${length}\r\n`;
+      const head = this.beginResponse(lines, mayStay);
+      if (typeof content !== "string") this.output.write(head, content);
+      else if (length === content.length) this.output.write(head + content);
+      else this.output.write(head, Buffer.from(content));
+    }
     this.enter("sending");
   }
 

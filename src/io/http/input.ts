@@ -4,8 +4,12 @@ import { RequestReader } from "./request-reader.ts";
 
 /** The input of one HTTP connection. It is parsed in slices and on demand, so few requests and little of a body wait. */
 export class HttpInput {
-  private readonly reader = new RequestReader();
+  private readonly reader: RequestReader;
   private unread: Uint8Array | undefined;
+
+  constructor(usesTls: boolean) {
+    this.reader = new RequestReader(usesTls ? "https" : "http");
+  }
 
   /** The oldest request without a response. */
   get current(): IncomingRequest | undefined {

@@ -16,6 +16,7 @@ export interface ParserEvents {
     isUpgrade: boolean,
     keepsAlive: boolean,
   ): void;
+  /** The bytes are a copy. */
   onBody(bytes: Uint8Array): void;
   onEnd(): void;
 }

@@ -1,8 +1,9 @@
+import { latin1, writeLatin1 } from "../../base/bytes.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 
 /** A head and a short body are joined here, and sent in one packet. There is only one write at a time. */
-const joined = Buffer.alloc(32 * 1024);
+const joined = new Uint8Array(32 * 1024);
 
 /** The output of one HTTP connection. It keeps what the socket does not accept; the owner then stops writing. */
 export class HttpOutput {
@@ -27,13 +28,13 @@ export class HttpOutput {
     const { unsent, socket } = this;
     const length = text.length + (body?.length ?? 0) + end.length;
     if (length > joined.length) {
-      unsent.send(socket, Buffer.from(text, "latin1"));
+      unsent.send(socket, latin1(text));
       if (body !== undefined) unsent.send(socket, body);
-      unsent.send(socket, Buffer.from(end, "latin1"));
+      unsent.send(socket, latin1(end));
     } else {
-      joined.write(text, 0, "latin1");
+      writeLatin1(joined, text, 0);
       if (body !== undefined) joined.set(body, text.length);
-      if (end !== "") joined.write(end, length - end.length, "latin1");
+      if (end !== "") writeLatin1(joined, end, length - end.length);
       const taken = unsent.bytes === 0 ? Math.max(0, socket.write(joined, 0, length)) : 0;
       unsent.addCopy(joined, taken, length - taken);
     }

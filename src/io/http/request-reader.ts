@@ -23,7 +23,7 @@ export class RequestReader {
       const request = new IncomingRequest(methodNames[method]!, minor === 0, keepsAlive);
       request.refusal =
         major === 1
-          ? request.setHead(target ?? this.earlyTarget, fields ?? this.earlyFields)
+          ? request.setHead(this.scheme, target ?? this.earlyTarget, fields ?? this.earlyFields)
           : { status: 505, cause: "Use HTTP/1.1 or HTTP/1.0." };
       if (fields === undefined) [this.earlyFields, this.earlyTarget] = [[], ""];
       this.open = request;
@@ -35,6 +35,8 @@ export class RequestReader {
       this.open = undefined;
     },
   });
+
+  constructor(private readonly scheme: string) {}
 
   receive(bytes: Uint8Array): void {
     for (let rest = bytes; !this.hasFailed; ) {

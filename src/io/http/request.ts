@@ -1,4 +1,5 @@
 /** One request on the HTTP port: the rules of RFC 9112 that the parser leaves to us, and the form that routes get. */
+import type { HttpRequest } from "../../base/http-messages.ts";
 
 /** Why the port itself answers a request. */
 export interface Refusal {
@@ -8,7 +9,9 @@ export interface Refusal {
 
 const noBytes = new Uint8Array(0);
 
-export class IncomingRequest {
+export class IncomingRequest implements HttpRequest {
+  url = "";
+  readonly headers = new Fields();
   /** The path and the query. */
   target = "/";
   /** Undefined for a chunked body. */
@@ -17,10 +20,11 @@ export class IncomingRequest {
   refusal: Refusal | undefined;
   isComplete = false;
   /** The body so far is the start of this. */
-  buffer = noBytes;
+  buffer: Uint8Array = noBytes;
   bodyBytes = 0;
+  /** Called when a route reads a body that has not arrived yet. */
+  awaitBody: (() => Promise<Uint8Array>) | undefined;
   private host: string | undefined;
-  private readonly fields: [name: string, value: string][] = [];
 
   constructor(
     readonly method: string,
@@ -29,7 +33,7 @@ export class IncomingRequest {
   ) {}
 
   /** `fields` has names and values in turn. Returns what is wrong with them or with the target. */
-  setHead(target: string, fields: readonly string[]): Refusal | undefined {
+  setHead(scheme: string, target: string, fields: readonly string[]): Refusal | undefined {
     const absolute = target.startsWith("/") ? null : /^https?:\/\/([^/?#]*)\/?(.*)/i.exec(target);
     if (absolute !== null) this.target = `/${absolute[2]}`;
     else if (target.startsWith("/")) this.target = target;
@@ -41,8 +45,9 @@ export class IncomingRequest {
     if (this.host === undefined && !this.isHttp10) return bad("The header Host is missing.");
     // Section 3.2.2: the host in the target counts.
     if (absolute !== null) this.host = absolute[1]!;
+    this.url = `${scheme}://${this.host || "localhost"}${this.target}`;
     if (this.host === undefined) return undefined;
-    this.fields.push(["host", this.host]);
+    this.headers.add("host", this.host);
     return /[\s/\\?#@]/.test(this.host) ? bad("The header Host is invalid.") : undefined;
   }
 
@@ -66,55 +71,52 @@ export class IncomingRequest {
         return { status: 417, cause: "The only supported expectation is 100-continue." };
       this.expectsContinue = true;
     }
-    this.fields.push([name, value]);
+    this.headers.add(name, value);
     return undefined;
   }
 
-  /** The buffer grows with what has arrived, so a declared length alone costs nothing. */
+  /** Keeps `bytes`. The buffer grows with what has arrived, so a declared length alone costs nothing. */
   addBody(bytes: Uint8Array): void {
     const needed = this.bodyBytes + bytes.length;
-    if (needed > this.buffer.length) {
+    if (this.bodyBytes === 0) this.buffer = bytes;
+    else if (needed > this.buffer.length) {
       const doubled = Math.min(2 * this.buffer.length, this.declaredBytes ?? Infinity);
       const larger = new Uint8Array(Math.max(needed, doubled));
       larger.set(this.buffer);
       this.buffer = larger;
     }
-    this.buffer.set(bytes, this.bodyBytes);
+    if (this.bodyBytes > 0) this.buffer.set(bytes, this.bodyBytes);
     this.bodyBytes = needed;
   }
 
-  get body(): Uint8Array<ArrayBuffer> {
+  get body(): Uint8Array {
     const { buffer, bodyBytes } = this;
     return bodyBytes === buffer.length ? buffer : buffer.subarray(0, bodyBytes);
   }
 
-  /** If the body has not arrived yet, `awaitBody` is called when the route reads it. */
-  forRoutes(usesTls: boolean, awaitBody: () => Promise<Uint8Array>): Request {
-    const { method, target, fields: headers } = this;
-    const url = `${usesTls ? "https" : "http"}://${this.host || "localhost"}${target}`;
-    if (method === "GET" || method === "HEAD" || this.declaredBytes === 0)
-      return new LiteralRequest(url, { method, headers });
-    const body = this.isComplete ? this.body : streamOnDemand(awaitBody);
-    return new LiteralRequest(url, { method, headers, body });
+  bytes(): Promise<Uint8Array> {
+    return this.isComplete || this.awaitBody === undefined
+      ? Promise.resolve(this.body)
+      : this.awaitBody();
   }
 }
 
-/** Keeps its URL as it was sent. A path may hold keys, and `/del/a/%2e%2e/b` is not `/del/b`. */
-class LiteralRequest extends Request {
-  override readonly url: string;
+/** The values by their names in lower case. Those of a repeated field are joined. */
+class Fields {
+  private readonly values = new Map<string, string>();
 
-  constructor(url: string, options: RequestInit) {
-    super("http://localhost/", options);
-    this.url = url;
+  add(name: string, value: string): void {
+    const earlier = this.values.get(name);
+    this.values.set(name, earlier === undefined ? value : `${earlier}, ${value}`);
   }
-}
 
-function streamOnDemand(awaitBody: () => Promise<Uint8Array>): ReadableStream<Uint8Array> {
-  const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
-    controller.enqueue(await awaitBody());
-    controller.close();
-  };
-  return new ReadableStream({ pull }, { highWaterMark: 0 });
+  get(name: string): string | null {
+    return this.values.get(name.toLowerCase()) ?? null;
+  }
+
+  has(name: string): boolean {
+    return this.values.has(name.toLowerCase());
+  }
 }
 
 function bad(cause: string): Refusal {

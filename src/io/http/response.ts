@@ -1,4 +1,5 @@
 /** The text of responses, and the answers that the HTTP port gives without its routes. */
+import { WholeResponse } from "../../base/http-messages.ts";
 import type { Refusal } from "./request.ts";
 
 /** The reason is optional (RFC 9112, section 4), but some health checks compare the whole line. */
@@ -21,36 +22,31 @@ const reasons: Readonly<Record<number, string>> = {
   505: "HTTP Version Not Supported",
 };
 
-/** The port decides how a body is framed, and whether the connection stays. */
-const ownFields: ReadonlySet<string> = new Set([
-  "connection",
-  "content-length",
-  "transfer-encoding",
-]);
+const textType = { "content-type": "text/plain;charset=utf-8" };
 
 export const busy: Refusal = { status: 503, cause: "busy running a script" };
-
-/** Names are in lower case. */
-export type Fields = Readonly<Record<string, string | string[]>>;
-
-export interface WholeResponse {
-  readonly status: number;
-  readonly fields: Fields;
-  readonly body: Uint8Array;
-}
 
 export function hasBody(status: number): boolean {
   return status !== 204 && status !== 304;
 }
 
-/** Returns the status line and the lines of the fields. */
-export function headLines(status: number, fields: Fields): string {
+/** Returns the status line and the lines of the headers. */
+export function headLines({ status, headers }: WholeResponse): string {
   let text = `HTTP/1.1 ${status} ${reasons[status] ?? ""}\r\n`;
-  for (const name in fields) if (!ownFields.has(name)) text += `${name}: ${fields[name]}\r\n`;
-  // The runtime does not list the type that a text implies.
-  if (fields["content-type"] === undefined && hasBody(status))
-    text += "content-type: text/plain;charset=utf-8\r\n";
+  for (const name in headers) text += `${name}: ${headers[name]}\r\n`;
   return text;
+}
+
+/** Returns the response with another body. */
+export function withContent(
+  { status, headers }: Response,
+  content: Uint8Array | "",
+): WholeResponse {
+  // The port decides how a body is framed, and whether the connection stays.
+  for (const name of ["connection", "content-length", "transfer-encoding"]) headers.delete(name);
+  // The runtime does not list the type that a text implies.
+  const fields = hasBody(status) ? { ...textType, ...headers.toJSON() } : headers.toJSON();
+  return new WholeResponse(status, fields, content);
 }
 
 /** Returns true for health checks and metrics. */
@@ -60,9 +56,9 @@ export function isMonitoring(target: string): boolean {
 
 /** REST clients look for the cause in JSON. */
 export function refusalResponse({ status, cause }: Refusal, target: string): WholeResponse {
-  if (isMonitoring(target)) return { status, fields: {}, body: Buffer.from(`${cause}\n`) };
-  const body = Buffer.from(JSON.stringify({ error: `ERR ${cause}` }));
-  return { status, fields: { "content-type": "application/json" }, body };
+  if (isMonitoring(target)) return new WholeResponse(status, textType, `${cause}\n`);
+  const text = JSON.stringify({ error: `ERR ${cause}` });
+  return new WholeResponse(status, { "content-type": "application/json" }, text);
 }
 
 /**
@@ -71,6 +67,6 @@ export function refusalResponse({ status, cause }: Refusal, target: string): Who
  */
 export function busyResponse(method: string, target: string): WholeResponse {
   if ((method === "GET" || method === "HEAD") && /^\/healthz\/?(?:\?|$)/.test(target))
-    return { status: 200, fields: {}, body: Buffer.from("ok\n") };
+    return new WholeResponse(200, textType, "ok\n");
   return refusalResponse(busy, target);
 }

@@ -2,6 +2,7 @@
  * HTTP/1.1 over the same sockets as the client ports: keeps the connections within their limits, and passes their
  * requests to the routes. The runtime's own server can neither count connections nor answer during a script.
  */
+import { type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import {
   httpBodyBytesMax,
@@ -15,7 +16,7 @@ import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { type ConnectionHost, HttpConnection } from "./connection.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
-import { busy, isMonitoring } from "./response.ts";
+import { busy, isMonitoring, withContent } from "./response.ts";
 
 /** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
 const garbageOf = { metrics: 50, request: 0.1, byte: 1 / 8192 };
@@ -165,16 +166,18 @@ export class HttpServer implements ConnectionHost {
     try {
       const request = connection.takeRequest();
       if (request === undefined) return;
-      const response = await routes.fetch(request, connection.peer);
-      const { status } = response;
-      const fields = response.headers.toJSON();
-      const type = fields["content-type"];
-      if (type?.startsWith("text/event-stream") && response.body !== null)
-        return await connection.respondWithStream(status, fields, response.body);
-      const body = await response.bytes();
-      this.garbage += garbageOf.request + body.length * garbageOf.byte;
-      if (request.url.endsWith("/metrics")) this.garbage += garbageOf.metrics;
-      connection.respond({ status, fields, body });
+      // The types of hono demand a whole `Request`.
+      const answer = routes.fetch(request as HttpRequest as Request, connection.peer);
+      let response: Response | WholeResponse = answer instanceof Promise ? await answer : answer;
+      if (!(response instanceof WholeResponse)) {
+        const isStream = response.headers.get("content-type")?.startsWith("text/event-stream");
+        if (isStream && response.body !== null)
+          return await connection.respondWithStream(withContent(response, ""), response.body);
+        if (request.target.startsWith("/metrics")) this.garbage += garbageOf.metrics;
+        response = withContent(response, await response.bytes());
+      }
+      this.garbage += garbageOf.request + response.content.length * garbageOf.byte;
+      connection.respond(response);
     } catch (reason) {
       this.modules.log.verbose(
         `Error in an HTTP request of ${connection.peer.remoteAddress}: ${reason}`,

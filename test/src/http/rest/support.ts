@@ -1,4 +1,5 @@
 /** The HTTP routes of a node in this process, without sockets. Its timers run only when the test says so. */
+import { WholeResponse } from "../../../../src/base/http-messages.ts";
 import type { HttpPeer } from "../../../../src/base/http-peer.ts";
 import { createApp } from "../../../../src/http/app.ts";
 import { linkClient, wholeNode } from "../../../support/bare-node.ts";
@@ -51,7 +52,9 @@ export class RestNode {
       localAddress: "127.0.0.1:8080",
       usesTls: false,
     };
-    return await this.app.fetch(request, peer);
+    const response: unknown = await this.app.fetch(request, peer);
+    if (!(response instanceof WholeResponse)) return response as Response;
+    return new Response(response.content, response as ResponseInit);
   }
 
   /** Returns the status, a space, and the body. */

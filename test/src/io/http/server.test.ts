@@ -44,7 +44,7 @@ test("a long body is not read before its route asks for it", async () => {
 test("a route learns that a body will not come", async () => {
   const errors: string[] = [];
   const peer = new TestHttp(async (request) => {
-    await request.text().catch((error) => errors.push(error.name));
+    await request.bytes().catch((error) => errors.push(error.name));
     return new Response();
   }).connect();
   await peer.say(post("/", "x".repeat(50_000)).slice(0, -1));

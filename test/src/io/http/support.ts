@@ -9,7 +9,7 @@ import { newConfiguration } from "../../config/fake-environment.ts";
 /** Answers with the method, the URL and the body. `/denied` does not read the body. */
 async function echo(request: Request): Promise<Response> {
   if (request.url.endsWith("/denied")) return new Response("denied", { status: 401 });
-  return new Response(`${request.method} ${request.url} ${await request.text()}`);
+  return new Response(`${request.method} ${request.url} ${latin1Text(await request.bytes())}`);
 }
 
 /** Lets the server do all that it can do without more input. */
