@@ -95,6 +95,8 @@ export const tunnelScriptPongMs = 50;
 /** A plain client waits for a way to the data for the node timeout and this long. Of its input, about this much is read meanwhile. */
 export const plainWaitExtraMs = 5000;
 export const plainWaitingBytesMax = 64 * 1024;
+/** A waiting client that closes more than this long after its last request has given up. Its requests are dropped. */
+export const plainGiveUpMs = 250;
 /** A plain client whose input or whose way has ended has this long to get its last replies. */
 export const plainEndingMsMax = 30_000;
 /** A node that is no longer the only primary keeps its tunnels this long for the last replies. */

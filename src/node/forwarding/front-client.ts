@@ -1,4 +1,5 @@
-import { plainEndingMsMax, plainWaitingBytesMax } from "../../base/limits.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { plainEndingMsMax, plainGiveUpMs, plainWaitingBytesMax } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { ClientLink } from "../clients/client.ts";
 import type { Way } from "./layout.ts";
@@ -14,6 +15,7 @@ export class FrontClient implements PlainClient {
   private served: PlainClient | undefined;
   private held: Uint8Array[] = [];
   private heldBytes = 0;
+  private lastInputMs = 0;
   private hasInputEnded = false;
   private isClosed = false;
 
@@ -58,6 +60,7 @@ export class FrontClient implements PlainClient {
       this.held.push(new Uint8Array(chunk));
       const bytes = chunk.length + chunkRecordBytes;
       this.heldBytes += bytes;
+      this.lastInputMs = this.node.clock.steadyMs();
       this.node.clients.memory.add(bytes);
       if (this.heldBytes > plainWaitingBytesMax) this.link.pauseReading();
     }
@@ -73,12 +76,16 @@ export class FrontClient implements PlainClient {
 
   onInputEnd(): void {
     const { served } = this;
+    const nowMs = this.node.clock.steadyMs();
     this.hasInputEnded = true;
-    if (this.isClosed) return;
+    if (this.isClosed || this.isRefused) return;
     if (served?.onInputEnd !== undefined) {
-      this.deadlineMs = this.node.clock.steadyMs() + plainEndingMsMax;
+      this.deadlineMs = nowMs + plainEndingMsMax;
       served.onInputEnd();
-    } else if (served !== undefined || (this.heldBytes === 0 && !this.isRefused)) this.destroy();
+    } else if (served !== undefined || this.heldBytes === 0) this.destroy();
+    // It has waited for a reply, and given up. Its BRPOP would take a job that nobody gets, and it may repeat a write.
+    else if (nowMs - this.lastInputMs > plainGiveUpMs)
+      this.refuse(noPrimary("the client has stopped waiting"));
   }
 
   destroy(): void {
@@ -97,3 +104,7 @@ export class FrontClient implements PlainClient {
 
 /** Approximate bytes that a held chunk needs besides its content. */
 const chunkRecordBytes = 64;
+
+export function noPrimary(reason: string): Uint8Array {
+  return latin1(`-ERR no primary is available: ${reason}. No command has run.\r\n`);
+}

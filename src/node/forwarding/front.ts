@@ -2,7 +2,7 @@ import { latin1 } from "../../base/bytes.ts";
 import { plainWaitExtraMs } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { ClientLink } from "../clients/client.ts";
-import { FrontClient } from "./front-client.ts";
+import { FrontClient, noPrimary } from "./front-client.ts";
 import type { Layout, Route, Way } from "./layout.ts";
 import { DirectClient, dismissDirectClients } from "./local-client.ts";
 import type { Login, PlainClient } from "./plain-client.ts";
@@ -192,7 +192,7 @@ export class PlainFront {
   private giveUp(client: FrontClient, route: Route): void {
     const reason = route.way === "waiting" ? route.reason : "the primary does not answer";
     this.timeoutCount++;
-    client.refuse(latin1(`-ERR no primary is available: ${reason}. No command has run.\r\n`));
+    client.refuse(noPrimary(reason));
   }
 
   private logWay(route: Route): void {

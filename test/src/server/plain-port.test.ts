@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
+import { networkInterfaces } from "node:os";
 import { sendAndEnd } from "../../support/plain.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
@@ -27,6 +28,24 @@ test("without cluster mode it is a second port, which CONFIG SET moves and maxcl
     await usual.call("CONFIG", "SET", "maxclients", 3);
     const refused = await RespClient.connect({ port: moved });
     expect(String(await refused.call("PING"))).toContain("max number of clients reached");
+  } finally {
+    await server.stop();
+  }
+});
+
+const ownAddress = Object.values(networkInterfaces())
+  .flatMap((list) => list ?? [])
+  .find(({ family, internal }) => family === "IPv4" && !internal)?.address;
+
+test.skipIf(ownAddress === undefined)("it follows bind and protected mode", async () => {
+  const address = { host: ownAddress ?? "", port: freePort() };
+  const server = await startServer({
+    args: ["--bind", "127.0.0.1", "--cluster-plain-port", String(address.port)],
+  });
+  try {
+    await expect(RespClient.connect(address)).rejects.toThrow();
+    await (await server.connect()).must("CONFIG", "SET", "bind", `127.0.0.1 ${address.host}`);
+    expect(String(await (await RespClient.connect(address)).next())).toContain("DENIED");
   } finally {
     await server.stop();
   }

@@ -1,4 +1,5 @@
 /** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
+import { isOpen } from "../../../acl/user.ts";
 import { latin1 } from "../../../base/bytes.ts";
 import { tunnelRetireMsMax } from "../../../base/limits.ts";
 import type { BareNode } from "../../bare-node.ts";
@@ -7,7 +8,7 @@ import type { ClientMemory } from "../../clients/memory.ts";
 import type { DirectClient } from "../local-client.ts";
 import type { Login } from "../plain-client.ts";
 import { ExitLane, type ExitWire } from "./exit-lane.ts";
-import { decodeOpening, FrameType } from "./frames.ts";
+import { decodeOpening, FrameType, type Opening } from "./frames.ts";
 import { Wire } from "./wire.ts";
 
 export interface ExitHost {
@@ -110,7 +111,7 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     if (opening === undefined) return "an invalid description of a client";
     const lane = new ExitLane(id, this, opening);
     this.lanes.set(id, lane);
-    const refusal = this.admit(lane, opening.login);
+    const refusal = this.admit(lane, opening);
     const { stats } = this.node.diagnostics;
     if (refusal === undefined) stats.connectionsReceived++;
     else lane.refuse(refusal);
@@ -118,8 +119,12 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   }
 
   /** Returns an error if the client is refused. */
-  private admit(lane: ExitLane, login: Login | undefined): string | undefined {
-    const { configuration, diagnostics } = this.node;
+  private admit(lane: ExitLane, { login, needsPassword }: Opening): string | undefined {
+    const { access, configuration, diagnostics } = this.node;
+    // The other node has admitted the client because of its own password, which nobody would check.
+    if (needsPassword && isOpen(access.defaultUser)) {
+      return "DENIED this node requires a password, but its primary has none. Give all nodes the same users";
+    }
     if (this.host.connectionCount() >= configuration.get("maxclients")) {
       diagnostics.stats.connectionsRejected++;
       return "ERR max number of clients reached";

@@ -171,6 +171,8 @@ export interface Opening {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly login: Login | undefined;
+  /** It has no login, and its own node would ask for a password. Sent as null in the place of the user. */
+  readonly needsPassword?: true;
 }
 
 /** Addresses appear in CLIENT LIST, MONITOR and the log, so they must not have spaces, quotes or line ends. */
@@ -178,11 +180,12 @@ function isAddress(value: unknown): value is string {
   return typeof value === "string" && /^[\w.:%[\]-]{0,80}$/.test(value);
 }
 
-export function encodeOpening({ remoteAddress, localAddress, login }: Opening): Uint8Array {
+export function encodeOpening(opening: Opening): Uint8Array {
+  const { remoteAddress, localAddress, login, needsPassword } = opening;
   const fields = [remoteAddress, localAddress].map((text) => (isAddress(text) ? text : ""));
   if (login !== undefined) fields.push(login.user);
   if (login?.password !== undefined) fields.push(login.password);
-  return utf8(JSON.stringify(fields));
+  return utf8(JSON.stringify(needsPassword ? [...fields, null] : fields));
 }
 
 /** Returns undefined if the bytes are no valid opening. */
@@ -194,9 +197,11 @@ export function decodeOpening(bytes: Uint8Array): Opening | undefined {
     return undefined;
   }
   if (!Array.isArray(fields) || fields.length > 4) return undefined;
+  const needsPassword = fields.length === 3 && fields[2] === null;
+  if (needsPassword) fields.pop();
   if (!fields.every((field) => typeof field === "string")) return undefined;
   const [remoteAddress, localAddress, user, password] = fields;
   if (!isAddress(remoteAddress) || !isAddress(localAddress)) return undefined;
   const login = user === undefined ? undefined : { user, password };
-  return { remoteAddress, localAddress, login };
+  return { remoteAddress, localAddress, login, ...(needsPassword && { needsPassword }) };
 }

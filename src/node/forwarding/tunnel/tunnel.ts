@@ -2,6 +2,7 @@
  * While one primary has all slots, every other node carries the bytes of its plain clients there and back without parsing
  * them. They share one connection, and so its system calls. This is the entry's end; `exit.ts` has the primary's.
  */
+import { isOpen } from "../../../acl/user.ts";
 import { latin1, latin1Text } from "../../../base/bytes.ts";
 import { tunnelGreetingBytesMax } from "../../../base/limits.ts";
 import { encodeCommand } from "../../../resp/command.ts";
@@ -76,7 +77,13 @@ export class Tunnel extends Wire<EntryLane> {
     while (this.lanes.has(this.lastId));
     const lane = new EntryLane(this.lastId, this, link);
     const { remoteAddress, localAddress } = link;
-    const opening = encodeOpening({ remoteAddress, localAddress, login });
+    const needsPassword = login === undefined && !isOpen(this.node.access.defaultUser);
+    const opening = encodeOpening({
+      remoteAddress,
+      localAddress,
+      login,
+      ...(needsPassword && { needsPassword }),
+    });
     if (this.isReady && opening.length <= payloadBytesMax) {
       this.lanes.set(lane.id, lane);
       this.sendPayload(FrameType.Open, lane.id, opening, 0, opening.length);

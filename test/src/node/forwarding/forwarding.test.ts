@@ -63,6 +63,14 @@ test("tunnelled clients count for maxclients, and INFO and the metrics show them
   await replica.must("CONFIG", "SET", "maxclients", 1000);
 });
 
+test("a node's password is not lost on the way to a primary that has none", async () => {
+  const replica = plain.member(second);
+  await replica.must("CONFIG", "SET", "requirepass", "secret");
+  const reply = String(await (await plain.connect(second)).call("GET", "b"));
+  await replica.must("CONFIG", "SET", "requirepass", "");
+  expect(reply).toContain("DENIED this node requires a password, but its primary has none");
+});
+
 test("a manual failover closes the clients without an error, and new ones are served", async () => {
   const clients = await Promise.all([first, second, empty].map(blockedAt));
   await untilBlocked(plain.member(first), 3);

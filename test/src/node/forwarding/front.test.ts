@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import {
   plainEndingMsMax,
+  plainGiveUpMs,
   plainWaitExtraMs,
   plainWaitingBytesMax,
   tunnelRefusedMs,
@@ -64,6 +65,19 @@ test("waiting clients are served as soon as there is a way, also those that have
   expect([stays.say(), stays.isClosed]).toEqual(["+OK\r\n:2\r\n", false]);
   expect([ended.say(), ended.isClosed]).toEqual([":3\r\n", true]);
   expect(rig.front.countClients()).toEqual({ direct: 1, tunnel: 0, spread: 0, waiting: 0 });
+});
+
+test("a client that has given up waiting does not take a job later", () => {
+  const rig = new FrontRig();
+  rig.open().say("RPUSH jobs one");
+  rig.change(down);
+  const worker = rig.open();
+  worker.say("BRPOP jobs 1");
+  rig.pass(plainGiveUpMs + 1);
+  worker.client?.onInputEnd?.();
+  expect([worker.say().endsWith("No command has run.\r\n"), worker.isClosed]).toEqual([true, true]);
+  rig.change({ way: "direct" });
+  expect(rig.open().say("LLEN jobs")).toBe(":1\r\n");
 });
 
 test("a waiting client is read only up to a bound, and gets one error after a limited time", () => {

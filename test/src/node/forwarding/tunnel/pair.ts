@@ -124,7 +124,7 @@ export class Pair {
       },
       send,
       write: (bytes: Uint8Array) => send(bytes, 0, bytes.length),
-      close: toPrimary.destroy,
+      close: () => toPrimary.destroy(),
     };
   }
 
