@@ -290,6 +290,8 @@ export const restIdleClientsMax = 512;
 export const restCallersMax = 1024;
 /** An event stream gets a comment after this time, so that proxies keep it open. */
 export const restKeepAliveSeconds = 5;
+/** An event stream in a cluster waits this long before it replaces a client that was closed. */
+export const restResubscribeMs = 250;
 
 // TLS.
 

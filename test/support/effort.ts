@@ -15,6 +15,7 @@ export const longTests: readonly string[] = isFull
       "test/servers/cluster/{accidents,clock-jumps,partitions,reshard}.test.ts",
       "test/servers/persistence/append-only-accidents.test.ts",
       "test/servers/replication/{link-cuts,snapshot-turns}.test.ts",
+      "test/servers/rest/sdk.cluster.test.ts",
       "test/servers/sentinel/healing.test.ts",
       "test/servers/single/{idle,turn-length}.test.ts",
       "test/src/cli/up/up.plain.test.ts",

@@ -134,7 +134,8 @@ export class Admission {
       const user = access.user(name);
       return user !== undefined && isOpen(user) && allTokens.every((it) => !configuration.get(it));
     };
-    return { login: { user: name }, proof: "none", isReadOnly: false, holds };
+    // With a password, other nodes judge for themselves. Without one they would take this node's word.
+    return { login: { user: name, password: "" }, proof: "none", isReadOnly: false, holds };
   }
 }
 

@@ -1,64 +1,127 @@
 /** Subscriptions and MONITOR as server-sent events. */
 import { concat, utf8 } from "../../base/bytes.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
-import { restEventBytesMax, restKeepAliveSeconds, restWaitSecondsMax } from "../../base/limits.ts";
+import {
+  restEventBytesMax,
+  restKeepAliveSeconds,
+  restResubscribeMs,
+  restWaitSecondsMax,
+} from "../../base/limits.ts";
 import type { Node } from "../../node/node.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Caller } from "./admission.ts";
 import { unicode } from "./formats.ts";
-import { RestLink } from "./link.ts";
+import { notServed, RestLink } from "./link.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
 type Start = ReadableStream<Uint8Array> | Refusal;
 
-export class EventStream extends RestLink {
+/** The client of a stream. */
+class Listener extends RestLink {
   private readonly reader = new ReplyReader({ bytesMax: restEventBytesMax });
-  private events: Uint8Array[] = [];
-  /** Set until the first reply, which decides the status of the response. */
-  private onStart: ((start: Start) => void) | undefined;
-  /** Set while the peer has room for events, and there are none. */
-  private wake: (() => void) | undefined;
-  private isCancelled = false;
 
   constructor(
     node: Node,
     peer: HttpPeer,
-    private readonly caller: Caller,
+    private readonly stream: EventStream,
   ) {
     super(node, peer);
   }
 
+  start(caller: Caller, words: Words): Refusal | undefined {
+    const refusal = this.open(caller);
+    if (refusal === undefined) this.write([words]);
+    return refusal;
+  }
+
+  override get pendingBytes(): number {
+    return this.stream.pendingBytes;
+  }
+
+  send(memory: Uint8Array, offset: number, length: number): void {
+    const { reader, stream } = this;
+    for (const reply of reader.read(memory.subarray(offset, offset + length)))
+      if (!this.isClosed) stream.onReply(reply);
+    if (!this.isClosed && (reader.fault !== undefined || stream.pendingBytes > restEventBytesMax))
+      stream.onOverflow();
+  }
+
+  onDrained(): void {
+    this.client?.onDrained();
+  }
+
+  protected onClosed(): void {
+    this.stream.onListenerLost();
+  }
+}
+
+export class EventStream {
+  /** Bytes of the events that the peer has not taken. */
+  pendingBytes = 0;
+  private events: Uint8Array[] = [];
+  private listener: Listener | undefined;
+  /** Set until the first reply, which decides the status of the response. */
+  private onStart: ((start: Start) => void) | undefined;
+  /** Set while the peer has room for events, and there are none. */
+  private wake: (() => void) | undefined;
+  private hasEnded = false;
+  private isCancelled = false;
+
+  constructor(
+    private readonly node: Node,
+    private readonly peer: HttpPeer,
+    private readonly caller: Caller,
+    private readonly command: Words,
+  ) {}
+
   /** Sends the command. Returns the body of the response, or the command's error. */
-  start(words: Words): Promise<Start> {
+  start(): Promise<Start> {
     return new Promise((resolve) => {
-      const refusal = this.open(this.caller);
-      if (refusal !== undefined) return resolve(refusal);
       this.onStart = resolve;
-      this.write([words]);
+      this.listen();
       this.keepAlive(0);
     });
   }
 
-  send(memory: Uint8Array, offset: number, length: number): void {
-    if (this.isClosed) return;
-    for (const reply of this.reader.read(memory.subarray(offset, offset + length))) {
-      if (reply.type === "error") {
-        this.begin(new Refusal(400, reply.text));
-        this.destroy();
-        return;
-      }
+  private listen(): void {
+    if (this.hasEnded) return;
+    this.listener = new Listener(this.node, this.peer, this);
+    const refusal = this.listener.start(this.caller, this.command);
+    if (refusal !== undefined) this.onRefused(refusal);
+  }
+
+  onReply(reply: Reply): void {
+    if (!this.isAllowed) this.end();
+    else if (reply.type === "error")
+      this.onRefused(notServed(reply) ?? new Refusal(400, reply.text));
+    else {
       this.add(`data: ${eventText(reply)}\n\n`);
       if (this.onStart !== undefined) this.begin(this.body());
     }
-    const isTooMuch = this.reader.fault !== undefined || this.pendingBytes > restEventBytesMax;
-    if (isTooMuch) {
-      const reason = `more than ${restEventBytesMax} bytes wait for it`;
-      this.node.log.warning(`Closing the event stream of ${this.remoteAddress}: ${reason}`);
-      this.node.diagnostics.stats.clientsClosedForOutput++;
-    }
-    if (isTooMuch || !this.isAllowed) this.destroy();
+  }
+
+  private onRefused(refusal: Refusal): void {
+    if (this.onStart === undefined && refusal.status === 503) this.listener?.destroy();
+    else this.end(refusal);
+  }
+
+  onOverflow(): void {
+    const reason = `more than ${restEventBytesMax} bytes wait for it`;
+    this.node.log.warning(`Closing the event stream of ${this.peer.remoteAddress}: ${reason}`);
+    this.node.diagnostics.stats.clientsClosedForOutput++;
+    this.end();
+  }
+
+  /**
+   * A failover closes the client. The SDK would neither tell the application nor subscribe again, so the stream does that.
+   * The new `subscribe` event shows that messages may be missing.
+   */
+  onListenerLost(): void {
+    if (this.hasEnded) return;
+    if (this.node.cluster === undefined || this.onStart !== undefined) this.end();
+    else this.node.system.after(restResubscribeMs, () => this.listen());
   }
 
   private get isAllowed(): boolean {
@@ -79,23 +142,23 @@ export class EventStream extends RestLink {
 
   private body(): ReadableStream<Uint8Array> {
     const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
-      if (this.events.length === 0 && !this.isClosed) {
+      if (this.events.length === 0 && !this.hasEnded) {
         await new Promise<void>((resolve) => {
           this.wake = resolve;
         });
         this.wake = undefined;
       }
       if (this.isCancelled) return;
-      if (this.isClosed) return controller.close();
+      if (this.hasEnded) return controller.close();
       // A message can tell of a write.
       this.node.journal.barrier.pass();
       controller.enqueue(concat(this.events));
       this.discardEvents();
-      this.client?.onDrained();
+      this.listener?.onDrained();
     };
     const cancel = (): void => {
       this.isCancelled = true;
-      this.destroy();
+      this.end();
     };
     return new ReadableStream({ pull, cancel }, { highWaterMark: 0 });
   }
@@ -106,10 +169,10 @@ export class EventStream extends RestLink {
   }
 
   private keepAlive(seconds: number): void {
-    if (this.isClosed) return;
+    if (this.hasEnded) return;
     const isWaiting = this.onStart !== undefined;
     if (!this.isAllowed || (isWaiting && seconds >= restWaitSecondsMax)) {
-      this.destroy();
+      this.end();
       return;
     }
     if (!isWaiting && this.events.length === 0) this.add(": keep-alive\n\n");
@@ -117,8 +180,10 @@ export class EventStream extends RestLink {
     this.node.system.after(restKeepAliveSeconds * 1000, () => this.keepAlive(next));
   }
 
-  protected onClosed(): void {
-    this.begin(new Refusal(503, "ERR the client was closed before the stream began"));
+  private end(cause = new Refusal(503, "ERR the client was closed before the stream began")): void {
+    this.hasEnded = true;
+    this.begin(cause);
+    this.listener?.destroy();
     this.discardEvents();
     this.wake?.();
   }

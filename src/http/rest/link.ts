@@ -4,6 +4,7 @@ import type { ClientLink } from "../../node/clients/client.ts";
 import type { PlainClient } from "../../node/forwarding/plain-client.ts";
 import type { Node } from "../../node/node.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import { isError, type Reply } from "../../resp/reply.ts";
 import type { Caller } from "./admission.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
@@ -13,7 +14,6 @@ export abstract class RestLink implements ClientLink {
   readonly fileDescriptor = -1;
   readonly unixSocket = false;
   readonly pendingCount = 0;
-  pendingBytes = 0;
   isClosed = false;
   protected client: PlainClient | undefined;
 
@@ -29,6 +29,10 @@ export abstract class RestLink implements ClientLink {
 
   get localAddress(): string {
     return this.peer.localAddress;
+  }
+
+  get pendingBytes(): number {
+    return 0;
   }
 
   get usesTls(): boolean {
@@ -89,6 +93,22 @@ export abstract class RestLink implements ClientLink {
   pauseReading(): void {}
 
   resumeReading(): void {}
+}
+
+/** How this node or the primary turns a client away before any of its commands has run. */
+const lastWords = [
+  [401, /^WRONGPASS /],
+  [403, /^NOPERM the primary /],
+  [
+    503,
+    /^ERR (?:no primary is|cannot open a session|this node has no|the primary cannot|max number of)/,
+  ],
+] as const;
+
+/** `reply` is the first one of a client that was closed. Returns undefined if its commands may have run. */
+export function notServed(reply: Reply | undefined): Refusal | undefined {
+  const [status] = lastWords.find(([, pattern]) => reply && isError(reply, pattern)) ?? [];
+  return status && new Refusal(status, reply?.text ?? "");
 }
 
 /** Returns how many more clients `maxclients` allows. */

@@ -8,7 +8,6 @@ import type { Words } from "./words.ts";
 export interface Verdict {
   /** The error that takes the place of the reply, if the command must not run. */
   readonly error?: string;
-  readonly mayWrite?: boolean;
   /** The command may change its client, which must then serve no other request. */
   readonly mayLeaveState?: boolean;
 }
@@ -44,7 +43,7 @@ const tooMighty: ReadonlySet<string> = new Set([
 export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Verdict {
   const row = rowOf(commands, words);
   // Another node may know the command.
-  if (row === undefined && !isReadOnly) return { mayWrite: true, mayLeaveState: true };
+  if (row === undefined && !isReadOnly) return { mayLeaveState: true };
   if (row === undefined) return { error: readOnlyError("this") };
   const { fullName, flags } = row;
   const cause = causes.get(fullName) ?? (mayBlock(row, words) ? blocks : undefined);
@@ -53,7 +52,7 @@ export function judge(commands: CommandTable, words: Words, isReadOnly: boolean)
   if (isReadOnly && (!reads || tooMighty.has(fullName)))
     return { error: readOnlyError(`the '${fullName}'`) };
   const mayLeaveState = (flags & CommandFlag.Admin) !== 0 || fullName.startsWith("client|");
-  return { mayWrite: !reads, mayLeaveState };
+  return { mayLeaveState };
 }
 
 export function readOnlyError(command: string): string {

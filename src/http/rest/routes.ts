@@ -60,10 +60,13 @@ interface Call {
 class Rest {
   private readonly admission: Admission;
   private readonly runner: Runner;
+  private readonly runId: string;
+  private resultCount = 0;
 
   constructor(private readonly node: Node) {
     this.admission = new Admission(node);
     this.runner = new Runner(node);
+    this.runId = node.system.randomHex(8);
   }
 
   serve(route: Route, request: Request, peer: HttpPeer): Response | Promise<Response> {
@@ -114,7 +117,7 @@ class Rest {
     if (request.method === "HEAD") return badRequest("an event stream needs GET or POST");
     if (caller.isReadOnly && words[0]?.toLowerCase() === "monitor")
       return new Refusal(400, readOnlyError("the 'monitor'"));
-    const events = await new EventStream(this.node, peer, caller).start(words);
+    const events = await new EventStream(this.node, peer, caller, words).start();
     if (events instanceof Refusal) return events;
     const headers = this.headersFor(request, "text/event-stream");
     // nginx would collect the events.
@@ -125,7 +128,8 @@ class Rest {
     if (outcome instanceof Response) return outcome;
     const headers = this.headersFor(request, contentTypes[format]);
     if (!(outcome instanceof Refusal)) {
-      headers["Upstash-Sync-Token"] = this.runner.syncToken;
+      // The SDK sends it back to read its own writes. It needs no check, because commands go to the primary.
+      headers["Upstash-Sync-Token"] = `${this.runId}-${++this.resultCount}`;
       return new WholeResponse(200, headers, bodyOf(format, outcome)).asResponse();
     }
     const { status, text } = outcome;

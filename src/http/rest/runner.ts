@@ -12,20 +12,9 @@ import type { Words } from "./words.ts";
 /** Runs the commands of requests. */
 export class Runner {
   private readonly pool: SessionPool;
-  private readonly runId: string;
-  private writeCount = 0;
 
   constructor(private readonly node: Node) {
     this.pool = new SessionPool(node);
-    this.runId = node.system.randomHex(8);
-  }
-
-  /**
-   * Changes with each request that may have written. The SDK sends it back to read its own writes. That needs no check
-   * here, because every command goes to the primary.
-   */
-  get syncToken(): string {
-    return `${this.runId}-${this.writeCount}`;
   }
 
   /** Returns one reply for each command. With `isAtomic`, they run in a transaction or not at all. */
@@ -49,7 +38,6 @@ export class Runner {
     const finish = (answer: Answer): Answer => {
       const hasFailed = answer instanceof Refusal;
       this.pool.release(session, caller, !hasFailed && !verdicts.some((it) => it.mayLeaveState));
-      if (verdicts.some((verdict) => verdict.mayWrite)) this.writeCount++;
       return hasFailed || error === undefined ? answer : withErrors(answer);
     };
     const answer = isAtomic ? transact(session, admitted) : session.run(admitted);

@@ -1,7 +1,7 @@
 import { restReplyBytesMax, restWaitSecondsMax } from "../../base/limits.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { RestLink } from "./link.ts";
+import { notServed, RestLink } from "./link.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
@@ -64,7 +64,8 @@ export class Session extends RestLink {
     this.replies = [];
     this.expectedCount = 0;
     this.wake = undefined;
-    return this.failure ?? (replies.length === expectedCount ? replies : lost);
+    const failure = this.failure ?? (this.isClosed ? notServed(replies[0]) : undefined);
+    return failure ?? (replies.length === expectedCount ? replies : lost);
   }
 
   send(memory: Uint8Array, offset: number, length: number): void {

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { Redis, type RedisConfigNodejs } from "@upstash/redis";
 import { until } from "../../support/server.ts";
 
-const token = "the-token";
+export const token = "the-token";
 export const restArguments =
   `--http-rest yes --http-rest-token ${token} --http-rest-read-only-token read-only`.split(" ");
 
@@ -67,6 +67,8 @@ async function stringsAndKeys(redis: Redis): Promise<void> {
     [() => redis.del("d", "e", "f"), 3],
     [() => redis.dbsize(), 3],
     [async () => (await redis.keys("*")).sort(), ["b", "c", "{a}2"]],
+    [() => redis.setrange("large", 3_000_000, "x"), 3_000_001],
+    [async () => (await redis.getdel<string>("large"))?.length, 3_000_001],
     [() => redis.ping(), "PONG"],
     [() => redis.echo("hello"), "hello"],
     [() => redis.clientSetinfo("LIB-NAME", "sdk"), "OK"],

@@ -1,6 +1,7 @@
 /** Requests as clients: reuse, limits, and ends without a reply. */
 import { expect, test } from "bun:test";
 import { restReplyBytesMax, restWaitSecondsMax } from "../../../../src/base/limits.ts";
+import { noSession } from "../../../../src/node/forwarding/front.ts";
 import { basic, nextTurn, RestNode } from "./support.ts";
 
 /** Starts requests that wait until CLIENT UNPAUSE. */
@@ -87,4 +88,21 @@ test("the replies to one request are bounded", async () => {
   rest.must(`SETRANGE k ${restReplyBytesMax} x`);
   expect(await rest.ask("/get/k")).toMatch(/^413 .*replies are longer/);
   expect(await rest.ask("/ping")).toContain("PONG");
+});
+
+test("a request that the front does not serve gets 503: nothing has run", async () => {
+  const rest = new RestNode();
+  rest.node.plain.open = (link) => {
+    const refuse = () => {
+      link.send(noSession, 0, noSession.length);
+      link.closeAfterSending();
+    };
+    return { receive: refuse, onDrained() {}, onPeerDone() {}, close() {} };
+  };
+  const answers = [
+    rest.ask("/ping"),
+    rest.post("/pipeline", [["PING"], ["PING"]]),
+    rest.ask("/subscribe/c"),
+  ];
+  for (const answer of answers) expect(await answer).toMatch(/^503 .*cannot open a session/);
 });

@@ -110,13 +110,11 @@ test("http-rest-max-commands refuses the one too many", async () => {
   expect(rest.say("GET n")).toBe("$1\r\n4\r\n");
 });
 
-test("the sync token changes with each write, and responses are not cached", async () => {
+test("each write has a new sync token, and responses are not cached", async () => {
   const rest = new RestNode();
-  const tokens: (string | null)[] = [];
-  for (const path of ["/get/k", "/get/k", "/set/k/v", "/eval/return%201/0"]) {
-    const { headers } = await rest.fetch(path, { headers: { "upstash-sync-token": "other" } });
-    expect(headers.get("cache-control")).toBe("no-store");
-    tokens.push(headers.get("upstash-sync-token"));
-  }
-  expect(tokens.map((token) => tokens.indexOf(token))).toEqual([0, 0, 2, 3]);
+  const write = () =>
+    rest.fetch("/incr/n", { headers: { "upstash-sync-token": "of another node" } });
+  const responses = await Promise.all([write(), write(), write()]);
+  expect(new Set(responses.map(({ headers }) => headers.get("upstash-sync-token"))).size).toBe(3);
+  expect(responses[0].headers.get("cache-control")).toBe("no-store");
 });
