@@ -1,59 +1,29 @@
-import { latin1Text } from "../../base/bytes.ts";
-
-const colon = 0x3a;
-const bulkMarks = new Set([..."$=!"].map((mark) => mark.charCodeAt(0)));
-const listMarks = new Set([..."*~>"].map((mark) => mark.charCodeAt(0)));
-const map = "%".charCodeAt(0);
-const minus = "-".charCodeAt(0);
-const lineFeed = 0x0a;
+import { latin1Part } from "../../base/bytes.ts";
+import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
 
 /** Counts the replies in a stream of RESP. `ReplyReader` would copy every value, and so slow the benchmark down. */
 export class ReplyCounter {
   /** The first error reply. */
   error: string | undefined;
-  /** Bytes of a bulk string that are still to come. */
-  private skip = 0;
-  /** Elements of the current reply that are still to come. */
-  private open = 0;
-  /** The beginning of a line that is not complete. */
-  private line = "";
+  private readonly ends = new ReplyEnds();
+  private isBetweenReplies = true;
+  /** What has arrived of the current reply, if that is an error. */
+  private errorPart: string | undefined;
 
   /** Returns how many replies end in these bytes. */
   push(bytes: Uint8Array): number {
     let complete = 0;
-    let at = 0;
-    while (at < bytes.length) {
-      if (this.skip > 0) {
-        const some = Math.min(this.skip, bytes.length - at);
-        this.skip -= some;
-        at += some;
-      } else {
-        const end = bytes.indexOf(lineFeed, at);
-        if (end < 0) {
-          this.line += latin1Text(bytes.subarray(at));
-          return complete;
-        }
-        this.header(bytes, at, end);
-        at = end + 1;
+    for (let at = 0; at < bytes.length; complete++) {
+      if (this.isBetweenReplies) this.errorPart = bytes[at] === ReplyMark.Error ? "" : undefined;
+      const end = this.ends.find(bytes, at, bytes.length);
+      this.isBetweenReplies = end >= 0;
+      if (this.errorPart !== undefined) {
+        this.errorPart += latin1Part(bytes, at, end < 0 ? bytes.length : end);
+        if (end >= 0) this.error ??= this.errorPart.slice(1, -2);
       }
-      if (this.skip === 0 && this.open === 0) complete++;
+      if (end < 0) break;
+      at = end;
     }
     return complete;
-  }
-
-  private header(bytes: Uint8Array, start: number, end: number): void {
-    if (this.open === 0) this.open = 1;
-    this.open--;
-    const mark = this.line === "" ? (bytes[start] as number) : this.line.charCodeAt(0);
-    const isPlain = mark === colon || mark === "+".charCodeAt(0);
-    if (!isPlain) {
-      const text = (this.line + latin1Text(bytes.subarray(start, end))).slice(0, -1);
-      const count = Number(text.slice(1));
-      if (bulkMarks.has(mark) && count >= 0) this.skip = count + 2;
-      else if (listMarks.has(mark)) this.open += Math.max(0, count);
-      else if (mark === map) this.open += 2 * count;
-      else if (mark === minus) this.error ??= text.slice(1);
-    }
-    this.line = "";
   }
 }
