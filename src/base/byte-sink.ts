@@ -39,6 +39,23 @@ export class ByteSink {
     this.length = length + count;
   }
 
+  /** Appends the bytes from `start` to `end`. */
+  appendPart(bytes: Uint8Array, start: number, end: number): void {
+    const count = end - start;
+    this.reserve(count);
+    const { buffer, length } = this;
+    // Creating the view costs as much as a loop over about a hundred bytes.
+    if (count > 4 * shortMax) buffer.set(bytes.subarray(start, end), length);
+    else for (let at = 0; at < count; at++) buffer[length + at] = bytes[start + at] as number;
+    this.length = length + count;
+  }
+
+  /** Empties the buffer, and gives it up if it has grown beyond `keptMax` bytes. */
+  clear(keptMax: number): void {
+    this.length = 0;
+    if (this.buffer.length > keptMax) this.buffer = new Uint8Array(256);
+  }
+
   /** Returns the bytes. Nothing may be appended afterwards. */
   bytes(): Uint8Array {
     const { buffer, length } = this;

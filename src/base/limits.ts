@@ -104,6 +104,33 @@ export const tunnelRetireMsMax = 1000;
 /** A primary that has refused a tunnel is asked again after this long. */
 export const tunnelRefusedMs = 1000;
 
+// Forwarding to several shards.
+
+/** Commands of one client that are on their way: at first, and at most. Large replies lower the number. */
+export const forwardedCallsFirst = 64;
+export const forwardedCallsMax = 1024;
+/** About this many bytes of one client's commands may be on their way, and as many are expected in reply. */
+export const forwardedWindowBytes = 4 * 1024 * 1024;
+/** A longer command goes over a link of the client's own. No server's limits on commands are lower. */
+export const sharedCommandBytesMax = 1024 * 1024;
+/** A client is closed when this many bytes of replies wait for it, and another comes that cannot be fetched again. */
+export const forwardedBacklogBytesMax = 64 * 1024 * 1024;
+/** Of the reply to KEYS, from all shards together. */
+export const spannedKeysBytesMax = 64 * 1024 * 1024;
+/** Replies to one client, and commands to one node, are collected up to this many bytes before they are sent. */
+export const forwardedBatchBytes = 16 * 1024;
+/** A command waits for its owner twice the node timeout and this long. */
+export const forwardPatienceMsExtra = 3000;
+/** The longest pause before a refused command is sent again. */
+export const forwardRetryMsMax = 50;
+/** A shared link is closed when it has not been used for this long. */
+export const sharedLinkIdleMs = 60_000;
+/** Shared links of one user to one node. More than one is needed only for WAIT, which asks for this long at a time. */
+export const sharedLinksMax = 16;
+export const waitRoundMs = 100;
+/** Ranges of slots that one call of SCAN visits. */
+export const scanRangesMax = 64;
+
 /** Bytes of published messages that wait to be sent; and the same bytes counted once per subscriber. */
 export const outboxBytesMax = 256 * 1024;
 export const outboxCopiedBytesMax = 8 * 1024 * 1024;

@@ -199,6 +199,23 @@ export class ClusterQueries {
     );
   }
 
+  /** Returns the IDs of all nodes that have data, or can get some. */
+  dataNodeIds(): string[] {
+    const unfit = NodeFlag.witness | NodeFlag.handshake;
+    return [...this.context.state.nodes.values()].filter((it) => !it.is(unfit)).map(({ id }) => id);
+  }
+
+  /** Returns the IDs of the nodes that another one may mean by this address in MOVED or ASK. */
+  nodesAt({ host, port }: Endpoint): string[] {
+    const isUnknown = host === "" || host === "?";
+    const hasHost = (node: ClusterNode): boolean =>
+      [node.ip, node.hostname, shownIp(node, "ipv4"), shownIp(node, "ipv6")].includes(host);
+    return [...this.context.state.nodes.values()]
+      .filter((it) => [it.port, it.plainPort, it.clientPort, it.clientTlsPort].includes(port))
+      .filter((it) => isUnknown || hasHost(it))
+      .map(({ id }) => id);
+  }
+
   /** Returns true when all reachable replicas of this primary know whether it has the slot. */
   replicasKnowOwner(slot: number): boolean {
     const { myself } = this.context;

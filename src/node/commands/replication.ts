@@ -1,10 +1,11 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
-import { error, type ReplyValue } from "../../base/reply.ts";
+import { error, ok, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type ExitHost, TunnelExit } from "../forwarding/tunnel/exit.ts";
 import { tunnelOption, tunnelVersion } from "../forwarding/tunnel/frames.ts";
+import { cannotVouch, mayVouch, userOption } from "../forwarding/vouching.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { NodeReplication } from "../replication/replication.ts";
 import { type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
@@ -42,8 +43,17 @@ function replconf(replication: NodeReplication, call: HostCall): HostReply {
     return noReply;
   }
   if (call.word(1) === tunnelOption) return openTunnel(call);
+  if (call.word(1) === userOption) return becomeUser(call);
   const args = call.argv.slice(1).map(latin1Text);
   return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
+}
+
+function becomeUser(call: HostCall): HostReply {
+  const { client, node } = call;
+  if (call.count !== 3) return syntaxError;
+  if (!mayVouch(node, client)) return error(cannotVouch);
+  if (node.access.logInWithoutPassword(client, call.text(2))) return ok;
+  return error("WRONGPASS the user is unknown or disabled");
 }
 
 /** `REPLCONF atoll-tunnel <version>`: from now on the connection carries the plain clients of another node. */

@@ -8,10 +8,20 @@ import { DirectClient, dismissDirectClients } from "./local-client.ts";
 import type { Login, PlainClient } from "./plain-client.ts";
 import { type OpenTunnel, type RemoteWay, TunnelKeeper } from "./tunnel-keeper.ts";
 
+/** Commands that were sent to their owners, clients that were closed because one got no reply, and the open links. */
+export interface SpreadCounts {
+  readonly forwarded: number;
+  readonly unknownFates: number;
+  readonly links: number;
+}
+
 /** The ways to other nodes. Each is created when the first client needs it. */
 export interface RemoteWays {
   readonly openTunnel?: OpenTunnel;
-  readonly openSpread?: () => RemoteWay & { cron(nowMs: number): void };
+  readonly openSpread?: () => RemoteWay & {
+    readonly counts: SpreadCounts;
+    cron(nowMs: number): void;
+  };
 }
 
 /** Chooses the way of each new plain client, lets it wait while there is none, and closes clients whose way has ended. */
@@ -58,6 +68,10 @@ export class PlainFront {
   /** Plain clients that have no `Client` on this node: they wait, or use a tunnel. */
   get countWithoutClient(): number {
     return this.waiting.size + this.tunnelledCount;
+  }
+
+  get spreadCounts(): SpreadCounts {
+    return this.spread?.counts ?? { forwarded: 0, unknownFates: 0, links: 0 };
   }
 
   /** The direct clients include those that come through the tunnels of other nodes. */

@@ -4,11 +4,18 @@ import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { PrimarySocket } from "../replication/primary-stream.ts";
 import type { RemoteWays } from "./front.ts";
 
-export function remoteWays({ node }: ClusterRuntime, connect: Connect<PrimarySocket>): RemoteWays {
+export function remoteWays(
+  { node, core }: ClusterRuntime,
+  connect: Connect<PrimarySocket>,
+): RemoteWays {
   return {
     openTunnel: (owner, events) => {
       const { Tunnel }: typeof import("./tunnel/tunnel.ts") = require("./tunnel/tunnel.ts");
       return new Tunnel(node, connect, owner, events);
+    },
+    openSpread: () => {
+      const { Spread }: typeof import("./spread/spread.ts") = require("./spread/spread.ts");
+      return new Spread(node, core.queries, connect);
     },
   };
 }

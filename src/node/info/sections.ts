@@ -172,6 +172,9 @@ function cluster(node: Node): string {
       cluster_plain_clients_spread:${counts.spread}
       cluster_plain_clients_waiting:${counts.waiting}
       cluster_plain_wait_timeouts:${plain.timeoutCount}
+      cluster_plain_forwarded_commands:${plain.spreadCounts.forwarded}
+      cluster_plain_unanswered_closes:${plain.spreadCounts.unknownFates}
+      cluster_plain_owner_links:${plain.spreadCounts.links}
     `
   );
 }

@@ -368,7 +368,9 @@ export class Publisher {
   unsubscribeSlots(slots: ReadonlySet<number>): void {
     for (const { name, listeners } of [...this.shardChannels]) {
       if (!slots.has(this.node.engine.slots.ofKey(latin1(name)))) continue;
-      for (const client of [...listeners]) this.unsubscribe(client, "shardChannel", name);
+      // The subscriptions of a plain client follow the slot.
+      for (const client of [...listeners])
+        if (client.plain !== "one slot") this.unsubscribe(client, "shardChannel", name);
     }
   }
 

@@ -7,6 +7,7 @@ import { type Client, type ClientLink, ClientState } from "../../clients/client.
 import type { ClientMemory } from "../../clients/memory.ts";
 import type { DirectClient } from "../local-client.ts";
 import type { Login } from "../plain-client.ts";
+import { cannotVouch, mayVouch } from "../vouching.ts";
 import { ExitLane, type ExitWire } from "./exit-lane.ts";
 import { decodeOpening, FrameType, type Opening } from "./frames.ts";
 import { Wire } from "./wire.ts";
@@ -19,7 +20,6 @@ export interface ExitHost {
 }
 
 const accepted = latin1("+OK\r\n");
-const setUser = ["ACL", "SETUSER", "default"].map(latin1);
 
 export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   readonly memory: ClientMemory;
@@ -136,12 +136,7 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
 
   private logIn(client: Client, { user, password }: Login): string | undefined {
     const { access } = this.node;
-    if (password === undefined && !this.mayVouch) {
-      return (
-        "NOPERM the primary accepts a login by certificate or token only from a node whose " +
-        "masteruser may run ACL SETUSER"
-      );
-    }
+    if (password === undefined && !mayVouch(this.node, this.carrier)) return cannotVouch;
     const isLoggedIn =
       password === undefined
         ? access.logInWithoutPassword(client, user)
@@ -149,15 +144,6 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     if (isLoggedIn) return undefined;
     access.onLoginFailed(client, "AUTH", latin1(user), false);
     return "WRONGPASS invalid username-password pair or user is disabled.";
-  }
-
-  /** A user that may change all users gains nothing by naming one. */
-  private get mayVouch(): boolean {
-    const { access, commands } = this.node;
-    const { user } = this.carrier;
-    const row = commands.lookupLine(setUser);
-    if (row === undefined || user === undefined || !access.user(user)?.isEnabled) return false;
-    return access.dryRun(user, row, setUser, 0) === undefined;
   }
 
   protected onClosed(reason: string | undefined): void {

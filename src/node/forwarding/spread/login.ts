@@ -1,0 +1,30 @@
+/** How a link to another node gets the rights of a client's user, and no others. */
+import { acceptsPassword, isOpen } from "../../../acl/user.ts";
+import type { BareNode } from "../../bare-node.ts";
+import { peerCredentials } from "../../migration/peer.ts";
+import { userOption } from "../vouching.ts";
+
+export interface Identity {
+  readonly user: string;
+  /** What the client has sent. Null: nothing, since `default` needs no password. Undefined: a certificate or a token. */
+  readonly password: string | null | undefined;
+}
+
+/** Returns the commands that log in. The owner checks them against its own users. */
+export function greetingOf({ access, configuration }: BareNode, identity: Identity): string[][] {
+  const { user: name, password } = identity;
+  const user = access.user(name);
+  if (user !== undefined && isOpen(user)) return [["AUTH", name, password ?? ""]];
+  // A client stays logged in when its password is changed, but that password opens no more links.
+  const known = [password, name === "default" ? configuration.get("requirepass") : undefined];
+  const valid = known.find((each) => typeof each === "string" && acceptsPassword(user, each));
+  if (typeof valid === "string") return [["AUTH", name, valid]];
+  const own = peerCredentials(configuration);
+  return [...(own === undefined ? [] : [[...own]]), ["REPLCONF", userOption, name]];
+}
+
+/** Returns the node's own user. It asks only what no client gets to see. */
+export function nodeIdentity({ configuration }: BareNode): Identity {
+  const user = configuration.get("masteruser") || "default";
+  return { user, password: configuration.get("masterauth") };
+}
