@@ -53,7 +53,16 @@ export abstract class RestLink implements ClientLink {
 
   protected write(commands: readonly Words[]): void {
     const encoded = commands.map(encodeCommand);
-    this.client?.receive(encoded.length === 1 ? (encoded[0] as Uint8Array) : concat(encoded));
+    const bytes = encoded.length === 1 ? (encoded[0] as Uint8Array) : concat(encoded);
+    try {
+      this.client?.receive(bytes);
+    } catch (fault) {
+      // The node has stopped in the middle of a command. That must end the process, but the router would catch it.
+      queueMicrotask(() => {
+        throw fault;
+      });
+      this.end();
+    }
   }
 
   abstract send(memory: Uint8Array, offset: number, length: number): void;

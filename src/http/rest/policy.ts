@@ -42,6 +42,9 @@ const tooMighty: ReadonlySet<string> = new Set([
 
 export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Verdict {
   const row = rowOf(commands, words);
+  // A server takes these for an attack by a browser, and closes the client.
+  if (row === undefined && /^(?:post|host:)$/i.test(words[0] as string))
+    return { error: `ERR unknown command '${words[0]}'` };
   // Another node may know the command.
   if (row === undefined && !isReadOnly) return { mayLeaveState: true };
   if (row === undefined) return { error: readOnlyError("this") };

@@ -55,6 +55,7 @@ test("an error is 400 for one command, and an element in a pipeline", async () =
   expect(await rest.post("/", ["GET"])).toBe(
     `400 {"error":"ERR wrong number of arguments for 'get' command"}`,
   );
+  expect(await rest.ask("/post/1")).toBe(`400 {"error":"ERR unknown command 'post'"}`);
   const body = [["SET", "k", "v"], ["INCR", "k"], ["SELECT", 1], ["GET", "k"], ["NOSUCH"]];
   expect(await (await rest.fetch("/pipeline", { body })).json()).toEqual([
     { result: "OK" },
