@@ -45,6 +45,8 @@ test("every node is a single server, whose writes across slots reach replicas an
   const [primary, replica] = [plain.member(first), plain.member(second)];
   const digest = await primary.must("DEBUG", "DIGEST");
   await until(async () => (await replica.must("DEBUG", "DIGEST")) === digest);
+  // Redis would refuse SWAPDB 0 0, which changes nothing.
+  expect(String(await replica.must("INFO", "commandstats"))).toContain("swapdb:calls=2,");
   await primary.must("DEBUG", "LOADAOF");
   expect(await primary.must("DEBUG", "DIGEST")).toBe(digest);
   expect(String(await primary.call("MGET", "a", "b"))).toContain("CROSSSLOT");
