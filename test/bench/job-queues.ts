@@ -3,7 +3,7 @@
  * one redis-server instead, which is started again after the same time.
  *
  *     node build/run.mjs bun test/bench/job-queues.ts [--jobs 10000] [--node-timeout 5000] [--only RQ]
- *         [--fault kill|freeze|handover] [--redis] [--log]
+ *         [--fault kill|freeze|handover] [--idle] [--redis] [--log]
  */
 import { parseArgs } from "node:util";
 import {
@@ -20,6 +20,7 @@ const { values } = parseArgs({
     "node-timeout": { type: "string", default: "5000" },
     fault: { type: "string", default: "kill" },
     only: { type: "string" },
+    idle: { type: "boolean" },
     redis: { type: "boolean" },
     log: { type: "boolean" },
   },
@@ -33,7 +34,7 @@ for (const system of queueSystems) {
     timeoutMs,
     values.fault as Fault,
   );
-  const result = await runQueue(system, broker, Number(values.jobs)).finally(() => broker.stop());
+  const result = await runQueue(system, broker, Number(values.jobs), values.idle ? "idle" : "busy").finally(() => broker.stop());
   if (values.log) console.log(result.workerLog);
   console.log(
     `${system.name}, ${values.jobs} jobs: served again after ${seconds(result.servedAfterMs)}, ` +

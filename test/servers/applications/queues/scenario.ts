@@ -1,7 +1,7 @@
 /**
- * A job queue whose server is killed. A producer enqueues half of the jobs. When a worker has done a quarter, the server
- * dies, and the producer gets the other half at once. Each job appends its number and the time to a file, so the count
- * does not depend on the server.
+ * A job queue whose server fails. A producer enqueues half of the jobs. The server fails while a worker is busy with
+ * them, or after it has done them. The producer gets the other half at once. Each job appends its number and the time
+ * to a file, so the count does not depend on the server.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -36,6 +36,7 @@ export async function runQueue(
   system: QueueSystem,
   broker: Broker,
   jobCount: number,
+  moment: "busy" | "idle",
 ): Promise<QueueResult> {
   const run = new QueueRun(system, broker.port);
   try {
@@ -44,6 +45,10 @@ export async function runQueue(
     await run.until("the first half", () => run.lines("producer").length === half);
     run.startWorker();
     await run.until("a quarter of the jobs", () => run.lines("done").length >= half / 2);
+    if (moment === "idle") {
+      await run.until("the end of the first half", () => run.lines("done").length === half);
+      await run.until("an idle worker", () => run.isWorkerBlocked());
+    }
     const killedAtMs = Date.now();
     await broker.fail();
     run.enqueue(half, jobCount);
@@ -128,9 +133,17 @@ class QueueRun {
     return this.earlierLogs + this.text("worker") + this.text("worker-errors");
   }
 
-  async count(...command: readonly string[]): Promise<number> {
+  private async call(...command: readonly string[]): Promise<unknown> {
     const client = await RespClient.connect({ port: this.port });
-    return Number(await client.call(...command).finally(() => client.close()));
+    return await client.call(...command).finally(() => client.close());
+  }
+
+  async count(...command: readonly string[]): Promise<number> {
+    return Number(await this.call(...command));
+  }
+
+  async isWorkerBlocked(): Promise<boolean> {
+    return /^blocked_clients:[1-9]/m.test(String(await this.call("INFO", "clients")));
   }
 
   async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
