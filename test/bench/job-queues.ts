@@ -3,7 +3,7 @@
  * one redis-server instead, which is started again after the same time.
  *
  *     node build/run.mjs bun test/bench/job-queues.ts [--jobs 10000] [--node-timeout 5000] [--only RQ]
- *         [--fault kill|freeze|handover] [--idle] [--redis] [--log]
+ *         [--fault kill|freeze|handover|outage] [--idle] [--redis] [--log]
  */
 import { parseArgs } from "node:util";
 import {

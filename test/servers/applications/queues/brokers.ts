@@ -1,4 +1,5 @@
 /** The servers of `scenario.ts`: one shard behind a plain port, and a single redis-server for comparison. */
+import { plainWaitExtraMs } from "../../../../src/base/limits.ts";
 import type { TestCluster } from "../../../support/cluster/cluster.ts";
 import { PlainCluster } from "../../../support/plain.ts";
 import { startServer, until } from "../../../support/server.ts";
@@ -19,6 +20,13 @@ export const faults = {
   /** As when its machine loses power: no connection is closed. */
   freeze: async (cluster: TestCluster) => cluster.member(0).pause(),
   handover: (cluster: TestCluster) => cluster.member(2).must("CLUSTER", "FAILOVER"),
+  /** A voter is missing, too, for longer than clients of a plain port may wait. */
+  outage: async (cluster: TestCluster) => {
+    cluster.member(2).pause();
+    await cluster.member(0).kill();
+    await elapse(cluster.nodeTimeoutMs + plainWaitExtraMs + 4000);
+    cluster.member(2).resume();
+  },
 };
 export type Fault = keyof typeof faults;
 
