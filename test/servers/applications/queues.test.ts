@@ -2,25 +2,43 @@
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { standIn } from "../../support/oracle.ts";
-import { startShard } from "./queues/brokers.ts";
-import { runQueue } from "./queues/scenario.ts";
-import { queueSystems } from "./queues/systems.ts";
+import { type Fault, startShard } from "./queues/brokers.ts";
+import { type QueueResult, runQueue } from "./queues/scenario.ts";
+import { type QueueSystem, queueSystems } from "./queues/systems.ts";
 
-const JOBS = 200;
-/** Jobs that a worker had fetched, or that no replica had yet. */
-const INTERRUPTED_MAX = JOBS / 4;
+const JOBS = 100;
+const TIMEOUT_MS = 300_000;
+
+async function run(system: QueueSystem, fault: Fault, moment: "busy" | "idle"): Promise<QueueResult> {
+  const broker = await startShard(2000, fault);
+  const result = await runQueue(system, broker, JOBS, moment).finally(() => broker.stop());
+  expect(result.workerLog).not.toMatch(/CROSSSLOT|MOVED|CLUSTERDOWN|READONLY/);
+  return result;
+}
 
 for (const system of queueSystems) {
-  const name = `${system.name} continues after the primary is killed`;
   if (!existsSync(system.installedFile)) {
-    standIn(name, `no ${system.debianPackage} here`);
+    standIn(system.name, `no ${system.debianPackage} here`);
     continue;
   }
-  test(name, async () => {
-    const broker = await startShard(2000, "kill");
-    const result = await runQueue(system, broker, JOBS).finally(() => broker.stop());
-    expect(result.workerLog).not.toMatch(/CROSSSLOT|MOVED|CLUSTERDOWN|READONLY/);
-    expect(result.refused + result.missing.length).toBeLessThan(INTERRUPTED_MAX);
-    expect(result.repeated).toBeLessThan(INTERRUPTED_MAX);
-  }, 300_000);
+
+  test(
+    `${system.name} continues when the primary is killed during its work`,
+    async () => {
+      const { missing, workerExits, workerLog } = await run(system, "kill", "busy");
+      // Replication is asynchronous, so only the jobs from after the kill are certain.
+      expect(missing.filter((number) => number >= JOBS / 2)).toEqual([]);
+      expect(workerExits, workerLog).toBeLessThanOrEqual(system.endsOnLostReply ? 1 : 0);
+    },
+    TIMEOUT_MS,
+  );
+
+  test(
+    `an idle worker of ${system.name} outlasts a long outage`,
+    async () => {
+      const { missing, workerExits, workerLog } = await run(system, "outage", "idle");
+      expect({ missing, workerExits }, workerLog).toEqual({ missing: [], workerExits: 0 });
+    },
+    TIMEOUT_MS,
+  );
 }

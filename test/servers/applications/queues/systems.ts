@@ -12,6 +12,8 @@ export interface QueueSystem {
   readonly queueKey: string;
   /** Commands that count the jobs that were interrupted, but which the system still knows. */
   readonly countsOfKept: readonly (readonly string[])[];
+  /** The worker ends if it loses the connection while it waits for certain replies, with any server. */
+  readonly endsOnLostReply?: true;
 }
 
 const PYTHON = "/usr/bin/python3";
@@ -42,6 +44,7 @@ export const queueSystems: readonly QueueSystem[] = [
     installedFile: "/usr/bin/rq",
     producer: [PYTHON, own("rq_jobs.py")],
     worker: [PYTHON, "/usr/bin/rq", "worker"],
+    endsOnLostReply: true,
     queueKey: "rq:queue:default",
     countsOfKept: [
       ["ZCARD", "rq:wip:default"],
