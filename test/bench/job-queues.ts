@@ -34,7 +34,12 @@ for (const system of queueSystems) {
     timeoutMs,
     values.fault as Fault,
   );
-  const result = await runQueue(system, broker, Number(values.jobs), values.idle ? "idle" : "busy").finally(() => broker.stop());
+  const result = await runQueue(
+    system,
+    broker,
+    Number(values.jobs),
+    values.idle ? "idle" : "busy",
+  ).finally(() => broker.stop());
   if (values.log) console.log(result.workerLog);
   console.log(
     `${system.name}, ${values.jobs} jobs: served again after ${seconds(result.servedAfterMs)}, ` +

@@ -105,6 +105,7 @@ export class FrontClient implements PlainClient {
 /** Approximate bytes that a held chunk needs besides its content. */
 const chunkRecordBytes = 64;
 
+/** Libraries take LOADING for a passing failure of the connection. After ERR, the workers of RQ end. */
 export function noPrimary(reason: string): Uint8Array {
-  return latin1(`-ERR no primary is available: ${reason}. No command has run.\r\n`);
+  return latin1(`-LOADING no primary is available: ${reason}. No command has run.\r\n`);
 }

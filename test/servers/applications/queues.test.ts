@@ -9,7 +9,11 @@ import { type QueueSystem, queueSystems } from "./queues/systems.ts";
 const JOBS = 100;
 const TIMEOUT_MS = 300_000;
 
-async function run(system: QueueSystem, fault: Fault, moment: "busy" | "idle"): Promise<QueueResult> {
+async function run(
+  system: QueueSystem,
+  fault: Fault,
+  moment: "busy" | "idle",
+): Promise<QueueResult> {
   const broker = await startShard(2000, fault);
   const result = await runQueue(system, broker, JOBS, moment).finally(() => broker.stop());
   expect(result.workerLog).not.toMatch(/CROSSSLOT|MOVED|CLUSTERDOWN|READONLY/);

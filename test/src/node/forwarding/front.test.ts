@@ -92,7 +92,7 @@ test("a waiting client is read only up to a bound, and gets one error after a li
   expect(late.isPaused).toBe(true);
   rig.pass(1);
   expect([early.say(), early.isClosed, rig.front.timeoutCount]).toEqual([
-    "-ERR no primary is available: the cluster is down. No command has run.\r\n",
+    "-LOADING no primary is available: the cluster is down. No command has run.\r\n",
     true,
     1,
   ]);
