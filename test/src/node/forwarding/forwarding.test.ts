@@ -110,3 +110,14 @@ test("an atomic migration ends the way before it takes its first write", async (
   target.resume();
   for (const index of [first, second, empty]) await plain.untilWay(index, "spread");
 });
+
+test("a client that half-closes gets its replies from several shards, too", async () => {
+  for (const index of [first, second, empty]) {
+    const port = plain.plainPort(index);
+    expect(await sendAndEnd(port, "SET a 1\r\nGET a\r\n")).toBe("+OK\r\n$1\r\n1\r\n");
+    // It is closed although it blocks.
+    expect(await sendAndEnd(port, "GET a\r\nBLPOP none 0\r\n")).toBe("$1\r\n1\r\n");
+    const info = await sendAndEnd(port, "INFO\r\n");
+    expect(info).toMatch(/redis_mode:standalone.*role:master\r\nconnected_slaves:0/s);
+  }
+});
