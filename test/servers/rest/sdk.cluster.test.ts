@@ -1,6 +1,7 @@
 /** `@upstash/redis`, unchanged, against one node of a cluster. All nodes need a password. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Redis } from "@upstash/redis";
+import { describeWithTools } from "../../support/oracle.ts";
 import { PlainCluster, type PlainClusterOptions } from "../../support/plain.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/server.ts";
@@ -70,5 +71,31 @@ describe("one shard, through its replica", () => {
     expect(received.slice(0, 3)).toEqual(["subscribed", "subscribed", "after"]);
     expect(await redis.incr("y")).toBe(2);
     await subscriber.unsubscribe();
+  });
+});
+
+describe("three shards", () => {
+  const state = withCluster({ shards: 3 });
+  sdkScenarios(() => state.url);
+
+  test("a transaction with keys of several slots is refused whole", async () => {
+    const redis = new Redis({ url: state.url, token });
+    await expect(redis.multi().set("x", 1).set("y", 1).exec()).rejects.toThrow(/CROSSSLOT/);
+    expect(await redis.exists("x", "y")).toBe(0);
+  });
+});
+
+describeWithTools(["redis-server"], "with Redis as an owner", () => {
+  const state = withCluster({ shards: 2, kinds: ["redis", "atoll"] });
+
+  test("the configured token and that of an ACL user reach its keys", async () => {
+    const redis = new Redis({ url: state.url, token });
+    const own = await redis.exec<string>(["ACL", "RESTTOKEN", "app", "pass"]);
+    const app = new Redis({ url: state.url, token: own });
+    const keys = ["app:{a}", "app:{b}"];
+    expect(await Promise.all(keys.map((key) => app.incr(key)))).toEqual([1, 1]);
+    expect(await redis.mget(...keys)).toEqual([1, 1]);
+    expect(await state.plain.member(0).must("DBSIZE")).toBe(1);
+    await expect(app.get("{b}")).rejects.toThrow(/NOPERM/);
   });
 });
