@@ -42,7 +42,8 @@ function replconf(replication: NodeReplication, call: HostCall): HostReply {
     if (call.word(1) === "getack") replication.upstream.acknowledge();
     return noReply;
   }
-  if (call.word(1) === tunnelOption) return openTunnel(call);
+  const isInCluster = call.node.configuration.get("cluster-enabled");
+  if (isInCluster && call.word(1) === tunnelOption) return openTunnel(call);
   if (call.word(1) === userOption) return becomeUser(call);
   const args = call.argv.slice(1).map(latin1Text);
   return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
@@ -62,7 +63,7 @@ function openTunnel(call: HostCall): HostReply {
   if (call.count !== 3) return syntaxError;
   if (call.text(2) !== tunnelVersion) return error("ERR unsupported version of the tunnel");
   if (call.insideExec) return error("ERR a tunnel cannot be opened inside a transaction");
-  if (client.link.carrier !== undefined) return error("ERR a plain client cannot open a tunnel");
+  if (client.plain !== undefined) return error("ERR a plain client cannot open a tunnel");
   // Messages for the client would land between the frames.
   if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
     return error("ERR a tunnel needs a connection in RESP2 that receives no messages");

@@ -55,6 +55,8 @@ export class DirectClient implements PlainClient {
       if (!continues) closeAfterReplies(node, client);
     };
     client.onCaughtUp = closeIfDone;
+    // At the end of a long script, a blocked client would first get what the script has pushed.
+    if (node.clients.call.suspended !== undefined) closeIfDone();
     // A wait that has just ended continues at the end of the turn.
     node.execution.onTurnEnd(closeIfDone);
   }

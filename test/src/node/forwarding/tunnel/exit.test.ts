@@ -6,8 +6,8 @@ import {
   payloadBytesMax,
   windowBytes,
 } from "../../../../../src/node/forwarding/tunnel/frames.ts";
-import { linkClient } from "../../../../support/bare-node.ts";
-import { Pair } from "./pair.ts";
+import { linkClient, wholeNode } from "../../../../support/bare-node.ts";
+import { Pair, TextLink } from "./pair.ts";
 
 const open = "REPLCONF atoll-tunnel 1";
 
@@ -26,6 +26,10 @@ test("REPLCONF refuses a tunnel where its frames could not work", () => {
     expect(say(lines)).toContain(reply);
     expect(client.kind).toBe("normal");
   }
+  const link = new TextLink("");
+  pair.primary.plain.open(link)?.receive(utf8(`${open}\r\n`));
+  expect(link.text).toBe("-ERR a plain client cannot open a tunnel\r\n");
+  expect(linkClient(wholeNode()).say(open)).toStartWith("-ERR Unrecognized REPLCONF option");
   expect(pair.open().say(open)).toBe("-ERR a plain client cannot open a tunnel\r\n");
   expect(pair.open().say("SYNC\r\nPSYNC ? -1")).toMatch(
     /^(-ERR replication is not forwarded.*\r\n){2}$/,

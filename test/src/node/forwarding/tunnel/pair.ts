@@ -1,4 +1,6 @@
 /** Both ends of a tunnel in this process. Bytes, turns and timers move only when the test says so. */
+
+import { Setting } from "../../../../../assembly/settings.ts";
 import { latin1, latin1Text } from "../../../../../src/base/bytes.ts";
 import { Prng } from "../../../../../src/base/prng.ts";
 import type { Client, ClientLink } from "../../../../../src/node/clients/client.ts";
@@ -85,6 +87,8 @@ export class Pair {
     this.primary = this.newNode("primary");
     this.admin = linkClient(this.primary);
     for (const line of setUp) this.admin.say(line);
+    this.primary.configuration.overwrite("cluster-enabled", true);
+    this.primary.engine.setSetting(Setting.ClusterDatabases, 16);
     entry.configuration.overwrite("masteruser", credentials?.[0] ?? "");
     entry.configuration.overwrite("masterauth", credentials?.[1] ?? "");
     this.toEntry = new TextLink(entryAddress);

@@ -1,10 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { Tunnel } from "../../../../../src/node/forwarding/tunnel/tunnel.ts";
+import { openDataServices } from "../../../../../src/server/data-services.ts";
+import { bareNode } from "../../../../support/bare-node.ts";
 import { untilBlocked } from "../../../../support/barriers.ts";
 import { NODE_TIMEOUT_MS } from "../../../../support/cluster/cluster.ts";
 import { effort } from "../../../../support/effort.ts";
+import { testWithLater } from "../../../../support/later-servers.ts";
 import { PlainCluster } from "../../../../support/plain.ts";
 import { encodeCommand, type RespClient } from "../../../../support/resp-client.ts";
-import { until } from "../../../../support/server.ts";
+import { startServer, until } from "../../../../support/server.ts";
 import { elapse } from "../../../../support/time.ts";
 
 const endless = ["EVAL", "while true do end", "0"];
@@ -53,6 +57,21 @@ describe("through a replica", () => {
     expect(await listener.next()).toEqual(["message", "__redis__:invalidate", ["watched"]]);
   });
 
+  test.each([0, 1])("a worker that leaves node %d during a script takes no job", async (index) => {
+    const primary = plain.member(0);
+    const [worker, witness] = [await plain.connect(index), await plain.connect(index)];
+    const [runner, key] = [await plain.connect(0), `jobs${index}`];
+    worker.send(encodeCommand(["BRPOP", key, "0"]));
+    await untilBlocked(primary, 1);
+    const script = runner.pipeline([["MULTI"], endless, ["RPUSH", key, "a"], ["EXEC"]]);
+    await untilBusy(witness);
+    worker.close();
+    for (let turn = 0; turn < 3; turn++) await untilBusy(witness);
+    await witness.must("SCRIPT", "KILL");
+    await script;
+    expect(await witness.call("LLEN", key)).toBe(1);
+  });
+
   test("SCRIPT KILL arrives behind much other input", async () => {
     const [runner, killer] = [await plain.connect(1), await plain.connect(1)];
     const senders = await Promise.all([1, 2, 3, 4].map(() => plain.connect(1)));
@@ -69,6 +88,22 @@ describe("through a replica", () => {
     expect(await script).toContain("killed by user");
     expect(await runner.call("PING")).toBe("PONG");
   });
+});
+
+testWithLater(["redis8", "valkey9"], "Redis and Valkey refuse a tunnel", async () => {
+  for (const real of ["redis8", "valkey9"] as const) {
+    const server = await startServer({ real });
+    const data = openDataServices(bareNode());
+    const owner = { id: "a", host: "127.0.0.1", port: server.port, isSelf: false };
+    const outcome = await new Promise((resolve) => {
+      new Tunnel(data.node, data.connect, owner, {
+        onReady: () => resolve("ready"),
+        onUnsupported: resolve,
+        onLost: () => resolve("lost"),
+      });
+    }).finally(() => server.stop());
+    expect(outcome).toStartWith("ERR Unrecognized REPLCONF option");
+  }
 });
 
 describe("a silent node", () => {
