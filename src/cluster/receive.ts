@@ -159,7 +159,7 @@ function onPing(
   if (remindOfLaterFile(context, link, sender, message)) return;
   noteRole(context, sender, message);
   noteSlots(context, sender, message);
-  noteList(context, sender, body.extensions.voters ?? null);
+  noteList(context, sender, body.extensions.voters ?? null, message);
   reviseList(context);
   learnFromGossip(context, body.gossip, sender);
   noteNames(context, sender, body.extensions);

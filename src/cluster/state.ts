@@ -95,6 +95,10 @@ export class ClusterNode {
   /** From the last message of this node, and the list from its last ping (`listing.ts`). */
   stance: Stance | undefined = undefined;
   shownList: VoterList | null = null;
+  /** That list is its own and not empty, and the node accepts no writes. */
+  lacksListedMajority = false;
+  /** When we put this node on our list. */
+  listedMs = 0;
   link: Link | null = null;
   inboundLink: Link | null = null;
   /** The nodes that reported this one as failing, and when. */

@@ -79,9 +79,10 @@ export class Invariants {
     this.promotions.add(key);
   }
 
-  /** Deletes the last claim of a node after CLUSTER RESET HARD. */
+  /** Deletes the last claim of a node after CLUSTER RESET HARD, or when it starts anew as an empty primary. */
   forget(nodeId: string): void {
     this.lastClaims.delete(nodeId);
+    this.epochs.delete(`claims of ${nodeId}`);
   }
 }
 

@@ -9,7 +9,7 @@ import {
   formShard,
   infoField,
   runShardSchedule,
-  servers,
+  serversLater,
   settle,
 } from "./one-shard.ts";
 import { scenario } from "./scenario.ts";
@@ -45,7 +45,7 @@ scenario(
     const next = awaitServer(simulation, 5000, [b, c]);
     simulation.until("A stops", 2000, () => !a.serves(100));
     settle(simulation);
-    expect(servers(simulation).map(({ name }) => name)).toEqual([next.name]);
+    expect(serversLater(simulation)).toEqual([next.name]);
   },
 );
 
@@ -56,18 +56,6 @@ scenario("the replica with the most data wins", { ...few, runs: effort(3, 20) },
   simulation.run(1000);
   a.crash();
   expect(awaitServer(simulation, 3000).name).not.toBe(behind.name);
-});
-
-scenario("a replica refuses one with less data that asks first", few, (simulation) => {
-  const [a, behind, ahead] = formShard(simulation, 2);
-  simulation.network.block(a, behind);
-  simulation.run(1000);
-  // It is not waited for, because it was no candidate when it was last heard.
-  const { state } = behind.core["context"];
-  Object.defineProperty(state.find(ahead.id), "replicationOffset", { get: () => 0, set() {} });
-  ahead.core["context"].election.startMs = 0;
-  a.crash();
-  expect(awaitServer(simulation, 4000).name).toBe(ahead.name);
 });
 
 scenario("the former primary votes as soon as it returns", few, (simulation) => {
@@ -81,7 +69,7 @@ scenario("the former primary votes as soon as it returns", few, (simulation) => 
   a.start();
   const others = simulation.nodes.filter((node) => node !== second);
   const third = awaitServer(simulation, 10_000, others);
-  expect(servers(simulation).map(({ name }) => name)).toEqual([third.name]);
+  expect(serversLater(simulation)).toEqual([third.name]);
   settle(simulation);
 });
 

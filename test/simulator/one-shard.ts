@@ -46,13 +46,27 @@ export function settle(simulation: Simulation): void {
   simulation.run(500);
 }
 
+/** Restarts a node as another version. */
+export function changeVersion(simulation: Simulation, node: SimNode, isOld: boolean): void {
+  node.crash();
+  node.isOld = isOld;
+  node.start();
+  settle(simulation);
+}
+
 export function awaitVoters(simulation: Simulation, count: number, nodes = simulation.nodes): void {
   simulation.until(`${count} nodes vote`, 10_000, () =>
     nodes.every((node) => !node.up || (infoField(node, "voters") ?? "1") === String(count)),
   );
 }
 
-export function servers({ nodes }: Simulation): SimNode[] {
+/** Runs long enough for any election, and returns the names of the nodes that serve then. */
+export function serversLater(simulation: Simulation): string[] {
+  simulation.run(12_000);
+  return servers(simulation).map(({ name }) => name);
+}
+
+function servers({ nodes }: Simulation): SimNode[] {
   return nodes.filter((node) => node.serves(100));
 }
 
@@ -88,6 +102,11 @@ export function runShardSchedule(simulation: Simulation, replicas: number, round
     simulation.repair();
     simulation.until("all are awake", 10_000, () => nodes.every((node) => !node.isAsleep));
     for (const node of nodes) node.configure({ asksForVotes: true });
+    simulation.run(10_000);
+    const primary = awaitServer(simulation, 30_000);
+    for (const node of nodes) {
+      if (node !== primary && node.core.queries.isPrimary) leaveOrJoin(simulation, node, primary);
+    }
     settle(simulation);
     awaitVoters(simulation, nodes.length);
     simulation.run(5000);
@@ -98,12 +117,31 @@ export function runShardSchedule(simulation: Simulation, replicas: number, round
   }
 }
 
+/** A replica becomes an empty primary, or an empty primary a replica. */
+function leaveOrJoin(simulation: Simulation, node: SimNode, primary: SimNode): void {
+  if (node.core.queries.isPrimary) {
+    command(simulation, node, { kind: "replicate", nodeId: primary.id, dbEmpty: true });
+    return;
+  }
+  // It gives up the writes that it has confirmed. The checks allow that only to a node that has failed.
+  node.crash();
+  node.start();
+  simulation.invariants.forget(node.id);
+  command(simulation, node, { kind: "replicateNoOne" });
+}
+
 function operate(simulation: Simulation): void {
   const { prng, nodes } = simulation;
   const awake = nodes.filter((node) => node.up && !node.isAsleep);
   if (awake.length === 0) return;
   if (prng.chance(0.4)) {
     command(simulation, prng.pick(awake), { kind: "failover", mode: "normal" });
+    return;
+  }
+  const [primary] = servers(simulation);
+  const node = prng.pick(awake);
+  if (primary !== undefined && node !== primary && prng.chance(0.5)) {
+    leaveOrJoin(simulation, node, primary);
     return;
   }
   // The list shrinks to nothing, or grows again, one node at a time.

@@ -2,6 +2,7 @@
 import { Prng } from "../../src/base/prng.ts";
 import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
+import type { BusMessage } from "../../src/cluster/bus/message.ts";
 import { ClusterCore } from "../../src/cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../src/cluster/effects.ts";
 import {
@@ -111,6 +112,8 @@ export class SimNode implements Host, Owner {
   readonly luck: Prng;
   private readonly replies = new Map<number, AdminReply>();
   historyBeforeStart = "";
+  /** True: it knows nothing of lists of voters, like Redis or an older Atoll. */
+  isOld = false;
 
   constructor(
     readonly name: string,
@@ -173,6 +176,7 @@ export class SimNode implements Host, Owner {
     const parsed = this.disk === null ? null : parseClusterConfig(this.disk());
     if (parsed !== null && "reason" in parsed) throw new Error(`${this.name}: ${parsed.reason}`);
     const config = parsed?.config ?? null;
+    if (this.isOld) delete config?.voterList;
     this.historyBeforeStart = config?.sharedHistory ?? "";
     const makeNodeId = (): string => world.prng.hex(40);
     this.core = new ClusterCore(
@@ -327,7 +331,13 @@ export class SimNode implements Host, Owner {
     if (linkId === undefined) return;
     const decoded = packet instanceof Uint8Array ? decodeMessage(packet) : { message: packet };
     if ("reason" in decoded) throw new Error(`${this.name} cannot read: ${decoded.reason}`);
-    this.handle({ kind: "messages", linkId, messages: [decoded.message] });
+    this.handle({ kind: "messages", linkId, messages: [this.understood(decoded.message)] });
+  }
+
+  private understood(message: BusMessage): BusMessage {
+    if (!this.isOld) return message;
+    const { stance: _, ...older } = message;
+    return older;
   }
 
   onClosed(socket: Socket, reason: string): void {
@@ -455,9 +465,8 @@ export class SimNode implements Host, Owner {
         return;
       }
       case "send": {
-        this.sockets
-          .get(effect.linkId)
-          ?.send(world.isQuick ? effect.message : encodeMessage(effect.message));
+        const message = this.understood(effect.message);
+        this.sockets.get(effect.linkId)?.send(world.isQuick ? message : encodeMessage(message));
         const { body, sender, currentEpoch } = effect.message;
         if (currentEpoch !== this.announcedEpoch) {
           world.invariants.noteEpoch(`${sender} ${this.life}`, currentEpoch);

@@ -19,6 +19,7 @@ export const longTests: readonly string[] = isFull
       "test/servers/sentinel/healing.test.ts",
       "test/servers/single/{idle,turn-length}.test.ts",
       "test/src/cli/up/up.plain.test.ts",
+      "test/src/cluster/failover/listing.servers.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
       "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",
     ];

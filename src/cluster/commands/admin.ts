@@ -7,7 +7,7 @@ import { type ClusterContext, noElection } from "../context.ts";
 import type { AdminReply, RequestId } from "../effects.ts";
 import type { AdminCommand } from "../events.ts";
 import { replacePrimary } from "../failover/election.ts";
-import { setList } from "../failover/listing.ts";
+import { dropList } from "../failover/listing.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
 import { blacklistMs, busPortIncrement, manualFailoverTimeoutMs } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
@@ -120,6 +120,7 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
   if (myself.isPrimary && (myself.slotCount !== 0 || !dbEmpty)) {
     return refuse("To set a master the node must be empty and without assigned slots.");
   }
+  if (node !== myself.primary) dropList(context);
   setPrimary(context, node);
   return okReply;
 }
@@ -129,6 +130,7 @@ function replicateNoOne(context: ClusterContext): AdminReply {
   if (context.myself.isPrimary) return okReply;
   context.log("notice", "Leaving the shard to become an empty primary (user request).");
   context.state.shardId = context.makeNodeId();
+  dropList(context);
   becomePrimary(context);
   context.addLocalEffect({ kind: "flushData" });
   resetManualFailover(context);
@@ -182,7 +184,7 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
     becomePrimary(context);
     context.addLocalEffect({ kind: "flushData" });
   }
-  setList(context, null);
+  dropList(context);
   state.closeAllSlots();
   resetManualFailover(context);
   for (const node of [...state.nodes.values()]) {

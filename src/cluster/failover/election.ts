@@ -75,8 +75,8 @@ export function advanceElection(context: ClusterContext): void {
 
 /** The voters may have changed since they voted. */
 function hasMajority({ election, state }: ClusterContext): boolean {
-  const votes = [...election.votes].filter((id) => state.listInForce?.ids.includes(id) ?? true);
-  return votes.length >= state.quorum;
+  const voters = [...election.votes].map((id) => state.find(id));
+  return voters.filter((node) => node !== null && hasVote(state, node)).length >= state.quorum;
 }
 
 /**
@@ -388,8 +388,10 @@ function refusalByList(
   const list = context.state.listInForce;
   if (list === null) return null;
   const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
-  // As a primary it would not stop in a minority, and could not be replaced.
-  if (sender.stance === undefined) return forced ? null : "it does not count the votes of replicas";
+  if (sender.stance === undefined) {
+    // As a primary it would not stop in a minority. An operator may choose it, unless the others may have elected one.
+    return forced && context.state.state === "ok" ? null : "it does not count votes of replicas";
+  }
   if (isAhead(list, sender.shownList)) return "its list of voters is old";
   const isCandidate =
     mayReplacePrimary(context, false) && !lacksData(context) && !dataTooOld(context);

@@ -19,6 +19,7 @@ import { listedVotersMax, listedVotersMin } from "../limits.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
+import { onNodeReachable } from "./failure.ts";
 import { isReachable, majorityOf, shardList, updateVoters } from "./voters.ts";
 
 /** Stores whether the sender takes part. A primary that does not would not stop in a minority. */
@@ -28,22 +29,33 @@ export function noteStance(
   { stance }: BusMessage,
 ): void {
   sender.stance = stance;
-  if (stance === undefined && context.state.voterList?.primaryId === sender.id) {
-    setList(context, null);
-  }
+  if (stance === undefined && context.state.voterList?.primaryId === sender.id) dropList(context);
 }
 
-/** Handles the list in a ping. Any node may bring a later one: its primary may have failed before it told us. */
+/**
+ * Handles the list in a ping. Any node may bring a later one: its primary may have failed before it told us. But a replica
+ * takes its first list only from the primary, which may have counted it as gone.
+ */
 export function noteList(
   context: ClusterContext,
   sender: ClusterNode,
   list: VoterList | null,
+  message: BusMessage,
 ): void {
   const { state, myself } = context;
   sender.shownList = list;
+  const lacksMajority =
+    list?.primaryId === sender.id && list.ids.length > 0 && message.state === "fail";
+  if (lacksMajority !== sender.lacksListedMajority) context.due.updateHealth = true;
+  sender.lacksListedMajority = lacksMajority;
   const primary = myself.primary ?? myself;
   const isForUs = list?.primaryId === primary.id && primary.stance !== undefined;
-  if (isForUs && isAhead(list, state.voterList)) {
+  if (isForUs && sender === primary && sender.isSuspected) {
+    // When a partition ends, the primary may list us before it answers our ping. Old suspicions must not replace it then.
+    onNodeReachable(context, sender);
+  }
+  const isTrusted = state.voterList !== null || primary === sender || primary === myself;
+  if (isForUs && isTrusted && isAhead(list, state.voterList)) {
     setList(context, list);
     broadcastPong(context, "all");
   }
@@ -54,7 +66,7 @@ export function reviseList(context: ClusterContext): void {
   const { state, myself } = context;
   if (!myself.isPrimary) return;
   const list = shardList(state);
-  const ids = list === null ? firstVoters(state) : nextVoters(state, list);
+  const ids = list === null ? firstVoters(state) : nextVoters(context, list);
   if (ids === null) return;
   makeList(context, ids);
   broadcastPong(context, "all");
@@ -78,11 +90,11 @@ function firstVoters(state: ClusterState): readonly string[] | null {
   return ids.length < listedVotersMin ? null : ids.slice(0, listedVotersMin);
 }
 
-function nextVoters(state: ClusterState, list: VoterList): readonly string[] | null {
-  const { myself } = state;
+function nextVoters(context: ClusterContext, list: VoterList): readonly string[] | null {
+  const { state, myself } = context;
   const { ids } = list;
   const others = ids.filter((id) => id !== myself.id).map((id) => ({ id, node: state.find(id) }));
-  const gone = others.filter(({ node }) => node !== null && hasLeft(state, node));
+  const gone = others.filter(({ node }) => node !== null && hasLeft(context, node));
   const behind = others.filter(
     (other) => !gone.includes(other) && isAhead(list, other.node?.shownList ?? null),
   );
@@ -122,10 +134,12 @@ function newcomers(state: ClusterState, ids: readonly string[]): string[] {
 }
 
 /** Returns true when the node has shown that it does not vote in our shard any more. A replaced primary has not. */
-function hasLeft({ myself }: ClusterState, node: ClusterNode): boolean {
+function hasLeft({ myself, options }: ClusterContext, node: ClusterNode): boolean {
   if (node.stance === undefined || node.is(NodeFlag.witness)) return true;
   const primary = node.primary ?? node;
-  if (primary === myself) return false;
+  // A message from before it joined may arrive late, on its other link.
+  if (primary === myself || node.dataReceivedMs - node.listedMs <= options.nodeTimeoutMs)
+    return false;
   return primary.slotCount > 0 || node.shownSlots?.some((bits) => bits !== 0) === false;
 }
 
@@ -136,12 +150,21 @@ function without(ids: readonly string[], unwanted: string | undefined): string[]
 function makeList(context: ClusterContext, ids: readonly string[]): void {
   const { myself, state } = context;
   const last = state.voterList;
+  const before = shardList(state)?.ids ?? [];
+  for (const node of state.nodeList) {
+    if (ids.includes(node.id) && !before.includes(node.id)) node.listedMs = context.nowMs;
+  }
   const epoch = Math.max(myself.configEpoch, last?.primaryId === myself.id ? last.epoch : 0);
   setList(context, { primaryId: myself.id, epoch, version: nextEpoch(last?.version ?? 0), ids });
 }
 
+/** Called when this node leaves its shard. The primary does not wait for its consent from then on. */
+export function dropList(context: ClusterContext): void {
+  if (context.state.voterList !== null) setList(context, null);
+}
+
 /** The effects save the list before any message shows it. */
-export function setList(context: ClusterContext, list: VoterList | null): void {
+function setList(context: ClusterContext, list: VoterList | null): void {
   const { state } = context;
   const [before, count] = [state.voterList?.ids.length ?? 0, list?.ids.length ?? 0];
   state.voterList = list;

@@ -58,12 +58,15 @@ export function reachableVoters(state: ClusterState): ClusterNode[] {
 }
 
 /**
- * Returns true for a primary whose list is not in force any more, because a second primary has got slots, and whose
- * replicas may not know that: they could still elect one of them.
+ * A second primary has got slots, but the replicas of the first may not know that, and elect one of them for all slots.
+ * Returns true for both primaries while the first cannot reach the majority of its list.
  */
 export function mayBeOutvoted(state: ClusterState): boolean {
+  if (state.replicasVote || state.myself.slotCount === 0) return false;
   const list = shardList(state);
-  if (list === null || state.replicasVote || state.myself.slotCount === 0) return false;
+  if (list === null) {
+    return state.nodeList.some((node) => node.slotCount > 0 && node.lacksListedMajority);
+  }
   const listed = state.nodeList.filter(({ id }) => list.ids.includes(id));
   return listed.filter((node) => isReachable(state, node)).length < majorityOf(list.ids.length);
 }

@@ -199,4 +199,8 @@ function learnNewNode(
   const node = new ClusterNode(entry.nodeId, flags, nowMs);
   Object.assign(node, address);
   state.add(node);
+  if (node.is(NodeFlag.witness)) {
+    context.due.save = true;
+    context.due.updateHealth = true;
+  }
 }

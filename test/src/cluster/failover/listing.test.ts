@@ -1,0 +1,95 @@
+/** Single steps of listed voters. `test/simulator/one-shard.test.ts` has whole clusters. */
+import { expect, test } from "bun:test";
+import { type MessageBody, NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import type { VoterList } from "../../../../src/cluster/bus/voter-list.ts";
+import {
+  a,
+  kinds,
+  logs,
+  me,
+  record,
+  replica,
+  rival,
+  slotsOf,
+  Teller,
+} from "../../../support/cluster/core.ts";
+
+const agrees = { stance: "agrees" } as const;
+const list = { primaryId: a, epoch: 2, version: 4, ids: [a, me, rival] };
+
+/** `primaryId` has all slots, and the other nodes replicate it. */
+function shard(primaryId: string, ids: readonly string[], voterList?: VoterList): Teller {
+  const nodes = ids.map((id) => {
+    const own = id === me ? NodeFlag.myself : 0;
+    return id === primaryId
+      ? record(id, { flags: own | NodeFlag.primary, configEpoch: 2, slots: slotsOf([0, 16_383]) })
+      : record(id, { flags: own | NodeFlag.replica, primaryId });
+  });
+  const config = { nodes, currentEpoch: 5, lastVoteEpoch: 0, ...(voterList && { voterList }) };
+  return new Teller(config, { asksForVotes: true }).connect();
+}
+
+const showing = (voters?: VoterList): MessageBody => ({
+  type: "pong",
+  gossip: [],
+  extensions: voters === undefined ? {} : { voters },
+});
+
+test("a primary saves a list before it sends it, and makes the next when a majority has it", () => {
+  const teller = shard(me, [me, a, replica, rival]);
+  const saved = (): VoterList | undefined => teller.core.queries.config().voterList;
+  teller.hear(a, showing(), agrees);
+  expect(saved()).toBeUndefined();
+  const effects = teller.hear(replica, showing(), agrees);
+  expect(effects[0]).toMatchObject({ kind: "saveConfig", need: "vital" });
+  expect(kinds(effects)).toContain("send pong");
+  expect(logs(effects)).toContain("Replicas vote: the master and a failover need 2 of 3 nodes.");
+  teller.hear(rival, showing(), agrees);
+  expect(saved()?.ids).toEqual([me, a, replica]);
+  teller.hear(a, showing(saved()), agrees);
+  expect(saved()?.ids).toEqual([me, a, replica, rival]);
+});
+
+test("a late message from before a replica joined does not end the voting", () => {
+  const teller = shard(me, [me, a, replica]);
+  teller.hear(a, showing(), agrees);
+  teller.hear(replica, showing(), agrees);
+  const alone = { ...agrees, primaryId: "", configEpoch: 0, slots: slotsOf() };
+  teller.pong(replica, alone);
+  expect(teller.core.queries.config().voterList?.ids).toHaveLength(3);
+  teller.nowMs += 1001;
+  teller.pong(replica, alone);
+  expect(teller.core.queries.config().voterList?.ids).toEqual([]);
+});
+
+/** Returns the log of a replica with the offset 100 that is asked for its vote. */
+function ask(shown: VoterList, replicationOffset: number): string {
+  const teller = shard(a, [a, me, rival], list);
+  const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: false, loading: false };
+  teller.handle({ kind: "replication", facts });
+  teller.hear(rival, showing(shown), agrees);
+  teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+  const request = { ...agrees, currentEpoch: 6, replicationOffset };
+  return logs(teller.hear(rival, { type: "failoverAuthRequest" }, request)).join();
+}
+
+test("a replica votes for one with the same list and as much data", () => {
+  expect(ask(list, 100)).toContain("Failover auth granted");
+  expect(ask({ ...list, version: 3 }, 100)).toContain("its list of voters is old");
+  expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
+});
+
+test("a list from the primary ends the suspicion of it", () => {
+  const teller = shard(a, [a, me, rival], list);
+  teller.wait(1200);
+  expect(teller.core.queries.info()).toContain("cluster_slots_pfail:16384");
+  teller.hear(a, showing(list), agrees);
+  expect(teller.core.queries.info()).toContain("cluster_slots_pfail:0");
+});
+
+test("a replica drops the list when its primary returns as another server", () => {
+  const teller = shard(a, [a, me, rival], list);
+  expect(logs(teller.pong(a))).toContain("Replicas do not vote any more.");
+  teller.hear(rival, showing(list), agrees);
+  expect(teller.core.queries.info()).toContain("cluster_replicas_vote:0");
+});
