@@ -62,6 +62,11 @@ export const listedVotersMax = 15;
  * of the failure, and refuse a replica that has less data, so they need no random delay.
  */
 export const listedElectionDelayMs = 400;
+/**
+ * After its vote, a listed voter supports no other replica for this long, not even itself. With a pause of node timeouts,
+ * three replicas that have each voted for the next one would block each other for ever.
+ */
+export const listedVotePauseMs = 1000;
 
 /**
  * The reason why no failover starts is logged again after `cannotFailoverRelogMs`. After a FAIL, nothing is logged for

@@ -15,7 +15,8 @@ import {
 } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
 import type { LinkId } from "./effects.ts";
-import { onVote, onVoteRequest, repeatVoteRequest } from "./failover/election.ts";
+import { onVoteRequest } from "./failover/ballot.ts";
+import { onVote, repeatVoteRequest } from "./failover/election.ts";
 import { clearFailure, onFail, onNodeReachable } from "./failover/failure.ts";
 import { noteList, noteStance, reviseList } from "./failover/listing.ts";
 import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";

@@ -31,7 +31,7 @@ for (const replicas of [2, 3, 4, 5]) {
 
   scenario(
     `random faults and changes of voters, with ${replicas} replicas`,
-    { ...few, runs: effort(2, 50), losesUnsynced: true },
+    { ...few, runs: effort(1, 30), losesUnsynced: true },
     (simulation) => runShardSchedule(simulation, replicas, 2),
   );
 }

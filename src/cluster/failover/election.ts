@@ -2,13 +2,11 @@
  * How a replica replaces its failed primary. It waits for a short delay, which is longer when other replicas have more
  * data. It takes a new epoch and asks all primaries for their votes. With a majority of votes it claims the slots under
  * that epoch. A primary votes once per epoch and saves its vote before it sends it, so at most one replica wins an
- * epoch, even after a crash.
+ * epoch, even after a crash. `ballot.ts` is the voter's side.
  * Source: Redis Cluster Specification, "Replica election and promotion".
  */
 
-import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { type BusMessage, MessageFlag, NodeFlag } from "../bus/message.ts";
-import { isAhead } from "../bus/voter-list.ts";
 import { type CannotFailover, type ClusterContext, noElection } from "../context.ts";
 import {
   cannotFailoverQuietMs,
@@ -19,18 +17,15 @@ import {
   electionTimeoutMinMs,
   electionTimeoutNodeTimeouts,
   listedElectionDelayMs,
+  listedVotePauseMs,
   manualFailoverMarginMs,
   singleCandidateDelayMs,
   splitVoteDelayMs,
-  votePauseNodeTimeouts,
 } from "../limits.ts";
-import { isBlacklisted } from "../membership/forgotten.ts";
 import { broadcastPong } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
-import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
-import { isHandingOver } from "./hand-over.ts";
 import { mayBeOutdated } from "./health.ts";
 import { lacksData } from "./held-data.ts";
 import { continueList } from "./listing.ts";
@@ -102,6 +97,20 @@ function retryElection(context: ClusterContext): void {
   election.retries++;
   election.startMs = context.nowMs;
   requestVotes(context);
+}
+
+/** We have voted for another replica of our primary. Our own election must not undo that one. */
+export function postponeElection(context: ClusterContext): void {
+  const { election, nowMs } = context;
+  if (election.startMs === 0) return;
+  election.requested = false;
+  election.rank = rankAmongSiblings(context);
+  election.startMs = nowMs + listedVotePauseMs + election.rank * listedElectionDelayMs;
+}
+
+/** Returns true when this replica asks for votes itself, now or after its delay. */
+export function isCandidate(context: ClusterContext): boolean {
+  return mayReplacePrimary(context, false) && !lacksData(context) && !dataTooOld(context);
 }
 
 function electionTimeoutMs({ options }: ClusterContext): number {
@@ -278,40 +287,6 @@ export function onVote(context: ClusterContext, sender: ClusterNode, message: Bu
   context.due.failover = true;
 }
 
-/** Handles a replica's request for our vote. Votes if all rules allow it, else logs the first rule that does not. */
-export function onVoteRequest(
-  context: ClusterContext,
-  sender: ClusterNode,
-  request: BusMessage,
-  link: Link,
-): void {
-  const { state, myself, election, nowMs } = context;
-  if (sender.primary === myself) context.candidate = { node: sender, requestedMs: nowMs };
-  const competes = election.requested && request.currentEpoch >= election.epoch;
-  if (competes && sender.primary !== myself.primary) election.rivals.add(sender.id);
-  if (!hasVote(state, myself)) return;
-  const refusal = voteRefusal(context, sender, request);
-  if (refusal !== null) {
-    context.log("warning", `Failover auth denied to ${sender.id}: ${refusal}`);
-    return;
-  }
-  state.lastVoteEpoch = state.currentEpoch;
-  if (sender.primary !== null) {
-    sender.primary.votedMs = nowMs;
-    sender.primary.votedFor = sender.id;
-  }
-  if (state.listInForce !== null && election.startMs !== 0) {
-    // Our own election must not undo the one that we have voted in.
-    election.requested = false;
-    election.startMs = Math.max(election.startMs, nowMs + electionDelayPerRankMs);
-  }
-  // Effects put the save before the send. A vote that is not saved could be forgotten and given twice.
-  context.due.save = true;
-  // Our own link to the replica may be missing or broken, and there is no second vote in this epoch.
-  context.send(link, context.message({ type: "failoverAuthAck" }));
-  context.log("warning", `Failover auth granted to ${sender.id} for epoch ${state.currentEpoch}`);
-}
-
 /**
  * Keeps our slots when a replica of ours fails during its election, which it may have won. (In Redis it takes them when it
  * returns, and all writes made since are lost.)
@@ -327,76 +302,6 @@ export function watchCandidate(context: ClusterContext): void {
     context.candidate = null;
     outbidUnheardClaim(context, "A replica that had asked for votes");
   }
-}
-
-function voteRefusal(
-  context: ClusterContext,
-  sender: ClusterNode,
-  request: BusMessage,
-): string | null {
-  const { state } = context;
-  const { currentEpoch } = state;
-  if (request.currentEpoch < currentEpoch) {
-    return `reqEpoch (${request.currentEpoch}) < curEpoch(${currentEpoch})`;
-  }
-  if (state.lastVoteEpoch === currentEpoch) return `already voted for epoch ${currentEpoch}`;
-  if (!sender.isReplica) return "it is a master node";
-  const refusal =
-    refusalForPrimary(context, sender, request) ?? refusalByList(context, sender, request);
-  if (refusal !== null) return refusal;
-  for (let slot = 0; slot < SLOT_COUNT; slot++) {
-    if (!hasSlot(request.slots, slot)) continue;
-    const owner = state.claimantOf(slot);
-    if (owner === null || owner.configEpoch <= request.configEpoch) continue;
-    return `slot ${slot} epoch (${owner.configEpoch}) > reqEpoch (${request.configEpoch})`;
-  }
-  return null;
-}
-
-/** Returns why the sender's primary must not be replaced now, or null. */
-function refusalForPrimary(
-  context: ClusterContext,
-  sender: ClusterNode,
-  request: BusMessage,
-): string | null {
-  const { myself, nowMs, options } = context;
-  const { primary } = sender;
-  if (primary === null) {
-    // Tools forget a primary as soon as it has failed. Its slots still need an owner.
-    return isBlacklisted(context, request.primaryId) ? null : "I don't know its master";
-  }
-  const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
-  const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
-  if (!hasFailed && !forced) return "its master is up";
-  // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may
-  // repeat, nor to the replica that got our last vote: it asks again because it has not won.
-  const isExempt = forced || primary.votedFor === sender.id;
-  const pauseMs = isExempt ? 0 : options.nodeTimeoutMs * votePauseNodeTimeouts;
-  const sinceVoteMs = nowMs - primary.votedMs;
-  if (sinceVoteMs < pauseMs) {
-    return `can't vote about this master before ${pauseMs - sinceVoteMs} milliseconds`;
-  }
-  return null;
-}
-
-/** Returns why a listed voter refuses the sender, or null. */
-function refusalByList(
-  context: ClusterContext,
-  sender: ClusterNode,
-  request: BusMessage,
-): string | null {
-  const list = context.state.listInForce;
-  if (list === null) return null;
-  const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
-  if (sender.stance === undefined) {
-    // As a primary it would not stop in a minority. An operator may choose it, unless the others may have elected one.
-    return forced && context.state.state === "ok" ? null : "it does not count votes of replicas";
-  }
-  if (isAhead(list, sender.shownList)) return "its list of voters is old";
-  const isCandidate =
-    mayReplacePrimary(context, false) && !lacksData(context) && !dataTooOld(context);
-  if (forced || !isCandidate || context.comparableOffset <= request.replicationOffset) return null;
-  return `its offset (${request.replicationOffset}) < my offset (${context.comparableOffset})`;
 }
 
 const explanations: Record<Exclude<CannotFailover, "none">, string> = {

@@ -79,6 +79,33 @@ test("a replica votes for one with the same list and as much data", () => {
   expect(ask(list, 99)).toContain("its offset (99) < my offset (100)");
 });
 
+test("a voter that has voted for one replica is free for another after a second", () => {
+  const voters = { ...list, ids: [a, me, rival, replica] };
+  const teller = shard(a, voters.ids, voters);
+  teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+  const request = (id: string, currentEpoch: number): string => {
+    teller.hear(id, showing(voters), agrees);
+    return logs(
+      teller.hear(id, { type: "failoverAuthRequest" }, { ...agrees, currentEpoch }),
+    ).join();
+  };
+  expect(request(rival, 6)).toContain("granted");
+  expect(request(replica, 7)).toContain("can't vote about this master before 1000 milliseconds");
+  teller.nowMs += 1000;
+  expect(request(replica, 8)).toContain("granted");
+});
+
+test("a candidate's own vote does not count when its list has ended", () => {
+  const teller = shard(a, [a, me, rival], list);
+  const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: true, loading: false };
+  teller.handle({ kind: "replication", facts });
+  expect(kinds(teller.admin({ kind: "failover", mode: "force" }))).toContain(
+    "send failoverAuthRequest",
+  );
+  teller.hear(a, showing({ ...list, version: 5, ids: [] }), agrees);
+  expect(kinds(teller.wait(200))).not.toContain("becomePrimary");
+});
+
 test("a list from the primary ends the suspicion of it", () => {
   const teller = shard(a, [a, me, rival], list);
   teller.wait(1200);
