@@ -6,13 +6,14 @@
  *   --hours H    instead: as many as fit into this simulated time
  *   --seed N     only this one, and print what happened: for a cluster only if it fails
  *   --nodes N    with this number of nodes, 4 to 26 (default: 4 to 6)
+ *   --one-shard  one primary whose replicas vote (`one-shard.ts`)
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
  *
  *   --scale N    instead: the costs of a cluster of N nodes (`scale.ts`)
  *   --timeout S  with this node timeout in seconds (default 15)
  */
 import { parseArgs } from "node:util";
-import { runSeed, type SeedResult } from "./random.ts";
+import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { LargeCluster } from "./scale.ts";
 import { runSentinelSeed } from "./sentinel/schedules.ts";
 
@@ -20,7 +21,10 @@ const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
 const seedMax = 2 ** 32 - 1;
 
-type Options = Partial<Record<(typeof names)[number], number>> & { sentinel?: boolean };
+type Options = Partial<Record<(typeof names)[number], number>> & {
+  sentinel?: boolean;
+  oneShard?: boolean;
+};
 const names = ["seeds", "from", "hours", "seed", "nodes", "scale", "timeout"] as const;
 const bounds: Readonly<Record<(typeof names)[number], readonly [number, number]>> = {
   seeds: [1, seedMax],
@@ -39,9 +43,13 @@ function readOptions(args: readonly string[]): Options {
     options: {
       ...Object.fromEntries(names.map((name) => [name, text])),
       sentinel: { type: "boolean" },
+      "one-shard": { type: "boolean" },
     },
   });
-  const options: Options = { sentinel: values.sentinel === true };
+  const options: Options = {
+    sentinel: values.sentinel === true,
+    oneShard: values["one-shard"] === true,
+  };
   for (const name of names) {
     const value = values[name];
     if (value === undefined) continue;
@@ -92,13 +100,15 @@ function runSeeds(options: Options): boolean {
   return passed === count;
 }
 
-function run(seed: number, { sentinel, nodes }: Options): SeedResult {
+function run(seed: number, { sentinel, oneShard, nodes }: Options): SeedResult {
+  if (oneShard) return runShardSeed(seed, nodes);
   return sentinel ? runSentinelSeed(seed) : runSeed(seed, nodes);
 }
 
-function replay(seed: number, { sentinel, nodes }: Options): string {
+function replay(seed: number, { sentinel, oneShard, nodes }: Options): string {
+  const kind = oneShard ? " --one-shard" : sentinel ? " --sentinel" : "";
   const size = nodes === undefined ? "" : ` --nodes ${nodes}`;
-  return `npm run simulate --${sentinel ? " --sentinel" : ""} --seed ${seed}${size}`;
+  return `npm run simulate --${kind} --seed ${seed}${size}`;
 }
 
 /** Runs one schedule, and prints everything that happened if it fails. */

@@ -2,6 +2,7 @@
 
 import { burstOptions, runBursts } from "./bursts.ts";
 import { runMaintenance } from "./maintenance.ts";
+import { asking, runShardSchedule } from "./one-shard.ts";
 import { runOperators } from "./operators.ts";
 import { runSchedule, scheduleOptions } from "./schedule.ts";
 import { Simulation, type SimulationOptions } from "./simulation.ts";
@@ -32,9 +33,7 @@ export function runSeed(
     clocksJump: seed % 11 < 4,
     ...options,
   });
-  const startMs = simulation.nowMs;
-  let error: unknown;
-  try {
+  return attempt(simulation, () => {
     if (kind === 0) runBursts(simulation, 1);
     else if (kind === 1) runOperators(simulation, 5);
     else if (kind === 2) runMaintenance(simulation, 2);
@@ -42,6 +41,22 @@ export function runSeed(
       const size = { nodes: nodes ?? 4 + (seed % 3), rounds: 1, events: 2 + (seed % 5) };
       runSchedule(simulation, size);
     }
+  });
+}
+
+/** One primary with two to five replicas that vote. */
+export function runShardSeed(seed: number, nodes = 3 + (seed % 4)): SeedResult {
+  const isQuick = seed % encodedSeedPeriod !== 0;
+  const appendOnly = seed % 7 < 3;
+  const simulation = new Simulation({ ...scheduleOptions, ...asking, seed, isQuick, appendOnly });
+  return attempt(simulation, () => runShardSchedule(simulation, nodes - 1, 1));
+}
+
+function attempt(simulation: Simulation, run: () => void): SeedResult {
+  const startMs = simulation.nowMs;
+  let error: unknown;
+  try {
+    run();
   } catch (thrown) {
     error = thrown;
   }
