@@ -22,14 +22,18 @@ export function cursorText({ slot, isAtTarget, fingerprint, position }: Cursor):
   return String((position << 31n) | BigInt(low));
 }
 
+/** Accepts what a single server does: a sign, an empty text, and anything after a null byte. */
 export function parseCursor(text: string): Cursor | undefined {
-  if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n) return undefined;
-  const low = Number(BigInt(text) & 0x7fffffffn);
+  const match = /^(?:([+-]?)0*(\d{1,20}))?(?:\0|$)/.exec(text);
+  const size = BigInt(match?.[2] ?? 0);
+  if (match === null || size >= 2n ** 64n) return undefined;
+  const value = BigInt.asUintN(64, match[1] === "-" ? -size : size);
+  const low = Number(value & 0x7fffffffn);
   return {
     slot: low % SLOT_COUNT,
     isAtTarget: (low & (1 << 14)) !== 0,
     fingerprint: low >> 15,
-    position: BigInt(text) >> 31n,
+    position: value >> 31n,
   };
 }
 
