@@ -154,7 +154,8 @@ function same(args: readonly string[], real: Buffer, atoll: Buffer): boolean {
     case "hello":
       return plain(real) === plain(atoll);
     default: {
-      const digits = args[1] === distancesKey ? DISTANCE_DIGITS : undefined;
+      // Runs with several shards change the hash tag.
+      const digits = args[1]?.slice(3) === distancesKey.slice(3) ? DISTANCE_DIGITS : undefined;
       const [one, other] = [real.toString("latin1"), atoll.toString("latin1")];
       return isSortedSet(name) && sameNumbers(one, other, digits);
     }

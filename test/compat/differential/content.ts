@@ -41,11 +41,12 @@ const readers: Readonly<Record<string, (key: string) => string[]>> = {
   stream: (key) => ["XINFO", "STREAM", key, "FULL", "COUNT", "0"],
 };
 
-/** The connection must use RESP2. It is left in database `database`. */
-export async function readContent(wire: Wire, database = 0): Promise<Content> {
+/** The connection must use RESP2. It is left in database `database`. Without `count`, INFO tells which databases to read. */
+export async function readContent(wire: Wire, database = 0, count?: number): Promise<Content> {
   const content: Content = new Map();
   const [info] = await askAll(wire, [["INFO", "keyspace"]]);
-  for (const [, number = ""] of String(info).matchAll(/^db(\d+):/gm)) {
+  const used = String(info).match(/(?<=^db)\d+(?=:)/gm) ?? [];
+  for (const number of count === undefined ? used : [...Array(count).keys()].map(String)) {
     const [, found] = await askAll(wire, [
       ["SELECT", number],
       ["KEYS", "*"],

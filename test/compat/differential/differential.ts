@@ -4,6 +4,7 @@
  *
  *   bun test/compat/differential/differential.ts [--seed N] [--commands N] [--protocol 2|3] [--cluster] [--replicas]
  *     [--oracle redis7|redis8|valkey9] [--scripts] [--keep-going] [--unshrunk]
+ *     [--plain primary|replica|shards|replica-of-other|shards-of-other]
  *     [--without name,name] [--config "--directive value"]
  *   bun test/compat/differential/differential.ts --replay FILE
  */
@@ -12,7 +13,7 @@ import { join } from "node:path";
 import { generateSteps } from "./generate.ts";
 import { spokenBy } from "./later/dialects.ts";
 import { type Oracle, oracleTitles } from "./oracles.ts";
-import { type Mismatch, Pair } from "./pair.ts";
+import { type Mismatch, Pair, type PairOptions } from "./pair.ts";
 import { throughScripts } from "./scripts.ts";
 import { shrink } from "./shrink.ts";
 import { nameOfStep, type Step, showStep, showText } from "./step.ts";
@@ -58,14 +59,16 @@ export async function runDifferential(
 
 export function episode(pair: Pair, options: RunOptions): Step[] {
   const { seed, commands: count, protocol, cluster, without = [] } = options;
-  const plain = generateSteps(seed, {
+  const direct = generateSteps(seed, {
     count,
     protocol,
     cluster,
+    tagged: pair.plain?.isSpread && seed % 2 === 0,
     later: spokenBy(pair.oracle),
     mostlyLater: options.mostlyLater,
   }).filter((step) => !without.includes(nameOfStep(step)));
-  return pair.tolerance.comparable(options.scripts ? throughScripts(seed, plain) : plain);
+  const steps = pair.tolerance.comparable(options.scripts ? throughScripts(seed, direct) : direct);
+  return pair.plain?.adapt(seed, steps) ?? steps;
 }
 
 async function failure(
@@ -82,10 +85,10 @@ async function failure(
   };
   const { oracle } = pair;
   const file = join(tmpdir(), `atoll-differential-${oracle}-${seed}-resp${protocol}.json`);
-  const { args, replicas } = pair.options;
+  const { args, replicas, plain } = pair.options;
   await Bun.write(
     file,
-    JSON.stringify({ oracle, protocol, cluster, replicas, args, steps: shortest }),
+    JSON.stringify({ oracle, protocol, cluster, replicas, plain, args, steps: shortest }),
   );
   const shown = shrunk === undefined ? shortest.slice(-10) : shortest;
   const lines = [
@@ -94,7 +97,7 @@ async function failure(
     ...shown.map((step) => `  ${showStep(step)}`),
     `${`${oracleTitles[oracle]}:`.padEnd(14)}${showText(mismatch.real, 600)}`,
     `Atoll:        ${showText(mismatch.atoll, 600)}`,
-    `again: ATOLL_SEED=${seed} bun test/compat/differential/differential.ts --oracle ${oracle} --protocol ${protocol}${cluster ? " --cluster" : ""}${options.scripts ? " --scripts" : ""}`,
+    `again: ATOLL_SEED=${seed} bun test/compat/differential/differential.ts --oracle ${oracle} --protocol ${protocol}${cluster ? " --cluster" : ""}${options.scripts ? " --scripts" : ""}${plain ? ` --plain ${plain}` : ""}`,
     `the shortest only: bun test/compat/differential/differential.ts --replay ${file}`,
   ];
   return { report: lines.join("\n") };
@@ -126,7 +129,8 @@ async function main(): Promise<number> {
   const oracle = (option("oracle") ?? "redis7") as Oracle;
   if (!(oracle in oracleTitles))
     throw new Error(`--oracle must be one of ${Object.keys(oracleTitles)}`);
-  const pair = await Pair.start({ oracle, cluster, replicas, args: configuration() });
+  const plain = option("plain") as PairOptions["plain"];
+  const pair = await Pair.start({ oracle, cluster, replicas, plain, args: configuration() });
   let failures = 0;
   try {
     for (const protocol of protocols as (2 | 3)[]) {
@@ -162,8 +166,8 @@ async function main(): Promise<number> {
 }
 
 async function replayFile(file: string): Promise<number> {
-  const { oracle, protocol, cluster, replicas, args = [], steps } = await Bun.file(file).json();
-  const pair = await Pair.start({ oracle, cluster, replicas, args: [...args, ...configuration()] });
+  const { protocol, args = [], steps, ...options } = await Bun.file(file).json();
+  const pair = await Pair.start({ ...options, args: [...args, ...configuration()] });
   try {
     await pair.reset(protocol);
     const mismatch = await pair.run(steps);

@@ -33,6 +33,8 @@ export interface GenerateOptions {
   readonly count: number;
   readonly protocol: 2 | 3;
   readonly cluster: boolean;
+  /** Gives most keys the same hash tag, as `cluster` does. */
+  readonly tagged?: boolean | undefined;
   /** Adds commands of later servers. */
   readonly later?: Dialect | undefined;
   readonly mostlyLater?: boolean | undefined;
@@ -60,7 +62,7 @@ class Generator implements Source {
     private readonly options: GenerateOptions,
   ) {
     this.prng = new Prng(seed);
-    this.values = new Values(this.prng, options.cluster);
+    this.values = new Values(this.prng, options.cluster || options.tagged === true);
     this.family = this.prng.chance(0.6) ? this.prng.pick(families) : undefined;
   }
 

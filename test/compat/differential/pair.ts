@@ -8,9 +8,18 @@ import { Coverage } from "./coverage.ts";
 import { samePayload } from "./dump.ts";
 import { type Oracle, realOf } from "./oracles.ts";
 import { Peers } from "./peers.ts";
+import { PlainSide, plainLayouts } from "./plain/side.ts";
 import { Replicas } from "./replicas.ts";
 import { changedDirectives, packedThreshold } from "./settings.ts";
-import { clientCount, command, encodeStep, nameOf, observer, type Step } from "./step.ts";
+import {
+  clientCount,
+  command,
+  encodeStep,
+  nameOf,
+  observer,
+  type Sent,
+  type Step,
+} from "./step.ts";
 import { Tolerance } from "./tolerance.ts";
 import { bulkOf, itemsOf, Wire } from "./wire.ts";
 
@@ -28,6 +37,8 @@ export interface PairOptions {
   readonly cluster?: boolean;
   /** Adds a replica of the other kind to each server, and compares their data too. */
   readonly replicas?: boolean;
+  /** Atoll is a cluster with this layout, and the clients use a plain port. */
+  readonly plain?: keyof ReturnType<typeof plainLayouts> | undefined;
 }
 
 /** Maximum number of commands per write. */
@@ -54,6 +65,7 @@ export class Pair {
     private atoll: TestServer,
     private readonly starts: readonly [ServerOptions, ServerOptions],
     readonly options: PairOptions,
+    readonly plain: PlainSide | undefined,
   ) {
     this.oracle = options.oracle ?? "redis7";
     this.tolerance = new Tolerance(this.oracle, options.cluster);
@@ -74,7 +86,14 @@ export class Pair {
     ];
     const real = await startServer(starts[0]);
     try {
-      const pair = new Pair(real, await startServer(starts[1]), starts, options);
+      const { oracle = "redis7" } = options;
+      const layout =
+        options.plain && plainLayouts(oracle === "redis7" ? "redis" : oracle)[options.plain];
+      const argsOf = (kind: string): readonly string[] =>
+        starts[kind === "atoll" ? 1 : 0].args ?? [];
+      const plain = layout && (await PlainSide.start(layout, real, argsOf));
+      const atoll = plain?.entry ?? (await startServer(starts[1]));
+      const pair = new Pair(real, atoll, starts, options, plain);
       pair.settings = await pair.currentSettings();
       if (options.replicas) pair.replicas = await Replicas.start([pair.real, pair.atoll]);
       if (cluster) pair.peers = await Peers.start([pair.real, pair.atoll], pair.oracle);
@@ -88,11 +107,13 @@ export class Pair {
   async stop(): Promise<void> {
     this.hangUp();
     await this.replicas?.stop();
+    await this.plain?.stop();
     await Promise.all([this.real.stop(), this.atoll.stop(), this.peers?.stop()]);
   }
 
   /** Starts a server again that has ended, and prints its log. The end itself is reported as a mismatch. */
   private async restartEnded(): Promise<void> {
+    this.plain?.expectRunning();
     if (hasEnded(this.real)) {
       console.log(`redis-server ended:\n${this.real.log.slice(0, 3000)}`);
       this.real = await startServer(this.starts[0]);
@@ -175,19 +196,34 @@ export class Pair {
     from: number,
     to: number,
   ): Promise<Mismatch | undefined> {
-    const batch = steps.slice(from, to) as Extract<Step, { kind: "command" | "inline" }>[];
+    const batch = steps.slice(from, to) as Sent[];
     const { client } = batch[0] as { client: number };
     this.sent += batch.length;
     const wires = this.wires[client] as [Wire, Wire];
-    for (const [side, wire] of wires.entries()) wire.send(this.encode(batch, side));
-    const [real, atoll] = await Promise.all(
-      wires.map(async (wire, side) => this.masked(await wire.replies(batch.length), side)),
-    );
+    const ask = async (side: number, sent: readonly Step[]): Promise<Buffer[]> => {
+      wires[side].send(this.encode(sent, side));
+      return this.masked(await wires[side].replies(batch.length), side);
+    };
+    await this.plain?.configure(batch);
+    const answered = ask(1, batch);
+    // The oracle must not run what a cluster refuses, so there it waits for Atoll's replies.
+    const verdicts = this.plain?.isSpread ? await this.plain.judge(batch, await answered) : [];
+    const allowed = batch.map((step, index) => {
+      const verdict = verdicts[index];
+      return verdict && "instead" in verdict ? command(client, ...verdict.instead) : step;
+    });
+    const [real, atoll] = await Promise.all([ask(0, allowed), answered]);
     const comparer = this.comparers[client] as Comparer;
     for (const [index, step] of batch.entries()) {
       const [one, other] = [real?.[index] ?? silence, atoll?.[index] ?? silence];
       if (one === silence)
         return { at: from + index, real: `${one}`, atoll: other.toString("latin1") };
+      const verdict = verdicts[index];
+      if (verdict !== undefined) {
+        if ("fault" in verdict) return { at: from + index, real: verdict.fault, atoll: `${other}` };
+        comparer.difference(verdict.instead, one, one);
+        continue;
+      }
       const texts = comparer.difference(step.args, one, other);
       if (texts !== undefined) return { at: from + index, ...texts };
       if (one[0] !== MINUS && one.toString("latin1", 0, 7) !== "+QUEUED") this.coverage.note(step);
@@ -232,7 +268,7 @@ export class Pair {
         await elapse(step.ms);
         return undefined;
       case "digest":
-        return this.oracle === "redis7" ? this.digests() : this.contents();
+        return this.oracle === "redis7" && !this.plain?.isSpread ? this.digests() : this.contents();
       case "counters":
         return this.counters(step.hits);
       case "scan":
@@ -287,7 +323,7 @@ export class Pair {
   private async contents(): Promise<[string, string] | undefined> {
     const wires = this.wires[observer] as [Wire, Wire];
     const contents = await Promise.all(
-      wires.map((wire) => readContent(wire, this.observerDatabase)),
+      wires.map((wire) => readContent(wire, this.observerDatabase, this.plain?.databaseCount)),
     );
     // Each server has added the relative times to its own clock.
     return contentDifference(contents as [Content, Content], 20_000, (fact) =>
@@ -339,7 +375,7 @@ export class Pair {
       this.one(0, restore(ofAtoll)),
       this.one(1, restore(ofReal)),
     ]);
-    if (this.oracle !== "redis7") {
+    if (this.oracle !== "redis7" || this.plain?.isSpread) {
       const different = await this.contents();
       await this.both(observer, [["DEL", copy]]);
       return different ?? (restored.map(String) as [string, string]);
@@ -363,7 +399,8 @@ export class Pair {
   /** Sends the same commands to both servers, and returns both lists of replies. */
   private async both(client: number, commands: readonly string[][]): Promise<string[][]> {
     const wires = this.wires[client] as [Wire, Wire];
-    const steps = commands.map((args) => command(client, ...args));
+    const steps = commands.map((args) => command(client, ...args) as Sent);
+    await this.plain?.configure(steps);
     for (const [side, wire] of wires.entries()) wire.send(this.encode(steps, side));
     const replies = await Promise.all(wires.map((wire) => wire.replies(commands.length)));
     return replies.map((list) => list.map((reply) => reply.toString("latin1")));
@@ -381,7 +418,9 @@ export class Pair {
   }
 
   private async connect(client: number): Promise<void> {
-    this.wires[client] = [await Wire.open(this.real.port), await Wire.open(this.atoll.port)];
+    const { port } = this.plain ?? this.atoll;
+    this.wires[client] = [await Wire.open(this.real.port), await Wire.open(port)];
+    this.plain?.onConnected(client);
     this.comparers[client] = new Comparer(this.tolerance);
   }
 

@@ -88,7 +88,9 @@ const wrappers = [
 
 /** Returns the command that a script of this file calls with its arguments, or else the arguments. */
 export function calledBy(args: readonly string[]): readonly string[] {
-  return args[0] === "EVAL" && wrappers.includes(args[1] ?? "") ? args.slice(3) : args;
+  return args[0] === "EVAL" && wrappers.includes(args[1] ?? "")
+    ? args.slice(3 + Number(args[2]))
+    : args;
 }
 
 /** Replaces most of these commands by scripts that call them. */

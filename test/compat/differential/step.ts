@@ -24,6 +24,9 @@ export type Step =
   | { readonly kind: "counters"; readonly hits: boolean }
   | { readonly kind: "sleep"; readonly ms: number };
 
+/** A step that is sent as it is. */
+export type Sent = Extract<Step, { kind: "command" | "inline" }>;
+
 /** Clients 0 and 1 send random commands. The observer is never inside MULTI. */
 export const clientCount = 3;
 export const observer = 2;

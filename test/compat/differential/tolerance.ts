@@ -103,7 +103,7 @@ const codeOf = (reply: string): string | undefined =>
   /\b(?:ERR|WRONGTYPE|NOGROUP|ASK|MOVED|CLUSTERDOWN)\b/.exec(reply)?.[0];
 
 /** Returns the command in lower case, with one blank between its arguments. These are cut, and have `_` for blanks. */
-function lineOf(args: readonly string[]): string {
+export function lineOf(args: readonly string[]): string {
   const word = (arg: string): string => arg.slice(0, 40).replace(/\s/g, "_").toLowerCase();
   return calledBy(args).map(word).join(" ");
 }
