@@ -2,6 +2,9 @@
 import type { BenchServer, Mode } from "./server.ts";
 import type { BenchTest } from "./tests.ts";
 
+/** What gets the load: a server, or a proxy with its server. */
+export type Target = Pick<BenchServer, "name" | "port" | "cpuMs">;
+
 export interface Load {
   readonly test: BenchTest;
   readonly mode: Mode;
@@ -24,11 +27,7 @@ export const CLIENTS = 50;
 export const KEYSPACE = 100_000;
 
 /** Runs redis-benchmark once against the server, with the subscribers that the test needs. */
-export async function runLoad(
-  benchmark: string,
-  server: BenchServer,
-  load: Load,
-): Promise<Measured> {
+export async function runLoad(benchmark: string, server: Target, load: Load): Promise<Measured> {
   const count = load.test.subscribers ?? 0;
   const subscribers = await Promise.all(Array.from({ length: count }, () => subscriber(server)));
   try {
@@ -39,7 +38,7 @@ export async function runLoad(
 }
 
 /** Connects a subscriber that discards all messages. */
-async function subscriber(server: BenchServer): Promise<Bun.Socket> {
+async function subscriber(server: Target): Promise<Bun.Socket> {
   const subscribed = Promise.withResolvers<void>();
   const socket = await Bun.connect({
     hostname: "127.0.0.1",
@@ -54,7 +53,7 @@ async function subscriber(server: BenchServer): Promise<Bun.Socket> {
   return socket;
 }
 
-async function runBenchmark(benchmark: string, server: BenchServer, load: Load): Promise<Measured> {
+async function runBenchmark(benchmark: string, server: Target, load: Load): Promise<Measured> {
   const generators = load.test.generators?.[load.pipeline] ?? 1;
   const clients = Math.round(CLIENTS / generators);
   const requests = Math.round(load.requests / generators);
@@ -73,7 +72,7 @@ async function runBenchmark(benchmark: string, server: BenchServer, load: Load):
 
 async function runGenerator(
   benchmark: string,
-  server: BenchServer,
+  server: Target,
   load: Load,
   share: { readonly clients: number; readonly requests: number },
 ): Promise<Row> {
@@ -129,7 +128,7 @@ export const smallKeys: BatchOf = { size: 1_000, make: smallKeysFrom };
 
 /** Sends `count` SET commands. The next batch is written while the server executes the current one. */
 export async function fill(
-  server: BenchServer,
+  server: Target,
   count: number,
   batch: BatchOf = smallKeys,
 ): Promise<void> {

@@ -11,6 +11,7 @@ import { elapse } from "../support/time.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
 import { measureAppendOnly } from "./append-only.ts";
 import { measureFailover } from "./failover.ts";
+import { measureForwarding } from "./forwarding.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
 import { fill, KEYSPACE, runLoad } from "./load.ts";
 import { measureLongArguments } from "./long-arguments.ts";
@@ -59,11 +60,13 @@ const HELP = `usage: npm run bench -- [options]
   --mode MODE        standalone, cluster or both (default both)
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
-                     and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel
+                     and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel,
+                     forwarding (beside nutcracker)
   --only PATTERN     for cost, items and commands: the rows whose names match this regular expression
   --pipelines LIST   depths of the pipeline (default 1,16,100)
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
+  --release PATH     the executable of the last release, for forwarding
 `;
 
 interface Plan {
@@ -81,6 +84,7 @@ interface Plan {
   readonly only: RegExp;
   readonly named: readonly Benchmark[];
   readonly nodeTimeoutsMs: readonly number[];
+  readonly release: string | undefined;
   readonly keys: number;
   /** Factor for the number of requests. */
   readonly scale: number;
@@ -101,6 +105,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["stops", measureStops],
   ["migration", measureMigration],
   ["sentinel", measureSentinel],
+  ["forwarding", measureForwarding],
 ]);
 
 const SLICE_REQUESTS = 12_000;
@@ -286,6 +291,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       pipelines: { type: "string", default: "1,16,100" },
       keys: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
+      release: { type: "string" },
       help: { type: "boolean", short: "h" },
     },
   });
@@ -328,6 +334,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     nodeTimeoutsMs: values["node-timeouts"]
       .split(",")
       .map((text) => count("--node-timeouts", text)),
+    release: values.release,
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
     scale: values.quick ? 0.3 : 1,
   };

@@ -19,6 +19,8 @@ export interface ServerOptions {
   readonly directives?: readonly string[];
   /** A directory with data; default: a new one. `stop` removes it. */
   readonly directory?: string;
+  /** For a program that takes no directives: the port on which `command` makes it listen. */
+  readonly port?: number;
 }
 
 /**
@@ -56,13 +58,13 @@ export class BenchServer {
 
   static async start(options: ServerOptions): Promise<BenchServer> {
     const directory = options.directory ?? mkdtempSync(join(tmpdir(), "atoll-bench-"));
-    const port = freePort();
+    const port = options.port ?? freePort();
     const directives = ["--port", String(port), "--bind", "127.0.0.1", "--dir", directory];
     directives.push("--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0");
     if (options.mode === "cluster") directives.push("--cluster-enabled", "yes");
     directives.push(...(options.directives ?? []));
     const startedAt = performance.now();
-    const child = Bun.spawn([...options.command, ...directives], {
+    const child = Bun.spawn([...options.command, ...(options.port ? [] : directives)], {
       cwd: directory,
       stdin: "ignore",
       stdout: Bun.file(join(directory, "log")),
