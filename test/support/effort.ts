@@ -10,9 +10,11 @@ export const longTests: readonly string[] = isFull
   ? []
   : [
       "test/compat/differential/cluster.test.ts",
+      "test/compat/differential/plain/plain.test.ts",
       "test/docs/examples.test.ts",
       "test/servers/applications/{applications,queues}.test.ts",
       "test/servers/cluster/{accidents,clock-jumps,partitions,reshard}.test.ts",
+      "test/servers/forwarding/upheaval.test.ts",
       "test/servers/persistence/append-only-accidents.test.ts",
       "test/servers/replication/{link-cuts,snapshot-turns}.test.ts",
       "test/servers/rest/sdk.cluster.test.ts",

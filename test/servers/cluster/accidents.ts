@@ -144,7 +144,7 @@ async function moveSlots(cluster: TestCluster, random: Prng, isOver: () => boole
 }
 
 /** Returns true when the node's last migration has ended, or the node has. */
-async function hasMoved(source: ClusterMember): Promise<boolean> {
+export async function hasMoved(source: ClusterMember): Promise<boolean> {
   const jobs = await source.call("CLUSTER", "GETSLOTMIGRATIONS").catch(() => []);
   const [last = []] = Array.isArray(jobs) ? (jobs as unknown[][]) : [];
   const state = last[last.indexOf("state") + 1];
