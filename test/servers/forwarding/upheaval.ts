@@ -23,7 +23,7 @@ import {
 } from "./workers.ts";
 
 /** A busy machine must not cause a failover: it could lose writes. */
-const NODE_TIMEOUT_MS = 2000;
+const NODE_TIMEOUT_MS = 3000;
 const RECOVERS_WITHIN_MS = 60_000;
 const PIPELINE_DEPTHS = [1, 1, 4, 16, 100, 1000];
 const FIXED_KEYS = 2400;
