@@ -70,12 +70,11 @@ export class Shards {
     return node === null || node.isFailed || node.host === "" ? undefined : node;
   }
 
-  /** Returns true if a node has failed. In a minority no node counts as failed, so its silence on the bus decides, too. */
+  /** Returns true if a node has failed. In a minority no node counts as failed, so this node's suspicion counts, too. */
   isSilent(id: string): boolean {
     if (id === this.queries.myId) return false;
     const node = this.queries.node(id);
-    if (node === null || node.isFailed) return true;
-    return this.node.clock.steadyMs() - node.dataReceivedMs > this.nodeTimeoutMs;
+    return node === null || node.isFailed || node.isSuspected;
   }
 
   /** Returns the node in an address of MOVED or ASK. Passwords never go to an address that the bus does not know. */
