@@ -110,7 +110,7 @@ const lastWords = [
   [403, /^NOPERM the primary /],
   [
     503,
-    /^ERR (?:no primary is|cannot open a session|this node has no|the primary cannot|max number of)/,
+    /^(?:ERR|LOADING) (?:no primary is|cannot open a session|this node has no|the primary cannot|max number of)/,
   ],
 ] as const;
 
