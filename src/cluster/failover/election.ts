@@ -239,7 +239,10 @@ export function repeatVoteRequest(context: ClusterContext, voter: ClusterNode, l
 }
 
 function voteRequest(context: ClusterContext): BusMessage[] {
-  const flags = context.manual.endMs !== 0 ? MessageFlag.forceAck : 0;
+  const { manual, state } = context;
+  // If the primary failed before it paused, we may lack data. Listed voters then compare ours with theirs.
+  const isManual = manual.endMs !== 0 && (manual.canStart || state.listInForce === null);
+  const flags = isManual ? MessageFlag.forceAck : 0;
   const request = context.message({ type: "failoverAuthRequest" }, flags);
   const { primary } = context.myself;
   // A failure from before our start is not announced: the primary may have returned since.

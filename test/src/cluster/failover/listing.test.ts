@@ -106,6 +106,18 @@ test("a candidate's own vote does not count when its list has ended", () => {
   expect(kinds(teller.wait(200))).not.toContain("becomePrimary");
 });
 
+test("a manual failover whose primary fails before it pauses forces no votes", () => {
+  const teller = shard(a, [a, me, rival], list);
+  const facts = { offset: 100, lastContactMs: teller.nowMs, linkUp: true, loading: false };
+  teller.handle({ kind: "replication", facts });
+  teller.admin({ kind: "failover", mode: "normal" });
+  teller.hear(rival, { type: "fail", nodeId: a }, agrees);
+  const request = teller
+    .wait(200)
+    .find((effect) => effect.kind === "send" && effect.message.body.type === "failoverAuthRequest");
+  expect(request).toMatchObject({ message: { messageFlags: 0 } });
+});
+
 test("a list from the primary ends the suspicion of it", () => {
   const teller = shard(a, [a, me, rival], list);
   teller.wait(1200);
