@@ -43,6 +43,10 @@ export async function moveAtomically(
   const reply = await source
     .call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...ranges, "NODE", target.id)
     .catch(() => null);
-  await until(() => hasMoved(source), MOVED_WITHIN_MS);
+  await until(
+    () => hasMoved(source),
+    MOVED_WITHIN_MS,
+    () => `${source.port} to end its move to ${target.port}`,
+  );
   return reply === "OK";
 }

@@ -68,9 +68,17 @@ class Upheaval {
     const failedOver = this.failOver(failover, shard).finally(() => {
       isOver = true;
     });
-    for (const result of await Promise.allSettled([moved, failedOver])) {
-      if (result.status === "rejected") throw result.reason;
-    }
+    const results = await Promise.allSettled([moved, failedOver]);
+    const reasons = results.flatMap((each) => (each.status === "rejected" ? [each.reason] : []));
+    if (reasons.length > 0) throw new Error(reasons.join("\n"));
+    // A node that returns follows the new owner of its last slot. If that is another shard, a replica migrates.
+    const areReplicated = async (): Promise<boolean> =>
+      (await this.shards()).every(({ replicas }) => replicas.length > 0);
+    await until(
+      () => areReplicated().catch(() => false),
+      RECOVERS_WITHIN_MS,
+      () => "a replica in each shard",
+    );
     await scene.nodes.cluster.untilOk(RECOVERS_WITHIN_MS);
     await this.untilAllWork();
     await this.checkTracks();
@@ -182,7 +190,6 @@ export async function runUpheaval(options: UpheavalOptions): Promise<Record<stri
     shards,
     replicas: shards === 1 ? 2 : shards,
     nodeTimeoutMs: NODE_TIMEOUT_MS,
-    args: ["--cluster-allow-replica-migration", "no"],
   });
   const keyAt = (at: number): string =>
     `${at % 2 === 0 ? "" : tags[(at >> 1) % tags.length]}fixed:${at}`;
@@ -219,9 +226,11 @@ export async function runUpheaval(options: UpheavalOptions): Promise<Record<stri
     await upheaval.checkTracks();
     return { ...scene.counts, closed: scene.closings.length, ...upheaval.moves };
   } catch (reason) {
-    throw new Error(
-      `${what}, with seed ${seed}: ${reason}\n${scene.faults.slice(0, 5).join("\n")}`,
+    const logs = nodes.cluster.members.map(
+      ({ log, port }, at) => `--- ${port}, plain port ${nodes.plainPort(at)}\n${log.slice(-1200)}`,
     );
+    const lines = [`${what}, with seed ${seed}: ${reason}`, ...scene.faults.slice(0, 5), ...logs];
+    throw new Error(lines.join("\n"));
   } finally {
     scene.isOver = true;
     await nodes.stop();

@@ -144,7 +144,11 @@ export abstract class Worker {
     const { client } = this;
     const replies = commands.map(() => client.next().catch(() => undefined));
     client.send(Buffer.concat(commands.map(encodeCommand)));
-    const all = await within(Promise.all(replies), REPLY_WITHIN_MS, commands[0].join(" "));
+    const all = await within(
+      Promise.all(replies),
+      REPLY_WITHIN_MS,
+      commands[0].slice(0, 2).join(" "),
+    );
     this.unanswered = commands[all.indexOf(undefined)]?.slice(0, 3).join(" ") ?? "";
     return all.map((reply, at) => {
       if (!(reply instanceof ReplyError)) return reply;
