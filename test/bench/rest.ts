@@ -10,7 +10,7 @@ import { median, percentile, table, times, verdict } from "./report.ts";
 const TOKEN = "bench-token-0123456789";
 const VALUE = "val:000000000001";
 /** Runs of one second, so that the servers take turns often. */
-const WARM_UP_RUNS = 2;
+const WARM_UP_RUNS = 3;
 const RUNS_PER_ROUND = 2;
 
 interface Way {
