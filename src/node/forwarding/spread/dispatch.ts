@@ -4,12 +4,12 @@ import { latin1, latin1Text } from "../../../base/bytes.ts";
 import { sharedCommandBytesMax } from "../../../base/limits.ts";
 import type { TopicKind } from "../../pubsub/topics.ts";
 import type { Asker } from "./asker.ts";
-import { Call, errorBytes } from "./call.ts";
+import { Call, crossSlotText, errorBytes } from "./call.ts";
 import { type Feeds, needsFeed } from "./feeds.ts";
 import type { Home } from "./home.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Request } from "./request.ts";
-import { firstKeyOf, mayBlock, Place, type Rule } from "./rules.ts";
+import { crossesUnnoticed, firstKeyOf, mayBlock, Place, type Rule } from "./rules.ts";
 import { scriptOf } from "./scripts.ts";
 import { setsNotifications, span } from "./spanning.ts";
 import { needsSplit, split } from "./split.ts";
@@ -92,6 +92,7 @@ export class Dispatch {
   private travelsWithOthers(rule: Rule, request: Request): boolean {
     const { place } = rule;
     if (request.end - request.start > sharedCommandBytesMax) return false;
+    if (crossesUnnoticed(rule, request)) return false;
     if (place === Place.Blocking) return !mayBlock(rule, request);
     return place === Place.Owner || place === Place.Split || place === Place.Script;
   }
@@ -212,7 +213,9 @@ export class Dispatch {
   }
 }
 
-function refusalOf({ row, place }: Rule, request: Request): string | undefined {
+function refusalOf(rule: Rule, request: Request): string | undefined {
+  const { row, place } = rule;
+  if (crossesUnnoticed(rule, request)) return crossSlotText;
   const tracks = row.fullName === "client|tracking" && request.text(2).toLowerCase() === "on";
   if (place !== Place.Refused && !tracks) return undefined;
   return `ERR '${row.fullName}' is not available on the plain port while the cluster has several shards`;

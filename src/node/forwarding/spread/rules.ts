@@ -113,6 +113,12 @@ export function firstKeyOf(rule: Rule, request: Request): number {
   return (row.name === "migrate" ? keys.at(-1) : keys[0]) ?? 0;
 }
 
+/** Valkey 9.1 does not check the slots of MSETEX, and would store keys that belong to other nodes. */
+export function crossesUnnoticed(rule: Rule, request: Request): boolean {
+  if (rule.row.name !== "msetex") return false;
+  return new Set(keysOf(rule, request).map((at) => request.slotOf(at))).size > 1;
+}
+
 /** XREAD and XREADGROUP block only if they are told to. A group or consumer of that name only costs a link. */
 export function mayBlock({ row }: Rule, request: Request): boolean {
   if (row.group !== "stream") return true;

@@ -51,6 +51,11 @@ export const unsent: readonly Unsent[] = [
     when: "spread",
     line: /^debug (?:object|digest|listpack|quicklist |htstats-key)/,
   },
+  {
+    why: "CLIENT LIST and KILL see the connections of the client's own node, with those of other nodes",
+    when: "spread",
+    line: /^client (?:list|kill)/,
+  },
   { why: "There is no tracking", when: "spread", line: /^client tracking on/ },
   { why: "SWAPDB is not allowed in a cluster", when: "spread", line: /^swapdb / },
   {
