@@ -41,7 +41,7 @@ export class Refusals {
     const slots = (name === "spublish" ? args.slice(1, 2) : keys).map(slotOfKey);
     const verdict =
       this.queued === undefined
-        ? this.alone(name, slots, isRefused)
+        ? this.alone(name, slots, reply)
         : this.inTransaction(args, slots, reply, this.queued);
     if (isRefused && (this.queued === undefined || name === "exec")) this.refused.add(name);
     const hasRun = !reply.startsWith("-") || name === "exec";
@@ -56,7 +56,10 @@ export class Refusals {
     return verdict;
   }
 
-  private alone(name: string, slots: readonly number[], isRefused: boolean): Verdict | undefined {
+  private alone(name: string, slots: readonly number[], reply: string): Verdict | undefined {
+    // COMMAND GETKEYS guesses the keys of a malformed XREAD. The oracle must give the same error.
+    if (name.startsWith("xread") && reply.startsWith("-ERR ")) return undefined;
+    const isRefused = reply.startsWith("-CROSSSLOT ");
     const isAtomic = atomicCommands.has(name) || laterAtomicCommands.has(name);
     const crosses = areSeveral(name === "watch" ? [...this.watched, ...slots] : slots);
     if (!isRefused) return isAtomic && crosses && slots.length > 0 ? missing : undefined;
