@@ -123,6 +123,16 @@ export const forwardedBatchBytes = 16 * 1024;
 export const forwardPatienceMsExtra = 3000;
 /** The longest pause before a refused command is sent again. */
 export const forwardRetryMsMax = 50;
+/** A client is closed when so many links have ended with one of its reads: the read itself may be what ends them. */
+export const forwardLossesMax = 3;
+/** For this long after a client has waited for a node in vain, its next commands do not wait for that node. */
+export const forwardGivenUpMs = 1000;
+/** A blocking command that a node has kept for this long was served, so its next refusal begins a new wait. */
+export const forwardServedMs = 1000;
+/** An idle link shows that it is alive at least this often, because the `timeout` of the other node is not known. */
+export const linkKeepAliveMs = 10_000;
+/** The pause before a subscription is tried again on a node that has refused the login. */
+export const feedRefusedMs = 1000;
 /** A shared link is closed when it has not been used for this long. */
 export const sharedLinkIdleMs = 60_000;
 /** Shared links of one user to one node. More than one is needed only for WAIT, which asks for this long at a time. */

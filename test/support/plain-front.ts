@@ -14,7 +14,7 @@ export class TestLink implements ClientLink {
   readonly localAddress = "127.0.0.1:7777";
   readonly fileDescriptor = -1;
   readonly unixSocket = false;
-  readonly pendingBytes = 0;
+  readonly pendingBytes: number = 0;
   readonly pendingCount = 0;
   client: PlainClient | undefined;
   isPaused = false;

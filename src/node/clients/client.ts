@@ -13,6 +13,8 @@ export interface ClientLink {
   readonly fileDescriptor: number;
   readonly unixSocket: boolean;
   readonly usesTls?: boolean;
+  /** It takes the replies to many plain clients. The limits on output apply to each of those. */
+  readonly isShared?: boolean;
   /** The client of the tunnel that carries this one. */
   readonly carrier?: Client;
   /** Bytes of replies that have not been written to the socket yet. */
@@ -89,6 +91,8 @@ export class Client {
   kind: ClientKind = "normal";
   /** Set for a client that takes this node of a cluster for a single server: which keys one command may have. */
   plain: PlainKeys | undefined;
+  /** Input of such a client that waits to be sent to other nodes. */
+  forwardedInputBytes = 0;
   /** True after MONITOR. */
   isMonitor = false;
   tracking: TrackingState | undefined;

@@ -47,7 +47,7 @@ export class ClientLimits {
   /** Returns true when the client's unsent output exceeds its limit (checkClientOutputBufferLimits). */
   private overOutputLimit(client: Client): boolean {
     // A tunnel bounds its own output. The limits apply to the clients that it carries.
-    if (client.kind === "tunnel") return false;
+    if (client.kind === "tunnel" || client.link.isShared) return false;
     const used = client.link.pendingBytes + client.streamBytes;
     const limits = this.modules.configuration.get("client-output-buffer-limit");
     // The link to the primary counts as normal (getClientTypeByName).

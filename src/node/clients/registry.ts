@@ -118,6 +118,7 @@ export class ClientRegistry {
       (announced === 0 ? 0 : announced - engine.arrivedBytes(handle)) +
       engine.clientWord(client.handle, Field.HeldBytes) +
       client.held.bytes +
+      client.forwardedInputBytes +
       client.link.pendingBytes
     );
   }

@@ -55,7 +55,11 @@ export class Replies {
     client.replyBytes += length;
     if (this.node.publisher.hasWaiting) this.node.publisher.flushTo(client);
     if (client.kind === "replica") this.disconnectReplica(client);
-    else if (length >= this.node.limits.replyBytesMax && client.kind === "normal") {
+    else if (
+      length >= this.node.limits.replyBytesMax &&
+      client.kind === "normal" &&
+      !client.link.isShared
+    ) {
       // Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at
       // once.
       this.node.limits.closeForOutput(client);

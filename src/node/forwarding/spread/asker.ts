@@ -58,7 +58,7 @@ export class Asker {
 
   sleep(milliseconds: number): Promise<void> {
     return new Promise((resolve) =>
-      this.parts.node.system.after(milliseconds, () => this.client.closed || resolve()),
+      this.parts.shards.after(milliseconds, () => this.client.closed || resolve()),
     );
   }
 }

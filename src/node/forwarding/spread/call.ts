@@ -11,6 +11,8 @@ export enum CallState {
   Answered = 2,
   /** No reply would be true, so the client is closed when its turn comes. */
   Fatal = 3,
+  /** It has not run, and its reply says why. */
+  Failed = 4,
 }
 
 export interface ScriptText {
@@ -42,11 +44,15 @@ export class Call {
   refusals = 0;
   /** When it stops waiting for an owner; 0 before the first refusal. */
   dueMs = 0;
+  /** Links that have ended after it was sent on them. */
+  losses = 0;
+  /** Of a blocking command: returns it with what is left of its timeout. */
+  renew: (() => Uint8Array) | undefined;
 
   constructor(
-    readonly bytes: Uint8Array,
-    readonly start: number,
-    readonly end: number,
+    public bytes: Uint8Array,
+    public start: number,
+    public end: number,
     /** -1 for a call to one given link, which is not repeated. */
     readonly slot: number,
     /** It must not run twice. */
@@ -60,6 +66,34 @@ export class Call {
     const key = this.bytes.subarray(this.keyStart, this.keyEnd);
     return Buffer.compare(key, other.bytes.subarray(other.keyStart, other.keyEnd)) === 0;
   }
+}
+
+/**
+ * An owner may refuse one command and run the next, as at the end of a failover. A read that has overtaken must be
+ * repeated. A write cannot be taken back, so the overtaken command must not run any more. Returns the bytes of the
+ * replies that are dropped.
+ */
+export function undoOvertaking(calls: readonly Call[]): number {
+  const waiting = new Map<number, Call[]>();
+  let droppedBytes = 0;
+  for (const call of calls) {
+    if (call.slot < 0 || call.state === CallState.Failed) continue;
+    const earlier = waiting.get(call.slot) ?? [];
+    if (call.state !== CallState.Waiting) {
+      const overtaken = earlier.find((each) => each.overlaps(call));
+      if (overtaken === undefined) continue;
+      if (call.writes) {
+        overtaken.state = CallState.Fatal;
+        continue;
+      }
+      droppedBytes += call.reply?.length ?? 0;
+      call.reply = undefined;
+      call.state = CallState.Waiting;
+    }
+    earlier.push(call);
+    waiting.set(call.slot, earlier);
+  }
+  return droppedBytes;
 }
 
 export function callOf(words: readonly Text[], slot: number, writes = false): Call {

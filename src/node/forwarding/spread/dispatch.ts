@@ -4,22 +4,21 @@ import { latin1, latin1Text } from "../../../base/bytes.ts";
 import { sharedCommandBytesMax } from "../../../base/limits.ts";
 import type { TopicKind } from "../../pubsub/topics.ts";
 import type { Asker } from "./asker.ts";
+import { mayBlock, renewalOf } from "./blocking.ts";
 import { Call, crossSlotText, errorBytes } from "./call.ts";
 import { type Feeds, needsFeed } from "./feeds.ts";
 import type { Home } from "./home.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Request } from "./request.ts";
-import { crossesUnnoticed, firstKeyOf, mayBlock, Place, type Rule } from "./rules.ts";
+import { crossesUnnoticed, firstKeyOf, Place, type Rule } from "./rules.ts";
 import { scriptOf } from "./scripts.ts";
-import { setsNotifications, span } from "./spanning.ts";
-import { needsSplit, split } from "./split.ts";
+import { span, spansByArguments } from "./spanning.ts";
+import { type Joining, needsSplit, split } from "./split.ts";
 import { runsAtHome, Transaction } from "./transaction.ts";
 
 /** The session, as its commands see it. */
-export interface Turns {
+export interface Turns extends Joining {
   readonly feeds: Feeds;
-  readonly replyBytesMax: number;
-  output(bytes: Uint8Array, start: number, end: number): void;
   /** Sends these calls before the next command. */
   addParts(parts: Iterator<Call>): void;
   /** Lets the next command wait for this one. */
@@ -69,7 +68,7 @@ export class Dispatch {
     const { parts, links } = this.asker;
     const { row, place } = rule;
     if ((flags & ClientFlag.NeedsAuth) !== 0) return true;
-    if (place === Place.Home) return false;
+    if (place === Place.Home && !spansByArguments(rule, request)) return false;
     if (parts.node.clients.call.suspended !== undefined) {
       // Nothing is forwarded while a script runs here. KILL is no error, of course, but is meant for that script.
       if ((row.flags & CommandFlag.AllowBusy) === 0 || row.group === "scripting") return true;
@@ -101,8 +100,7 @@ export class Dispatch {
     const { pipeline, turns } = this;
     const { node, shards, counts } = this.asker.parts;
     if (rule.place === Place.Split && needsSplit(rule, request)) {
-      const done = (reply: Uint8Array): void => turns.output(reply, 0, reply.length);
-      turns.addParts(split(rule, request.kept(), turns.replyBytesMax, done));
+      turns.addParts(split(rule, request.kept(), turns));
       counts.forwarded++;
       return true;
     }
@@ -110,6 +108,8 @@ export class Dispatch {
     const slot = key === 0 ? shards.anySlot : request.slotOf(key);
     const call = new Call(request.bytes, request.start, request.end, slot, rule.writes);
     call.isPrivate = isPrivate;
+    if (isPrivate && rule.place === Place.Blocking && mayBlock(rule, request))
+      call.renew = renewalOf(rule, request, node.clock);
     const { first, last, movable } = rule.row.range;
     if (key > 0 && first === last && !movable) {
       call.keyStart = request.startOf(key);
@@ -129,7 +129,7 @@ export class Dispatch {
     const { row, place } = rule;
     const refusal = refusalOf(rule, request);
     if (refusal !== undefined) this.reply(errorBytes(refusal));
-    else if (place === Place.Spanning || setsNotifications(rule, request)) {
+    else if (place === Place.Spanning || spansByArguments(rule, request)) {
       asker.parts.counts.forwarded++;
       turns.await(span(asker, rule, request), row.name.startsWith("wait"));
     } else if (place === Place.Subscription) this.subscribe(rule, request);

@@ -1,6 +1,7 @@
 import { SlotState } from "../../../../assembly/abi.ts";
 import { concat } from "../../../base/bytes.ts";
 import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { feedRefusedMs } from "../../../base/limits.ts";
 import { bulk, encodeReply, push } from "../../../base/reply.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import { type Connect, Link } from "../../../resp/link.ts";
@@ -40,12 +41,19 @@ interface Feed {
 export class Feeds {
   private readonly wanted = noNames();
   private readonly feeds = new Map<string, Feed>();
+  /** When each node has last refused the login. */
+  private readonly refusedMs = new Map<string, number>();
 
   constructor(
     private readonly asker: Asker,
     private readonly output: Output,
     private readonly connect: Connect,
-  ) {}
+  ) {
+    const { queries } = asker.parts.shards;
+    // A replica has events of its own for what it replicates, but not the same ones.
+    output.filter = (bytes) =>
+      queries.node(queries.myId)?.isPrimary === false ? withoutNotifications(bytes) : bytes;
+  }
 
   /** Subscribes where it is needed. Resolves when the nodes have answered, so that no later event is missed. */
   add(kind: TopicKind, names: readonly string[]): Promise<unknown> {
@@ -97,10 +105,6 @@ export class Feeds {
   }
 
   private subscribeAll(all: readonly Shard[]): Promise<unknown>[] {
-    const { queries } = this.asker.parts.shards;
-    // A replica has events of its own for what it replicates, but not the same ones.
-    const isReplica = queries.node(queries.myId)?.isPrimary === false;
-    this.output.filter = isReplica ? withoutNotifications : undefined;
     const answers: Promise<unknown>[] = [];
     for (const kind of kinds) {
       for (const name of this.wanted[kind]) {
@@ -129,14 +133,27 @@ export class Feeds {
     const { node, shards } = parts;
     const address = shards.addressOf(id);
     if (address === undefined || shards.isSilent(id)) return undefined;
-    const onMessage = (message: Reply): void => this.onMessage(feed, message);
-    const link = new Link({ idleMsMax: shards.nodeTimeoutMs, onMessage }, node, (events) =>
+    const nowMs = node.clock.steadyMs();
+    if (nowMs - (this.refusedMs.get(id) ?? Number.NEGATIVE_INFINITY) < feedRefusedMs)
+      return undefined;
+    const options = {
+      idleMsMax: shards.nodeTimeoutMs,
+      // There is one request for each of the client's subscriptions.
+      requestsMax: Number.POSITIVE_INFINITY,
+      unsentBytesMax: Number.POSITIVE_INFINITY,
+      onMessage: (message: Reply): void => this.onMessage(feed, message),
+    };
+    const link = new Link(options, node, (events) =>
       this.connect(address.host, address.port, events),
     );
     const feed: Feed = { link, names: noNames() };
     // After a refused login the link ends before any message is read.
     for (const words of greetingOf(node, links.profile))
-      link.request(words, ({ type, text }) => type === "error" && link.close(text));
+      link.request(words, ({ type, text }) => {
+        if (type !== "error") return;
+        this.refusedMs.set(id, nowMs);
+        link.close(text);
+      });
     this.feeds.set(id, feed);
     return feed;
   }

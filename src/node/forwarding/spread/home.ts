@@ -1,5 +1,5 @@
 import { ClientFlag, Client as Field } from "../../../../assembly/abi.ts";
-import { acceptsPassword } from "../../../acl/user.ts";
+import { acceptsPassword, isOpen } from "../../../acl/user.ts";
 import { latin1Text } from "../../../base/bytes.ts";
 import type { BareNode } from "../../bare-node.ts";
 import { type Client, ClientState } from "../../clients/client.ts";
@@ -25,8 +25,7 @@ export class Home {
     readonly client: Client,
     login: Login | undefined,
   ) {
-    this.identity =
-      login === undefined ? anonymous : { user: login.user, password: login.password };
+    this.identity = login === undefined ? anonymous : this.identityOf(login.user, login.password);
   }
 
   get flags(): number {
@@ -88,7 +87,13 @@ export class Home {
     }
     const [user = "", password = ""] = given;
     if (given.length === 2 && acceptsPassword(this.node.access.user(user), password))
-      this.logins.set(user, { user, password });
+      this.logins.set(user, this.identityOf(user, password));
+  }
+
+  /** A user without passwords accepts any, and each would get links of its own. */
+  private identityOf(name: string, password: string | undefined): Identity {
+    const user = this.node.access.user(name);
+    return { user: name, password: user !== undefined && isOpen(user) ? null : password };
   }
 }
 

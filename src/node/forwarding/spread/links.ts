@@ -1,4 +1,4 @@
-import { sharedLinkIdleMs, sharedLinksMax } from "../../../base/limits.ts";
+import { linkKeepAliveMs, sharedLinkIdleMs, sharedLinksMax } from "../../../base/limits.ts";
 import type { Protocol } from "../../../base/reply.ts";
 import type { Connect, SocketEvents } from "../../../resp/link.ts";
 import type { BareNode } from "../../bare-node.ts";
@@ -75,7 +75,7 @@ export class Links {
     const address = shards.addressOf(id);
     let open = (events: SocketEvents): OwnerSocket => connectLocally(node, profile.user, events);
     if (!isSelf) {
-      if (address === undefined) return undefined;
+      if (address === undefined || this.isAbandoned(id, 0)) return undefined;
       open = (events) => this.connect(address.host, address.port, events);
     }
     const greeting = isSelf ? [] : greetingOf(node, profile);
@@ -89,13 +89,13 @@ export class Links {
 
   cron(nowMs: number): void {
     const { shards, idleSinceMs } = this;
-    const timeoutMs = this.node.configuration.get("timeout") * 1000;
-    const keepsAlive = timeoutMs > 0 && nowMs - this.keptAliveMs > timeoutMs / 3;
+    const timeoutMs = this.node.configuration.get("timeout") * 1000 || Number.POSITIVE_INFINITY;
+    const keepsAlive = nowMs - this.keptAliveMs > Math.min(timeoutMs / 3, linkKeepAliveMs);
     if (keepsAlive) this.keptAliveMs = nowMs;
     for (const [link, sinceMs] of idleSinceMs) {
       const ageMs = nowMs - link.openedMs;
       if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
-      else if (this.isAbandoned(link, ageMs)) link.close("the node does not answer");
+      else if (this.isAbandoned(link.ownerId, ageMs)) link.close("the node does not answer");
       else if (sinceMs !== undefined) {
         if (link.wasUsed || !link.isIdle || link.writers > 0) idleSinceMs.set(link, nowMs);
         else if (nowMs - sinceMs > sharedLinkIdleMs) link.close("not needed");
@@ -112,7 +112,7 @@ export class Links {
   }
 
   /** A node that the bus has not heard yet, as after our start, gets a node timeout to answer. */
-  private isAbandoned({ ownerId }: OwnerLink, ageMs: number): boolean {
+  private isAbandoned(ownerId: string, ageMs: number): boolean {
     const { shards } = this;
     if (!shards.isSilent(ownerId)) return false;
     const isKnown = (shards.queries.node(ownerId)?.dataReceivedMs ?? 1) > 0;

@@ -1,7 +1,9 @@
+import { ClientFlag } from "../../../../assembly/abi.ts";
 import { ByteSink } from "../../../base/byte-sink.ts";
 import type { SocketEvents } from "../../../resp/link.ts";
 import type { BareNode } from "../../bare-node.ts";
 import type { ClientLink } from "../../clients/client.ts";
+import { errorBytes } from "./call.ts";
 import type { OwnerSocket } from "./owner-link.ts";
 
 /** Connects to this node itself, as an ordinary client with the rights of `user`. */
@@ -10,10 +12,16 @@ export function connectLocally(node: BareNode, user: string, events: SocketEvent
   const link = new LocalLink(node, events, () => client && sessions.onDrained(client));
   const client = sessions.open(link);
   if (client === undefined) link.destroy();
-  else if (!access.logInWithoutPassword(client, user)) node.clients.drop(client);
+  else if (access.logInWithoutPassword(client, user))
+    node.engine.setClientFlag(client.handle, ClientFlag.NoEvict, true);
+  else {
+    const refusal = errorBytes("WRONGPASS the user is unknown or disabled");
+    link.send(refusal, 0, refusal.length);
+    node.clients.drop(client);
+  }
   // In a later turn, because a command may be running now.
   const write = (bytes: Uint8Array): void =>
-    system.soon(() => client && execution.receive(client, bytes));
+    system.soon(() => client?.closed === false && execution.receive(client, bytes));
   return {
     unsentBytes: 0,
     write,
@@ -29,6 +37,7 @@ class LocalLink implements ClientLink {
   readonly fileDescriptor = -1;
   readonly unixSocket = false;
   readonly pendingCount = 0;
+  readonly isShared = true;
   private replies = new ByteSink();
   private isDue = false;
   private hasEnded = false;

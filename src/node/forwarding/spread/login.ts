@@ -6,7 +6,7 @@ import { userOption } from "../vouching.ts";
 
 export interface Identity {
   readonly user: string;
-  /** What the client has sent. Null: nothing, since `default` needs no password. Undefined: a certificate or a token. */
+  /** What the client has sent. Null: the user needs no password. Undefined: a certificate or a token. */
   readonly password: string | null | undefined;
 }
 

@@ -6,7 +6,7 @@ import { encodeCommand } from "../../../resp/command.ts";
 import type { LinkSocket, SocketEvents } from "../../../resp/link.ts";
 import { ReplyEnds, ReplyMark } from "../../../resp/reply-ends.ts";
 import type { NodeModules } from "../../modules.ts";
-import { type Call, crossSlotText, refusalIn } from "./call.ts";
+import { type Call, crossSlotText, refusalIn, type ScriptText } from "./call.ts";
 
 export interface OwnerSocket extends LinkSocket {
   /** Like `write`, but the memory may change after the call. */
@@ -38,8 +38,6 @@ interface Entry {
 
 /** Longer errors are no refusals. */
 const refusalBytesMax = 512;
-/** Names of scripts that a link remembers. */
-const scriptsMax = 1024;
 const asking = encodeCommand(["ASKING"]);
 
 /**
@@ -69,7 +67,9 @@ export class OwnerLink {
   private piecesBytes = 0;
   /** The first error within the current transaction that decides its reply. */
   private leadingError: string | undefined;
-  private readonly scripts = new Set<string>();
+  private isMultiRefused = false;
+  /** This node's records of the scripts that were loaded here. After SCRIPT FLUSH a script gets a new record. */
+  private scripts = new WeakSet<ScriptText>();
   private readonly flush = (): void => {
     const { unsent } = this;
     this.isFlushDue = false;
@@ -156,13 +156,14 @@ export class OwnerLink {
 
   /** A client takes a script for known once it has sent it to any shard. Returns the number of commands. */
   private loadScripts({ scripts = [] }: Call): number {
-    if (this.scripts.size >= scriptsMax) this.scripts.clear();
-    const unknown = scripts.filter(({ name }) => !this.scripts.has(name));
-    for (const { name, text } of unknown) {
-      this.scripts.add(name);
-      this.unsent.append(encodeCommand(["SCRIPT", "LOAD", text]));
+    let count = 0;
+    for (const script of scripts) {
+      if (this.scripts.has(script)) continue;
+      this.scripts.add(script);
+      this.unsent.append(encodeCommand(["SCRIPT", "LOAD", script.text]));
+      count++;
     }
-    return unknown.length;
+    return count;
   }
 
   private onData(bytes: Uint8Array): void {
@@ -188,7 +189,8 @@ export class OwnerLink {
     // Short replies are always kept, so that refusals and the replies before a call's own are seen.
     if (this.piecesBytes <= forwardedBatchBytes) pieces?.push(piece.slice());
     else if (first === undefined || !this.isReady) this.close("the greeting is too long");
-    else if (first.caller.admits(first.call, this.piecesBytes)) pieces?.push(piece.slice());
+    else if (pieces !== undefined && first.caller.admits(first.call, this.piecesBytes))
+      pieces.push(piece.slice());
     else this.pieces = undefined;
   }
 
@@ -216,7 +218,12 @@ export class OwnerLink {
     if (!this.isLast(entry, error)) return;
     const { call, caller } = entry;
     if (error !== "") {
-      if (error.startsWith("NOSCRIPT")) this.scripts.clear();
+      // Without MULTI the commands have run one by one, and the error of EXEC would deny that.
+      if (call.leadingReplies > 0 && this.isMultiRefused) {
+        caller.onLost(call, this, true);
+        return;
+      }
+      if (error.startsWith("NOSCRIPT")) this.scripts = new WeakSet();
       const text = (error.startsWith("EXECABORT") ? leadingError : undefined) ?? error;
       if (text !== error || refusalIn(text) !== undefined) {
         caller.onRefused(call, this, text);
@@ -233,7 +240,7 @@ export class OwnerLink {
       return false;
     }
     if (entry.leadingReplies > 0) {
-      entry.leadingReplies--;
+      if (entry.leadingReplies-- === entry.call.leadingReplies) this.isMultiRefused = error !== "";
       if (error === crossSlotText || refusalIn(error) !== undefined) this.leadingError ??= error;
       return false;
     }

@@ -1,15 +1,18 @@
 import {
   forwardedBacklogBytesMax,
+  forwardedBatchBytes,
   forwardedCallsFirst,
   forwardedCallsMax,
   forwardedWindowBytes,
+  forwardLossesMax,
   forwardRetryMsMax,
   repliesAheadBytesMax,
 } from "../../../base/limits.ts";
 import type { NodeModules } from "../../modules.ts";
-import { type Call, CallState, errorBytes, refusalIn, tooLong } from "./call.ts";
+import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
 import type { ClientLinks } from "./client-links.ts";
 import type { Caller, OwnerLink } from "./owner-link.ts";
+import { beingMoved, Patience } from "./patience.ts";
 import type { Shards } from "./shards.ts";
 
 /** The client, as its pipeline sees it. */
@@ -49,7 +52,7 @@ export class Pipeline implements Caller {
   private isChecked = false;
   private isSleeping = false;
   private isClosed = false;
-  private sentMs = 0;
+  private ownPatience: Patience | undefined;
   private lastWrite: Call | undefined;
 
   constructor(
@@ -73,12 +76,18 @@ export class Pipeline implements Caller {
     return this.isEmpty || (this.isOnOneLink && this.lastLink?.ownerId === id);
   }
 
+  private get patience(): Patience {
+    this.ownPatience ??= new Patience(this.node.clock, this.shards);
+    return this.ownPatience;
+  }
+
   private get isCongested(): boolean {
     return this.heldBytes + this.client.unreadBytes > repliesAheadBytesMax;
   }
 
   /** Sends a call to the owner of its slot. */
   add(call: Call): void {
+    if (this.isClosed) return;
     this.append(call);
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
@@ -90,10 +99,11 @@ export class Pipeline implements Caller {
 
   /** Sends a call over this link only. If it does not run there, its reply is an error. */
   addOn(link: OwnerLink | undefined, call: Call): void {
+    if (this.isClosed) return;
     this.append(call);
     if (link !== undefined && link.loss === undefined) this.send(call, link);
     else {
-      this.answer(call, errorBytes("ERR The node cannot be reached"));
+      this.fail(call, "ERR The node cannot be reached");
       this.node.system.soon(() => this.settle());
     }
   }
@@ -132,11 +142,16 @@ export class Pipeline implements Caller {
 
   admits(call: Call, bytes: number): boolean {
     if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
+    // The window bounds these.
+    if (bytes <= forwardedBatchBytes) return true;
     const isFirst = call === this.calls[this.head];
     const backlog = this.client.unreadBytes + (isFirst ? 0 : this.heldBytes + bytes);
     // A read can be repeated when the client has caught up, unless a later write may have changed its result.
     const isRepeatable = call.slot >= 0 && this.lastWrite === undefined;
-    return backlog <= (isRepeatable ? repliesAheadBytesMax : forwardedBacklogBytesMax);
+    if (backlog <= (isRepeatable ? repliesAheadBytesMax : forwardedBacklogBytesMax)) return true;
+    // No write may start while the rest of this reply is skipped.
+    this.isRecovering = true;
+    return false;
   }
 
   onSkipped(call: Call, bytes: number): void {
@@ -144,9 +159,9 @@ export class Pipeline implements Caller {
     this.fitWindow(bytes);
     const { replyBytesMax = this.client.replyBytesMax } = call;
     call.isTooLong = bytes > replyBytesMax;
-    if (call.writes) call.state = CallState.Fatal;
+    if (call.writes) this.abandon(call);
     else if (call.isTooLong) this.answer(call, tooLong(replyBytesMax));
-    else if (call.slot < 0) call.state = CallState.Fatal;
+    else if (call.slot < 0) this.abandon(call);
     else this.repeat(call);
   }
 
@@ -172,25 +187,30 @@ export class Pipeline implements Caller {
     this.sentCount--;
     const refusal = refusalIn(text);
     if (call.slot < 0 || refusal === undefined) {
-      this.answer(call, errorBytes(text));
+      this.fail(call, text);
       return;
     }
     const { kind, address } = refusal;
     const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
     call.redirect = id === undefined ? undefined : { id, asks: kind === "ASK" };
-    this.retry(call, /^(?:MOVED|ASK|TRYAGAIN)/.test(text) ? "it is being moved" : text);
+    this.retry(
+      call,
+      link,
+      /^(?:EXECABORT.*: )?(?:MOVED|ASK|TRYAGAIN)/.test(text) ? beingMoved : text,
+    );
   }
 
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
     this.sentCount--;
     call.redirect = undefined;
-    if (wasSent && call.writes) call.state = CallState.Fatal;
+    if (wasSent && call.renew === undefined) call.losses++;
+    if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
     else if (link.denial !== undefined) {
       const address = this.shards.addressOf(link.ownerId);
       const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
-      this.answer(call, errorBytes(`ERR The node ${name} refuses this client: ${link.denial}`));
-    } else if (call.slot < 0) this.answer(call, errorBytes(`ERR The node is gone: ${link.loss}`));
-    else this.retry(call, link.loss ?? "");
+      this.fail(call, `ERR The node ${name} refuses this client: ${link.denial}`);
+    } else if (call.slot < 0) this.fail(call, `ERR The node is gone: ${link.loss}`);
+    else this.retry(call, link, link.loss ?? "");
   }
 
   settle(): void {
@@ -213,6 +233,11 @@ export class Pipeline implements Caller {
     call.state = CallState.Answered;
     call.reply = reply;
     if (!this.isClosed) this.heldBytes += reply.length;
+  }
+
+  private fail(call: Call, text: string): void {
+    this.answer(call, errorBytes(text));
+    call.state = CallState.Failed;
   }
 
   private deliver(): void {
@@ -238,15 +263,15 @@ export class Pipeline implements Caller {
 
   // After refusals.
 
-  private retry(call: Call, reason: string): void {
-    const nowMs = this.node.clock.steadyMs();
-    const { shards } = this;
-    // A blocking command may have been served well for hours since its last refusal.
-    const isNew = call.dueMs === 0 || (call.isPrivate && nowMs - this.sentMs > shards.patienceMs);
-    if (isNew) call.dueMs = nowMs + shards.patienceMs;
-    call.refusals++;
-    if (nowMs <= call.dueMs && !shards.isHopeless(call.slot)) this.repeat(call);
-    else this.answer(call, errorBytes(`CLUSTERDOWN Slot ${call.slot} is not served: ${reason}`));
+  private retry(call: Call, link: OwnerLink | undefined, reason: string): void {
+    if (this.patience.allowsRetry(call, link, reason)) this.repeat(call);
+    else this.fail(call, `CLUSTERDOWN Slot ${call.slot} is not served: ${reason}`);
+  }
+
+  /** No later command may start: it could run without this one, or before it. */
+  private abandon(call: Call): void {
+    call.state = CallState.Fatal;
+    this.isRecovering = true;
   }
 
   private repeat(call: Call): void {
@@ -263,7 +288,7 @@ export class Pipeline implements Caller {
   private recover(): void {
     if (!this.isChecked) {
       this.isChecked = true;
-      this.undoOvertaking();
+      this.heldBytes -= undoOvertaking(this.calls.slice(this.head));
       this.deliver();
     }
     const call = this.calls[this.head];
@@ -273,7 +298,7 @@ export class Pipeline implements Caller {
     if (call.refusals <= 2) this.resend(call);
     else {
       this.isSleeping = true;
-      this.node.system.after(Math.min(2 ** (call.refusals - 3), forwardRetryMsMax), () => {
+      this.shards.after(Math.min(2 ** (call.refusals - 3), forwardRetryMsMax), () => {
         this.isSleeping = false;
         if (!this.isClosed) this.resend(call);
       });
@@ -282,37 +307,19 @@ export class Pipeline implements Caller {
 
   private resend(call: Call): void {
     const link = this.route(call);
-    this.sentMs = this.node.clock.steadyMs();
+    this.patience.noteResent();
+    if (call.renew !== undefined) {
+      this.requestBytes -= call.end - call.start;
+      call.bytes = call.renew();
+      call.start = call.keyStart = call.keyEnd = 0;
+      call.end = call.bytes.length;
+      this.requestBytes += call.end;
+    }
     if (link !== undefined) this.send(call, link);
     else {
       call.redirect = undefined;
-      this.retry(call, "no node that has it can be reached");
+      this.retry(call, undefined, "no node that has it can be reached");
       this.node.system.soon(() => this.settle());
-    }
-  }
-
-  /**
-   * An owner may refuse one command and run the next, as at the end of a failover. A read that has overtaken is repeated.
-   * A write cannot be taken back, so the overtaken command must not run any more.
-   */
-  private undoOvertaking(): void {
-    const waiting = new Map<number, Call[]>();
-    for (const call of this.calls.slice(this.head)) {
-      if (call.slot < 0) continue;
-      const earlier = waiting.get(call.slot) ?? [];
-      if (call.state !== CallState.Waiting) {
-        const overtaken = earlier.find((each) => each.overlaps(call));
-        if (overtaken === undefined) continue;
-        if (call.writes) {
-          overtaken.state = CallState.Fatal;
-          continue;
-        }
-        this.heldBytes -= call.reply?.length ?? 0;
-        call.reply = undefined;
-        call.state = CallState.Waiting;
-      }
-      earlier.push(call);
-      waiting.set(call.slot, earlier);
     }
   }
 }

@@ -171,12 +171,11 @@ export class RequestReader {
       if (digit < 0 || digit > 9) break;
       number = number * 10 + digit;
     }
-    if (at + 2 > end) return -1;
-    const hasZero = bytes[first] === 0x30 && at > start + 2;
-    if (bytes[at] !== carriageReturn || at === first || hasZero) {
+    const isNumber = at > first && number < 2 ** 63 && (bytes[first] !== 0x30 || at <= start + 2);
+    if (at + 2 > end || bytes[at] !== carriageReturn || !isNumber || bytes[start] === 0) {
       // The error text depends on the whole line.
-      const lineEnd = bytes.subarray(start, end - 1).indexOf(carriageReturn);
-      if (lineEnd >= 0 || end - start > lineBytesMax) this.refuse();
+      if (this.lineEnd(start, end - 1, carriageReturn) >= 0 || end - start > lineBytesMax)
+        this.refuse();
       return -1;
     }
     if (bytes[at + 1] !== lineFeed) this.isRegular = false;
@@ -184,9 +183,18 @@ export class RequestReader {
     return at + 2;
   }
 
+  /** Returns the distance to the mark, or -1. As in the engine, a zero byte hides what follows. */
+  private lineEnd(start: number, end: number, mark: number): number {
+    const { bytes } = this;
+    for (let at = start; at < end && bytes[at] !== 0; at++)
+      if (bytes[at] === mark) return at - start;
+    return -1;
+  }
+
   private readInline(): boolean {
-    const length = this.rest().indexOf(lineFeed);
-    if (length < 0) return this.length > lineBytesMax && this.refuse();
+    const length = this.lineEnd(this.start, this.end, lineFeed);
+    if ((length < 0 ? this.length : length) > lineBytesMax) return this.refuse();
+    if (length < 0) return false;
     const line = latin1Part(this.bytes, this.start, this.start + length);
     const words = splitArguments(line.replace(/\r$/, ""));
     if (words === undefined) return this.refuse();

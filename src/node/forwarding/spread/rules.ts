@@ -43,7 +43,7 @@ const places: readonly (readonly [Place, string])[] = [
   ],
   [Place.Transaction, "exec discard watch unwatch reset"],
   [Place.Subscription, "subscribe psubscribe ssubscribe sunsubscribe"],
-  [Place.Refused, "sync psync swapdb trimslots"],
+  [Place.Refused, "sync psync replconf swapdb trimslots"],
   [Place.Home, "clusterscan"],
 ];
 
@@ -117,12 +117,4 @@ export function firstKeyOf(rule: Rule, request: Request): number {
 export function crossesUnnoticed(rule: Rule, request: Request): boolean {
   if (rule.row.name !== "msetex") return false;
   return new Set(keysOf(rule, request).map((at) => request.slotOf(at))).size > 1;
-}
-
-/** XREAD and XREADGROUP block only if they are told to. A group or consumer of that name only costs a link. */
-export function mayBlock({ row }: Rule, request: Request): boolean {
-  if (row.group !== "stream") return true;
-  for (let at = 1; at < request.count; at++)
-    if (request.text(at).toLowerCase() === "block") return true;
-  return false;
 }

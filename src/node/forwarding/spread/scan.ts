@@ -11,6 +11,7 @@ import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, refusalIn } from "./call.ts";
 import { nodeIdentity } from "./login.ts";
 import type { OwnerLink } from "./owner-link.ts";
+import { beingMoved } from "./patience.ts";
 import {
   type Cursor,
   type CursorForm,
@@ -97,19 +98,22 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   if (reply.type === "error") return isPassing(link, reply) ? reply.text : bytes;
   if (typeof holding === "string") return holding;
   const { end, target } = holding;
-  if (before !== undefined && (before.end !== end || before.target !== target))
-    return "it is being moved";
+  if (before !== undefined && (before.end !== end || before.target !== target)) return beingMoved;
   const keys = (reply.items[1]?.items ?? [])
     .map(({ text }) => text)
     .filter((key) => keyHashSlot(key) >= slot && keyHashSlot(key) < end);
   const reached = BigInt(reply.items[0]?.text ?? 0);
   const next = form?.decode(reached, BigInt(start)) ?? { slot, position: reached };
   const isAtTarget = link.ownerId !== owner;
+  if (next.position >= 2n ** 33n) return unknownCursor;
   if (reached !== 0n && next.slot < end)
     return { keys, next: { ...next, isAtTarget, fingerprint } };
   return { keys, next: target === undefined || isAtTarget ? cursorAt(end) : cursorAt(slot, true) };
 }
 
+const unknownCursor = errorBytes(
+  "ERR SCAN must ask the nodes for their kind. Allow INFO for this user, or set masteruser and masterauth.",
+);
 const clusterNodes = ["CLUSTER", "NODES"];
 
 /** A slot that is being moved is a range of its own. */
@@ -128,7 +132,7 @@ async function holdingOf(
     const [first = -1, last = first] = word.split("-").map(Number);
     if (first <= slot && slot <= last) end = Math.min(last + 1, knownEnd);
   }
-  if (end === slot) return "it is being moved";
+  if (end === slot) return beingMoved;
   for (const word of own) {
     const [, leaving = -1, target] = /^\[(\d+)->-(\w+)\]$/.exec(word) ?? [];
     if (Number(leaving) === slot) return { end: slot + 1, target };
@@ -144,7 +148,7 @@ async function serverOf(asker: Asker, link: OwnerLink): Promise<Server | string>
   if (reply.type === "error" && isPassing(asked, reply)) return reply.text;
   const runId = /^run_id:(\w+)/m.exec(reply.text)?.[1] ?? "";
   const server = { runId, form: cursorFormOf(reply.text) };
-  if (!reply.text.startsWith("BUSY")) servers.set(link, server);
+  if (reply.type !== "error") servers.set(link, server);
   return server;
 }
 

@@ -31,6 +31,7 @@ const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
 /** A plain client of a cluster with several shards: decides when its next command starts, and when it is read. */
 export class Session implements PlainClient, PipelineClient, Turns {
   replyBytesMax = 0;
+  joinedBytes = 0;
   private readonly reader = new RequestReader();
   private readonly home: Home;
   private readonly links: ClientLinks;
@@ -57,7 +58,7 @@ export class Session implements PlainClient, PipelineClient, Turns {
   static open(shared: SessionParts, link: ClientLink, login?: Login): Session | undefined {
     let session: Session | undefined;
     const out = new Output(link, {
-      heldBytes: () => session?.pipeline.heldBytes ?? 0,
+      heldBytes: () => session?.heldBytes ?? 0,
       onEnd: () => session?.end(),
     });
     const client = openLocal(shared.node, out, "one slot");
@@ -124,7 +125,7 @@ export class Session implements PlainClient, PipelineClient, Turns {
     this.shared.node.clients.memory.add(-this.countedBytes);
   }
 
-  /** Called about once a second. A client that waits for an owner is not idle. */
+  /** Called about twice a second. A client that waits for an owner is not idle. */
   noteWaiting(): void {
     if (this.isAwaiting || !this.pipeline.isEmpty)
       this.home.client.lastActiveMs = this.shared.node.clock.monotonicMs();
@@ -143,6 +144,11 @@ export class Session implements PlainClient, PipelineClient, Turns {
 
   get unreadBytes(): number {
     return this.link.pendingBytes;
+  }
+
+  /** Bytes of replies that cannot be sent yet. */
+  private get heldBytes(): number {
+    return this.pipeline.heldBytes + this.joinedBytes;
   }
 
   get feeds(): Feeds {
@@ -204,8 +210,11 @@ export class Session implements PlainClient, PipelineClient, Turns {
   /** Returns true if the next command has not arrived yet. */
   private startCommands(): boolean {
     const { reader, pipeline, home } = this;
-    const bulkBytesMax = this.shared.node.configuration.get("proto-max-bulk-len");
-    this.replyBytesMax = bulkBytesMax + forwardedWindowBytes;
+    const { configuration, limits, clients } = this.shared.node;
+    const bulkBytesMax = configuration.get("proto-max-bulk-len");
+    this.replyBytesMax = Math.min(bulkBytesMax + forwardedWindowBytes, limits.replyBytesMax);
+    // A command at home must run at once, with the flags that it is given.
+    if (clients.call.client !== undefined) return this.resumeSoon();
     for (let count = 0; !this.isClosed && pipeline.hasRoom; count++) {
       if (count > forwardedCallsMax) return this.resumeSoon();
       if (this.parts !== undefined) {
@@ -256,11 +265,11 @@ export class Session implements PlainClient, PipelineClient, Turns {
 
   /** A client that leaves its replies unread is still read, because many send a whole pipeline first. */
   private checkBounds(needsInput: boolean): void {
-    const { link, pipeline } = this;
+    const { link } = this;
     const { node } = this.shared;
     const { client } = this.home;
     const inputBytes = this.reader.length + this.dispatch.transaction.bytes;
-    const bytes = inputBytes + pipeline.heldBytes;
+    const bytes = inputBytes + this.heldBytes;
     if (bytes !== this.countedBytes) node.clients.memory.add(bytes - this.countedBytes);
     this.countedBytes = bytes;
     if (inputBytes > node.limits.queryBytesMax) {
@@ -270,7 +279,9 @@ export class Session implements PlainClient, PipelineClient, Turns {
       node.clients.drop(client);
       return;
     }
+    client.forwardedInputBytes = inputBytes;
     if (this.out.pendingBytes > 0) node.limits.checkOutput(client);
+    else node.limits.checkMemory(client);
     const pauses = !needsInput && this.reader.length > readAheadBytesMax && link.pendingBytes === 0;
     if (pauses === this.isPaused || this.isClosed) return;
     this.isPaused = pauses;

@@ -22,9 +22,11 @@ export class Shards {
   private readonly seen = new Array<string | null | undefined>(SLOT_COUNT).fill(undefined);
   /** Since when a node has failed; under "", since when the cluster is down. */
   private outages = new Map<string, number>();
+  /** What waits for a timer, by the length of the pause. */
+  private readonly sleepers = new Map<number, (() => void)[]>();
 
   constructor(
-    private readonly node: Pick<NodeModules, "clock" | "configuration">,
+    private readonly node: Pick<NodeModules, "clock" | "configuration" | "system">,
     readonly queries: ShardQueries,
   ) {}
 
@@ -35,6 +37,20 @@ export class Shards {
   /** How long a command waits for its owner: enough for a failover with a second election. */
   get patienceMs(): number {
     return 2 * this.nodeTimeoutMs + forwardPatienceMsExtra;
+  }
+
+  /**
+   * Runs the action within this time. All clients may wait for the same node, so they share their timers, and with them
+   * their attempts to connect.
+   */
+  after(milliseconds: number, action: () => void): void {
+    const actions = this.sleepers.get(milliseconds) ?? [];
+    if (actions.push(action) > 1) return;
+    this.sleepers.set(milliseconds, actions);
+    this.node.system.after(milliseconds, () => {
+      this.sleepers.delete(milliseconds);
+      for (const each of actions) each();
+    });
   }
 
   /** Returns the ID of the slot's owner; null if it has none. */

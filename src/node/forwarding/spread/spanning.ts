@@ -1,7 +1,7 @@
 /** Commands without keys that concern all shards. */
 import { concat, latin1, latin1Part, latin1Text } from "../../../base/bytes.ts";
 import { spannedKeysBytesMax } from "../../../base/limits.ts";
-import { array, encodeReply, integer } from "../../../base/reply.ts";
+import { array, encodeReply, integer, type Protocol, verbatim } from "../../../base/reply.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
 import type { Request } from "./request.ts";
@@ -31,6 +31,8 @@ export function span(asker: Asker, { row, writes }: Rule, request: Request): Pro
         const found = replies.filter((reply) => decode(reply).type !== "nil");
         return (found[Math.floor(Math.random() * found.length)] ?? replies[0]) as Uint8Array;
       });
+    case "info":
+      return joined(asker, words, (replies) => keyspace(replies, asker.links.profile.protocol));
     case "script|exists":
       return joined(asker, words, (replies) => knownScripts(asker, replies, words));
     case "script|kill":
@@ -41,8 +43,12 @@ export function span(asker: Asker, { row, writes }: Rule, request: Request): Pro
   }
 }
 
-/** Returns true for CONFIG SET notify-keyspace-events. Applications send it, and then expect events of all keys. */
-export function setsNotifications({ row }: Rule, request: Request): boolean {
+/**
+ * Returns true for INFO KEYSPACE, and for CONFIG SET notify-keyspace-events: applications send it, and then expect events
+ * of all keys. Any other INFO is a health check, which must not wait for other nodes.
+ */
+export function spansByArguments({ row }: Rule, request: Request): boolean {
+  if (row.name === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
   if (row.fullName !== "config|set" || request.count !== 4) return false;
   return request.text(2).toLowerCase() === "notify-keyspace-events";
 }
@@ -104,6 +110,25 @@ async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
     bytesLeft -= reply.length - listAt;
   }
   return concat([latin1(`*${count}\r\n`), ...lists]);
+}
+
+function keyspace(replies: Uint8Array[], protocol: Protocol): Uint8Array {
+  const lines = replies.map((reply) => decode(reply).text).join("");
+  const sums: { keys: number; expires: number; ttl: number }[] = [];
+  for (const found of lines.matchAll(/^db(\d+):keys=(\d+),expires=(\d+),avg_ttl=(\d+)/gm)) {
+    const [database = 0, keys = 0, expires = 0, ttl = 0] = found.slice(1).map(Number);
+    const sum = sums[database] ?? { keys: 0, expires: 0, ttl: 0 };
+    sums[database] = {
+      keys: sum.keys + keys,
+      expires: sum.expires + expires,
+      ttl: sum.ttl + ttl * expires,
+    };
+  }
+  const texts = sums.map(
+    ({ keys, expires, ttl }, at) =>
+      `db${at}:keys=${keys},expires=${expires},avg_ttl=${Math.floor(ttl / (expires || 1))}\r\n`,
+  );
+  return encodeReply(verbatim(`# Keyspace\r\n${texts.join("")}`), protocol);
 }
 
 /** A script exists if all shards have it, or this node, which then loads it where it is needed. */

@@ -1,8 +1,17 @@
 /** MGET, MSET, DEL, UNLINK, EXISTS and TOUCH on keys of several slots. */
-import { concat, latin1, latin1Part } from "../../../base/bytes.ts";
+import { ByteSink } from "../../../base/byte-sink.ts";
+import { latin1, latin1Part } from "../../../base/bytes.ts";
 import { type Call, callOf, isErrorBytes, tooLong } from "./call.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
+
+/** The client, as a split command sees it. */
+export interface Joining {
+  readonly replyBytesMax: number;
+  /** Bytes of a reply that still lacks parts. */
+  joinedBytes: number;
+  output(bytes: Uint8Array, start: number, end: number): void;
+}
 
 /** Returns false for a command of one slot, which stays whole and atomic. */
 export function needsSplit({ row }: Rule, request: Request): boolean {
@@ -15,14 +24,13 @@ export function needsSplit({ row }: Rule, request: Request): boolean {
 }
 
 /**
- * Returns the parts of the command, which are made one by one as the pipeline has room. `done` gets the reply for the
+ * Returns the parts of the command, which are made one by one as the pipeline has room. The client gets the reply for the
  * whole: the first error, if a part has failed. The other parts run all the same.
  */
 export function* split(
   { row, writes }: Rule,
   request: Request,
-  replyBytesMax: number,
-  done: (reply: Uint8Array) => void,
+  client: Joining,
 ): Generator<Call, void> {
   if ((request.count - 1) % row.range.step !== 0) {
     // An owner would see the slots first. Given only the key without a value, it says what is wrong.
@@ -31,7 +39,7 @@ export function* split(
   }
   const slots = row.name === "mset" ? pairsBySlot(request) : undefined;
   const count = slots?.size ?? request.count - 1;
-  const collect = joiner(row.name, count, replyBytesMax, done);
+  const collect = joiner(row.name, count, client);
   const name = request.word(0);
   for (const [slot, words] of slots ?? singleKeys(request)) {
     const call = callOf([name, ...words], slot, writes);
@@ -62,28 +70,23 @@ function pairsBySlot(request: Request): Map<number, Uint8Array[]> {
 }
 
 /** Returns the function that takes the replies of the parts, in their order. */
-function joiner(
-  name: string,
-  count: number,
-  bytesMax: number,
-  done: (reply: Uint8Array) => void,
-): (reply: Uint8Array) => void {
-  const values = [latin1(`*${count}\r\n`)];
+function joiner(name: string, count: number, client: Joining): (reply: Uint8Array) => void {
+  let values = name === "mget" ? new ByteSink() : undefined;
+  values?.append(`*${count}\r\n`);
   let left = count;
   let total = 0;
   let failure: Uint8Array | undefined;
   return (reply) => {
     if (isErrorBytes(reply)) failure ??= reply;
     else if (name !== "mget") total += Number(latin1Part(reply, 1, reply.length - 2));
-    else if (failure === undefined) {
-      values.push(reply.subarray(oneValueHeader.length));
-      total += reply.length;
-      if (total > bytesMax) failure = tooLong(bytesMax);
-    }
-    if (--left > 0) return;
-    if (failure !== undefined) done(failure);
-    else if (name === "mget") done(concat(values));
-    else done(name === "mset" ? reply : latin1(`:${total}\r\n`));
+    else if ((values?.length ?? 0) + reply.length > client.replyBytesMax)
+      failure ??= tooLong(client.replyBytesMax);
+    else values?.appendPart(reply, oneValueHeader.length, reply.length);
+    if (failure !== undefined) values = undefined;
+    client.joinedBytes = --left > 0 ? (values?.length ?? 0) : 0;
+    if (left > 0) return;
+    const whole = failure ?? values?.bytes() ?? (name === "mset" ? reply : latin1(`:${total}\r\n`));
+    client.output(whole, 0, whole.length);
   };
 }
 

@@ -1,16 +1,16 @@
-import { concat, latin1 } from "../../../base/bytes.ts";
+import { ByteSink } from "../../../base/byte-sink.ts";
+import { latin1 } from "../../../base/bytes.ts";
 import { sharedCommandBytesMax } from "../../../base/limits.ts";
 import { encodeReply, nullArray } from "../../../base/reply.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import type { Asker } from "./asker.ts";
 import {
   Call,
+  CallState,
   callOf,
   crossSlotText,
-  decode,
   errorBytes,
   isErrorBytes,
-  refusalIn,
   type ScriptText,
 } from "./call.ts";
 import type { OwnerLink } from "./owner-link.ts";
@@ -38,9 +38,10 @@ interface Watch {
  * keys. A transaction with keys is sent whole to the owner of their one slot.
  */
 export class Transaction {
-  bytes = 0;
-  private commands: Uint8Array[] = [];
-  private scripts: ScriptText[] = [];
+  /** MULTI, and the commands so far. */
+  private commands: ByteSink | undefined;
+  private count = 0;
+  private scripts = new Set<ScriptText>();
   private slots = new Set<number>();
   private needsOwner = false;
   private writes = false;
@@ -49,6 +50,10 @@ export class Transaction {
   private watch: Watch | undefined;
 
   constructor(private readonly asker: Asker) {}
+
+  get bytes(): number {
+    return this.commands?.length ?? 0;
+  }
 
   /** Returns true if this node cannot run the transaction. */
   get isForwarded(): boolean {
@@ -60,30 +65,42 @@ export class Transaction {
     const { row, place } = rule;
     if (place === Place.Spanning && row.name !== "wait" && row.name !== "waitaof")
       return `CROSSSLOT '${row.fullName}' runs on all shards, so it cannot be in a transaction`;
+    // This node would ask for the slot of the channel.
+    if (row.name === "ssubscribe" || row.name === "sunsubscribe")
+      return "ERR Command not allowed inside a transaction";
     if (runsAtHome(rule)) {
       if (!portable.has(row.fullName)) this.homeCommand ??= row.fullName;
     } else {
       const slots = new Set(keysOf(rule, request).map((at) => request.slotOf(at)));
       if (slots.size > 1) return crossSlotText;
       for (const slot of slots) this.slots.add(slot);
-      this.scripts.push(...(scriptOf(this.asker.parts.node, rule, request) ?? []));
+      for (const script of scriptOf(this.asker.parts.node, rule, request) ?? [])
+        this.scripts.add(script);
       this.needsOwner = true;
     }
     this.writes ||= rule.writes;
-    this.commands.push(request.view());
-    this.bytes += request.end - request.start;
+    this.begun().appendPart(request.bytes, request.start, request.end);
+    this.count++;
     return undefined;
+  }
+
+  private begun(): ByteSink {
+    this.commands ??= new ByteSink();
+    if (this.commands.length === 0) this.commands.append(multi);
+    return this.commands;
   }
 
   /** Returns the reply to EXEC. The commands are forgotten at once. */
   async run(): Promise<Uint8Array> {
-    const { asker, watch, homeCommand, commands, scripts, writes } = this;
+    const { asker, watch, homeCommand, count, scripts, writes } = this;
     const slots = new Set(watch === undefined ? this.slots : [...this.slots, watch.slot]);
     const [slot = asker.parts.shards.anySlot] = slots;
-    const bytes = concat([multi, ...commands, exec]);
+    const commands = this.begun();
+    commands.append(exec);
+    const bytes = commands.bytes();
     const call = new Call(bytes, 0, bytes.length, watch === undefined ? slot : -1, writes);
-    call.leadingReplies = commands.length + 1;
-    call.scripts = scripts;
+    call.leadingReplies = count + 1;
+    call.scripts = [...scripts];
     call.isPrivate = bytes.length > sharedCommandBytesMax;
     this.forgetCommands();
     const aborted = encodeReply(nullArray, asker.links.profile.protocol);
@@ -103,7 +120,7 @@ export class Transaction {
     // If the keys have moved or the link has ended, they may have changed: the client begins again, as it always must.
     if (watch.link === undefined || watch.link.loss !== undefined) return aborted;
     const reply = await asker.askOn(watch.link, call);
-    return isErrorBytes(reply) && refusalIn(decode(reply).text) !== undefined ? aborted : reply;
+    return call.state === CallState.Failed ? aborted : reply;
   }
 
   async watchKeys(request: Request): Promise<Uint8Array> {
@@ -134,10 +151,10 @@ export class Transaction {
   }
 
   forgetCommands(): void {
-    this.commands = [];
-    this.scripts = [];
+    this.commands = undefined;
+    this.scripts = new Set();
     this.slots = new Set();
-    this.bytes = 0;
+    this.count = 0;
     this.needsOwner = this.writes = false;
     this.homeCommand = undefined;
   }

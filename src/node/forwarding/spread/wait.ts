@@ -10,8 +10,15 @@ export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<
   const { parts, links } = asker;
   const numbers = words.slice(1).map(latin1Text);
   // The owner says what is wrong with the arguments.
-  if (!numbers.every((text) => /^(?:0|-?[1-9]\d{0,17})$/.test(text)) || Number(numbers.at(-1)) < 0)
-    return asker.ask(callOf(words, parts.shards.anySlot));
+  if (
+    !numbers.every((text) => /^(?:0|-?[1-9]\d{0,17})$/.test(text)) ||
+    Number(numbers.at(-1)) < 0
+  ) {
+    const call = callOf(words, parts.shards.anySlot);
+    // It may accept a huge number, and wait for ever.
+    call.isPrivate = true;
+    return asker.ask(call);
+  }
   const wanted = numbers.map(Number);
   const dueMs = parts.node.clock.steadyMs() + (wanted.pop() || Number.POSITIVE_INFINITY);
   links.prune();
