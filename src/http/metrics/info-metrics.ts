@@ -20,8 +20,8 @@ const instanceLabels = [
   "run_id",
   "tcp_port",
 ];
-/** Its value is a word, which becomes a label. */
-const wayField = "cluster_plain_way";
+const plainPrefix = "cluster_plain_";
+const plainCounters = ["wait_timeouts", "forwarded_commands", "unanswered_closes"];
 const states: Readonly<Record<string, number>> = { ok: 1, up: 1, err: 0, fail: 0, down: 0 };
 
 /** Returns the lines of a data server's INFO and CLUSTER INFO that become metrics. */
@@ -36,12 +36,16 @@ export function serverLines(node: Node): string[] {
 export function addInfoMetrics(output: Exposition, lines: readonly string[]): void {
   const fields = parsePairs(lines, ":");
   for (const [field, text] of fields) {
+    if (field.startsWith(plainPrefix)) {
+      addPlain(output, field, text);
+      continue;
+    }
     const counter = counterNames[field];
     const name =
       counter ??
       gaugeNames[field] ??
       (field.startsWith("cluster_") ? field.replaceAll("-", "_") : undefined);
-    if (name === undefined || field === wayField) continue;
+    if (name === undefined) continue;
     output.metric(
       counter === undefined ? "gauge" : "counter",
       `redis_${name}`,
@@ -56,10 +60,17 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
     "redis_latest_fork_seconds",
     helpOf("latest_fork_usec"),
   )(numberOf(fields.get("latest_fork_usec")) / 1e6);
-  const way = fields.get(wayField);
-  if (way !== undefined) output.gauge(`redis_${wayField}`, helpOf(wayField))(1, labelsOf({ way }));
   addReplicas(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
+}
+
+/** The exporter has no names for these. */
+function addPlain(output: Exposition, field: string, text: string): void {
+  const word = field.slice(plainPrefix.length);
+  const [name, help] = [`atoll_plain_${word}`, helpOf(field)];
+  if (word === "way") output.gauge(name, help)(1, labelsOf({ way: text }));
+  else if (plainCounters.includes(word)) output.counter(`${name}_total`, help)(numberOf(text));
+  else output.gauge(name, help)(numberOf(text));
 }
 
 function addReplicas(output: Exposition, fields: Fields): void {

@@ -56,8 +56,9 @@ test("tunnelled clients count for maxclients, and INFO and the metrics show them
   const [replica, httpPort] = [plain.member(second), freePort()];
   await replica.must("CONFIG", "SET", "http-port", httpPort);
   const metrics = await (await fetch(`http://127.0.0.1:${httpPort}/metrics`)).text();
-  expect(metrics).toContain('redis_cluster_plain_way{way="tunnel"} 1\n');
-  expect(metrics).toContain("redis_cluster_plain_clients_tunnel 1\n");
+  expect(metrics).toContain('atoll_plain_way{way="tunnel"} 1\n');
+  expect(metrics).toContain("atoll_plain_clients_tunnel 1\n");
+  expect(metrics).toContain("# TYPE atoll_plain_wait_timeouts_total counter\n");
   const counts = await replica.fields("clients");
   const count = Number(counts.get("connected_clients")) + Number(counts.get("cluster_connections"));
   await replica.must("CONFIG", "SET", "maxclients", count + 1);
