@@ -26,6 +26,10 @@ export class HttpPort {
     modules.configuration.onChange(["http-port", "http-bind", "http-tls"], () =>
       this.open() ? undefined : "Unable to listen on this port. Check server logs.",
     );
+    modules.configuration.onChange(["http-rest"], () => {
+      reserveForHttp(modules.configuration, modules.log);
+      return undefined;
+    });
   }
 
   /** The garbage of all requests so far, as a number of connections: see `GarbageWatch`. */

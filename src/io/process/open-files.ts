@@ -43,16 +43,18 @@ export function limitMaxClients(configuration: Configuration, log: Logger): bool
   return true;
 }
 
+/** Without REST the port has few connections, and takes none from the clients. */
 function httpShare(configuration: Configuration): number {
-  if (configuration.get("http-port") === 0) return 0;
+  if (configuration.get("http-port") === 0 || !configuration.get("http-rest")) return 0;
   return configuration.get("http-max-connections") + httpSpareConnectionsMax;
 }
 
 /**
- * Makes room for the connections of the HTTP port, which has just opened. If the descriptors are too few for both,
+ * Makes room for the connections of the HTTP port, if it serves REST. If the descriptors are too few for both,
  * HTTP gets what `maxclients` leaves, but at least a quarter of them, and the clients get the rest.
  */
 export function reserveForHttp(configuration: Configuration, log: Logger): void {
+  if (httpShare(configuration) === 0) return;
   const limit = openFilesMax();
   const available = limit - reserved - httpSpareConnectionsMax;
   const reduce = (name: "maxclients" | "http-max-connections", room: number): void => {

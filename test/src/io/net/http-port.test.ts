@@ -99,6 +99,9 @@ test("few descriptors are shared between clients and HTTP, and a peer may close 
   const get = async (name: string) => String(await client.call("CONFIG", "GET", name));
   const set = async (...words: (string | number)[]) =>
     String(await client.call("CONFIG", "SET", ...words));
+  // Metrics alone take nothing from the clients.
+  expect(await get("maxclients")).toBe("maxclients,216");
+  expect(await set("http-rest", "yes")).toBe("OK");
   expect([await get("maxclients"), await get("http-max-connections")]).toEqual([
     "maxclients,150",
     "http-max-connections,50",
