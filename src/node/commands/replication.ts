@@ -44,7 +44,7 @@ function replconf(replication: NodeReplication, call: HostCall): HostReply {
   }
   const isInCluster = call.node.configuration.get("cluster-enabled");
   if (isInCluster && call.word(1) === tunnelOption) return openTunnel(call);
-  if (call.word(1) === userOption) return becomeUser(call);
+  if (isInCluster && call.word(1) === userOption) return becomeUser(call);
   const args = call.argv.slice(1).map(latin1Text);
   return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
 }
