@@ -6,6 +6,7 @@ import { memoryDirectives } from "../../src/config/directives/memory.ts";
 import {
   httpDirectives,
   networkDirectives,
+  restDirectives,
   tlsDirectives,
 } from "../../src/config/directives/network.ts";
 import { persistenceDirectives } from "../../src/config/directives/persistence.ts";
@@ -25,6 +26,7 @@ const groups: Readonly<Record<string, object>> = {
   Network: networkDirectives,
   TLS: tlsDirectives,
   HTTP: httpDirectives,
+  REST: restDirectives,
   "Process and log": generalDirectives,
   Access: securityDirectives,
   Memory: memoryDirectives,
