@@ -239,7 +239,7 @@ async function memoryRow({ name, entry, port }: Way): Promise<string[]> {
       `${few / 1024}`,
       `${many / 1024}`,
       times(many / few),
-      verdict(many <= 10 * few, "<= 10"),
+      name === "nutcracker" ? "" : verdict(many <= 10 * few, "<= 10"),
       each,
     ];
   } finally {

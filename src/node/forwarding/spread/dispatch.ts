@@ -81,7 +81,8 @@ export class Dispatch {
   /** The error must not be hidden by a redirection. */
   private refuse(rule: Rule | undefined, request: Request): void {
     const { home } = this;
-    if (rule?.row.name === "exec") this.transaction.unwatch();
+    // With a wrong number of arguments there is no rule.
+    if (request.text(0).toLowerCase() === "exec") this.transaction.unwatch();
     // Rights are checked before slots anyway.
     home.setFlag(ClientFlag.AnySlots, rule !== undefined && !home.denies(rule, request));
     home.run(rule, request);

@@ -61,6 +61,6 @@ export const unsent: readonly Unsent[] = [
   {
     why: "Redis has one database in a cluster",
     when: "oneDatabase",
-    line: /^(?:select (?!0$)|move |copy .* db )/,
+    line: /^(?:select (?!0$)|move |copy .* db |config get .*databases)/,
   },
 ];

@@ -46,7 +46,7 @@ export class Refusals {
     if (isRefused && (this.queued === undefined || name === "exec")) this.refused.add(name);
     const hasRun = !reply.startsWith("-") || name === "exec";
     const ends = this.queued === undefined ? /^(?:unwatch|reset)$/ : /^(?:exec|discard|reset)$/;
-    if (hasRun && ends.test(name)) {
+    if ((hasRun && ends.test(name)) || (name === "exec" && reply.startsWith("-EXECABORT"))) {
       this.watched = [];
       this.queued = undefined;
       this.hasCommandForThisNode = this.mayHaveLostWatch = false;
