@@ -41,8 +41,19 @@ const readers: Readonly<Record<string, (key: string) => string[]>> = {
   stream: (key) => ["XINFO", "STREAM", key, "FULL", "COUNT", "0"],
 };
 
-/** The connection must use RESP2. It is left in database `database`. Without `count`, INFO tells which databases to read. */
-export async function readContent(wire: Wire, database = 0, count?: number): Promise<Content> {
+export interface ContentOptions {
+  /** The number of databases to read. Default: those that INFO lists. */
+  readonly count?: number | undefined;
+  /** Beside Redis 7.0, asking for them would count as an access in only one server. */
+  readonly withoutFieldTimes?: boolean;
+}
+
+/** The connection must use RESP2. It is left in database `database`. */
+export async function readContent(
+  wire: Wire,
+  database = 0,
+  { count, withoutFieldTimes = false }: ContentOptions = {},
+): Promise<Content> {
   const content: Content = new Map();
   const [info] = await askAll(wire, [["INFO", "keyspace"]]);
   const used = String(info).match(/(?<=^db)\d+(?=:)/gm) ?? [];
@@ -51,13 +62,19 @@ export async function readContent(wire: Wire, database = 0, count?: number): Pro
       ["SELECT", number],
       ["KEYS", "*"],
     ]);
-    await readKeys(wire, listOf(found).map(String), `db${number}`, content);
+    await readKeys(wire, listOf(found).map(String), `db${number}`, content, withoutFieldTimes);
   }
   await askAll(wire, [["SELECT", String(database)]]);
   return content;
 }
 
-async function readKeys(wire: Wire, keys: string[], prefix: string, into: Content): Promise<void> {
+async function readKeys(
+  wire: Wire,
+  keys: string[],
+  prefix: string,
+  into: Content,
+  withoutFieldTimes: boolean,
+): Promise<void> {
   const types = (
     await askAll(
       wire,
@@ -74,6 +91,8 @@ async function readKeys(wire: Wire, keys: string[], prefix: string, into: Conten
     const name = `${prefix} ${type.split(" ")[0]} ${showText(key)}`;
     noteTime(into, `${name} expires`, times[at]);
     if (type === "stream") noteStream(into, name, value);
+    else if (type === "hash" && withoutFieldTimes)
+      into.set(name, JSON.stringify(pairsOf(value).sort()));
     else if (type === "hash") await noteHash(into, name, value, wire, key);
     else if (type === "set") into.set(name, JSON.stringify(listOf(value).sort()));
     else if (type === "zset") {

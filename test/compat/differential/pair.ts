@@ -323,7 +323,12 @@ export class Pair {
   private async contents(): Promise<[string, string] | undefined> {
     const wires = this.wires[observer] as [Wire, Wire];
     const contents = await Promise.all(
-      wires.map((wire) => readContent(wire, this.observerDatabase, this.plain?.databaseCount)),
+      wires.map((wire) =>
+        readContent(wire, this.observerDatabase, {
+          count: this.plain?.databaseCount,
+          withoutFieldTimes: this.oracle === "redis7",
+        }),
+      ),
     );
     // Each server has added the relative times to its own clock.
     return contentDifference(contents as [Content, Content], 20_000, (fact) =>
