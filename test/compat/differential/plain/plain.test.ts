@@ -5,11 +5,18 @@ import { describeWithLater } from "../../../support/later-servers.ts";
 import { describeWithRedis } from "../../../support/oracle.ts";
 import { type RunOptions, runDifferential } from "../differential.ts";
 import { Pair, type PairOptions } from "../pair.ts";
+import { command } from "../step.ts";
 import { atomicCommands } from "./limits.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 72_000);
 /** Four episodes have each way to place the keys. */
 const commands = effort(8000, 24_000);
+
+/** The random commands have these with keys of several slots seldom or never. */
+const seldomCrossing = [
+  ...["EVAL", "EVAL_RO", "FCALL", "FCALL_RO"].map((name) => `${name} x 2 a b`),
+  ...["EVALSHA", "EVALSHA_RO"].map((name) => `${name} ${"0".repeat(40)} 2 a b`),
+];
 
 async function expectEqual(pair: Pair, options: Partial<RunOptions>): Promise<void> {
   const failure = await runDifferential(pair, {
@@ -55,6 +62,9 @@ describeWithRedis("random commands get a single redis-server's replies", () => {
 
   describeRuns("through one of three primaries", { plain: "shards" }, (pair) => {
     test("each listed command gets CROSSSLOT, and each data command succeeds", async () => {
+      await pair().reset(2);
+      const steps = seldomCrossing.map((line) => command(0, ...line.split(" ")));
+      expect(await pair().run(steps)).toBeUndefined();
       const missing = (): string[] => [
         ...[...atomicCommands].filter((name) => !pair().plain?.refused.has(name)),
         ...pair().coverage.missing("data"),
