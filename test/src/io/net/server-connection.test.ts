@@ -137,7 +137,7 @@ describe.each([
       memory.fill(0);
     };
     send(paused, "a");
-    await until(() => drains === 1);
+    await until(() => drains > 0);
     send(paused, "b");
     send(barrier, "c");
     await until(() => received[1] === "cc");
