@@ -23,5 +23,6 @@ export const longTests: readonly string[] = isFull
       "test/src/cli/up/up.plain.test.ts",
       "test/src/cluster/failover/listing.servers.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
+      "test/src/node/forwarding/spread/spread.{compat,servers}.test.ts",
       "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",
     ];

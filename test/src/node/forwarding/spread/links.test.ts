@@ -87,3 +87,15 @@ test("the replies to all clients together do not hit the output limit of one", a
     clients.map((_, at) => `${bulkOf(value)}:${at + 1}\r\n`),
   );
 });
+
+test("a write that this node's disk does not accept gets no reply", async () => {
+  ownKey();
+  await rig.say(client, "GET a");
+  const { barrier } = rig.node.journal;
+  const log = { isDirty: true, hasFailed: false, syncNow: () => false };
+  Object.assign(barrier, { isActive: true, log });
+  // As the append-only file does.
+  for (const each of rig.node.clients) if (each.link.isShared) barrier.noteWriter(each);
+  expect([await rig.say(client, "SET a 1"), client.isClosed]).toEqual(["", true]);
+  expect(await rig.say(rig.open(), "EXISTS a")).toBe(":1\r\n");
+});
