@@ -115,6 +115,8 @@ export const forwardedWindowBytes = 4 * 1024 * 1024;
 export const sharedCommandBytesMax = 1024 * 1024;
 /** A client is closed when this many bytes of replies wait for it, and another comes that cannot be fetched again. */
 export const forwardedBacklogBytesMax = 64 * 1024 * 1024;
+/** A link is closed when it stands still with this many bytes of commands whose clients have left. */
+export const forwardedOrphanBytesMax = 64 * 1024 * 1024;
 /** Of the reply to KEYS, from all shards together. */
 export const spannedKeysBytesMax = 64 * 1024 * 1024;
 /** Replies to one client, and commands to one node, are collected up to this many bytes before they are sent. */

@@ -25,7 +25,7 @@ const kindOfMessage: Readonly<Record<string, TopicKind>> = {
   pmessage: "pattern",
   smessage: "shardChannel",
 };
-const notification = /^__key(?:space|event)@/;
+export const notification = /^__key(?:space|event)@/;
 
 type Names = Record<TopicKind, Set<string>>;
 

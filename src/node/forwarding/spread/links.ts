@@ -1,4 +1,9 @@
-import { linkKeepAliveMs, sharedLinkIdleMs, sharedLinksMax } from "../../../base/limits.ts";
+import {
+  forwardedOrphanBytesMax,
+  linkKeepAliveMs,
+  sharedLinkIdleMs,
+  sharedLinksMax,
+} from "../../../base/limits.ts";
 import type { Protocol } from "../../../base/reply.ts";
 import type { Connect, SocketEvents } from "../../../resp/link.ts";
 import type { BareNode } from "../../bare-node.ts";
@@ -75,7 +80,7 @@ export class Links {
     const address = shards.addressOf(id);
     let open = (events: SocketEvents): OwnerSocket => connectLocally(node, profile.user, events);
     if (!isSelf) {
-      if (address === undefined || this.isAbandoned(id, 0)) return undefined;
+      if (address === undefined || shards.isSilent(id)) return undefined;
       open = (events) => this.connect(address.host, address.port, events);
     }
     const greeting = isSelf ? [] : greetingOf(node, profile);
@@ -95,7 +100,8 @@ export class Links {
     for (const [link, sinceMs] of idleSinceMs) {
       const ageMs = nowMs - link.openedMs;
       if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
-      else if (this.isAbandoned(link.ownerId, ageMs)) link.close("the node does not answer");
+      else if (shards.isSilent(link.ownerId)) link.close("the node does not answer");
+      else if (link.orphanBytes() > forwardedOrphanBytesMax) link.close("too many commands wait");
       else if (sinceMs !== undefined) {
         if (link.wasUsed || !link.isIdle || link.writers > 0) idleSinceMs.set(link, nowMs);
         else if (nowMs - sinceMs > sharedLinkIdleMs) link.close("not needed");
@@ -109,13 +115,5 @@ export class Links {
         if (links.every(({ loss }) => loss !== undefined)) lanes.links.delete(id);
       if (lanes.users === 0 && lanes.links.size === 0) this.lanes.delete(key);
     }
-  }
-
-  /** A node that the bus has not heard yet, as after our start, gets a node timeout to answer. */
-  private isAbandoned(ownerId: string, ageMs: number): boolean {
-    const { shards } = this;
-    if (!shards.isSilent(ownerId)) return false;
-    const isKnown = (shards.queries.node(ownerId)?.dataReceivedMs ?? 1) > 0;
-    return isKnown || ageMs > shards.nodeTimeoutMs;
   }
 }

@@ -15,6 +15,7 @@ export interface OwnerSocket extends LinkSocket {
 
 /** The client that a call belongs to. It hears of each call exactly once, and then gets `settle`. */
 export interface Caller {
+  readonly isClosed: boolean;
   /** Returns false if the client has no room for so many bytes of this call's reply. `onSkipped` follows then. */
   admits(call: Call, bytes: number): boolean;
   onSkipped(call: Call, bytes: number): void;
@@ -38,6 +39,8 @@ interface Entry {
 
 /** Longer errors are no refusals. */
 const refusalBytesMax = 512;
+/** Approximate bytes that a call needs besides its command. */
+const callRecordBytes = 256;
 const asking = encodeCommand(["ASKING"]);
 
 /**
@@ -59,6 +62,7 @@ export class OwnerLink {
   private greetingReplies: number;
   private first: Entry | undefined;
   private last: Entry | undefined;
+  private hasNews = true;
   private readonly unsent = new ByteSink();
   private isFlushDue = false;
   private readonly ends = new ReplyEnds();
@@ -111,6 +115,19 @@ export class OwnerLink {
     this.last = entry;
     this.wasUsed = true;
     if (this.greetingReplies === 0) this.write(entry);
+  }
+
+  /**
+   * Returns the bytes that the link holds for clients that have left; 0 if a reply has come since the last call. Clients
+   * that give up on a paused owner and connect again would pile them up without end.
+   */
+  orphanBytes(): number {
+    const isStalled = !this.hasNews;
+    this.hasNews = false;
+    let bytes = 0;
+    for (let entry = this.first; isStalled && entry !== undefined; entry = entry.next)
+      if (entry.caller.isClosed) bytes += entry.call.end - entry.call.start + callRecordBytes;
+    return bytes;
   }
 
   /** Keeps the owner's `timeout` from closing the link. An empty line gets no reply, and needs no right. */
@@ -168,6 +185,7 @@ export class OwnerLink {
 
   private onData(bytes: Uint8Array): void {
     const callers: Caller[] = [];
+    this.hasNews = true;
     for (let at = 0; at < bytes.length && this.loss === undefined; ) {
       const end = this.ends.find(bytes, at, bytes.length);
       const caller = this.first?.caller;

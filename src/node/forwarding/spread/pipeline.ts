@@ -40,6 +40,7 @@ export class Pipeline implements Caller {
   /** The link of the last call, and whether all open calls took it. */
   lastLink: OwnerLink | undefined;
   private isOnOneLink = true;
+  isClosed = false;
   /** The open calls are those from `head` on. */
   private calls: Call[] = [];
   private head = 0;
@@ -51,7 +52,6 @@ export class Pipeline implements Caller {
   private isRecovering = false;
   private isChecked = false;
   private isSleeping = false;
-  private isClosed = false;
   private ownPatience: Patience | undefined;
   private lastWrite: Call | undefined;
 

@@ -1,9 +1,18 @@
 /** Commands without keys that concern all shards. */
 import { concat, latin1, latin1Part, latin1Text } from "../../../base/bytes.ts";
 import { spannedKeysBytesMax } from "../../../base/limits.ts";
-import { array, encodeReply, integer, type Protocol, verbatim } from "../../../base/reply.ts";
+import {
+  array,
+  bulk,
+  bulks,
+  encodeReply,
+  integer,
+  type Protocol,
+  verbatim,
+} from "../../../base/reply.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
+import { notification } from "./feeds.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 import { scan } from "./scan.ts";
@@ -31,6 +40,9 @@ export function span(asker: Asker, { row, writes }: Rule, request: Request): Pro
         const found = replies.filter((reply) => decode(reply).type !== "nil");
         return (found[Math.floor(Math.random() * found.length)] ?? replies[0]) as Uint8Array;
       });
+    case "pubsub|numsub":
+    case "pubsub|channels":
+      return subscriptions(asker, words, row.fullName === "pubsub|numsub");
     case "info":
       return joined(asker, words, (replies) => keyspace(replies, asker.links.profile.protocol));
     case "script|exists":
@@ -44,10 +56,14 @@ export function span(asker: Asker, { row, writes }: Rule, request: Request): Pro
 }
 
 /**
- * Returns true for INFO KEYSPACE, and for CONFIG SET notify-keyspace-events: applications send it, and then expect events
- * of all keys. Any other INFO is a health check, which must not wait for other nodes.
+ * Returns true for commands that otherwise run at home. Applications send CONFIG SET notify-keyspace-events, and then expect
+ * events of all keys. Any INFO but that of the keyspace is a health check, which must not wait for other nodes.
  */
 export function spansByArguments({ row }: Rule, request: Request): boolean {
+  if (row.fullName === "pubsub|channels") return true;
+  // One subscriber of notifications is one on each primary.
+  if (row.fullName === "pubsub|numsub")
+    return !request.words().some((word) => notification.test(latin1Text(word)));
   if (row.name === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
   if (row.fullName !== "config|set" || request.count !== 4) return false;
   return request.text(2).toLowerCase() === "notify-keyspace-events";
@@ -110,6 +126,22 @@ async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
     bytesLeft -= reply.length - listAt;
   }
   return concat([latin1(`*${count}\r\n`), ...lists]);
+}
+
+/** Subscribers may be on any node. Those of a node that does not answer are left out. */
+async function subscriptions(asker: Asker, words: Words, counts: boolean): Promise<Uint8Array> {
+  const { queries } = asker.parts.shards;
+  const ids = new Set([queries.myId, ...queries.dataNodeIds()]);
+  const replies = await Promise.all([...ids].map((id) => asker.askNode(id, words)));
+  const [own] = replies as [Uint8Array];
+  if (isErrorBytes(own)) return own;
+  const lists = replies.map((reply) => decode(reply).items.map(({ text }) => text));
+  if (!counts) return encodeReply(bulks([...new Set(lists.flat())]), 2);
+  const pairs = words.slice(2).flatMap((name, at) => {
+    const sum = lists.reduce((total, list) => total + Number(list[2 * at + 1] ?? 0), 0);
+    return [bulk(name), integer(sum)];
+  });
+  return encodeReply(array(pairs), 2);
 }
 
 function keyspace(replies: Uint8Array[], protocol: Protocol): Uint8Array {

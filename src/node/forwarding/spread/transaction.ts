@@ -171,6 +171,7 @@ function unwatchOn(link: OwnerLink | undefined): void {
 
 const ignore = (): undefined => undefined;
 const nobody = {
+  isClosed: true,
   admits: (): boolean => false,
   onSkipped: ignore,
   onReply: ignore,

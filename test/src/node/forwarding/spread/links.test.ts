@@ -1,8 +1,12 @@
 import { beforeEach, expect, test } from "bun:test";
 import { SlotState } from "../../../../../assembly/abi.ts";
 import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
-import { linkKeepAliveMs, sharedLinksMax } from "../../../../../src/base/limits.ts";
-import { bulkOf, type SlowLink, SpreadRig } from "../../../../support/spread-rig.ts";
+import {
+  forwardedOrphanBytesMax,
+  linkKeepAliveMs,
+  sharedLinksMax,
+} from "../../../../../src/base/limits.ts";
+import { bulkOf, commandOf, type SlowLink, SpreadRig } from "../../../../support/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;
@@ -98,4 +102,19 @@ test("a write that this node's disk does not accept gets no reply", async () => 
   for (const each of rig.node.clients) if (each.link.isShared) barrier.noteWriter(each);
   expect([await rig.say(client, "SET a 1"), client.isClosed]).toEqual(["", true]);
   expect(await rig.say(rig.open(), "EXISTS a")).toBe(":1\r\n");
+});
+
+test("clients that give up on a paused owner do not pile up their commands", async () => {
+  const command = commandOf("SET", "a", "v".repeat(1_000_000));
+  await rig.say(client, "GET a");
+  const paused = rig.end("A");
+  paused.write = () => undefined;
+  for (let bytes = 0; bytes <= forwardedOrphanBytesMax; bytes += command.length) {
+    expect(paused.isClosed).toBe(false);
+    const impatient = rig.open();
+    impatient.sendText(command);
+    impatient.destroy();
+    await rig.pass(100);
+  }
+  expect([paused.isClosed, client.isClosed, rig.end("A").take()]).toEqual([true, false, ["GET a"]]);
 });

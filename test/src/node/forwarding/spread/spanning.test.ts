@@ -1,5 +1,11 @@
 import { beforeEach, expect, test } from "bun:test";
-import { bulkOf, ownerIds, type SlowLink, SpreadRig } from "../../../../support/spread-rig.ts";
+import {
+  bulkOf,
+  commandOf,
+  ownerIds,
+  type SlowLink,
+  SpreadRig,
+} from "../../../../support/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;
@@ -46,4 +52,15 @@ test("SCAN says what it needs if nobody may ask an owner for its kind", async ()
   for (const _question of ["INFO", "CLUSTER NODES"]) await rig.answer("B", "-NOPERM no\r\n");
   await rig.answer("B", `*2\r\n${bulkOf(String(100 * 2 ** 32))}*0\r\n-NOPERM no\r\n`);
   expect(client.say()).toMatch(/^-ERR SCAN must ask/);
+});
+
+test("PUBSUB NUMSUB and CHANNELS see the subscribers of all nodes that answer", async () => {
+  await rig.say(rig.open(), "SUBSCRIBE news");
+  rig.suspected.add("C");
+  await rig.say(client, "PUBSUB NUMSUB news", "PUBSUB CHANNELS");
+  for (const id of ["A", "B"]) await rig.answer(id, `*2\r\n${bulkOf("news")}:2\r\n`);
+  expect(client.say()).toBe(`*2\r\n${bulkOf("news")}:5\r\n`);
+  for (const id of ["A", "B"]) await rig.answer(id, commandOf("news", id));
+  expect(client.say()).toBe(commandOf("news", "B", "A"));
+  expect(await rig.say(client, "PUBSUB NUMSUB __keyevent@0__:set")).toEndWith(":0\r\n");
 });

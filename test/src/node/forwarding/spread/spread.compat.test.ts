@@ -9,8 +9,18 @@ import { PlainCluster } from "../../../../support/plain.ts";
 import type { RespClient } from "../../../../support/resp-client.ts";
 import { until } from "../../../../support/server.ts";
 
-const args = ["--cluster-node-timeout", "15000", "--cluster-allow-replica-migration", "no", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes"];
-const names = (prefix: string, count: number) => Array.from({ length: count }, (_, at) => prefix + at);
+const args = [
+  "--cluster-node-timeout",
+  "15000",
+  "--cluster-allow-replica-migration",
+  "no",
+  "--repl-diskless-sync-delay",
+  "0",
+  "--enable-debug-command",
+  "yes",
+];
+const names = (prefix: string, count: number) =>
+  Array.from({ length: count }, (_, at) => prefix + at);
 const blockedOn = (member: ClusterMember) =>
   until(async () => (await member.fields("clients")).get("blocked_clients") === "1");
 
@@ -50,8 +60,14 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
       await setSlot(target, "IMPORTING", source);
       await setSlot(source, "MIGRATING", target);
       const move = async (count: number) => {
-        const keys = (await source.must("CLUSTER", "GETKEYSINSLOT", keyHashSlot("a"), count)) as string[];
-        if (keys.length > 0) await source.must("MIGRATE", target.host, target.port, "", 0, 5000, "KEYS", ...keys);
+        const keys = (await source.must(
+          "CLUSTER",
+          "GETKEYSINSLOT",
+          keyHashSlot("a"),
+          count,
+        )) as string[];
+        if (keys.length > 0)
+          await source.must("MIGRATE", target.host, target.port, "", 0, 5000, "KEYS", ...keys);
       };
       const finish = async () => {
         await move(1000);
@@ -62,7 +78,12 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
     }
 
     beforeAll(async () => {
-      plain = await PlainCluster.start({ shards: 2, kinds: [kind, kind, kind, "atoll"], empty: 1, args });
+      plain = await PlainCluster.start({
+        shards: 2,
+        kinds: [kind, kind, kind, "atoll"],
+        empty: 1,
+        args,
+      });
       [first, replica] = [plain.member(0), plain.member(2)];
     });
     afterAll(() => plain.stop());
@@ -77,14 +98,37 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
       expect(((await client.call("KEYS", "*")) as string[]).sort()).toEqual(all);
       expect(await client.call("INFO", "keyspace")).toContain(`db0:keys=${all.length},`);
       const name = new Bun.CryptoHasher("sha1").update("return 7").digest("hex");
-      const commands = [["EVAL", "return 7", 1, "a"], ["EVALSHA", name, 1, "b"], ["WATCH", "b"], ["MULTI"], ["INCR", "b"], ["EXEC"], ["MEMORY", "USAGE", "none"], ["DEL", ...all]];
-      expect(await client.pipeline(commands)).toEqual([7, 7, "OK", "OK", "QUEUED", [1], null, all.length]);
+      const commands = [
+        ["EVAL", "return 7", 1, "a"],
+        ["EVALSHA", name, 1, "b"],
+        ["WATCH", "b"],
+        ["MULTI"],
+        ["INCR", "b"],
+        ["EXEC"],
+        ["MEMORY", "USAGE", "none"],
+        ["DEL", ...all],
+      ];
+      expect(await client.pipeline(commands)).toEqual([
+        7,
+        7,
+        "OK",
+        "OK",
+        "QUEUED",
+        [1],
+        null,
+        all.length,
+      ]);
     });
 
     test("WAIT and WAITAOF", async () => {
       // The other client has written to the shard without a replica, too.
       const own = await plain.connect(3);
-      expect(await own.pipeline([["SET", "b", 1], ["WAIT", 1, 0]])).toEqual(["OK", 1]);
+      expect(
+        await own.pipeline([
+          ["SET", "b", 1],
+          ["WAIT", 1, 0],
+        ]),
+      ).toEqual(["OK", 1]);
       const reply = await own.call("WAITAOF", 0, 0, 10);
       if (kind === "redis") expect(String(reply)).toContain("unknown command");
       else expect(reply).toEqual([0, 0]);
@@ -93,14 +137,20 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
     test("SCAN, WATCH, BLPOP and subscriptions across a failover in the middle of a big slot", async () => {
       await fill();
       await client.must("CONFIG", "SET", "notify-keyspace-events", "El");
-      const [blocked, watcher, listener] = [await plain.connect(3), await plain.connect(3), await plain.connect(3)];
+      const [blocked, watcher, listener] = [
+        await plain.connect(3),
+        await plain.connect(3),
+        await plain.connect(3),
+      ];
       await listener.must("SUBSCRIBE", "__keyevent@0__:rpush");
       await listener.must("SSUBSCRIBE", "b");
       await watcher.must("WATCH", "b");
       const popped = blocked.call("BLPOP", "{b}jobs", 0);
       await blockedOn(first);
       let failover: Promise<void> | undefined;
-      expect(await scanAll(client, async (found) => (failover ??= found > 120 ? failOver() : undefined))).toEqual(all);
+      expect(
+        await scanAll(client, async (found) => (failover ??= found > 120 ? failOver() : undefined)),
+      ).toEqual(all);
       expect((await watcher.pipeline([["MULTI"], ["INCR", "b"], ["EXEC"]])).at(-1)).toBeNull();
       await until(async () => (await client.call("SPUBLISH", "b", "hello")) === 1);
       expect(await listener.next()).toEqual(["smessage", "b", "hello"]);
@@ -122,7 +172,12 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
       const keys = names("{a}", 60);
       expect(await client.pipeline(keys.map((key) => ["INCR", key]))).toEqual(keys.map(() => 2));
       for (const key of keys) {
-        const commands = [["MULTI"], ["INCR", key], ["EXEC"], ["EVAL", "return redis.call('GET', KEYS[1])", 1, key]];
+        const commands = [
+          ["MULTI"],
+          ["INCR", key],
+          ["EXEC"],
+          ["EVAL", "return redis.call('GET', KEYS[1])", 1, key],
+        ];
         expect(await client.pipeline(commands)).toEqual(["OK", "QUEUED", [3], "3"]);
       }
       expect(await scanAll(client, () => there.move(1))).toEqual(all);
@@ -139,7 +194,12 @@ describeWithRedis("a Redis node as the only primary", () => {
     const plain = await PlainCluster.start({ shards: 1, kinds: ["redis", "atoll"], args });
     try {
       const client = await plain.connect(1);
-      const replies = await client.pipeline([["MSET", "a", 1, "b", 2], ["MGET", "a", "b"], ["WAIT", 1, 0], ["RENAME", "a", "b"]]);
+      const replies = await client.pipeline([
+        ["MSET", "a", 1, "b", 2],
+        ["MGET", "a", "b"],
+        ["WAIT", 1, 0],
+        ["RENAME", "a", "b"],
+      ]);
       expect(replies.map(String)).toEqual(["OK", "1,2", "1", expect.stringContaining("CROSSSLOT")]);
       expect(await scanAll(client)).toEqual(["a", "b"]);
     } finally {

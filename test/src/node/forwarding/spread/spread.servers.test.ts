@@ -21,9 +21,29 @@ test("over tls-cluster, a certificate's user has its rights on the owner, with d
   try {
     await cluster.form(2);
     for (const node of cluster.runningMembers) {
-      await node.must("ACL", "SETUSER", "app", "on", ">unknown", "~*", "&*", "+@all", "-del", "-@dangerous");
+      await node.must(
+        "ACL",
+        "SETUSER",
+        "app",
+        "on",
+        ">unknown",
+        "~*",
+        "&*",
+        "+@all",
+        "-del",
+        "-@dangerous",
+      );
       await node.must("ACL", "SETUSER", "node", "on", ">secret", "~*", "+@all");
-      await node.must("CONFIG", "SET", "masteruser", "node", "masterauth", "secret", "notify-keyspace-events", "E$");
+      await node.must(
+        "CONFIG",
+        "SET",
+        "masteruser",
+        "node",
+        "masterauth",
+        "secret",
+        "notify-keyspace-events",
+        "E$",
+      );
       await node.must("ACL", "SETUSER", "default", "off");
     }
     const { cert, key } = authority.issue("app", { usage: ["client"] });
@@ -31,7 +51,11 @@ test("over tls-cluster, a certificate's user has its rights on the owner, with d
     const [client, listener] = [await connect(), await connect()];
     await listener.must("SUBSCRIBE", "__keyevent@0__:set");
     const value = "v".repeat(300_000);
-    const replies = await client.pipeline([["SET", "a", value], ["MGET", "a", "b"], ["SCAN", 0]]);
+    const replies = await client.pipeline([
+      ["SET", "a", value],
+      ["MGET", "a", "b"],
+      ["SCAN", 0],
+    ]);
     expect(replies).toEqual(["OK", [value, null], ["0", ["a"]]]);
     expect(await listener.next()).toEqual(["message", "__keyevent@0__:set", "a"]);
     const removal = await client.call("EVAL", "return redis.call('DEL', KEYS[1])", 1, "a");
@@ -48,15 +72,27 @@ test("over tls-cluster, a certificate's user has its rights on the owner, with d
 describe("two primaries", () => {
   let plain: PlainCluster;
   beforeAll(async () => {
-    plain = await PlainCluster.start({ shards: 2, args: ["--cluster-node-timeout", "15000", "--busy-reply-threshold", "20"] });
+    plain = await PlainCluster.start({
+      shards: 2,
+      args: ["--cluster-node-timeout", "15000", "--busy-reply-threshold", "20"],
+    });
   });
   afterAll(() => plain.stop());
 
   test("a long script on this node gives BUSY, can be killed, and loses no reply of another node", async () => {
-    const [runner, blocked, other] = [await plain.connect(0), await plain.connect(0), await plain.connect(0)];
+    const [runner, blocked, other] = [
+      await plain.connect(0),
+      await plain.connect(0),
+      await plain.connect(0),
+    ];
     const popped = blocked.pipeline([["BLPOP", "a", 0], ["PING"]]);
-    await until(async () => (await plain.member(1).fields("clients")).get("blocked_clients") === "1");
-    const running = runner.pipeline([["EVAL", "while true do end", 1, "b"], ["INCR", "b"]]);
+    await until(
+      async () => (await plain.member(1).fields("clients")).get("blocked_clients") === "1",
+    );
+    const running = runner.pipeline([
+      ["EVAL", "while true do end", 1, "b"],
+      ["INCR", "b"],
+    ]);
     await until(async () => String(await plain.member(0).call("PING")).includes("BUSY"));
     expect(String(await other.call("SET", "a", 1))).toContain("BUSY");
     await plain.member(1).must("RPUSH", "a", "job");
@@ -71,7 +107,11 @@ describe("two primaries", () => {
     const value = "v".repeat(200_000);
     await client.must("SET", "a", value);
     client.pause();
-    const commands = Array.from({ length: 200 }, () => [["GET", "a"], ["INCR", "{a}n"], ["SET", "b", value]]);
+    const commands = Array.from({ length: 200 }, () => [
+      ["GET", "a"],
+      ["INCR", "{a}n"],
+      ["SET", "b", value],
+    ]);
     const replies = client.pipeline(commands.flat());
     await until(async () => Number(await plain.member(1).call("GET", "{a}n")) > 80);
     client.resume();
