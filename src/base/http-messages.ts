@@ -9,6 +9,8 @@ export interface HttpRequest {
   readonly url: string;
   readonly method: string;
   readonly headers: Pick<Headers, "get" | "has">;
+  /** The body, if all of it has arrived. */
+  readonly arrivedBody?: Uint8Array | undefined;
   /** Reads the body. Rejects if it does not arrive, or is too long; the port has answered then. */
   bytes(): Promise<Uint8Array>;
 }

@@ -10,6 +10,8 @@ export interface EventLoop {
    * less often: if the process is awake for something else in the second half of that time, `action` runs then.
    */
   after(milliseconds: number, action: () => void, slackMs?: number): void;
+  /** Runs `action` now. Its short writes to sockets are sent together afterwards. */
+  gather?(action: () => void): void;
   /** Cancels the slack of all timers: there is new work that they may have to continue. */
   cancelSlack(): void;
   /** Serves clients' sockets that are ready, in the middle of an action that takes long. Nothing else runs. */

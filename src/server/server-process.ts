@@ -169,12 +169,13 @@ export class ServerProcess {
   }
 
   /** Runs the cron, and after it `task`. `openedCount` counts all connections so far that are not of the usual ports or HTTP. */
-  runCron(task?: () => void, openedCount?: () => number): void {
+  runCron(task?: () => void, openedCount?: () => number, youngBytes?: () => number): void {
     const { node, http, listener } = this;
     assert(http !== undefined && listener !== undefined, "the ports are open");
     const { cron } = node;
     const garbage = new GarbageWatch(
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
+      () => http.youngBytes + (youngBytes?.() ?? 0),
     );
     const tick = (): void => {
       cron.tick();

@@ -2,7 +2,7 @@
 import type { Context } from "hono";
 import { Hono } from "hono/tiny";
 import { latin1Text } from "../../base/bytes.ts";
-import { WholeResponse } from "../../base/http-messages.ts";
+import { type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import type { Node } from "../../node/node.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -90,6 +90,8 @@ class Rest {
       return outcome instanceof Promise ? outcome.then(respond) : respond(outcome);
     };
     if (method === "GET" || method === "HEAD") return run(noBody);
+    const { arrivedBody }: HttpRequest = request;
+    if (arrivedBody !== undefined) return run(arrivedBody);
     return request
       .bytes()
       .then(run, () => respond(badRequest("the body has not arrived completely")));

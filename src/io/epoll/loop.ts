@@ -139,6 +139,15 @@ export class PolledLoop implements EventLoop {
     this.after(milliseconds, once);
   }
 
+  gather(action: () => void): void {
+    this.outbox.open();
+    try {
+      action();
+    } finally {
+      this.outbox.close();
+    }
+  }
+
   cancelSlack(): void {
     if (!this.hasSlack) return;
     this.hasSlack = false;

@@ -201,6 +201,7 @@ export class HttpConnection implements ClientSocketEvents {
 
   private enter(phase: "streaming" | "sending"): void {
     if (this.phase === "closed") return;
+    if (this.afterResponse !== "reading") this.socket.sendNow?.();
     const isSent = phase === "sending" && this.output.pendingBytes === 0;
     if (isSent && this.afterResponse === "closed") {
       // With TLS, the socket may still have bytes to send. The timeout stays in force until it reports its close.
@@ -213,6 +214,10 @@ export class HttpConnection implements ClientSocketEvents {
     }
     this.waitedSeconds = this.notedBodyBytes = 0;
     this.countHeld();
+  }
+
+  onReturned(bytes: Uint8Array, offset: number, length: number): void {
+    this.output.onReturned(bytes, offset, length);
   }
 
   onDrain(): void {

@@ -35,6 +35,7 @@ export class HttpOutput {
       writeLatin1(joined, text, 0);
       if (body !== undefined) joined.set(body, text.length);
       if (end !== "") writeLatin1(joined, end, length - end.length);
+      if (unsent.bytes === 0 && socket.writeSoon?.(joined, 0, length) === true) return;
       const taken = unsent.bytes === 0 ? Math.max(0, socket.write(joined, 0, length)) : 0;
       unsent.addCopy(joined, taken, length - taken);
     }
@@ -55,6 +56,13 @@ export class HttpOutput {
     }
     this.stream = undefined;
     if (isChunked) this.write("0\r\n\r\n");
+  }
+
+  /** Keeps what the socket had gathered, and could not send. */
+  onReturned(bytes: Uint8Array, offset: number, length: number): void {
+    if (this.isClosed) return;
+    this.unsent.addCopy(bytes, offset, length);
+    this.onKept();
   }
 
   onDrain(): void {

@@ -94,6 +94,10 @@ export class IncomingRequest implements HttpRequest {
     return bodyBytes === buffer.length ? buffer : buffer.subarray(0, bodyBytes);
   }
 
+  get arrivedBody(): Uint8Array | undefined {
+    return this.isComplete ? this.body : undefined;
+  }
+
   bytes(): Promise<Uint8Array> {
     return this.isComplete || this.awaitBody === undefined
       ? Promise.resolve(this.body)

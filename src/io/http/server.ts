@@ -9,6 +9,7 @@ import {
   httpEagerBodyBytesMax,
   httpHeldBytesMax,
   httpSpareConnectionsMax,
+  inputSliceMs,
 } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -19,7 +20,11 @@ import type { IncomingRequest, Refusal } from "./request.ts";
 import { busy, isMonitoring, withContent } from "./response.ts";
 
 /** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
-const garbageOf = { metrics: 50, request: 0.1, byte: 1 / 8192 };
+const garbageOf = { metrics: 50, byte: 1 / 8192 };
+/** Requests that are served in one action, and whose responses leave together. */
+const servedTogetherMax = 32;
+/** What a request leaves besides its bodies. */
+const youngBytesPerRequest = 3000;
 const fullWarningEveryMs = 60_000;
 
 export interface Routes {
@@ -29,12 +34,13 @@ export interface Routes {
 export interface HttpServerModules {
   readonly configuration: Configuration;
   readonly log: Logger;
-  readonly loop: Pick<EventLoop, "soon">;
+  readonly loop: Pick<EventLoop, "soon" | "gather">;
   loadRoutes(): Promise<Routes>;
 }
 
 export class HttpServer implements ConnectionHost {
   garbage = 0;
+  youngBytes = 0;
   date = new Date().toUTCString();
   private readonly connections = new Set<HttpConnection>();
   /**
@@ -46,12 +52,13 @@ export class HttpServer implements ConnectionHost {
   private routes: Routes | undefined;
   private heldBytes = 0;
   private isInScript = false;
+  private isServingDue = false;
   private nextFullWarningMs = 0;
 
   constructor(private readonly modules: HttpServerModules) {
     void modules.loadRoutes().then((routes) => {
       this.routes = routes;
-      for (const connection of this.ready) this.onReady(connection);
+      this.serveSoon();
     });
   }
 
@@ -156,9 +163,28 @@ export class HttpServer implements ConnectionHost {
 
   onReady(connection: HttpConnection): void {
     this.ready.add(connection);
-    const { routes } = this;
-    // Our loop serves clients between such actions, so a flood of requests does not stall them.
-    if (routes !== undefined) this.modules.loop.soon(() => void this.serve(connection, routes));
+    this.serveSoon();
+  }
+
+  /** Our loop serves clients between such actions, so a flood of requests does not stall them. */
+  private serveSoon(): void {
+    const { routes, modules } = this;
+    if (this.isServingDue || routes === undefined || this.ready.size === 0) return;
+    this.isServingDue = true;
+    const serveSome = (): void => {
+      const endMs = performance.now() + inputSliceMs;
+      let count = 0;
+      for (const connection of this.ready) {
+        void this.serve(connection, routes);
+        if (++count === servedTogetherMax || performance.now() > endMs) return;
+      }
+    };
+    modules.loop.soon(() => {
+      this.isServingDue = false;
+      if (modules.loop.gather === undefined) serveSome();
+      else modules.loop.gather(serveSome);
+      this.serveSoon();
+    });
   }
 
   private async serve(connection: HttpConnection, routes: Routes): Promise<void> {
@@ -176,7 +202,8 @@ export class HttpServer implements ConnectionHost {
         if (request.target.startsWith("/metrics")) this.garbage += garbageOf.metrics;
         response = withContent(response, await response.bytes());
       }
-      this.garbage += garbageOf.request + response.content.length * garbageOf.byte;
+      this.youngBytes += youngBytesPerRequest;
+      this.garbage += response.content.length * garbageOf.byte;
       connection.respond(response);
     } catch (reason) {
       this.modules.log.verbose(
