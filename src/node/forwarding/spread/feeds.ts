@@ -32,6 +32,7 @@ type Names = Record<TopicKind, Set<string>>;
 interface Feed {
   readonly link: Link;
   readonly names: Names;
+  isConfirmed: boolean;
 }
 
 /**
@@ -41,6 +42,8 @@ interface Feed {
 export class Feeds {
   private readonly wanted = noNames();
   private readonly feeds = new Map<string, Feed>();
+  /** Primaries that have ended a working feed, as at their limit on output or at a restart. */
+  private readonly interrupted = new Set<string>();
   /** When each node has last refused the login. */
   private readonly refusedMs = new Map<string, number>();
 
@@ -67,7 +70,8 @@ export class Feeds {
     for (const kind of kinds)
       for (const name of this.wanted[kind])
         if (forgets && !this.listens(kind, name)) this.wanted[kind].delete(name);
-    for (const [id, { link, names }] of this.feeds) {
+    for (const [id, { link, names, isConfirmed }] of this.feeds) {
+      if (isConfirmed && link.loss?.code === "dropped") this.interrupted.add(id);
       for (const kind of kinds) {
         for (const name of names[kind]) {
           if (this.sourcesOf(kind, name, all).includes(id)) continue;
@@ -78,6 +82,8 @@ export class Feeds {
       if (shards.isSilent(id) || kinds.every((kind) => names[kind].size === 0)) link.close();
       if (link.loss !== undefined) this.feeds.delete(id);
     }
+    for (const id of this.interrupted)
+      if (!all.some((shard) => shard.id === id)) this.interrupted.delete(id);
     this.subscribeAll(all);
     return kinds.some((kind) => this.wanted[kind].size > 0);
   }
@@ -112,17 +118,21 @@ export class Feeds {
           const feed = this.feeds.get(id) ?? this.open(id);
           if (feed === undefined || feed.names[kind].has(name)) continue;
           feed.names[kind].add(name);
-          answers.push(this.subscribe(feed, kind, name));
+          answers.push(this.subscribe(id, feed, kind, name));
         }
       }
     }
     return answers;
   }
 
-  private subscribe({ link, names }: Feed, kind: TopicKind, name: string): Promise<void> {
+  private subscribe(id: string, feed: Feed, kind: TopicKind, name: string): Promise<void> {
+    const { link, names } = feed;
     return new Promise((resolve) =>
       link.subscribe(subscribes[kind], name, ({ type, text }) => {
         if (type === "error" && !text.startsWith("NOPERM")) names[kind].delete(name);
+        if (type === "array") feed.isConfirmed = true;
+        // A single server would have closed the client, which thus learns that it has missed messages.
+        if (type === "array" && this.interrupted.has(id)) this.output.closeAfterSending();
         resolve();
       }),
     );
@@ -146,7 +156,7 @@ export class Feeds {
     const link = new Link(options, node, (events) =>
       this.connect(address.host, address.port, events),
     );
-    const feed: Feed = { link, names: noNames() };
+    const feed: Feed = { link, names: noNames(), isConfirmed: false };
     // After a refused login the link ends before any message is read.
     for (const words of greetingOf(node, links.profile))
       link.request(words, ({ type, text }) => {

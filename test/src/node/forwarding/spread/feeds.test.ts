@@ -36,9 +36,22 @@ test("this node's own events pass from the moment when it is a primary", async (
   }
 });
 
-test("a subscription is made again after a lost link, and ends with the client's", async () => {
+test("a client is closed if a node that stays a primary has ended its feed", async () => {
   await listen();
   rig.end("A").cut();
+  await rig.pass(100);
+  expect(client.isClosed).toBe(false);
+  await rig.answer("A", commandOf("subscribe", channel, "1") + message);
+  expect([client.say(), client.isClosed]).toEqual(["", true]);
+  await rig.expectNothingLeft();
+});
+
+test("a subscription is made again when a node is a primary again, and ends with the client's", async () => {
+  await listen();
+  rig.end("A").cut();
+  for (let slot = 10_000; slot < 16_384; slot++) rig.owners.set(slot, "C");
+  await rig.pass(100);
+  rig.owners.clear();
   await rig.pass(100);
   const sent = await rig.answer("A", commandOf("subscribe", channel, "1") + message);
   expect([sent, client.say()]).toEqual([[`subscribe ${channel}`], message]);

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
+import { keyHashSlot } from "../../../../../src/base/hash-slot.ts";
 import {
   forwardedBacklogBytesMax,
   forwardLossesMax,
@@ -94,4 +95,14 @@ test("a long reply to a write closes a client that has too much unread", async (
   client.pendingBytes = forwardedBacklogBytesMax + 1;
   await rig.answer("A", large);
   expect(client.isClosed).toBe(true);
+});
+
+test("a command for a new owner waits for those that are on their way to the old one", async () => {
+  await rig.say(client, "RPUSH a 1");
+  rig.owners.set(keyHashSlot("a"), "B");
+  await rig.say(client, "RPUSH a 2");
+  await rig.answer("A", redirection("MOVED", "a", "B"));
+  expect(await rig.answer("B", ":1\r\n")).toEqual(["RPUSH a 1"]);
+  expect(await rig.answer("B", ":2\r\n")).toEqual(["RPUSH a 2"]);
+  expect(client.say()).toBe(":1\r\n:2\r\n");
 });
