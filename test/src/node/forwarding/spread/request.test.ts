@@ -40,6 +40,7 @@ const whole = [
   "*2\r\n$4\r\nECHO\r\n$2\r\nab\r\n",
   'ECHO "a\\x41\\n" \r\n',
   "x 'b\\'c' d\n",
+  "*2\r\n$4\r\nECHO\r\n$0\r\n\r\n",
   "*0\r\n",
   "*-1\r\n",
 ];
