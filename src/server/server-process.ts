@@ -155,7 +155,9 @@ export class ServerProcess {
       this.tls.load() ? undefined : "Unable to update TLS configuration. Check server logs.",
     );
     const openSession = this.tls.forHttp;
-    this.http = new HttpPort({ configuration, log, loop, polledLoop, openSession, loadRoutes });
+    const { garbage } = this.node.system;
+    const modules = { configuration, log, loop, polledLoop, garbage, openSession, loadRoutes };
+    this.http = new HttpPort(modules);
     return this.http.open();
   }
 
@@ -169,13 +171,12 @@ export class ServerProcess {
   }
 
   /** Runs the cron, and after it `task`. `openedCount` counts all connections so far that are not of the usual ports or HTTP. */
-  runCron(task?: () => void, openedCount?: () => number, youngBytes?: () => number): void {
+  runCron(task?: () => void, openedCount?: () => number): void {
     const { node, http, listener } = this;
     assert(http !== undefined && listener !== undefined, "the ports are open");
     const { cron } = node;
     const garbage = new GarbageWatch(
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
-      () => http.youngBytes + (youngBytes?.() ?? 0),
     );
     const tick = (): void => {
       cron.tick();

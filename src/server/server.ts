@@ -18,9 +18,6 @@ import { needsDaemon, type ServerOptions, ServerProcess } from "./server-process
 import { onSignal } from "./signals.ts";
 import { loadStart } from "./start-configuration.ts";
 
-/** About this much is allocated for a command that goes to another shard. */
-const garbageBytesPerForward = 400;
-
 /**
  * Starts the server. Returns an exit code if it does not run in this process: after an error, or as a daemon. Otherwise
  * returns undefined, and the server runs until it is stopped.
@@ -76,7 +73,6 @@ function start(server: ServerProcess): number | undefined {
   server.runCron(
     () => oomScore.followRole(),
     () => (joined?.bus.openedCount ?? 0) + plainPort.acceptedCount,
-    () => node.plain.spreadCounts.forwarded * garbageBytesPerForward,
   );
   loadData(node, data, () => server.reportReady());
   return undefined;

@@ -95,7 +95,11 @@ function startWebdis(directory: string, port: number, redisPort: number): Bun.Su
     logfile: "webdis.log",
   };
   writeFileSync(join(directory, "webdis.json"), JSON.stringify(settings));
-  return Bun.spawn(["webdis", "webdis.json"], { cwd: directory, stdout: "ignore", stderr: "ignore" });
+  return Bun.spawn(["webdis", "webdis.json"], {
+    cwd: directory,
+    stdout: "ignore",
+    stderr: "ignore",
+  });
 }
 
 /** In steps of 10 ms. */

@@ -13,6 +13,7 @@ import {
 } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import type { NodeSystem } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { type ConnectionHost, HttpConnection } from "./connection.ts";
@@ -20,11 +21,12 @@ import type { IncomingRequest, Refusal } from "./request.ts";
 import { busy, isMonitoring, withContent } from "./response.ts";
 
 /** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
-const garbageOf = { metrics: 50, byte: 1 / 8192 };
+const metricsGarbage = 50;
 /** Requests that are served in one action, and whose responses leave together. */
 const servedTogetherMax = 32;
-/** What a request leaves besides its bodies. */
-const youngBytesPerRequest = 3000;
+/** About this many bytes are allocated for a request, and this many for each byte of its bodies. */
+const youngBytesPerRequest = 2000;
+const copiesOfBody = 3;
 const fullWarningEveryMs = 60_000;
 
 export interface Routes {
@@ -35,12 +37,12 @@ export interface HttpServerModules {
   readonly configuration: Configuration;
   readonly log: Logger;
   readonly loop: Pick<EventLoop, "soon" | "gather">;
+  readonly garbage?: NodeSystem["garbage"];
   loadRoutes(): Promise<Routes>;
 }
 
 export class HttpServer implements ConnectionHost {
   garbage = 0;
-  youngBytes = 0;
   date = new Date().toUTCString();
   private readonly connections = new Set<HttpConnection>();
   /**
@@ -158,7 +160,7 @@ export class HttpServer implements ConnectionHost {
 
   onHeld(change: number): void {
     this.heldBytes += change;
-    if (change > 0) this.garbage += change * garbageOf.byte;
+    if (change > 0) this.modules.garbage?.add(copiesOfBody * change, change);
   }
 
   onReady(connection: HttpConnection): void {
@@ -199,11 +201,10 @@ export class HttpServer implements ConnectionHost {
         const isStream = response.headers.get("content-type")?.startsWith("text/event-stream");
         if (isStream && response.body !== null)
           return await connection.respondWithStream(withContent(response, ""), response.body);
-        if (request.target.startsWith("/metrics")) this.garbage += garbageOf.metrics;
+        if (request.target.startsWith("/metrics")) this.garbage += metricsGarbage;
         response = withContent(response, await response.bytes());
       }
-      this.youngBytes += youngBytesPerRequest;
-      this.garbage += response.content.length * garbageOf.byte;
+      this.modules.garbage?.add(youngBytesPerRequest + copiesOfBody * response.content.length);
       connection.respond(response);
     } catch (reason) {
       this.modules.log.verbose(

@@ -37,10 +37,6 @@ export class HttpPort {
     return this.server?.garbage ?? 0;
   }
 
-  get youngBytes(): number {
-    return this.server?.youngBytes ?? 0;
-  }
-
   /**
    * Closes all connections, and changes to the configured port and addresses. Returns false if that fails; the reason is
    * in the log.

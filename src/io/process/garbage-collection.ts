@@ -2,8 +2,9 @@ import { edenGC } from "bun:jsc";
 
 /** Number of connections after which the host's garbage is collected. */
 const connectionsPerCollection = 5000;
-/** Short-lived garbage after which the young objects are collected. That takes a few milliseconds. */
+/** Bytes of garbage after which the young objects are collected, and bytes of large buffers after which all are. */
 const youngBytesMax = 8 * 1024 * 1024;
+const bufferBytesMax = 64 * 1024 * 1024;
 
 /**
  * Collects the host's garbage after many connections. The runtime counts the engine's memory as part of its heap, so
@@ -12,29 +13,47 @@ const youngBytesMax = 8 * 1024 * 1024;
  */
 export class GarbageWatch {
   private collectedAt = 0;
-  private youngCollectedAt = 0;
 
-  /**
-   * `connectionCount` returns the number of all connections so far, of any kind. `youngBytes` estimates what requests and
-   * forwarded commands have left. Memory that is used again so soon is also faster than new pages.
-   */
-  constructor(
-    private readonly connectionCount: () => number,
-    private readonly youngBytes: () => number = () => 0,
-    private readonly collectYoung: () => void = edenGC,
-  ) {}
+  /** `connectionCount` returns the number of all connections so far, of any kind. */
+  constructor(private readonly connectionCount: () => number) {}
 
   /** Collects garbage if there were enough connections. Must be called regularly. */
   check(): void {
-    const bytes = this.youngBytes();
-    if (bytes - this.youngCollectedAt >= youngBytesMax) {
-      this.youngCollectedAt = bytes;
-      this.collectYoung();
-    }
     const count = this.connectionCount();
     if (count - this.collectedAt < connectionsPerCollection) return;
     this.collectedAt = count;
     // Takes some milliseconds, so it must be rare. The runtime's incremental collection frees none of this garbage.
     Bun.gc(true);
+  }
+}
+
+/**
+ * Collects what REST requests and forwarded commands leave, for the same reason. It does not wait for the cron, because a
+ * hundred megabytes can pass between two calls. Memory that is used again so soon is also faster than new pages.
+ */
+export class TrafficGarbage {
+  private youngBytes = 0;
+  private bufferBytes = 0;
+
+  constructor(
+    private readonly soon: (action: () => void) => void,
+    private readonly collectYoung: () => void = edenGC,
+  ) {}
+
+  /** `bufferBytes` is the part in large buffers, which may live long enough to become old. */
+  add(bytes: number, bufferBytes = 0): void {
+    const wasDue = this.youngBytes >= youngBytesMax;
+    this.youngBytes += bytes;
+    this.bufferBytes += bufferBytes;
+    if (!wasDue && this.youngBytes >= youngBytesMax) this.soon(() => this.collect());
+  }
+
+  private collect(): void {
+    this.youngBytes = 0;
+    if (this.bufferBytes < bufferBytesMax) this.collectYoung();
+    else {
+      this.bufferBytes = 0;
+      Bun.gc(true);
+    }
   }
 }

@@ -11,6 +11,7 @@ import { withFile } from "../files/disk-steps.ts";
 import { pathBytes } from "../files/path.ts";
 import { luaModule } from "../wasm/lua-module.ts";
 import { runAgain } from "./daemon.ts";
+import { TrafficGarbage } from "./garbage-collection.ts";
 import { releaseMemory } from "./release-memory.ts";
 import { LoopTurnMeter } from "./turn-meter.ts";
 
@@ -49,6 +50,7 @@ export function nodeSystem(options: {
     after: (milliseconds, action) => loop.after(milliseconds, action),
     cancelSlack: () => loop.cancelSlack(),
     expectLoad: options.expectLoad,
+    garbage: new TrafficGarbage((action) => loop.soon(action)),
     luaModule,
     serveClients: () => {
       options.serveDuringScript?.();

@@ -37,6 +37,8 @@ interface Entry {
   next: Entry | undefined;
 }
 
+/** About this much is allocated for a call, besides its bytes. */
+const bytesPerCall = 250;
 /** Longer errors are no refusals. */
 const refusalBytesMax = 512;
 /** Approximate bytes that a call needs besides its command. */
@@ -186,7 +188,8 @@ export class OwnerLink {
   private onData(bytes: Uint8Array): void {
     const callers: Caller[] = [];
     this.hasNews = true;
-    for (let at = 0; at < bytes.length && this.loss === undefined; ) {
+    let count = 0;
+    for (let at = 0; at < bytes.length && this.loss === undefined; count++) {
       const end = this.ends.find(bytes, at, bytes.length);
       const caller = this.first?.caller;
       if (this.ends.isInvalid) this.close("a reply is not RESP");
@@ -198,6 +201,8 @@ export class OwnerLink {
       if (caller !== undefined && caller !== callers[callers.length - 1]) callers.push(caller);
       at = end;
     }
+    const bufferBytes = bytes.length > forwardedBatchBytes ? 2 * bytes.length : 0;
+    this.node.system.garbage?.add(count * bytesPerCall + bytes.length + bufferBytes, bufferBytes);
     for (const caller of callers) caller.settle();
   }
 

@@ -1,5 +1,6 @@
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import {
+  forwardedBatchBytes,
   forwardedCallsMax,
   forwardedWindowBytes,
   readAheadBytesMax,
@@ -91,6 +92,8 @@ export class Session implements PlainClient, PipelineClient, Turns {
     const { client } = this.home;
     client.inputBytes += chunk.length;
     client.lastActiveMs = this.shared.node.clock.monotonicMs();
+    const bufferBytes = chunk.length > forwardedBatchBytes ? 2 * chunk.length : 0;
+    this.shared.node.system.garbage?.add(chunk.length + bufferBytes, bufferBytes);
     this.reader.push(chunk);
     this.proceed();
   }

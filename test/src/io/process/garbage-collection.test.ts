@@ -1,5 +1,5 @@
 import { expect, spyOn, test } from "bun:test";
-import { GarbageWatch } from "../../../../src/io/process/garbage-collection.ts";
+import { GarbageWatch, TrafficGarbage } from "../../../../src/io/process/garbage-collection.ts";
 
 test("garbage is collected after each 5000 connections", () => {
   using collect = spyOn(Bun, "gc").mockImplementation(() => undefined);
@@ -13,17 +13,21 @@ test("garbage is collected after each 5000 connections", () => {
   expect(collections).toEqual([0, 1, 1, 1, 2]);
 });
 
-test("young objects are collected after each 8 MB of short-lived garbage", () => {
-  let [bytes, count] = [0, 0];
-  const watch = new GarbageWatch(
-    () => 0,
-    () => bytes,
-    () => count++,
+test("traffic has young objects collected after 8 MB, and all after 64 MB of buffers", () => {
+  const done: string[] = [];
+  using _ = spyOn(Bun, "gc").mockImplementation(() => void done.push("all"));
+  const due: (() => void)[] = [];
+  const garbage = new TrafficGarbage(
+    (action) => due.push(action),
+    () => done.push("young"),
   );
-  const collections = [7, 8, 15, 16].map((megabytes) => {
-    bytes = megabytes * 1024 * 1024;
-    watch.check();
-    return count;
-  });
-  expect(collections).toEqual([0, 1, 1, 2]);
+  const turn = (...megabytes: [number, number][]) => {
+    for (const [all, buffers] of megabytes) garbage.add(all * 2 ** 20, buffers * 2 ** 20);
+    for (const action of due.splice(0)) action();
+    return done.splice(0);
+  };
+  expect(turn([7, 0])).toEqual([]);
+  expect(turn([1, 0], [63, 63])).toEqual(["young"]);
+  expect(turn([8, 1])).toEqual(["all"]);
+  expect(turn([8, 1])).toEqual(["young"]);
 });
