@@ -3,7 +3,13 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { hasEnded } from "../migration/slot-job.ts";
 import type { Observers } from "../observers.ts";
-import { type Owner, ownersOf } from "./owners.ts";
+
+/** A primary, and where other nodes reach its client port. */
+export interface Owner {
+  readonly id: string;
+  readonly host: string;
+  readonly port: number;
+}
 
 export type Route =
   | { readonly way: "direct" }
@@ -27,20 +33,21 @@ const unassigned: Route = { way: "waiting", reason: "not all slots have a primar
 const silent: Route = { way: "waiting", reason: "the primary does not answer" };
 
 export function layoutOf(cluster: ClusterRuntime): Layout {
-  const owners = ownersOf(cluster);
   const { queries } = cluster.core;
   const route = (): Route => {
     if (queries.hasOpenSlots || !cluster.migrations.jobs.every(hasEnded)) return spread;
-    const id = owners.idOf(0);
+    const isUp = queries.state === "ok";
+    const id = queries.ownerOf(0);
     const primary = id === null ? null : queries.node(id);
     if (id === null || primary?.slotCount !== SLOT_COUNT) {
       // A spread client stays one, so those of a single shard that still lacks slots wait.
-      return queries.size > 1 || (queries.size === 1 && owners.isUp) ? spread : unassigned;
+      return queries.size > 1 || (queries.size === 1 && isUp) ? spread : unassigned;
     }
-    const owner = owners.reachable(id);
-    if (owner?.isSelf) return owners.isUp ? direct : down;
+    if (id === queries.myId) return isUp ? direct : down;
     // The primary knows best whether it may serve clients. A node that is cut off never learns that it has failed.
-    return owner === undefined || primary.isSuspected ? silent : { way: "tunnel", owner };
+    const { host, port, isFailed, isSuspected } = primary;
+    if (isFailed || isSuspected || host === "") return silent;
+    return { way: "tunnel", owner: { id, host, port } };
   };
   return { changing: cluster.layoutChanging, route };
 }

@@ -1,7 +1,7 @@
 import { tunnelRefusedMs } from "../../base/limits.ts";
 import type { ClientLink } from "../clients/client.ts";
 import type { Clock } from "../clock.ts";
-import type { Owner } from "./owners.ts";
+import type { Owner } from "./layout.ts";
 import type { Login, PlainClient } from "./plain-client.ts";
 
 /** A tunnel, or the spread. */

@@ -11,7 +11,7 @@ import type { BareNode } from "../../bare-node.ts";
 import type { ClientLink } from "../../clients/client.ts";
 import { peerCredentials } from "../../migration/peer.ts";
 import type { PrimarySocket } from "../../replication/primary-stream.ts";
-import type { Owner } from "../owners.ts";
+import type { Owner } from "../layout.ts";
 import type { Login } from "../plain-client.ts";
 import { EntryLane } from "./entry-lane.ts";
 import {

@@ -15,7 +15,7 @@ import { FrontRig } from "../../../support/plain-front.ts";
 const down: Route = { way: "waiting", reason: "the cluster is down" };
 const tunnelTo = (id: string): Route => ({
   way: "tunnel",
-  owner: { id, host: "127.0.0.1", port: 1, isSelf: false },
+  owner: { id, host: "127.0.0.1", port: 1 },
 });
 
 /** A way that answers each chunk with its name, and never closes a client by itself. */

@@ -94,7 +94,7 @@ export class Pair {
     this.toEntry = new TextLink(entryAddress);
     this.toEntry.reads = this.toPrimary.reads = false;
     this.carrier = this.primary.sessions.open(this.toEntry) as Client;
-    const owner = { id: "a", host: "primary", port: 1, isSelf: false };
+    const owner = { id: "a", host: "primary", port: 1 };
     this.tunnel = new Tunnel(entry, (_host, _port, events) => this.connect(events), owner, {
       onReady: () => this.events.push("ready"),
       onUnsupported: (reason) => this.events.push(`unsupported: ${reason}`),

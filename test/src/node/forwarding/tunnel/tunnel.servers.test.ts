@@ -94,7 +94,7 @@ testWithLater(["redis8", "valkey9"], "Redis and Valkey refuse a tunnel", async (
   for (const real of ["redis8", "valkey9"] as const) {
     const server = await startServer({ real });
     const data = openDataServices(bareNode());
-    const owner = { id: "a", host: "127.0.0.1", port: server.port, isSelf: false };
+    const owner = { id: "a", host: "127.0.0.1", port: server.port };
     const outcome = await new Promise((resolve) => {
       new Tunnel(data.node, data.connect, owner, {
         onReady: () => resolve("ready"),
