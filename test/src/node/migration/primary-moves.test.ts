@@ -111,7 +111,11 @@ async function run(kind: LaterServer): Promise<void> {
     const visible = await target.must("DBSIZE");
     await move.hold(true);
     await move.start(...slots);
-    await until(async () => (await heldKeys(ofTarget)) > before, 20_000);
+    await until(
+      async () => (await heldKeys(ofTarget)) > before,
+      20_000,
+      () => `moved keys; the logs:\n${[source, target, ofTarget].map(({ log }) => log).join("\n")}`,
+    );
     expect(await ofTarget.must("DBSIZE")).toBe(visible);
   };
   const syncCounts = () =>
