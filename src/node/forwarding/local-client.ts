@@ -3,15 +3,25 @@ import { ClientFlag } from "../../../assembly/abi.ts";
 import { plainEndingMsMax } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import { type Client, type ClientLink, ClientState, type PlainKeys } from "../clients/client.ts";
-import { applyLogin, type Login, type PlainClient } from "./plain-client.ts";
+import type { Login, PlainClient } from "./plain-client.ts";
 
 /**
  * Opens a client that sees a single server, whatever this node is in its cluster. Without a cluster it is an ordinary
- * one. Returns undefined if there is no memory for it.
+ * one. Returns undefined if there is no memory for it, or its user is missing or disabled.
  */
-export function openLocal(node: BareNode, link: ClientLink, keys: PlainKeys): Client | undefined {
+export function openLocal(
+  node: BareNode,
+  link: ClientLink,
+  keys: PlainKeys,
+  login?: Login,
+): Client | undefined {
   const client = node.sessions.open(link);
-  if (client === undefined || !node.configuration.get("cluster-enabled")) return client;
+  if (client === undefined) return undefined;
+  if (login !== undefined && !node.access.logInWithoutPassword(client, login.user)) {
+    node.sessions.close(client);
+    return undefined;
+  }
+  if (!node.configuration.get("cluster-enabled")) return client;
   client.plain = keys;
   node.engine.setClientFlag(client.handle, ClientFlag.Plain, true);
   node.engine.setClientFlag(client.handle, ClientFlag.AnySlots, keys === "any slots");
@@ -27,12 +37,8 @@ export class DirectClient implements PlainClient {
 
   /** Returns undefined if there is no memory for the client, or its user is gone. */
   static open(node: BareNode, link: ClientLink, login?: Login): DirectClient | undefined {
-    const client = openLocal(node, link, "any slots");
-    if (client === undefined) return undefined;
-    if (login === undefined || applyLogin(node, client, login))
-      return new DirectClient(node, client);
-    node.sessions.close(client);
-    return undefined;
+    const client = openLocal(node, link, "any slots", login);
+    return client && new DirectClient(node, client);
   }
 
   receive(chunk: Uint8Array): void {

@@ -1,6 +1,4 @@
 /** A client that takes the cluster for one server: one of the plain port, or a request of the REST routes. */
-import type { BareNode } from "../bare-node.ts";
-import type { Client } from "../clients/client.ts";
 
 /** The node's side of such a client. Its replies, and the end of its connection, go to the `ClientLink` that it was opened with. */
 export interface PlainClient {
@@ -26,9 +24,4 @@ export interface PlainClient {
 export interface Login {
   readonly user: string;
   readonly password?: string | undefined;
-}
-
-/** Makes the client that user. Returns false if the user is missing or disabled. */
-export function applyLogin({ access }: BareNode, client: Client, login: Login): boolean {
-  return access.logInWithoutPassword(client, login.user);
 }

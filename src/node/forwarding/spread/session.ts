@@ -8,7 +8,7 @@ import {
 import type { Connect } from "../../../resp/link.ts";
 import type { ClientLink } from "../../clients/client.ts";
 import { openLocal } from "../local-client.ts";
-import { applyLogin, type Login, type PlainClient } from "../plain-client.ts";
+import type { Login, PlainClient } from "../plain-client.ts";
 import { Asker, type SpreadParts } from "./asker.ts";
 import type { Call } from "./call.ts";
 import { ClientLinks } from "./client-links.ts";
@@ -62,11 +62,9 @@ export class Session implements PlainClient, PipelineClient, Turns {
       heldBytes: () => session?.heldBytes ?? 0,
       onEnd: () => session?.end(),
     });
-    const client = openLocal(shared.node, out, "one slot");
+    const client = openLocal(shared.node, out, "one slot", login);
     if (client === undefined) return undefined;
-    if (login === undefined || applyLogin(shared.node, client, login))
-      session = new Session(shared, link, out, new Home(shared.node, client, login));
-    else shared.node.sessions.close(client);
+    session = new Session(shared, link, out, new Home(shared.node, client, login));
     return session;
   }
 
