@@ -8,6 +8,7 @@
  */
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
+import { buildPage } from "./dashboard.ts";
 import { NOTICES_FILE, prepareIdentity } from "./identity.ts";
 import {
   fetchRuntime,
@@ -29,6 +30,7 @@ export function executablePath(target?: Target): string {
 export async function buildExecutable(target?: Target, say = quiet): Promise<string> {
   const output = executablePath(target);
   await buildStale(serverModules, say);
+  await buildPage();
   const identity = prepareIdentity();
   const builtAt = modifiedAt(output);
   if (builtAt > newestInput()) return output;

@@ -68,7 +68,10 @@ const tasks = {
   },
   types: {
     what: "type-check src and build",
-    run: (args) => tool("typescript", "tsc", ...args),
+    run: (args) =>
+      tool("typescript", "tsc", ...args).then(() =>
+        tool("typescript", "tsc", "-p", "src/dashboard/page", ...args),
+      ),
   },
   lint: { what: "biome check", run: (args) => biome("check", ".", ...args) },
   format: { what: "biome check --write", run: (args) => biome("check", "--write", ".", ...args) },

@@ -43,7 +43,10 @@ interface Check {
 const CHECKS: readonly Check[] = [
   {
     name: "types of src and build (tsc)",
-    run: () => runTool("typescript", "tsc", "-p", "."),
+    run: async () => {
+      for (const project of [".", "src/dashboard/page"])
+        await runTool("typescript", "tsc", "-p", project);
+    },
   },
   {
     name: "the engine in all its builds, and Lua (asc)",

@@ -23,18 +23,19 @@ test("a test in a mirror is named after a source file, or after its folder", () 
   const strays = tests.filter((path) => {
     const folder = dirname(path).slice("test/".length);
     const [name] = basename(path).split(".");
-    return !existsSync(join(root, folder, name === basename(folder) ? "" : `${name}.ts`));
+    const sources = name === basename(folder) ? [""] : [`${name}.ts`, `${name}.tsx`];
+    return !sources.some((source) => existsSync(join(root, folder, source)));
   });
   expect(strays).toEqual([]);
 });
 
 test("every source file has a test of its own name, or one of its folder's name", () => {
   const named = new Set(tests.map((path) => path.slice("test/".length).split(".")[0]));
-  const without = filesIn("{assembly,src}/**/*.ts").filter((path) => {
+  const without = filesIn("{assembly,src}/**/*.{ts,tsx}").filter((path) => {
     const folder = dirname(path);
     return (
       !path.endsWith(".d.ts") &&
-      !named.has(path.slice(0, -3)) &&
+      !named.has(path.replace(/\.tsx?$/, "")) &&
       !named.has(join(folder, basename(folder)))
     );
   });

@@ -9,7 +9,7 @@ const root = dirname(import.meta.dir);
 const HOST_ORDER: readonly (readonly string[])[] = [
   ["base"],
   ["resp"],
-  ["config", "commands", "tls"],
+  ["config", "commands", "tls", "dashboard"],
   ["acl", "engine", "lua"],
   ["cluster", "replication", "persistence", "sentinel"],
   ["node"],
@@ -139,7 +139,7 @@ function resolveFrom(path: string, specifier: string): string {
 
 function orderViolations(top: string, order: readonly (readonly string[])[]): string[] {
   const violations: string[] = [];
-  for (const { path, code } of sources(`${top}/**/*.ts`)) {
+  for (const { path, code } of sources(`${top}/**/*.{ts,tsx}`)) {
     const area = areaOf(path, top);
     const rank = rankOf(area, order);
     if (rank < 0) {
@@ -216,7 +216,7 @@ function mayLeave(top: string, target: string): boolean {
 // `src/resp/` is given its clock, timer and sockets, so the rules of the cores hold for it.
 const coreFiles = [...CORES, "resp"].flatMap((core) => sources(`src/${core}/**/*.ts`));
 const everyFile = ["src", "assembly", "test", "build"].flatMap((top) =>
-  sources(`${top}/**/*.{ts,mjs}`).filter(({ path }) => !path.startsWith("build/out/")),
+  sources(`${top}/**/*.{ts,tsx,mjs}`).filter(({ path }) => !path.startsWith("build/out/")),
 );
 
 describe("folders import only from lower layers", () => {
@@ -227,7 +227,7 @@ describe("folders import only from lower layers", () => {
 
 describe("no import cycles, not even for types", () => {
   for (const top of ["src", "assembly", "test", "build"]) {
-    test(`in ${top}/`, () => expect(circle(`${top}/**/*.{ts,mjs}`)).toEqual([]));
+    test(`in ${top}/`, () => expect(circle(`${top}/**/*.{ts,tsx,mjs}`)).toEqual([]));
   }
 });
 
@@ -286,16 +286,16 @@ describe("form of files", () => {
   });
 
   test("host imports name the file with its extension", () => {
-    const found = sources("src/**/*.ts").flatMap(({ path, code }) =>
+    const found = sources("src/**/*.{ts,tsx}").flatMap(({ path, code }) =>
       imports(code)
-        .filter((each) => each.startsWith(".") && !/\.(?:ts|wasm|json|txt)$/.test(each))
+        .filter((each) => each.startsWith(".") && !/\.(?:tsx?|css|gz|wasm|json|txt)$/.test(each))
         .map((each) => `${path}: ${each}`),
     );
     expect(found).toEqual([]);
   });
 
   test(`no file is longer than ${LINES_MAX} lines`, () => {
-    const lengths = [...sources("src/**/*.ts"), ...sources("assembly/**/*.ts")].map(
+    const lengths = [...sources("src/**/*.{ts,tsx}"), ...sources("assembly/**/*.ts")].map(
       ({ path, text }) => ({ path, lines: text.split("\n").length - 1 }),
     );
     for (const { path, lines } of lengths) {

@@ -10,6 +10,8 @@ export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@msgpack/msgpack": ["LICENSE"],
   assemblyscript: ["NOTICE", "LICENSE"],
   hono: ["LICENSE"],
+  preact: ["LICENSE"],
+  uplot: ["LICENSE"],
   "wasmoon-lua5.1": ["LICENSE"],
   zod: ["LICENSE"],
 };

@@ -22,6 +22,7 @@ export const longTests: readonly string[] = isFull
       "test/servers/single/{idle,turn-length}.test.ts",
       "test/src/cli/up/up.plain.test.ts",
       "test/src/cluster/failover/listing.servers.test.ts",
+      "test/src/dashboard/page/**/*.browser.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
       "test/src/node/forwarding/spread/spread.{compat,servers}.test.ts",
       "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",

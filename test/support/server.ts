@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Subprocess } from "bun";
+import { buildPage } from "../../build/dashboard.ts";
 import { buildStale, serverModules } from "../../build/wasm.ts";
 import { type LaterServer, laterProgram } from "./later-servers.ts";
 import { freePort } from "./ports.ts";
@@ -16,7 +17,7 @@ import { pace, within } from "./time.ts";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
 // A server that runs from source reads the engine from build/out.
-if (!process.env["ATOLL_BINARY"]) await buildStale(serverModules);
+if (!process.env["ATOLL_BINARY"]) await Promise.all([buildStale(serverModules), buildPage()]);
 
 /** Returns the command that starts Atoll, without arguments. */
 export function atollCommand(preload?: string): string[] {

@@ -82,5 +82,6 @@ export const httpDirectives = {
   "http-max-body-size": memory(16 * 1024 * 1024, range(4096n, 1024n ** 3n)),
   "http-timeout": integer(10, range(1n, uint32Max), "seconds"),
   "http-auth": enumeration("acl", ["acl", "none"]),
+  "http-dashboard": yesOrNo(false),
   "http-token": optionalText({ sensitive: true }),
 };

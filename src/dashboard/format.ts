@@ -1,0 +1,49 @@
+/** Numbers as people read them. */
+
+const byteUnits = ["B", "KiB", "MiB", "GiB", "TiB"];
+const countUnits = ["", "k", "M", "G", "T"];
+
+function scaled(value: number, base: number, units: readonly string[]): string {
+  let step = 0;
+  let rest = value;
+  for (; Math.round(rest) >= base && step < units.length - 1; step++) rest /= base;
+  return `${Number(rest.toFixed(rest < 100 ? 1 : 0))} ${units[step]}`.trimEnd();
+}
+
+/** `1.5 MiB`. */
+export function bytesText(bytes: number): string {
+  return scaled(Math.round(bytes), 1024, byteUnits);
+}
+
+/** `12.3 k`. */
+export function roughText(count: number): string {
+  return scaled(count, 1000, countUnits);
+}
+
+/** `16,384`. */
+export function countText(count: number): string {
+  return Math.round(count).toLocaleString("en-US");
+}
+
+/** `1 key`, `2 keys`. */
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${countText(count)} ${count === 1 ? one : many}`;
+}
+
+/** `part` is from 0 to 1. */
+export function percentText(part: number): string {
+  return `${Number((part * 100).toFixed(part < 0.1 ? 1 : 0))} %`;
+}
+
+/** `45 s`, `3 min`, `2 h 5 min`, `4 d 1 h`. */
+export function durationText(seconds: number): string {
+  const whole = Math.max(0, Math.floor(seconds));
+  const minutes = Math.floor(whole / 60);
+  const hours = Math.floor(minutes / 60);
+  const pair = (first: string, rest: number, unit: string): string =>
+    rest === 0 ? first : `${first} ${rest} ${unit}`;
+  if (minutes === 0) return `${whole} s`;
+  if (hours === 0) return `${minutes} min`;
+  if (hours < 24) return pair(`${hours} h`, minutes % 60, "min");
+  return pair(`${countText(Math.floor(hours / 24))} d`, hours % 24, "h");
+}

@@ -1,0 +1,78 @@
+/** How components get data: the session, the site, the user's rights, and anything that is loaded again and again. */
+import { createContext } from "preact";
+import { useContext, useEffect, useRef, useState } from "preact/hooks";
+import type { Session, Words } from "../../protocol.ts";
+import type { Site } from "../../site.ts";
+import { call } from "./api.ts";
+
+export interface Loaded<Value> {
+  /** Undefined until the first load has succeeded. It stays when a later one fails. */
+  readonly value: Value | undefined;
+  readonly error: string | undefined;
+  reload(): void;
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * Loads a value, and anew when `key` changes. With `everyMs` it repeats that long after each load, while the page is
+ * visible.
+ */
+export function useLoaded<Value>(
+  key: string,
+  load: () => Promise<Value>,
+  everyMs?: number,
+): Loaded<Value> {
+  const [state, setState] = useState<{ key: string; value?: Value; error?: string }>({ key });
+  const [round, setRound] = useState(0);
+  const latest = useRef(load);
+  latest.current = load;
+  useEffect(() => {
+    const ended = new AbortController();
+    const { signal } = ended;
+    let timer: number | undefined;
+    const repeat = (): void => {
+      if (!document.hidden) void once();
+      else document.addEventListener("visibilitychange", repeat, { once: true, signal });
+    };
+    const once = async (): Promise<void> => {
+      try {
+        const value = await latest.current();
+        if (!signal.aborted) setState({ key, value });
+      } catch (reason) {
+        const error = messageOf(reason);
+        if (!signal.aborted) setState((old) => ({ ...(old.key === key && old), key, error }));
+      }
+      if (!signal.aborted && everyMs !== undefined) timer = window.setTimeout(repeat, everyMs);
+    };
+    void once();
+    return () => {
+      ended.abort();
+      clearTimeout(timer);
+    };
+  }, [key, round, everyMs]);
+  const current = state.key === key ? state : undefined;
+  return { value: current?.value, error: current?.error, reload: () => setRound((it) => it + 1) };
+}
+
+export interface Surroundings {
+  readonly session: Session;
+  /** At most a few seconds old, unless the shell says that the node does not answer. */
+  readonly site: Site;
+  reloadSite(): void;
+}
+
+export const SurroundingsContext = createContext<Surroundings | undefined>(undefined);
+
+/** For everything inside of the shell, which shows a view only when it has both. */
+export function useSurroundings(): Surroundings {
+  return useContext(SurroundingsContext)!;
+}
+
+/** Returns for each command whether the user may run it; false until that is known. */
+export function useMay(commands: readonly Words[]): readonly boolean[] {
+  const { value } = useLoaded(JSON.stringify(commands), () => call("may", commands));
+  return value ?? commands.map(() => false);
+}

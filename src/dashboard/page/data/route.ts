@@ -1,0 +1,35 @@
+/** The address of a view, such as `#/node?address=10.0.0.1:7000`. It is in the fragment, so the node never sees it. */
+import { useEffect, useState } from "preact/hooks";
+
+export type ViewName = "overview" | "node" | "slots" | "commands" | "keys" | "console";
+
+export interface Route {
+  readonly view: string;
+  readonly query: URLSearchParams;
+}
+
+/** Parameters that are undefined are left out. */
+export function hrefOf(view: ViewName, query: Record<string, string | undefined> = {}): string {
+  const given = Object.entries(query).filter(
+    (pair): pair is [string, string] => pair[1] !== undefined,
+  );
+  const search = new URLSearchParams(given).toString().replaceAll("%3A", ":");
+  return `#/${view === "overview" ? "" : view}${search === "" ? "" : `?${search}`}`;
+}
+
+function currentRoute(): Route {
+  const [, view, search] = /^#?\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  return { view: view || "overview", query: new URLSearchParams(search) };
+}
+
+export function useRoute(): Route {
+  const [route, setRoute] = useState(currentRoute);
+  useEffect(() => {
+    const update = (): void => setRoute(currentRoute());
+    addEventListener("hashchange", update);
+    // The address may have changed since the first rendering.
+    update();
+    return () => removeEventListener("hashchange", update);
+  }, []);
+  return route;
+}

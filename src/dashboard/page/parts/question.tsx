@@ -1,0 +1,61 @@
+/** The question before each change: it says what will happen, and stays open with the error if that fails. */
+import type { ComponentChildren, JSX } from "preact";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { messageOf } from "../data/hooks.ts";
+import { Notice } from "./parts.tsx";
+
+interface QuestionProps {
+  readonly title: string;
+  /** The text of the button, which names the deed. */
+  readonly answer: string;
+  readonly isDangerous?: boolean;
+  /** True while something forbids the deed; the content says what. */
+  readonly isBlocked?: boolean;
+  readonly onConfirm: () => Promise<unknown>;
+  /** Called after Cancel or Escape, and when `onConfirm` has succeeded. */
+  readonly onClose: () => void;
+  readonly children: ComponentChildren;
+}
+
+export function Question(props: QuestionProps): JSX.Element {
+  const id = useId();
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<string>();
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (isBusy || props.isBlocked) return;
+    setBusy(true);
+    try {
+      await props.onConfirm();
+      // The browser then returns the focus to the button that has opened it.
+      dialog.current?.close();
+    } catch (reason) {
+      setError(messageOf(reason));
+      setBusy(false);
+    }
+  };
+  return (
+    <dialog ref={dialog} aria-labelledby={id} onClose={props.onClose}>
+      <form onSubmit={submit}>
+        <h2 id={id}>{props.title}</h2>
+        {props.children}
+        {error !== undefined && <Notice>{error}</Notice>}
+        <div class="tools answers">
+          <button type="button" onClick={() => dialog.current?.close()}>
+            Cancel
+          </button>
+          <button
+            type="submit"
+            class={props.isDangerous ? "dangerous" : "main"}
+            disabled={props.isBlocked ?? false}
+            aria-busy={isBusy}
+          >
+            {props.answer}
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}

@@ -1,0 +1,117 @@
+/** What is around every view: the navigation, the user, and the site, which it keeps up to date. */
+import type { ComponentType, JSX } from "preact";
+import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
+import type { Session } from "../../protocol.ts";
+import { JobBar } from "../actions/job-bar.tsx";
+import { CommandsView } from "../commands/commands.tsx";
+import { ConsoleView } from "../console/console.tsx";
+import { call, pollMsMax } from "../data/api.ts";
+import { messageOf, SurroundingsContext, useLoaded } from "../data/hooks.ts";
+import { hrefOf, useRoute, type ViewName } from "../data/route.ts";
+import { shown } from "../data/text.ts";
+import { KeysView } from "../keys/keys.tsx";
+import { NodeView } from "../node/node.tsx";
+import { OverviewView } from "../overview/overview.tsx";
+import { Empty, Loading, Notice, ViewTitle } from "../parts/parts.tsx";
+import { SlotsView } from "../slots/slots.tsx";
+import { Brand } from "./brand.tsx";
+
+const siteEveryMs = 2000;
+
+interface View {
+  readonly name: ViewName;
+  readonly title: string;
+  readonly Component: ComponentType;
+  /** Default: all. */
+  readonly modes?: readonly Session["mode"][];
+}
+
+const views: readonly View[] = [
+  { name: "overview", title: "Overview", Component: OverviewView },
+  { name: "node", title: "Nodes", Component: NodeView },
+  { name: "slots", title: "Slots", Component: SlotsView, modes: ["cluster"] },
+  { name: "commands", title: "Commands", Component: CommandsView },
+  { name: "keys", title: "Keys", Component: KeysView },
+  { name: "console", title: "Console", Component: ConsoleView },
+];
+
+export function Shell(props: { session: Session; onLogout: () => void }): JSX.Element {
+  const { session } = props;
+  const route = useRoute();
+  const loaded = useLoaded("site", () => call("site", null, pollMsMax), siteEveryMs);
+  const { value: site, error, reload: reloadSite } = loaded;
+  const offered = views.filter(({ modes }) => modes?.includes(session.mode) ?? true);
+  const view = offered.find(({ name }) => name === route.view);
+  const main = useRef<HTMLElement>(null);
+  useEffect(() => {
+    document.title = `${view?.title ?? "Not found"} · Atoll`;
+    scrollTo(0, 0);
+  }, [view]);
+  const logOut = (): Promise<void> => call("logout", null).then(props.onLogout, reloadSite);
+  return (
+    <>
+      <header class="top">
+        <button type="button" class="skip" onClick={() => main.current?.focus()}>
+          Skip to the content
+        </button>
+        <Brand />
+        <nav aria-label="Views">
+          {offered.map(({ name, title }) => (
+            <a
+              key={name}
+              href={hrefOf(name)}
+              aria-current={name === view?.name ? "page" : undefined}
+            >
+              {title}
+            </a>
+          ))}
+        </nav>
+        <div class="tools">
+          <span class="muted" title={`Atoll ${session.version}`}>
+            {site?.nodes.find(({ isSelf }) => isSelf)?.address}
+          </span>
+          {session.hasLoggedIn && (
+            <>
+              <span class="user">{shown(session.user, 40)}</span>
+              <button type="button" onClick={logOut}>
+                Log out
+              </button>
+            </>
+          )}
+        </div>
+      </header>
+      <main ref={main} class="view" tabIndex={-1}>
+        {error !== undefined && (
+          <Notice>
+            {error} {site && "What you see is out of date. "}Trying again…
+          </Notice>
+        )}
+        {site === undefined ? (
+          error === undefined && <Loading />
+        ) : (
+          <SurroundingsContext.Provider value={{ session, site, reloadSite }}>
+            <JobBar />
+            <Guarded key={route.view} Component={view?.Component ?? NotFound} />
+          </SurroundingsContext.Provider>
+        )}
+      </main>
+    </>
+  );
+}
+
+/** A reply that a view cannot handle must not take the navigation with it. */
+function Guarded({ Component }: { Component: ComponentType }): JSX.Element {
+  const [error] = useErrorBoundary();
+  return error ? <Notice>This view has failed: {messageOf(error)}</Notice> : <Component />;
+}
+
+function NotFound(): JSX.Element {
+  return (
+    <>
+      <ViewTitle title="Not found" />
+      <Empty title="This node has no such view.">
+        <a href={hrefOf("overview")}>Go to the overview</a>
+      </Empty>
+    </>
+  );
+}

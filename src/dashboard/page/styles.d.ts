@@ -1,0 +1,2 @@
+/** The bundler collects the imported style sheets. */
+declare module "*.css" {}

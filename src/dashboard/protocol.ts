@@ -1,0 +1,99 @@
+/**
+ * What the page and its node say to each other. Each call is a POST to `/dashboard/api/<name>`, with MessagePack both
+ * ways. Words of commands, names of users and passwords have one character for each byte; all other text is Unicode.
+ */
+import type { SiteEvent } from "./history.ts";
+import type { Site } from "./site.ts";
+
+export const apiPath = "/dashboard/api/";
+export const apiType = "application/msgpack";
+
+export interface Calls {
+  /** Needs no login. Null: the visitor must log in. */
+  readonly session: Call<null, Session | null>;
+  readonly login: Call<{ readonly user: string; readonly password: string }, Session>;
+  readonly logout: Call<null, null>;
+  /** For each command, whether this node's rules let the user run it. Nothing runs, and nothing is logged. */
+  readonly may: Call<readonly Words[], readonly boolean[]>;
+  /** The batches run side by side. */
+  readonly run: Call<readonly Batch[], readonly BatchResult[]>;
+  readonly site: Call<null, Site>;
+  /** The newest first. */
+  readonly events: Call<null, readonly SiteEvent[]>;
+  readonly "start-job": Call<Action, Job>;
+  /** The running or last job of this node; null if there is none, or if the user could not have started it. */
+  readonly job: Call<null, Job | null>;
+}
+
+interface Call<Input, Output> {
+  readonly input: Input;
+  readonly output: Output;
+}
+
+export type CallName = keyof Calls;
+export type InputOf<Name extends CallName> = Calls[Name]["input"];
+export type OutputOf<Name extends CallName> = Calls[Name]["output"];
+
+/** The body of each response whose status is not 200. After 401 the page shows the login. */
+export interface CallError {
+  readonly error: string;
+}
+
+export interface Session {
+  readonly user: string;
+  /** False for a local visitor of a node without a password, who has nothing to log out of. */
+  readonly hasLoggedIn: boolean;
+  /** Of the node that serves the page. */
+  readonly mode: "cluster" | "standalone" | "sentinel";
+  readonly version: string;
+}
+
+export type Words = readonly string[];
+
+/** The target for all data as one server, which is the view of the plain port. A sentinel refuses it. */
+export const wholeSite = "*";
+
+/** Commands that run in order on one connection, which is logged in as the user and speaks RESP2. */
+export interface Batch {
+  /** `wholeSite`, or the `address` of a node of the `Site`. Other addresses are refused. */
+  readonly target: string;
+  /** Default: 0. Not for a batch with a `line`, which sends SELECT itself. */
+  readonly database?: number;
+  /**
+   * Batches of a session with the same line and target get a connection of their own, which keeps its state (SELECT,
+   * WATCH, MULTI) for some minutes and may block. If it was lost, the next batch fails, and the one after has a new one.
+   */
+  readonly line?: string;
+  readonly commands: readonly Words[];
+}
+
+/** `replies` has one reply in RESP2 for each command. The page decodes them, so that the node need not. */
+export type BatchResult = { readonly replies: Uint8Array } | { readonly failure: Failure };
+
+/** After `silent` and `too-long`, commands may have run. */
+export interface Failure {
+  /** `denied`: the node does not accept the user's login. `refused`: the dashboard does not send such a batch. */
+  readonly code: "silent" | "denied" | "refused" | "too-long";
+  readonly text: string;
+}
+
+/** Nodes are named by their `address`. */
+export type Action =
+  | { readonly kind: "failover"; readonly replica: string; readonly isForced: boolean }
+  | { readonly kind: "sentinel-failover"; readonly group: string }
+  | { readonly kind: "add-node"; readonly address: string; readonly primary: string | null }
+  | { readonly kind: "remove-node"; readonly node: string }
+  | { readonly kind: "rebalance" }
+  | { readonly kind: "save"; readonly nodes: readonly string[] };
+
+export interface Job {
+  readonly id: number;
+  readonly action: Action;
+  readonly user: string;
+  readonly state: "running" | "done" | "failed";
+  readonly progress: { readonly done: number; readonly total: number } | null;
+  /** One sentence: what is happening, what has happened, or why it has failed. */
+  readonly summary: string;
+  /** The last lines of the tool's output. */
+  readonly lines: readonly string[];
+}

@@ -1,0 +1,95 @@
+/** All nodes that the dashboard's node knows, as the user may see them. Every view starts from it. */
+
+export interface Site {
+  /** `servers`: a single server, or a primary with its replicas. */
+  readonly kind: "cluster" | "servers" | "sentinel";
+  /** By the clock of the node that serves the page. */
+  readonly nowMs: number;
+  readonly nodes: readonly SiteNode[];
+  /** Only for a sentinel. */
+  readonly groups: readonly Group[];
+  /** Null, or the command that the user lacks to see the nodes. `nodes` then has only the one that serves the page. */
+  readonly missingRight: string | null;
+}
+
+export interface SiteNode {
+  /** `host:port`, with brackets for IPv6. It is the node's key in calls and in the page's addresses. */
+  readonly address: string;
+  readonly host: string;
+  /** The shortest name that is unique in the site: `7002` if no other node has that port, else the address. */
+  readonly label: string;
+  /** In a cluster; else empty. */
+  readonly id: string;
+  /** True for the node that serves the page. */
+  readonly isSelf: boolean;
+  readonly role: "primary" | "replica" | "sentinel";
+  /** For a replica, the address of its primary. */
+  readonly primary: string | null;
+  /** The name of the sentinel's group. */
+  readonly group: string | null;
+  readonly slots: readonly (readonly [first: number, last: number])[];
+  /** Slots that are being moved away, with the address of the target. */
+  readonly migrating: readonly (readonly [slot: number, target: string])[];
+  /** What the cluster or the sentinel thinks of it. */
+  readonly standing: "up" | "suspected" | "failed" | "joining";
+  /** Null if the node has not answered; `problem` says why. */
+  readonly facts: NodeFacts | null;
+  readonly problem: { readonly code: "silent" | "denied"; readonly text: string } | null;
+}
+
+/** From INFO. */
+export interface NodeFacts {
+  readonly product: "Atoll" | "Redis" | "Valkey";
+  readonly version: string;
+  readonly uptimeSeconds: number;
+  readonly isLoading: boolean;
+  readonly memoryBytes: number;
+  /** `maxmemory`, or else what the node can have at most; 0 if that is unknown. */
+  readonly ceilingBytes: number;
+  /** False if writes fail at the ceiling. */
+  readonly evicts: boolean;
+  /** Of all databases that have keys. */
+  readonly keys: readonly (readonly [database: number, count: number])[];
+  readonly clients: number;
+  readonly commandsPerSecond: number;
+  /** Null for a primary. `lagBytes` is null if the primary has not answered. */
+  readonly link: {
+    readonly state: "up" | "down" | "synchronizing";
+    readonly lagBytes: number | null;
+  } | null;
+  readonly save: {
+    readonly ageSeconds: number;
+    readonly changes: number;
+    readonly isRunning: boolean;
+    /** Of the last snapshot or write to the append-only file. */
+    readonly hasFailed: boolean;
+    readonly isAppendOnly: boolean;
+  };
+}
+
+/** A primary that the sentinel monitors. */
+export interface Group {
+  readonly name: string;
+  readonly primary: string;
+  readonly quorum: number;
+  /** Addresses, including this sentinel's. */
+  readonly sentinels: readonly string[];
+  readonly reachableSentinelCount: number;
+  readonly isFailingOver: boolean;
+}
+
+export function slotCountOf({ slots }: SiteNode): number {
+  return slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
+}
+
+export function keyCountOf({ facts }: SiteNode): number {
+  return facts?.keys.reduce((sum, [, count]) => sum + count, 0) ?? 0;
+}
+
+export function replicasOf({ nodes }: Site, { address }: SiteNode): SiteNode[] {
+  return nodes.filter(({ primary }) => primary === address);
+}
+
+export function nodeAt({ nodes }: Site, address: string | null): SiteNode | undefined {
+  return nodes.find((node) => node.address === address);
+}

@@ -1,0 +1,28 @@
+/** What the calls of the dashboard work with: a user, and that user's connections to the nodes. */
+import type { Failure, Words } from "../../dashboard/protocol.ts";
+import type { Reply } from "../../resp/reply.ts";
+
+export interface Visitor {
+  readonly user: string;
+  /** As the user has typed it; empty if the user needs none. */
+  readonly password: string;
+  /** The address of this node in the `Site`. Commands for it need no socket. */
+  readonly ownAddress: string;
+  /** Returns true if this node's rules let the user run the command. Nothing is logged. */
+  may(command: Words): boolean;
+  /**
+   * Runs commands on a node as the user, and returns one reply for each. The node gets the user's password, so the
+   * address must come from a node of the site, never from the page.
+   */
+  ask(address: string, commands: readonly Words[], withinMs?: number): Promise<Reply[] | Failure>;
+}
+
+/** Ends a call with this status and text. */
+export class CallRefusal extends Error {
+  constructor(
+    readonly status: 400 | 401 | 403 | 404 | 409 | 413 | 429 | 503,
+    text: string,
+  ) {
+    super(text);
+  }
+}
