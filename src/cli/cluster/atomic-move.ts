@@ -1,7 +1,7 @@
 /** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
 import { keepsLibraries } from "../../node/migration/libraries.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { infoNumber } from "../shared/info-fields.ts";
 import { forEachDatabase } from "./databases.ts";
 import type { ClusterManager } from "./manager.ts";
 import { type ManagedNode, slotRanges } from "./node.ts";

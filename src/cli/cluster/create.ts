@@ -1,5 +1,5 @@
 /** `create`: makes a cluster of empty nodes. */
-import { infoNumber } from "../shared/info-fields.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 import { meetCommand, parseAddress } from "./addresses.ts";
 import { checkCluster, checkFailover } from "./check.ts";
 import {

@@ -2,9 +2,9 @@
 
 import { messageOf } from "../../base/attempt.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection } from "../client/connection.ts";
-import { infoNumber } from "../shared/info-fields.ts";
 import { addressIn, parseAddress } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { reportAllDifferences } from "./libraries.ts";

@@ -1,10 +1,10 @@
 /** Waits for the nodes of a cluster. Each wait has an end. */
 
+import { type NodeLine, parseClusterNodes, slotSignature } from "../../resp/node-lines.ts";
 import { poll } from "../shared/poll.ts";
 import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
-import { type NodeLine, parseClusterNodes, slotSignature } from "./node-lines.ts";
 import { type FailoverVerdict, judgeFailover } from "./single-shard.ts";
 import type { ClusterTool } from "./tool.ts";
 

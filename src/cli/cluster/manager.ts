@@ -2,15 +2,15 @@
 
 import { messageOf } from "../../base/attempt.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
+import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection } from "../client/connection.ts";
 import { Exit } from "../client/exit.ts";
 import type { ClusterOptions, Options } from "../client/options.ts";
 import type { Output } from "../client/output.ts";
 import { PipedLines } from "../client/piped-lines.ts";
-import { infoNumber } from "../shared/info-fields.ts";
 import { ManagedNode, type NodeAddress, whyNoCluster } from "./node.ts";
-import { type NodeLine, parseClusterNodes } from "./node-lines.ts";
 import type { ProgressBar } from "./progress-bar.ts";
 import type { ClusterTool, Level } from "./tool.ts";
 

@@ -1,7 +1,8 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
+
+import { infoNumber } from "../../resp/info-fields.ts";
+import { type NodeLine, rangesText, type SlotRange } from "../../resp/node-lines.ts";
 import type { ServerConnection } from "../client/connection.ts";
-import { infoNumber } from "../shared/info-fields.ts";
-import { type NodeLine, rangesText, type SlotRange } from "./node-lines.ts";
 
 export interface NodeAddress {
   readonly host: string;

@@ -5,7 +5,7 @@
  */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { infoNumber } from "../shared/info-fields.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 import { addressIn } from "./addresses.ts";
 import {
   BackupFault,

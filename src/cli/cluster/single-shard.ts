@@ -1,5 +1,5 @@
 /** Judges whether a cluster of one shard replaces its primary without help. `check`, `up` and `status` say it. */
-import { infoNumber } from "../shared/info-fields.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 
 /** With fewer nodes, no majority remains when the primary fails. */
 export const VOTERS_MIN = 3;

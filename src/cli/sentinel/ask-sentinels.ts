@@ -1,8 +1,8 @@
 /** Asks a sentinel about one primary, then the sentinels that it knows, and so on. */
 import { fromByteText } from "../../base/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
+import { infoText } from "../../resp/info-fields.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
-import { infoText } from "../shared/info-fields.ts";
 import type { RespClient } from "../shared/resp-client.ts";
 import { type Access, fieldsOf } from "./access.ts";
 import {

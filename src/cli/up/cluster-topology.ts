@@ -1,11 +1,11 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
 import { isIPv6 } from "node:net";
+import { infoNumber } from "../../resp/info-fields.ts";
+import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import { TWO_SHARDS } from "../cluster/formation.ts";
 import { failoverOf, untilProtected, untilServed } from "../cluster/join.ts";
 import { ManagedNode } from "../cluster/node.ts";
-import { type NodeLine, parseClusterNodes } from "../cluster/node-lines.ts";
 import { VOTERS_MIN } from "../cluster/single-shard.ts";
-import { infoNumber } from "../shared/info-fields.ts";
 import { RespClient } from "../shared/resp-client.ts";
 import { UpCluster } from "./cluster.ts";
 import { plainDirective } from "./config-file.ts";

@@ -1,7 +1,7 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 
 import { messageOf } from "../../base/attempt.ts";
-import { infoNumber, infoText } from "../shared/info-fields.ts";
+import { infoNumber, infoText } from "../../resp/info-fields.ts";
 import { RespClient } from "../shared/resp-client.ts";
 import { type NodePlace, suspension } from "./node.ts";
 import { SENTINEL_SETUP } from "./options.ts";

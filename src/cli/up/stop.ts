@@ -3,7 +3,7 @@
  * is left running. No node with unsaved data is killed.
  */
 
-import { infoNumber } from "../shared/info-fields.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 import { RespClient } from "../shared/resp-client.ts";
 import { type NodeProcess, suspension } from "./node.ts";
 

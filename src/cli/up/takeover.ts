@@ -1,5 +1,5 @@
 /** What both topologies of `atoll up` need to replace a dead primary. */
-import { infoNumber } from "../shared/info-fields.ts";
+import { infoNumber } from "../../resp/info-fields.ts";
 import { RespClient } from "../shared/resp-client.ts";
 import type { NodePlace } from "./node.ts";
 

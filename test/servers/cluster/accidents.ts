@@ -6,7 +6,7 @@
 import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../../src/base/prng.ts";
-import type { NodeLine } from "../../../src/cli/cluster/node-lines.ts";
+import type { NodeLine } from "../../../src/resp/node-lines.ts";
 import { type ClusterMember, NODE_TIMEOUT_MS, TestCluster } from "../../support/cluster/cluster.ts";
 import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
 import { until } from "../../support/server.ts";

@@ -1,7 +1,7 @@
 /** Creates clusters with redis-cli's cluster manager, and by hand with the same commands. */
 
 import { afterEach, describe, expect, test } from "bun:test";
-import { rangesText } from "../../../src/cli/cluster/node-lines.ts";
+import { rangesText } from "../../../src/resp/node-lines.ts";
 import { type NodeKind, TestCluster } from "../../support/cluster/cluster.ts";
 import { requireTool, testWithTools } from "../../support/oracle.ts";
 import { until } from "../../support/server.ts";

@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../build/executable.ts";
-import { type NodeLine, parseClusterNodes } from "../../../src/cli/cluster/node-lines.ts";
+import { type NodeLine, parseClusterNodes } from "../../../src/resp/node-lines.ts";
 import { CALL_TIMEOUT_MS, here, Member, type NodeKind, type Place } from "../member.ts";
 import { freePorts } from "../ports.ts";
 import { type Argument, type Reply, ReplyError } from "../resp-client.ts";

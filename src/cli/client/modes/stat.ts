@@ -1,6 +1,6 @@
 /** `--stat`: a line of statistics per interval. */
 
-import { infoNumber } from "../../shared/info-fields.ts";
+import { infoNumber } from "../../../resp/info-fields.ts";
 import type { Session } from "../session.ts";
 import { humanBytes } from "./numbers.ts";
 import { callPersistently } from "./reconnecting.ts";

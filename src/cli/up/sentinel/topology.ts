@@ -1,6 +1,6 @@
 /** The primary, replicas and sentinels of `atoll up --sentinel`. */
 import { messageOf } from "../../../base/attempt.ts";
-import { infoNumber, infoText } from "../../shared/info-fields.ts";
+import { infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { poll } from "../../shared/poll.ts";
 import { RespClient } from "../../shared/resp-client.ts";
 import { placesOf } from "../layout.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { brokenLinks } from "../../../../src/cli/cluster/join.ts";
 import { ManagedNode } from "../../../../src/cli/cluster/node.ts";
-import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
+import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 
 test("nodes that others cannot reach are found in the views of the others", () => {
   const nodes = ["a", "b", "c"].map((id, index) => {

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
 import { takeoverOf } from "../../../../src/cli/up/cluster-topology.ts";
+import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 
 const nodes = parseClusterNodes(
   [

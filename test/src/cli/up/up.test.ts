@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../../build/executable.ts";
-import { parseClusterNodes } from "../../../../src/cli/cluster/node-lines.ts";
 import { RespClient } from "../../../../src/cli/shared/resp-client.ts";
 import { suspension } from "../../../../src/cli/up/node.ts";
+import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
 import { until } from "../../../support/server.ts";

@@ -1,6 +1,6 @@
 /** Tests CLUSTER subcommands of later versions: MYSHARDID, SLOT-STATS, SETSLOT ... TIMEOUT. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import type { SlotRange } from "../../../../src/cli/cluster/node-lines.ts";
+import type { SlotRange } from "../../../../src/resp/node-lines.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
 import { testWithRedis } from "../../../support/oracle.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { infoNumber, infoText } from "../../../../src/cli/shared/info-fields.ts";
+import { infoNumber, infoText } from "../../../src/resp/info-fields.ts";
 
 const info =
   "used_memory_rss:9\r\nused_memory:5\r\nrole:master\r\nlag:-1\r\ndb0:keys=3,expires=1\r\n";

@@ -1,9 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import {
-  parseClusterNodes,
-  rangesText,
-  slotSignature,
-} from "../../../../src/cli/cluster/node-lines.ts";
+import { parseClusterNodes, rangesText, slotSignature } from "../../../src/resp/node-lines.ts";
 
 const first = "07c37dfeb235213a872192d90877d0cd55635b91";
 const second = "67ed2db8d677e59ec4a4cefb06858cf2a1a89fa1";

@@ -1,4 +1,4 @@
-/** Parses the reply of CLUSTER NODES for the command-line tools. */
+/** Parses the reply of CLUSTER NODES. */
 
 export interface SlotRange {
   readonly first: number;
