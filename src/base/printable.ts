@@ -4,6 +4,7 @@
  * byte.
  */
 import { fromByteText, toByteText } from "./bytes.ts";
+import { escapeByte } from "./characters.ts";
 
 /** A character of two, three or four bytes in valid UTF-8 (RFC 3629, section 4). */
 const sequences = [
@@ -42,8 +43,4 @@ export function logText(text: string): string {
   return printable(bytes, (found) =>
     Array.from(found, (byte) => shortEscapes[byte] ?? escapeByte(byte)).join(""),
   );
-}
-
-export function escapeByte(byte: string, prefix = "\\x"): string {
-  return prefix + byte.charCodeAt(0).toString(16).padStart(2, "0");
 }

@@ -3,6 +3,7 @@
  * with a line feed after each line. Texts have one character per byte.
  */
 import { latin1, toByteText } from "./bytes.ts";
+import { trimEnd } from "./characters.ts";
 
 /** True for formats in which quotes enclose an argument, as in redis.conf. In ACL files they do not. */
 export interface TextFormat {
@@ -57,13 +58,6 @@ export function outsideQuotes(line: string): string {
     quotes.lastIndex = ++at;
   }
   return outside + line.slice(at);
-}
-
-/** Removes these characters from the end. A regular expression would take quadratic time for runs inside the text. */
-export function trimEnd(text: string, characters: string): string {
-  let end = text.length;
-  while (end > 0 && characters.includes(text[end - 1] as string)) end--;
-  return text.slice(0, end);
 }
 
 /** Converts the next piece of a text to UTF-8. */

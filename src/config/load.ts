@@ -1,6 +1,7 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
 import { untilZero } from "../base/bytes.ts";
-import { cleanText, trimEnd } from "../base/saved-text.ts";
+import { trimEnd } from "../base/characters.ts";
+import { cleanText } from "../base/saved-text.ts";
 import { lineAdvice, pathAdvice, placeText, redacted, redactedError, slipAt } from "./advice.ts";
 import type { Configuration } from "./configuration.ts";
 import { findDirective } from "./directives.ts";

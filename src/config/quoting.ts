@@ -3,8 +3,7 @@
  * byte, so that `\xHH` can stand for any byte.
  */
 
-import { escapeByte } from "../base/printable.ts";
-import { trimEnd } from "../base/saved-text.ts";
+import { escapeByte, trimEnd } from "../base/characters.ts";
 
 const escapes: Readonly<Record<string, string>> = {
   n: "\n",

@@ -2,7 +2,8 @@
 
 import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
-import { type CommandHelp, loadCommandHelp } from "./command-help.ts";
+import type { CommandHelp } from "../../commands/help.ts";
+import { loadCommandHelp } from "./command-help.ts";
 import type { Output } from "./output.ts";
 import type { Session } from "./session.ts";
 

@@ -1,4 +1,5 @@
 /** Reads commands line by line, from a terminal or from a pipe, and runs them. */
+import { hasSecret } from "../../commands/secrets.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { Exit } from "./exit.ts";
 import { issue } from "./one-command.ts";
@@ -111,30 +112,4 @@ export function setPreference(lines: LineSource, words: readonly string[]): stri
   }
   lines.setHints?.(!isOff);
   return "";
-}
-
-const secretSettings = /^(?:(?:master|primary)(?:auth|user)|requirepass|tls-.*-pass)$/;
-
-/** Returns true for commands that contain a password. They must not be in the history. */
-export function hasSecret(args: readonly string[]): boolean {
-  const words = args.map((arg) => arg.toLowerCase());
-  const [name, first = ""] = words;
-  switch (name) {
-    case "auth":
-      return true;
-    case "acl":
-      return first === "setuser";
-    case "config":
-      return first === "set" && words.slice(2).some((word) => secretSettings.test(word));
-    case "hello":
-      return words.indexOf("auth", 2) >= 0 && words.length > 4;
-    case "migrate": {
-      const options = words.slice(6);
-      const end = options.indexOf("keys");
-      const beforeKeys = end < 0 ? options : options.slice(0, end);
-      return beforeKeys.includes("auth") || beforeKeys.includes("auth2");
-    }
-    default:
-      return false;
-  }
 }

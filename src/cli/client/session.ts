@@ -4,13 +4,13 @@
  */
 
 import { messageOf } from "../../base/attempt.ts";
+import { isPlainText } from "../../commands/plain-text.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection, type Target } from "./connection.ts";
 import { Exit } from "./exit.ts";
 import { formatReply } from "./format.ts";
 import { integerOf, type Options } from "./options.ts";
 import { type Output, refuse } from "./output.ts";
-import { isPlainText } from "./plain-text.ts";
 
 /** What the replies to a command are: one, or messages until the connection ends. */
 type Stream = "monitor" | "pubsub" | undefined;

@@ -4,7 +4,8 @@
  */
 
 import { fromByteText, latin1, toByteText } from "../../base/bytes.ts";
-import { escapeByte, printable } from "../../base/printable.ts";
+import { escapeByte } from "../../base/characters.ts";
+import { printable } from "../../base/printable.ts";
 import { isTerminal } from "./terminal.ts";
 
 /** What a terminal only shows: tabs, line ends, letters of Latin-1, and the separators and directions of Unicode. */

@@ -1,14 +1,14 @@
 /** The interactive mode: commands typed at a prompt. */
 import { fromByteText, toByteText } from "../../../base/bytes.ts";
+import { type CommandHelp, completionsOf, hintFor } from "../../../commands/help.ts";
 import { splitArguments } from "../../../config/quoting.ts";
-import { type CommandHelp, loadCommandHelp } from "../command-help.ts";
+import { loadCommandHelp } from "../command-help.ts";
 import type { Output } from "../output.ts";
 import { type LineSource, readAndRun, setPreference } from "../read-eval.ts";
 import type { Session } from "../session.ts";
 import { Editor, maskedInput } from "./editor.ts";
 import { dotFile, History, readLines } from "./history.ts";
 import { KeyReader } from "./keys.ts";
-import { completionsOf, hintFor } from "./suggestions.ts";
 
 export async function interact(session: Session): Promise<number> {
   const lines = new TypedLines(session);

@@ -1,6 +1,6 @@
 /** Which lines stay out of the history. */
 import { expect, test } from "bun:test";
-import { hasSecret } from "../../../../src/cli/client/read-eval.ts";
+import { hasSecret } from "../../../src/commands/secrets.ts";
 
 test("commands with passwords are not kept", () => {
   const lines = [
@@ -9,6 +9,10 @@ test("commands with passwords are not kept", () => {
     "config set requirepass x",
     "config set maxmemory 1 masterauth x",
     "config set tls-key-file-pass x",
+    "config set http-rest-token x",
+    "sentinel set group auth-pass x",
+    "sentinel config set sentinel-pass x",
+    "acl resttoken u p",
     "hello 3 auth u p",
     "migrate h 1 k 0 1 auth x",
     "config set maxmemory 1",
@@ -16,5 +20,5 @@ test("commands with passwords are not kept", () => {
     "get auth",
   ];
   const secret = lines.filter((line) => hasSecret(line.split(" ")));
-  expect(secret).toEqual(lines.slice(0, 7));
+  expect(secret).toEqual(lines.slice(0, 11));
 });

@@ -1,7 +1,6 @@
 /** Hints and completion. */
 import { describe, expect, test } from "bun:test";
-import type { CommandHelp } from "../../../../../src/cli/client/command-help.ts";
-import { completionsOf, hintFor } from "../../../../../src/cli/client/terminal/suggestions.ts";
+import { type CommandHelp, completionsOf, hintFor } from "../../../src/commands/help.ts";
 
 describe("suggestions", () => {
   const command = (name: string, syntax: string, group: string): CommandHelp => ({
