@@ -1,6 +1,185 @@
+/** The console: commands for the whole cluster, for one node, or for each node. */
 import type { JSX } from "preact";
-import { ViewTitle } from "../parts/parts.tsx";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { type CommandHelp, helpOfDocs } from "../../../commands/help.ts";
+import { splitArguments } from "../../../config/quoting.ts";
+import { type Session, type Words, wholeSite } from "../../protocol.ts";
+import { nodeAt, type Site } from "../../site.ts";
+import { call, command } from "../data/api.ts";
+import { useLoaded, useSurroundings } from "../data/hooks.ts";
+import { hrefOf, useRoute } from "../data/route.ts";
+import { fromTyped } from "../data/text.ts";
+import { Empty, NodeLink, ViewTitle } from "../parts/parts.tsx";
+import { Question } from "../parts/question.tsx";
+import { Dialogue, type Exchange, type Result } from "./dialogue.ts";
+import { Prompt } from "./prompt.tsx";
+import { warningOf } from "./warnings.ts";
+import "./console.css";
+
+/** They outlast a change of the view, but not the session. */
+const dialogues = new WeakMap<Session, Dialogue>();
+
+interface Place {
+  /** In the view's address. */
+  readonly key: string;
+  readonly name: string;
+  readonly label: string;
+  readonly targets: string | readonly string[];
+  readonly note?: string;
+}
+
+function placesOf({ kind, nodes }: Site): Place[] {
+  const selfFirst = nodes.toSorted((left, right) => Number(right.isSelf) - Number(left.isSelf));
+  const places: Place[] = (kind === "cluster" ? nodes : selfFirst).map(
+    ({ address, label, role }) => ({
+      key: address,
+      name: `${label} (${role})`,
+      label,
+      targets: address,
+    }),
+  );
+  const targets = nodes.map(({ address }) => address);
+  const each: Place = { key: "each", name: "Each node", label: "each node", targets };
+  const cluster: Place = {
+    key: "cluster",
+    name: "The cluster",
+    label: "cluster",
+    targets: wholeSite,
+    note: "Each command goes to the node that has its keys. For CLUSTER, CONFIG and INFO choose a node.",
+  };
+  if (kind === "cluster") return [cluster, each, ...places];
+  return nodes.length > 1 ? [...places, each] : places;
+}
 
 export function ConsoleView(): JSX.Element {
-  return <ViewTitle title="Console" />;
+  const { session, site } = useSurroundings();
+  const dialogue = dialogues.get(session) ?? new Dialogue();
+  dialogues.set(session, dialogue);
+  const places = placesOf(site);
+  const wanted = useRoute().query.get("node");
+  const place = wanted === null ? places[0] : places.find(({ key }) => key === wanted);
+  const choice = (
+    <label class="tools">
+      <span class="muted">Send to</span>
+      <select
+        value={place?.key ?? ""}
+        onChange={({ currentTarget }) =>
+          location.assign(hrefOf("console", { node: currentTarget.value }))
+        }
+      >
+        {places.map(({ key, name }) => (
+          <option key={key} value={key}>
+            {name}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+  return (
+    <>
+      <ViewTitle title="Console" note={place?.note} tools={choice} />
+      {place === undefined ? (
+        <div class="card">
+          <Empty title="The site has no such node.">Choose another one above.</Empty>
+        </div>
+      ) : (
+        <Terminal dialogue={dialogue} place={place} />
+      )}
+    </>
+  );
+}
+
+function Terminal({ dialogue, place }: { dialogue: Dialogue; place: Place }): JSX.Element {
+  const { site } = useSurroundings();
+  const { targets } = place;
+  const self = site.nodes.find(({ isSelf }) => isSelf)?.address ?? wholeSite;
+  const source = nodeAt(site, place.key)?.address ?? self;
+  const commands = useLoaded(source, () => loadHelp(source)).value ?? [];
+  const [changes, setChanges] = useState(0);
+  const redraw = (): void => setChanges((count) => count + 1);
+  const [asked, setAsked] = useState<{ line: string; words: Words; warning: string }>();
+  const log = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => log.current?.scrollTo(0, log.current.scrollHeight), [changes]);
+
+  const prompt = dialogue.promptOf(typeof targets === "string" ? targets : "", place.label);
+  const send = async (line: string, words: Words | undefined): Promise<void> => {
+    const exchange = dialogue.begin(prompt, line, words ?? line.trim().split(/\s+/));
+    redraw();
+    exchange.results = words === undefined ? [openQuote] : await dialogue.send(targets, words);
+    redraw();
+  };
+  const onLine = (line: string): void => {
+    const words = splitArguments(fromTyped(line));
+    const warning = words && warningOf(words);
+    if (/^\s*clear\s*$/i.test(line)) {
+      dialogue.exchanges = [];
+      redraw();
+    } else if (words !== undefined && warning !== undefined) setAsked({ line, words, warning });
+    else if (words?.length !== 0) void send(line, words);
+  };
+  return (
+    <div class="card console">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls only what has the focus */}
+      <div ref={log} class="console-log" role="log" aria-label="Replies" tabIndex={0}>
+        {dialogue.exchanges.length === 0 && (
+          <Empty title="Type a command, as in redis-cli.">
+            It runs with your rights. <code>clear</code> empties this window.
+          </Empty>
+        )}
+        {dialogue.exchanges.map((exchange) => (
+          <ExchangeLines key={exchange.id} exchange={exchange} />
+        ))}
+      </div>
+      <Prompt
+        prompt={prompt}
+        commands={commands}
+        typedLines={dialogue.typedLines}
+        onLine={onLine}
+      />
+      {asked !== undefined && (
+        <Question
+          title={`Send this to ${place.key === "cluster" ? "the cluster" : place.label}?`}
+          answer="Send"
+          isDangerous
+          onConfirm={async () => void send(asked.line, asked.words)}
+          onClose={() => setAsked(undefined)}
+        >
+          <code>{asked.line}</code>
+          <p>{asked.warning}</p>
+        </Question>
+      )}
+    </div>
+  );
+}
+
+const openQuote: Result = {
+  text: "Nothing was sent: a quote is not closed, or no blank follows it.",
+  isError: true,
+};
+
+async function loadHelp(target: string): Promise<CommandHelp[]> {
+  const words = ["COMMAND", "DOCS"];
+  const [isAllowed] = await call("may", [words]);
+  return isAllowed ? helpOfDocs(await command({ target }, words)) : [];
+}
+
+function ExchangeLines({ exchange }: { exchange: Exchange }): JSX.Element {
+  const { site } = useSurroundings();
+  return (
+    <div class="console-exchange">
+      <pre>
+        <span class="console-place">{exchange.prompt}</span> <strong>{exchange.typed}</strong>
+      </pre>
+      {exchange.results === undefined && <pre class="muted">Waiting for the reply…</pre>}
+      {exchange.results?.map(({ node, text, isError, owner = null }) => (
+        <div key={node} class="console-result">
+          {node !== undefined && <NodeLink address={node} />}
+          <pre class={isError ? "console-error" : ""}>{text}</pre>
+          {node === undefined && nodeAt(site, owner) && (
+            <a href={hrefOf("console", { node: "cluster" })}>Send to the cluster instead</a>
+          )}
+        </div>
+      ))}
+    </div>
+  );
 }
