@@ -332,6 +332,21 @@ export const restKeepAliveSeconds = 5;
 /** An event stream in a cluster waits this long before it replaces a client that was closed. */
 export const restResubscribeMs = 250;
 
+// The dashboard's survey of the nodes.
+
+/** A survey waits this long for other nodes. */
+export const surveyWaitMs = 600;
+/** A request is given up after this time. Until then the node gets no other. */
+export const surveyReplyMsMax = 5000;
+/** A node that has refused the user is not asked again for this long. */
+export const surveyDenialMs = 60_000;
+/** For how long the nodes of a survey may be addressed without a new one. */
+export const surveyKnownMs = 10_000;
+/** Outside of a cluster, a replica that has gone is shown for this long. */
+export const surveyMissedMs = 10 * 60_000;
+/** Servers that are found by following replication. */
+export const surveyServersMax = 128;
+
 // TLS.
 
 /** How much is encrypted at once. If the socket does not accept it, it is kept, and nothing more is encrypted. */

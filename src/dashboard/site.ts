@@ -32,6 +32,8 @@ export interface SiteNode {
   readonly migrating: readonly (readonly [slot: number, target: string])[];
   /** What the cluster or the sentinel thinks of it. */
   readonly standing: "up" | "suspected" | "failed" | "joining";
+  /** For a replica, what the sentinel knows of its link. It counts only where `facts` is null. */
+  readonly reportedLink?: "up" | "down";
   /** Null if the node has not answered; `problem` says why. */
   readonly facts: NodeFacts | null;
   readonly problem: { readonly code: "silent" | "denied"; readonly text: string } | null;

@@ -1,7 +1,12 @@
 /** Reads fields from the replies of INFO and CLUSTER INFO. */
 
 export function infoText(info: string, field: string): string | undefined {
-  return new RegExp(`^${field}:(.*)`, "m").exec(info)?.[1];
+  // No regular expression: the dashboard reads thousands of fields at a time.
+  const name = `${field}:`;
+  const start = info.startsWith(name) ? 0 : info.indexOf(`\n${name}`) + 1;
+  if (!info.startsWith(name, start)) return undefined;
+  const end = info.indexOf("\n", start);
+  return info.slice(start + name.length, end < 0 ? undefined : end).trimEnd();
 }
 
 /** Returns the value of `used_memory`, or of `db0:keys`, which is part of a line. */

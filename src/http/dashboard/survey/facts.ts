@@ -1,0 +1,84 @@
+/** Evaluates INFO of Atoll, Redis and Valkey. */
+import type { NodeFacts } from "../../../dashboard/site.ts";
+import { infoText } from "../../../resp/info-fields.ts";
+import type { Answer } from "./readings.ts";
+
+function numberIn(info: string, field: string): number {
+  return Number(infoText(info, field)) || 0;
+}
+
+export function isReplica({ info }: Answer): boolean {
+  return infoText(info, "role") === "slave";
+}
+
+/** `primary` is the answer of the node's primary, if there is one. */
+export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: number): NodeFacts {
+  const { info } = answer;
+  const number = (field: string): number => numberIn(info, field);
+  const lines = [...info.slice(info.lastIndexOf("# Keyspace")).matchAll(keyspaceLine)];
+  const limit = number("maxmemory");
+  const policy = infoText(info, "maxmemory_policy") ?? "";
+  const hasVictims = policy.startsWith("volatile") && lines.some(([, , , count]) => count !== "0");
+  return {
+    ...productOf(info),
+    uptimeSeconds: number("uptime_in_seconds"),
+    isLoading: number("loading") === 1,
+    memoryBytes: number("used_memory"),
+    ceilingBytes: limit || number("total_system_memory"),
+    evicts: limit > 0 && (policy.startsWith("allkeys") || hasVictims),
+    keys: lines.map(([, database, count]) => [Number(database), Number(count)]),
+    clients: number("connected_clients"),
+    commandsPerSecond: number("instantaneous_ops_per_sec"),
+    link: isReplica(answer) ? linkOf(answer, primary) : null,
+    save: saveOf(info, nowMs),
+  };
+}
+
+const keyspaceLine = /^db(\d+):keys=(\d+),expires=(\d+)/gm;
+
+/** Atoll and Valkey have a `redis_version` too, which is for client libraries. */
+function productOf(info: string): Pick<NodeFacts, "product" | "version"> {
+  const server = info.slice(0, info.indexOf("# Clients"));
+  for (const product of ["Atoll", "Valkey", "Redis"] as const) {
+    const version = infoText(server, `${product.toLowerCase()}_version`);
+    if (version !== undefined) return { product, version: version.slice(0, 40) };
+  }
+  return { product: "Redis", version: "" };
+}
+
+function linkOf(replica: Answer, primary: Answer | undefined): NodeFacts["link"] {
+  if (infoText(replica.info, "master_link_status") === "up")
+    return { state: "up", lagBytes: primary === undefined ? null : lagOf(replica, primary) };
+  const isSynchronizing = numberIn(replica.info, "master_sync_in_progress") === 1;
+  return { state: isSynchronizing ? "synchronizing" : "down", lagBytes: null };
+}
+
+/** The two offsets are from different moments. What the primary may have sent between them is no lag. */
+function lagOf(replica: Answer, primary: Answer): number | null {
+  if (infoText(replica.info, "master_replid") !== infoText(primary.info, "master_replid"))
+    return null;
+  const gap =
+    numberIn(primary.info, "master_repl_offset") - numberIn(replica.info, "slave_repl_offset");
+  const kibPerSecond =
+    infoText(primary.info, "instantaneous_output_repl_kbps") ??
+    infoText(primary.info, "instantaneous_input_kbps");
+  const seconds = Math.max(0, primary.answeredMs - replica.askedMs) / 1000;
+  return Math.max(0, Math.round(gap - (Number(kibPerSecond) || 0) * 1024 * seconds));
+}
+
+function saveOf(info: string, nowMs: number): NodeFacts["save"] {
+  const number = (field: string): number => numberIn(info, field);
+  const hasFailed = (field: string): boolean => infoText(info, field) === "err";
+  // The node's own clock, if it tells it: a small machine's may be far off.
+  const nowSeconds = number("server_time_usec") / 1e6 || nowMs / 1000;
+  const savedSeconds = number("rdb_last_save_time") || nowSeconds;
+  const isAppendOnly = number("aof_enabled") === 1;
+  return {
+    ageSeconds: Math.max(0, Math.floor(nowSeconds - savedSeconds)),
+    changes: number("rdb_changes_since_last_save"),
+    isRunning: number("rdb_bgsave_in_progress") === 1,
+    hasFailed:
+      hasFailed("rdb_last_bgsave_status") || (isAppendOnly && hasFailed("aof_last_write_status")),
+    isAppendOnly,
+  };
+}

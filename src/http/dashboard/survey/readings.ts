@@ -1,0 +1,92 @@
+/** Asks nodes for INFO as one user, so that a frozen node costs neither time nor a growing queue of requests. */
+import { fromByteText } from "../../../base/bytes.ts";
+import { surveyDenialMs, surveyReplyMsMax } from "../../../base/limits.ts";
+import type { Failure } from "../../../dashboard/protocol.ts";
+import type { SiteNode } from "../../../dashboard/site.ts";
+import type { Clock } from "../../../node/clock.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import type { Visitor } from "../visitor.ts";
+
+export type Problem = NonNullable<SiteNode["problem"]>;
+
+/** The node wrote `info` at some time between the two. */
+export interface Answer {
+  readonly info: string;
+  readonly askedMs: number;
+  readonly answeredMs: number;
+}
+
+export type Reading = Answer | Problem;
+
+export function isAnswer(reading: Reading | undefined): reading is Answer {
+  return reading !== undefined && "info" in reading;
+}
+
+export function silence(text: string): Problem {
+  return { code: "silent", text };
+}
+
+const noAnswer = silence("It does not answer in time.");
+
+export class Readings {
+  private readonly asking = new Set<string>();
+  /** Denials, and readings that came too late for their survey. */
+  private readonly kept = new Map<string, { reading: Reading; untilMs: number }>();
+
+  constructor(
+    private readonly visitor: Visitor,
+    private readonly clock: Pick<Clock, "monotonicMs">,
+  ) {}
+
+  /** A node that is always slow is shown as it was one survey ago. */
+  read(address: string, deadline: Promise<void>): Promise<Reading> {
+    const kept = this.kept.get(address)?.reading ?? noAnswer;
+    // Each refused login or command is an entry in the node's ACL LOG.
+    const isDenied = !isAnswer(kept) && kept.code === "denied";
+    if (isDenied || this.asking.has(address)) return Promise.resolve(kept);
+    let isLate = false;
+    const timeout = deadline.then(() => {
+      isLate = true;
+      return kept;
+    });
+    const asked = this.ask(address).then((reading) => {
+      this.keep(address, reading, isLate);
+      return reading;
+    });
+    return Promise.race([asked, timeout]);
+  }
+
+  async ask(address: string): Promise<Reading> {
+    const askedMs = this.clock.monotonicMs();
+    this.asking.add(address);
+    // Servers before Redis 7.0 take only one section, and the default ones are hardly more than we need.
+    const replies = await this.visitor
+      .ask(address, [["INFO"]], surveyReplyMsMax)
+      .finally(() => this.asking.delete(address));
+    if (!Array.isArray(replies)) return problemOf(replies);
+    const reply = replies[0]!;
+    if (reply.type === "error") return problemOf(reply);
+    return { info: reply.text, askedMs, answeredMs: this.clock.monotonicMs() };
+  }
+
+  forgetOld(): void {
+    const nowMs = this.clock.monotonicMs();
+    for (const [address, { untilMs }] of this.kept) if (untilMs < nowMs) this.kept.delete(address);
+  }
+
+  private keep(address: string, reading: Reading, isLate: boolean): void {
+    const isDenied = !isAnswer(reading) && reading.code === "denied";
+    const untilMs = this.clock.monotonicMs() + (isDenied ? surveyDenialMs : surveyReplyMsMax);
+    if (isDenied || isLate) this.kept.set(address, { reading, untilMs });
+    else this.kept.delete(address);
+  }
+}
+
+export function problemOf(cause: Failure | Reply): Problem {
+  if ("code" in cause)
+    return { code: cause.code === "denied" ? "denied" : "silent", text: cause.text };
+  if (cause.text.startsWith("BUSY"))
+    return silence("It is busy with a script. SCRIPT KILL or FUNCTION KILL ends it.");
+  const isDenied = /^(NOPERM|NOAUTH|WRONGPASS|DENIED|ERR unknown command)/.test(cause.text);
+  return { code: isDenied ? "denied" : "silent", text: fromByteText(cause.text.slice(0, 200)) };
+}

@@ -1,0 +1,53 @@
+/** One survey: what the three kinds of sites work with, and what they return. */
+import { isLoopback } from "../../../base/ip.ts";
+import type { Words } from "../../../dashboard/protocol.ts";
+import type { Group, SiteNode } from "../../../dashboard/site.ts";
+import { addressText } from "../../../replication/context.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import type { Answer, Reading } from "./readings.ts";
+
+export interface Place {
+  readonly address: string;
+  readonly host: string;
+}
+
+export interface Round {
+  readonly own: Place;
+  readonly ownReading: Answer;
+  /** Returns one reply for each command. Throws if this node does not answer. */
+  askSelf(commands: readonly Words[]): Promise<Reply[]>;
+  /** Asks each node once, and waits until the survey's deadline at most. */
+  read(address: string): Promise<Reading>;
+}
+
+/** A node before its INFO is evaluated. */
+export type Member = Place &
+  Pick<SiteNode, "role"> &
+  Partial<
+    Pick<SiteNode, "id" | "primary" | "group" | "slots" | "migrating" | "standing" | "reportedLink">
+  > & {
+    readonly reading: Reading;
+    /** True if the address is not known to lead to this node, so that it must not get the user's password. */
+    readonly isUnverified?: boolean;
+  };
+
+export interface Members {
+  readonly members: readonly Member[];
+  readonly groups?: readonly Group[];
+}
+
+export function placeOf(host: string, port: number | string): Place {
+  return { address: addressText(host, Number(port)), host };
+}
+
+export function placeAt(address: string): Place {
+  return { address, host: address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "") };
+}
+
+export function portOf({ address }: Place): string {
+  return address.slice(address.lastIndexOf(":") + 1);
+}
+
+export function isLocal(host: string): boolean {
+  return host === "localhost" || isLoopback(host);
+}

@@ -1,0 +1,122 @@
+/** Servers without a cluster: follows replication from this node up to the primary, and down to all replicas. */
+import { surveyServersMax } from "../../../base/limits.ts";
+import { infoText } from "../../../resp/info-fields.ts";
+import { isReplica } from "./facts.ts";
+import { isAnswer, type Reading } from "./readings.ts";
+import { isLocal, type Member, type Place, placeOf, portOf, type Round } from "./round.ts";
+
+interface Server extends Place {
+  host: string;
+  role: "primary" | "replica";
+  primary: string | null;
+  readonly reading: Reading;
+}
+
+/**
+ * A primary forgets a replica when its link ends. So `recent` has the servers of earlier surveys: one of them stays
+ * while it is silent, or still wants to follow the same primary.
+ */
+export async function surveyServers(
+  round: Round,
+  recent: readonly Omit<Member, "reading">[],
+): Promise<{ linked: Member[]; missed: Member[] }> {
+  const readings = Promise.all(recent.map(({ address }) => round.read(address)));
+  const walk = new Walk(round);
+  await walk.start();
+  const missed = (await readings).flatMap((reading, index): Member[] => {
+    const member = recent[index]!;
+    if (walk.find(member, reading) !== undefined) return [];
+    const primary = walk.servers.find(({ address }) => address === member.primary);
+    if (primary === undefined) return [];
+    const hasLeft = isAnswer(reading) && infoText(reading.info, "master_port") !== portOf(primary);
+    return hasLeft ? [] : [{ ...member, reading }];
+  });
+  return { linked: walk.servers, missed };
+}
+
+class Walk {
+  readonly servers: Server[] = [];
+
+  constructor(private readonly round: Round) {}
+
+  async start(): Promise<void> {
+    const own = this.add(this.round.own, this.round.ownReading, null);
+    await Promise.all([this.up(own), this.down(own)]);
+  }
+
+  /** A server may have several addresses, but has one run ID. */
+  find({ address }: Place, reading: Reading): Server | undefined {
+    const runId = runIdOf(reading);
+    return this.servers.find(
+      (each) => each.address === address || (runId && runId === runIdOf(each.reading)),
+    );
+  }
+
+  private add({ address, host }: Place, reading: Reading, primary: string | null): Server {
+    const follows = isAnswer(reading) ? isReplica(reading) : primary !== null;
+    const role = follows ? "replica" : "primary";
+    const server: Server = { address, host, reading, role, primary: follows ? primary : null };
+    this.servers.push(server);
+    return server;
+  }
+
+  private async up(server: Server): Promise<void> {
+    const { reading } = server;
+    if (!isAnswer(reading) || !isReplica(reading) || this.isFull) return;
+    const field = (name: string): string => infoText(reading.info, name) ?? "";
+    const place = this.seenFrom(server, field("master_host"), field("master_port"));
+    const answer = await this.round.read(place.address);
+    const known = this.find(place, answer);
+    const primary = known ?? this.add(place, answer, null);
+    server.primary = primary.address;
+    if (known === undefined) await Promise.all([this.up(primary), this.down(primary, server)]);
+  }
+
+  /** `via` is the replica by which we came to this primary. */
+  private async down(primary: Server, via?: Server): Promise<void> {
+    const visit = async (place: Place): Promise<Server | undefined> => {
+      const reading = await this.round.read(place.address);
+      const known = this.find(place, reading);
+      if (known !== undefined && isLocal(known.host)) known.host = place.host;
+      if (known !== undefined || this.isFull) return known;
+      const replica = this.add(place, reading, primary.address);
+      await this.down(replica);
+      return replica;
+    };
+    const replicas = await Promise.all(this.replicasOf(primary).map(visit));
+    if (via === undefined || replicas.includes(via) || !isLinked(via.reading)) return;
+    // It is in the list, under an address that we cannot ask.
+    const twin = replicas.find(
+      (each) => each && !isAnswer(each.reading) && portOf(each) === portOf(via),
+    );
+    if (twin === undefined) return;
+    this.servers.splice(this.servers.indexOf(twin), 1);
+    via.host = twin.host;
+  }
+
+  /** Tools such as `redis-cli --rdb` are listed with the port 0. */
+  private replicasOf(primary: Server): Place[] {
+    if (!isAnswer(primary.reading) || this.isFull) return [];
+    return [...primary.reading.info.matchAll(/^slave\d+:ip=([^,]+),port=([1-9]\d*)/gm)]
+      .slice(0, surveyServersMax)
+      .map(([, host = "", port = ""]) => this.seenFrom(primary, host, port));
+  }
+
+  /** When a server on another machine says 127.0.0.1, it means that machine. */
+  private seenFrom(server: Server, host: string, port: string): Place {
+    const isRemote = server.address !== this.round.own.address && !isLocal(server.host);
+    return placeOf(isRemote && isLocal(host) ? server.host : host, port);
+  }
+
+  private get isFull(): boolean {
+    return this.servers.length >= surveyServersMax;
+  }
+}
+
+function runIdOf(reading: Reading): string | undefined {
+  return isAnswer(reading) ? infoText(reading.info, "run_id") : undefined;
+}
+
+function isLinked(reading: Reading): boolean {
+  return isAnswer(reading) && infoText(reading.info, "master_link_status") === "up";
+}

@@ -1,0 +1,187 @@
+/** Builds the `Site` that a user may see, by asking the nodes as that user. */
+import {
+  surveyKnownMs,
+  surveyMissedMs,
+  surveyReplyMsMax,
+  surveyServersMax,
+  surveyWaitMs,
+} from "../../../base/limits.ts";
+import { memoize } from "../../../base/memoize.ts";
+import type { Words } from "../../../dashboard/protocol.ts";
+import type { Site, SiteNode } from "../../../dashboard/site.ts";
+import type { BareNode } from "../../../node/bare-node.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import { CallRefusal, type Visitor } from "../visitor.ts";
+import { surveyCluster } from "./cluster.ts";
+import { factsOf, isReplica } from "./facts.ts";
+import { isAnswer, type Reading, Readings } from "./readings.ts";
+import { type Member, type Members, placeAt, portOf, type Round } from "./round.ts";
+import { surveySentinel } from "./sentinel.ts";
+import { surveyServers } from "./servers.ts";
+
+type SurveyParts = Pick<BareNode, "clock" | "configuration" | "system">;
+
+const kinds = { cluster: "cluster", standalone: "servers", sentinel: "sentinel" } as const;
+
+const neededCommands: Readonly<Record<Site["kind"], readonly Words[]>> = {
+  cluster: [["INFO"], ["CLUSTER", "NODES"]],
+  servers: [["INFO"]],
+  sentinel: [
+    ["INFO"],
+    ["SENTINEL", "MASTERS"],
+    ["SENTINEL", "REPLICAS", "name"],
+    ["SENTINEL", "SENTINELS", "name"],
+  ],
+};
+
+export class Survey {
+  private readonly surveyors = new WeakMap<Visitor, Surveyor>();
+
+  constructor(private readonly node: SurveyParts) {}
+
+  /** Calls for the same visitor share a running survey. Throws a `CallRefusal` if this node does not answer. */
+  site(visitor: Visitor): Promise<Site> {
+    return this.surveyorOf(visitor).site();
+  }
+
+  /** Returns true if the address is that of a node of the site, which may get the user's password. */
+  async knows(visitor: Visitor, address: string): Promise<boolean> {
+    return address === visitor.ownAddress || this.surveyorOf(visitor).knows(address);
+  }
+
+  private surveyorOf(visitor: Visitor): Surveyor {
+    const surveyor = this.surveyors.get(visitor) ?? new Surveyor(this.node, visitor);
+    this.surveyors.set(visitor, surveyor);
+    return surveyor;
+  }
+}
+
+/** The surveys of one visitor. */
+class Surveyor {
+  private readonly readings: Readings;
+  private running: Promise<Site> | undefined;
+  private known = new Set<string>();
+  private surveyedMs = Number.NEGATIVE_INFINITY;
+  /** The replicas of servers without a cluster, and when their primary has last listed them. */
+  private recent: { readonly member: Omit<Member, "reading">; readonly seenMs: number }[] = [];
+
+  constructor(
+    private readonly node: SurveyParts,
+    private readonly visitor: Visitor,
+  ) {
+    this.readings = new Readings(visitor, node.clock);
+  }
+
+  site(): Promise<Site> {
+    this.running ??= this.survey().finally(() => {
+      this.running = undefined;
+    });
+    return this.running;
+  }
+
+  /** An open page keeps the list fresh. Unknown addresses cause few surveys, however many there are. */
+  async knows(address: string): Promise<boolean> {
+    const ageMs = this.node.clock.monotonicMs() - this.surveyedMs;
+    if (ageMs > (this.known.has(address) ? surveyKnownMs : surveyWaitMs)) await this.site();
+    return this.known.has(address);
+  }
+
+  private async survey(): Promise<Site> {
+    const { clock, configuration } = this.node;
+    const kind = kinds[configuration.mode];
+    const missing = neededCommands[kind].find((command) => !this.visitor.may(command));
+    const missingRight = missing?.slice(0, 2).join(" ") ?? null;
+    const { members, groups = [] } =
+      missingRight === null ? await this.findAll(kind) : await this.findSelf(kind);
+    this.known = new Set(members.filter((it) => !it.isUnverified).map(({ address }) => address));
+    this.surveyedMs = clock.monotonicMs();
+    const nowMs = clock.nowMs();
+    const nodes = nodesOf(members, this.visitor.ownAddress, nowMs);
+    return { kind, nowMs, nodes, groups, missingRight };
+  }
+
+  private async findSelf(kind: Site["kind"]): Promise<Members> {
+    const { ownAddress } = this.visitor;
+    const reading: Reading = this.visitor.may(["INFO"])
+      ? await this.readings.ask(ownAddress)
+      : { code: "denied", text: "This user may not run INFO." };
+    const role = isAnswer(reading) && isReplica(reading) ? "replica" : "primary";
+    return {
+      members: [{ ...placeAt(ownAddress), role: kind === "sentinel" ? kind : role, reading }],
+    };
+  }
+
+  private async findAll(kind: Site["kind"]): Promise<Members> {
+    const round = await this.startRound();
+    if (kind === "cluster") return surveyCluster(round);
+    if (kind === "sentinel") return surveySentinel(round);
+    const seenMs = this.node.clock.monotonicMs();
+    const recent = this.recent.filter((each) => seenMs - each.seenMs < surveyMissedMs);
+    const earlier = recent.map(({ member }) => member);
+    const { linked, missed } = await surveyServers(round, earlier);
+    this.recent = [
+      ...linked.map(({ reading: _, ...member }) => ({ member, seenMs })),
+      ...recent.filter(({ member }) => missed.some(({ address }) => address === member.address)),
+    ].slice(0, surveyServersMax);
+    return { members: [...linked, ...missed] };
+  }
+
+  private async startRound(): Promise<Round> {
+    const { visitor, readings } = this;
+    const own = placeAt(visitor.ownAddress);
+    readings.forgetOld();
+    const ownReading = await readings.ask(own.address);
+    if (!isAnswer(ownReading)) throw refusal(ownReading.text);
+    const { system } = this.node;
+    // If this node was stalled, the answers of the others are waiting in its sockets.
+    const deadline = new Promise<void>((end) => system.after(surveyWaitMs, () => system.soon(end)));
+    const askSelf = async (commands: readonly Words[]): Promise<Reply[]> => {
+      if (commands.length === 0) return [];
+      const replies = await visitor.ask(own.address, commands, surveyReplyMsMax);
+      if (!Array.isArray(replies)) throw refusal(replies.text);
+      return replies;
+    };
+    const read = memoize(async (address: string) =>
+      address === own.address ? ownReading : readings.read(address, deadline),
+    );
+    return { own, ownReading, askSelf, read };
+  }
+}
+
+function refusal(reason: string): CallRefusal {
+  return new CallRefusal(503, `The node that serves this page cannot list the nodes. ${reason}`);
+}
+
+/** In the order of their addresses, which does not change from one survey to the next. */
+function nodesOf(members: readonly Member[], ownAddress: string, nowMs: number): SiteNode[] {
+  const readings = new Map(members.map(({ address, reading }) => [address, reading]));
+  const byPort = Map.groupBy(members, portOf);
+  const labelOf = (member: Member): string => {
+    if (member.host === "") return member.address.slice(0, 8);
+    return byPort.get(portOf(member))?.length === 1 ? portOf(member) : member.address;
+  };
+  const nodes = members.map((member): [string, SiteNode] => {
+    const { address, host, role, reading, primary = null, reportedLink } = member;
+    const source = readings.get(primary ?? "");
+    const node: SiteNode = {
+      address,
+      host: host === "localhost" ? "127.0.0.1" : host,
+      label: labelOf(member),
+      id: member.id ?? "",
+      isSelf: address === ownAddress,
+      role,
+      primary,
+      group: member.group ?? null,
+      slots: member.slots ?? [],
+      migrating: member.migrating ?? [],
+      standing: member.standing ?? "up",
+      ...(reportedLink && { reportedLink }),
+      facts: isAnswer(reading)
+        ? factsOf(reading, isAnswer(source) ? source : undefined, nowMs)
+        : null,
+      problem: isAnswer(reading) ? null : reading,
+    };
+    return [address.replace(/\d+/g, (digits) => digits.padStart(5, "0")), node];
+  });
+  return nodes.sort(([left], [right]) => (left < right ? -1 : 1)).map(([, node]) => node);
+}

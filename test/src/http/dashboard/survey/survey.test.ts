@@ -1,0 +1,281 @@
+/** The survey against scripted nodes. The overview's browser test has real ones. */
+import { describe, expect, test } from "bun:test";
+import {
+  surveyDenialMs,
+  surveyKnownMs,
+  surveyMissedMs,
+  surveyServersMax,
+  surveyWaitMs,
+} from "../../../../../src/base/limits.ts";
+import { nodeAt, type Site } from "../../../../../src/dashboard/site.ts";
+import { Survey } from "../../../../../src/http/dashboard/survey/survey.ts";
+
+const own = "127.0.0.1:7000";
+const text = (value) => ({ type: "string", text: value, items: [] });
+const error = (value) => ({ type: "error", text: value, items: [] });
+const list = (items) => ({ type: "array", text: "", items });
+const instances = (...all) => list(all.map((it) => list(Object.entries(it).flat().map(text))));
+const info = (...lines) => text(`# Server\r\n${lines.join("\r\n")}\r\n# Clients\r\n`);
+const primary = (id, ...replicas) => info(`run_id:${id}`, "role:master", ...replicas.map(listed));
+const listed = ([ip, port], index) => `slave${index}:ip=${ip},port=${port},state=online`;
+const replica = (id, [host, port], ...replicas) =>
+  info(
+    ...[`run_id:${id}`, "role:slave", `master_host:${host}`, `master_port:${port}`],
+    ...["master_link_status:up", ...replicas.map(listed)],
+  );
+const line = (id, address, flags, of = "-", slots = "") =>
+  `${id} ${address}@17000 ${flags} ${of} 0 0 1 connected ${slots}`;
+
+/** `infos` has the reply to INFO by address, or a failure, or a promise of either. Other addresses refuse the connection. */
+function setUp(mode, infos, ownReplies = {}, forbidden = "") {
+  const world = { nowMs: 1e6, asked: [] as string[], deadlines: [] as (() => void)[] };
+  const survey = new Survey({
+    configuration: { mode },
+    clock: { monotonicMs: () => world.nowMs, nowMs: () => world.nowMs },
+    system: { after: (_, action) => world.deadlines.push(action), soon: (action) => action() },
+  });
+  const visitor = {
+    ownAddress: own,
+    may: (words) => words.join(" ") !== forbidden,
+    async ask(address, commands) {
+      world.asked.push(address);
+      if (commands[0][0] !== "INFO") return commands.map((words) => ownReplies[words.join(" ")]);
+      const reply = await (infos[address] ?? { code: "silent", text: "refused" });
+      return "code" in reply ? reply : [reply];
+    },
+  };
+  const site = async (): Promise<Site> => {
+    const result = survey.site(visitor);
+    result.catch(() => {});
+    await new Promise(setImmediate);
+    for (const end of world.deadlines.splice(0)) end();
+    return result;
+  };
+  const timesAsked = (address) => world.asked.filter((each) => each === address).length;
+  return { world, site, timesAsked, knows: (address) => survey.knows(visitor, address) };
+}
+
+const outline = ({ nodes }: Site) =>
+  nodes.map(
+    (it) =>
+      `${it.label} ${it.role} ${it.primary ?? "-"} ${it.standing} ${it.problem?.code ?? "ok"}`,
+  );
+
+describe("a cluster", () => {
+  const other = "127.0.0.1:7001";
+  const myself = line("a", ":7000", "myself,master", "-", "0-99 200 [5->-b] [300-<-b]");
+  const cluster = (lines, infos = {}, forbidden = "") => {
+    infos[own] = primary("a");
+    const nodes = text([myself, ...lines].join("\n"));
+    return setUp("cluster", infos, { "CLUSTER NODES": nodes }, forbidden);
+  };
+  const pair = (infos, forbidden = "") => cluster([line("b", other, "master")], infos, forbidden);
+
+  test("has roles, slots and standings, with IPv6 and host names", async () => {
+    const site = await cluster(
+      [
+        "b fd00::2:7001@17001,two.example master,fail? - 0 0 1 connected 100-199",
+        line("c", "10.0.0.10:7001", "slave,fail", "a"),
+        line("d", "10.0.0.9:7003", "slave", "b"),
+      ],
+      { "[fd00::2]:7001": primary("b"), "10.0.0.9:7003": replica("d", ["fd00::2", 7001]) },
+    ).site();
+    expect(outline(site)).toEqual([
+      "7003 replica [fd00::2]:7001 up ok",
+      `10.0.0.10:7001 replica ${own} failed silent`,
+      "7000 primary - up ok",
+      "[fd00::2]:7001 primary - suspected ok",
+    ]);
+    expect(nodeAt(site, own)).toMatchObject({
+      host: "127.0.0.1",
+      isSelf: true,
+      slots: [
+        [0, 99],
+        [200, 200],
+      ],
+      migrating: [[5, "[fd00::2]:7001"]],
+    });
+  });
+
+  test("sends no password to a handshake, and gives each address to one node", async () => {
+    const { site, knows, world } = cluster(
+      [
+        line("old", other, "master,fail"),
+        line("b", other, "master"),
+        line("twin", other, "handshake"),
+        line("lost", ":0", "master,noaddr"),
+        line("new", "127.0.0.1:7009", "handshake"),
+      ],
+      { [other]: primary("b") },
+    );
+    expect((await site()).nodes.map(({ id }) => id)).toEqual(["a", "b", "new", "lost", "old"]);
+    expect(new Set(world.asked)).toEqual(new Set([own, other]));
+    const addresses = [own, other, "127.0.0.1:7009", "lost:0", "127.0.0.1:22"];
+    expect(await Promise.all(addresses.map(knows))).toEqual([true, true, false, false, false]);
+  });
+
+  test("knows its nodes without a page, and surveys again only after a while", async () => {
+    const { knows, world, timesAsked } = pair({ [other]: primary("b") });
+    expect([await knows(other), await knows("x:1"), timesAsked(other)]).toEqual([true, false, 1]);
+    world.nowMs += surveyWaitMs + 1;
+    expect([await knows(other), timesAsked(other)]).toEqual([true, 1]);
+    expect([await knows("x:1"), timesAsked(other)]).toEqual([false, 2]);
+    world.nowMs += surveyKnownMs + 1;
+    expect([await knows(other), timesAsked(other)]).toEqual([true, 3]);
+  });
+
+  test("two tabs share one survey", async () => {
+    const { site, timesAsked } = pair({ [other]: primary("b") });
+    await Promise.all([site(), site()]);
+    expect(timesAsked(other)).toBe(1);
+  });
+
+  test("a frozen node gets one request, and its late answer counts", async () => {
+    const { promise, resolve } = Promise.withResolvers();
+    const infos = { [other]: promise };
+    const { site, timesAsked } = pair(infos);
+    for (let round = 0; round < 3; round++)
+      expect(nodeAt(await site(), other)?.problem?.code).toBe("silent");
+    expect(timesAsked(other)).toBe(1);
+    infos[other] = new Promise(() => {});
+    resolve(primary("b"));
+    await new Promise(setImmediate);
+    expect([nodeAt(await site(), other)?.problem, timesAsked(other)]).toEqual([null, 2]);
+  });
+
+  test.each([[{ code: "denied", text: "WRONGPASS" }], [error("NOPERM no")]])(
+    "a node that refuses the user is left alone for a while: %j",
+    async (refusal) => {
+      const infos = { [other]: refusal };
+      const { site, world, timesAsked } = pair(infos);
+      await site();
+      expect([nodeAt(await site(), other)?.problem?.code, timesAsked(other)]).toEqual([
+        "denied",
+        1,
+      ]);
+      infos[other] = primary("b");
+      world.nowMs += surveyDenialMs + 1;
+      expect(nodeAt(await site(), other)?.problem).toBeNull();
+    },
+  );
+
+  test("a script is named as the cause", async () => {
+    const site = await pair({ [other]: error("BUSY Redis is busy") }).site();
+    expect(nodeAt(site, other)?.problem?.text).toContain("SCRIPT KILL");
+    await expect(setUp("cluster", { [own]: error("BUSY") }).site()).rejects.toThrow("SCRIPT KILL");
+  });
+
+  test("a node that is loading shows itself", async () => {
+    const replies = { "CLUSTER NODES": error("LOADING") };
+    const site = await setUp("cluster", { [own]: info("loading:1") }, replies).site();
+    expect(site.nodes.map(({ facts }) => facts?.isLoading)).toEqual([true]);
+  });
+
+  test.each([
+    ["INFO", 0],
+    ["CLUSTER NODES", 1],
+  ])("without %s, it is not tried", async (right, count) => {
+    const { site, knows, world } = pair({}, right);
+    expect(await site()).toMatchObject({ missingRight: right, nodes: [{ address: own }] });
+    expect([world.asked.length, await knows(other)]).toEqual([count, false]);
+  });
+});
+
+describe("servers", () => {
+  const top = "10.0.0.1:7001";
+
+  test("are followed up and down a chain, and this node is listed once", async () => {
+    const self = replica("me", ["10.0.0.2", 7002]);
+    const site = await setUp("standalone", {
+      [own]: self,
+      "10.0.0.5:7000": self,
+      "10.0.0.2:7002": replica("mid", ["top.example", 7001], ["10.0.0.5", 7000], ["10.0.0.8", 0]),
+      "top.example:7001": primary("top", ["10.0.0.2", 7002], ["127.0.0.1", 7003]),
+      "top.example:7003": replica("side", ["127.0.0.1", 7001]),
+    }).site();
+    expect(outline(site)).toEqual([
+      "7002 replica top.example:7001 up ok",
+      "7000 replica 10.0.0.2:7002 up ok",
+      "7001 primary - up ok",
+      "7003 replica top.example:7001 up ok",
+    ]);
+    expect(nodeAt(site, own)?.host).toBe("10.0.0.5");
+  });
+
+  test("this node is listed once if its other address does not answer", async () => {
+    const site = await setUp("standalone", {
+      [own]: replica("me", ["10.0.0.1", 7001]),
+      [top]: primary("top", ["10.0.0.5", 7000]),
+    }).site();
+    expect(outline(site)).toEqual(["7001 primary - up ok", `7000 replica ${top} up ok`]);
+  });
+
+  test("a ring ends, and so does a long chain", async () => {
+    const ring = {
+      [own]: replica("me", ["10.0.0.1", 7001]),
+      [top]: replica("b", ["127.0.0.1", 7000]),
+    };
+    ring["10.0.0.1:7000"] = ring[own];
+    expect((await setUp("standalone", ring).site()).nodes).toHaveLength(2);
+    const chain = {};
+    for (let port = 7000; port < 7300; port++)
+      chain[`127.0.0.1:${port}`] = replica(port, ["127.0.0.1", port + 1]);
+    expect((await setUp("standalone", chain).site()).nodes).toHaveLength(surveyServersMax);
+  });
+
+  test.each([
+    ["has died stays for a while", undefined, 2],
+    ["has lost its link stays for a while", replica("b", ["10.0.0.5", 7000]), 2],
+    ["was promoted is gone", primary("b"), 1],
+  ])("a replica that %s", async (_, later, count) => {
+    const infos = {
+      [own]: primary("me", ["10.0.0.1", 7001]),
+      [top]: replica("b", ["10.0.0.5", 7000]),
+    };
+    const { site, world } = setUp("standalone", infos);
+    await site();
+    Object.assign(infos, { [own]: primary("me"), [top]: later });
+    await site();
+    expect((await site()).nodes).toHaveLength(count);
+    world.nowMs += surveyMissedMs;
+    expect((await site()).nodes).toHaveLength(1);
+  });
+});
+
+test("a sentinel shows what it knows of servers that refuse the user", async () => {
+  const at = (port, flags, rest = {}) => ({ ip: "10.0.0.1", port: String(port), flags, ...rest });
+  const denied = { code: "denied", text: "WRONGPASS" };
+  const site = await setUp(
+    "sentinel",
+    { [own]: info(), "10.0.0.1:1": denied, "10.0.0.1:2": denied, "10.0.0.1:4": info() },
+    {
+      "SENTINEL MASTERS": instances(
+        at(1, "master,o_down,failover_in_progress", { name: "g", quorum: "2" }),
+      ),
+      "SENTINEL REPLICAS g": instances(
+        at(2, "slave", { "master-link-status": "ok" }),
+        at(3, "s_down,slave"),
+      ),
+      "SENTINEL SENTINELS g": instances(at(4, "sentinel"), at(5, "s_down,sentinel")),
+    },
+  ).site();
+  expect(outline(site)).toEqual([
+    "1 primary - failed denied",
+    "2 replica 10.0.0.1:1 up denied",
+    "3 replica 10.0.0.1:1 failed silent",
+    "4 sentinel - up ok",
+    "5 sentinel - failed silent",
+    "7000 sentinel - up ok",
+  ]);
+  expect(site.nodes[1]).toMatchObject({ group: "g", reportedLink: "up" });
+  expect(site.groups).toEqual([
+    {
+      name: "g",
+      primary: "10.0.0.1:1",
+      quorum: 2,
+      sentinels: [own, "10.0.0.1:4", "10.0.0.1:5"],
+      reachableSentinelCount: 2,
+      isFailingOver: true,
+    },
+  ]);
+});
