@@ -11,6 +11,8 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "file-family",
   "http-auth",
   "http-bind",
+  "http-dashboard",
+  "http-dashboard-hosts",
   "http-max-body-size",
   "http-max-connections",
   "http-port",

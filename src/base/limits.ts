@@ -300,7 +300,7 @@ export const linkUnsentBytesMax = 256 * 1024 * 1024;
 
 /** The URL and the headers of a request. */
 export const httpHeadBytesMax = 16 * 1024;
-/** Without `http-rest`, no route reads a body. */
+/** Only REST and the calls of the dashboard get longer bodies, and only after a login. */
 export const httpBodyBytesMax = 4096;
 /** More of a body is read only when its route asks for it. So much must then arrive within each `http-timeout`. */
 export const httpEagerBodyBytesMax = 16 * 1024;
@@ -331,6 +331,40 @@ export const restCallersMax = 1024;
 export const restKeepAliveSeconds = 5;
 /** An event stream in a cluster waits this long before it replaces a client that was closed. */
 export const restResubscribeMs = 250;
+
+// The dashboard's server.
+
+/** Sessions of all users. */
+export const dashboardSessionsMax = 256;
+/** A session ends this long after its last call, and this long after its login. */
+export const dashboardSessionIdleMs = 60 * 60_000;
+export const dashboardSessionMsMax = 12 * 60 * 60_000;
+/** Wrong passwords: so many at once, and then one in each interval. For one address, and for all together. */
+export const dashboardAttemptsOfOne = { count: 10, everyMs: 6000 } as const;
+export const dashboardAttemptsOfAll = { count: 100, everyMs: 1000 } as const;
+/** Batches of one call, and the elements of all lists and maps in its body. */
+export const dashboardBatchesMax = 2048;
+export const dashboardElementsMax = 256 * 1024;
+/** Replies to one batch, to one call, and to all calls that are not answered yet. */
+export const dashboardBatchBytesMax = 16 * 1024 * 1024;
+export const dashboardCallBytesMax = 32 * 1024 * 1024;
+export const dashboardHeldBytesMax = 128 * 1024 * 1024;
+/** Connections that the batches of one session share for one target. */
+export const dashboardSharedMax = 3;
+/** Open lines of one session, and those that are remembered as lost. */
+export const dashboardLinesMax = 16;
+export const dashboardLostLinesMax = 64;
+/** A connection is closed after so much silence: until the login is done, while a batch waits, while a line waits. */
+export const dashboardLoginMsMax = 2000;
+export const dashboardReplyMsMax = 5000;
+export const dashboardLineReplyMsMax = 60_000;
+/** An unused connection, and an unused line, are closed after this time. */
+export const dashboardIdleMsMax = 20_000;
+export const dashboardLineIdleMsMax = 5 * 60_000;
+/** A node that was silent, or has refused a login, is remembered for this time. */
+export const dashboardFailureKeptMs = 5000;
+/** A batch waits only this long for a node that was silent. */
+export const dashboardRetryMsMax = 200;
 
 // The dashboard's survey of the nodes.
 

@@ -42,6 +42,7 @@ const plainTexts = {
     "tls-expected-peer-name needs at least one name in ASCII, and no whitespace but spaces",
   origins:
     "http-rest-origins needs '*' or origins such as https://app.example:8443, in lower case and without a path",
+  "host-names": "http-dashboard-hosts needs host names, without a scheme or a port",
   "zone-characters": "availability-zone can't contain control characters",
   "version-form": "the version must be three numbers from 0 to 255, such as 7.0.15",
   "dbfilename-path": "dbfilename can't be a path, just a filename",

@@ -13,7 +13,7 @@ export interface Calls {
   readonly session: Call<null, Session | null>;
   readonly login: Call<{ readonly user: string; readonly password: string }, Session>;
   readonly logout: Call<null, null>;
-  /** For each command, whether this node's rules let the user run it. Nothing runs, and nothing is logged. */
+  /** For each command, whether this node's rules let the user run it. Nothing runs, and nothing is logged. Missing arguments count as empty. */
   readonly may: Call<readonly Words[], readonly boolean[]>;
   /** The batches run side by side. */
   readonly run: Call<readonly Batch[], readonly BatchResult[]>;
@@ -53,7 +53,11 @@ export type Words = readonly string[];
 /** The target for all data as one server, which is the view of the plain port. A sentinel refuses it. */
 export const wholeSite = "*";
 
-/** Commands that run in order on one connection, which is logged in as the user and speaks RESP2. */
+/**
+ * Commands that run in order on one connection, which is logged in as the user and speaks RESP2. Without a `line` they
+ * must not block or change the connection, but a batch may begin with READONLY (to read the keys of a cluster's replica),
+ * and may have ASKING before a command and MULTI with its EXEC. If MULTI fails, nothing after it is sent.
+ */
 export interface Batch {
   /** `wholeSite`, or the `address` of a node of the `Site`. Other addresses are refused. */
   readonly target: string;

@@ -1,11 +1,13 @@
-/** Who may use the HTTP port: `http-token` and `http-auth`. */
+/** Who may use the HTTP port: `http-token` and `http-auth`, and the rules that REST and the dashboard share. */
 import type { Context, MiddlewareHandler } from "hono";
 import { Region } from "../../assembly/abi.ts";
 import type { Denied } from "../acl/log.ts";
-import { acceptsPassword, isOpen } from "../acl/user.ts";
+import { acceptsPassword, hashOf, isOpen } from "../acl/user.ts";
 import { latin1 } from "../base/bytes.ts";
-import { isLoopback } from "../base/ip.ts";
+import type { HttpPeer } from "../base/http-peer.ts";
+import { isIpv4, isLoopback } from "../base/ip.ts";
 import type { BareNode } from "../node/bare-node.ts";
+import { tokenNames } from "../node/unsupported-settings.ts";
 import type { HttpEnv } from "./context.ts";
 
 /** Admits requests that have the token or, if none is set, those of an ACL user who may run the command. */
@@ -19,10 +21,7 @@ export function requireCommand(node: BareNode, command: string): MiddlewareHandl
 }
 
 function tokenRefusal(context: Context<HttpEnv>, token: string): Response | undefined {
-  // Hashes have the same length, so the time of the comparison tells nothing.
-  const hash = (text: string) => Bun.CryptoHasher.hash("sha256", latin1(text));
-  if (crypto.timingSafeEqual(hash(credentials(context, "Bearer") ?? ""), hash(token)))
-    return undefined;
+  if (isSameSecret(credentials(context, "Bearer") ?? "", token)) return undefined;
   return challenge(context, "Bearer", "Send the value of http-token as a bearer token.");
 }
 
@@ -46,19 +45,12 @@ function userRefusal(
     .toString("latin1")
     .split(":");
   const name = given || "default";
-  const log = (denied: Pick<Denied, "reason" | "object">): void => {
-    const username = name.slice(0, Region.DeniedName);
-    access.addToLog({
-      ...denied,
-      context: "toplevel",
-      username,
-      clientInfo: `addr=${remoteIp} name=http`,
-    });
-  };
+  const log = (denied: Pick<Denied, "reason" | "object">): void =>
+    logDenied(node, name, `addr=${remoteIp}`, denied);
   const isKnown =
     encoded === undefined ? needsNoLogin : acceptsPassword(access.user(name), rest.join(":"));
   if (!isKnown) {
-    if (encoded !== undefined) log({ reason: "auth", object: "AUTH" });
+    if (encoded !== undefined) log(wrongPassword);
     return challenge(context, "Basic", "Send the name and password of an ACL user.");
   }
   const row = node.commands.lookup(command);
@@ -81,4 +73,60 @@ function credentials(context: Context<HttpEnv>, scheme: Scheme): string | undefi
 
 function challenge(context: Context<HttpEnv>, scheme: Scheme, advice: string): Response {
   return context.text(`${advice}\n`, 401, { "WWW-Authenticate": `${scheme} realm="atoll"` });
+}
+
+/** Hashes have the same length, so the time of the comparison tells nothing. */
+export function isSameSecret(left: string, right: string): boolean {
+  return crypto.timingSafeEqual(latin1(hashOf(left)), latin1(hashOf(right)));
+}
+
+/** Returns a function that tells whether the user is enabled and has this password. */
+export function passwordCheck({ access }: BareNode, name: string, password: string): () => boolean {
+  const hash = hashOf(password);
+  return () => {
+    const user = access.user(name);
+    return user?.isEnabled === true && user.passwords !== "nopass" && user.passwords.has(hash);
+  };
+}
+
+/** A user without a password admits anyone, unless the operator has set a token for this port. */
+export function admitsAnyone({ access, configuration }: BareNode, name: string): boolean {
+  const user = access.user(name);
+  return user !== undefined && isOpen(user) && tokenNames.every((it) => !configuration.get(it));
+}
+
+/** Returns true if the client port refuses all clients from other machines. */
+export function isProtected({ access, configuration }: BareNode): boolean {
+  return configuration.get("protected-mode") && access.defaultUser.passwords === "nopass";
+}
+
+/** Returns the header `Host` in lower case and without the port. */
+export function hostOf(headers: Headers): string {
+  return (headers.get("host") ?? "localhost").replace(/:\d*$/, "").toLowerCase();
+}
+
+/** Whoever owns a name can point it at this node. The browser then takes the node for that owner's site. */
+export function isNobodysName(host: string): boolean {
+  return isIpv4(host) || /^(?:localhost|\[[\da-f:.]+\])$/.test(host);
+}
+
+const wrongPassword = { reason: "auth", object: "AUTH" } as const;
+
+export function logWrongPassword(node: BareNode, name: string, peer: HttpPeer): void {
+  logDenied(node, name, `addr=${peer.remoteAddress} laddr=${peer.localAddress}`, wrongPassword);
+}
+
+function logDenied(
+  { access }: BareNode,
+  name: string,
+  addresses: string,
+  denied: Pick<Denied, "reason" | "object">,
+): void {
+  const username = name.slice(0, Region.DeniedName);
+  access.addToLog({
+    ...denied,
+    context: "toplevel",
+    username,
+    clientInfo: `${addresses} name=http`,
+  });
 }

@@ -5,37 +5,70 @@
 import type { Context, ErrorHandler } from "hono";
 import { Hono } from "hono/tiny";
 import { getPath } from "hono/utils/url";
+import type { HttpPeer } from "../base/http-peer.ts";
 import { printableUnicode } from "../base/printable.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { requireCommand } from "./access.ts";
-import type { HttpEnv, HttpModules } from "./context.ts";
+import type { DashboardModules, HttpEnv, HttpModules } from "./context.ts";
 import { expositionType } from "./metrics/exposition.ts";
 import { metricsText } from "./metrics/metrics.ts";
 import { whyNotReady } from "./readiness.ts";
 
-export function createApp(modules: HttpModules): Pick<Hono<HttpEnv>, "fetch"> {
+export interface Routes {
+  fetch(request: Request, peer: HttpPeer): Response | Promise<Response>;
+}
+
+export function createApp(modules: HttpModules): Routes {
   const { node } = modules;
   const pages = createRoutes(node, {
     whyNotReady: () => whyNotReady(modules),
     metricsText: () => metricsText(modules),
   });
-  let rest: Hono<HttpEnv> | undefined;
-  let loading: Promise<Hono<HttpEnv>> | undefined;
+  const rest = loadedOnUse(node, async () => (await import("./rest/routes.ts")).createRest(node));
+  return withDashboard(modules, {
+    // Any other path can be a command.
+    fetch: (request, peer) =>
+      (node.configuration.get("http-rest") && !isReserved(request) ? rest : pages).fetch(
+        request,
+        peer,
+      ),
+  });
+}
+
+/** While the dashboard is on, it has its paths before all other routes. */
+export function withDashboard(modules: DashboardModules, others: Routes): Routes {
+  const { node } = modules;
+  const dashboard = loadedOnUse(node, async () =>
+    (await import("./dashboard/routes.ts")).createDashboard(modules),
+  );
   return {
-    // Any other path can be a command. The code for that is loaded only when it is needed.
+    fetch: (request, peer) =>
+      (node.configuration.get("http-dashboard") && isDashboard(request) ? dashboard : others).fetch(
+        request,
+        peer,
+      ),
+  };
+}
+
+/** The code of such routes is loaded by their first request. */
+function loadedOnUse(node: BareNode, load: () => Promise<Hono<HttpEnv>>): Routes {
+  let routes: Routes | undefined;
+  let loading: Promise<Routes> | undefined;
+  return {
     fetch: (request, peer) => {
-      if (!node.configuration.get("http-rest") || isReserved(request))
-        return pages.fetch(request, peer);
-      if (rest !== undefined) return rest.fetch(request, peer);
-      loading ??= import("./rest/routes.ts").then(({ createRest }) =>
-        createRest(node).onError(logError(node)),
-      );
-      return loading.then<Response>((routes) => {
-        rest = routes;
-        return routes.fetch(request, peer);
+      if (routes !== undefined) return routes.fetch(request, peer);
+      loading ??= load().then((app) => app.onError(logError(node)));
+      return loading.then<Response>((loaded) => {
+        routes = loaded;
+        return loaded.fetch(request, peer);
       });
     },
   };
+}
+
+function isDashboard(request: Request): boolean {
+  const path = getPath(request);
+  return path === "/" ? isReserved(request) : path.startsWith("/dashboard/");
 }
 
 /** Returns true for requests that are never commands. */

@@ -1,13 +1,26 @@
 /** What the routes of the HTTP port work with. */
 import type { HttpPeer } from "../base/http-peer.ts";
 import type { BareNode } from "../node/bare-node.ts";
-import type { Node } from "../node/node.ts";
+import type { AnyNode, Node } from "../node/node.ts";
+import type { Connect, LinkSocket } from "../resp/link.ts";
 import type { Context } from "../sentinel/context.ts";
 
 export interface HttpModules<Parts = Node> {
   readonly node: Parts;
   /** The end of each TLS certificate in milliseconds since 1970, by its use. */
   readonly certificateExpiryMs: ReadonlyMap<string, number>;
+  /** Opens a connection to another node, with TLS if this node uses it there. */
+  readonly connect: Connect<NodeSocket>;
+}
+
+export interface NodeSocket extends LinkSocket {
+  /** Known once it is open. */
+  readonly localIp: string;
+}
+
+export interface DashboardModules extends HttpModules<AnyNode> {
+  /** Only for a sentinel. */
+  readonly context?: Context;
 }
 
 export interface SentinelHttpModules extends HttpModules<BareNode> {

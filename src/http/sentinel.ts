@@ -1,15 +1,15 @@
 /** The HTTP port of a sentinel. */
-import type { Hono } from "hono/tiny";
 import type { Group } from "../sentinel/state.ts";
-import { createRoutes } from "./app.ts";
-import type { HttpEnv, SentinelHttpModules } from "./context.ts";
+import { createRoutes, type Routes, withDashboard } from "./app.ts";
+import type { SentinelHttpModules } from "./context.ts";
 import { sentinelMetricsText } from "./metrics/sentinel-metrics.ts";
 
-export function createSentinelApp(modules: SentinelHttpModules): Hono<HttpEnv> {
-  return createRoutes(modules.node, {
+export function createSentinelApp(modules: SentinelHttpModules): Routes {
+  const pages = createRoutes(modules.node, {
     whyNotReady: () => whyNotReady(modules),
     metricsText: () => sentinelMetricsText(modules, whyNotReady(modules) === undefined),
   });
+  return withDashboard(modules, pages);
 }
 
 /**

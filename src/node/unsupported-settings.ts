@@ -61,9 +61,16 @@ const warnings: readonly Check[] = [
       return "cluster-slot-stats-enabled: Atoll does not measure the memory of slots (mem).";
     },
   },
+  {
+    names: ["http-dashboard", "http-port"],
+    text(configuration) {
+      if (!configuration.get("http-dashboard") || configuration.get("http-port") !== 0) return;
+      return "http-dashboard has no effect without http-port.";
+    },
+  },
 ];
 
-const tokenNames = ["http-token", "http-rest-token", "http-rest-read-only-token"] as const;
+export const tokenNames = ["http-token", "http-rest-token", "http-rest-read-only-token"] as const;
 
 const refusals: readonly Check[] = [
   {

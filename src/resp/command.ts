@@ -1,6 +1,6 @@
 /** Encodes commands. A string has one character for each byte, so Unicode text must be passed as `utf8(text)`. */
 import { ByteSink } from "../base/byte-sink.ts";
-import { latin1 } from "../base/bytes.ts";
+import { concat, latin1 } from "../base/bytes.ts";
 import type { Text } from "../base/reply.ts";
 
 /** Commands of texts up to this length are joined as a text, which takes a fraction of the calls. */
@@ -15,6 +15,11 @@ export function encodeCommand(words: readonly Text[]): Uint8Array {
     text += `$${word.length}\r\n${word}\r\n`;
   }
   return latin1(text);
+}
+
+export function encodeCommands(commands: readonly (readonly Text[])[]): Uint8Array {
+  const encoded = commands.map(encodeCommand);
+  return encoded.length === 1 ? (encoded[0] as Uint8Array) : concat(encoded);
 }
 
 /** Returns the pieces of a command with one large argument, whose `parts` are not copied. */

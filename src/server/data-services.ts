@@ -31,6 +31,8 @@ export interface DataServices {
   readonly connect: Connect<PrimarySocket>;
   /** Does the same for the commands of plain clients: in our own loop, if there is one. So events also come during a long script. */
   readonly forward: Connect<PrimarySocket>;
+  /** Does the same for the dashboard, which also reaches primaries and replicas outside of a cluster. */
+  readonly visit: Connect<ServerConnection>;
 }
 
 /** Creates the node's replication and persistence, with their sockets and files. */
@@ -62,7 +64,10 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   const onJournal = (): void => node.journal.schedule();
   const loader = new DatasetLoader({ engine, clock, log, soon, onJournal, pace, libraries });
   const connectWith =
-    (directive: "tls-cluster" | "tls-replication", isForwarding = false): Connect<PrimarySocket> =>
+    (
+      directive: "tls-cluster" | "tls-replication",
+      isForwarding = false,
+    ): Connect<ServerConnection> =>
     (host, port, events) =>
       new ServerConnection({ host, port }, events, {
         soon,
@@ -74,6 +79,9 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   // As in Redis, MIGRATE follows `tls-cluster`, also without a cluster.
   const connect = connectWith("tls-cluster");
   const forward = connectWith("tls-cluster", true);
+  const visit = configuration.get("cluster-enabled")
+    ? forward
+    : connectWith("tls-replication", true);
   const dataFiles = new DiskDataFiles(configuration, log);
   // Replication uses persistence, which calls it only through the functions that it gets here.
   const appendOnly: AppendOnly = new AppendOnly(node, {
@@ -105,5 +113,5 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   });
   const saveCheck = new SaveCheck(node, { persistence, obstacle: (path) => files.obstacle(path) });
   const dataNode = { ...node, persistence, appendOnly, replication };
-  return { node: dataNode, snapshots, dataFiles, saveCheck, connect, forward };
+  return { node: dataNode, snapshots, dataFiles, saveCheck, connect, forward, visit };
 }

@@ -60,7 +60,7 @@ function start(server: ServerProcess): number | undefined {
   addCommands(node, data.connect);
   plainPort = new PlainPort(node, server, others);
   if (!plainPort.open()) return 1;
-  const routeModules = { node, certificateExpiryMs: tls.expiryMs };
+  const routeModules = { node, certificateExpiryMs: tls.expiryMs, connect: data.visit };
   // Few servers need this code, and a static import would delay every start.
   if (!server.openHttp(async () => (await import("../http/app.ts")).createApp(routeModules)))
     return 1;

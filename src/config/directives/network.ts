@@ -83,5 +83,8 @@ export const httpDirectives = {
   "http-timeout": integer(10, range(1n, uint32Max), "seconds"),
   "http-auth": enumeration("acl", ["acl", "none"]),
   "http-dashboard": yesOrNo(false),
+  "http-dashboard-hosts": optionalText({
+    schema: textWhere([(names) => /^[\w. -]*$/.test(names), "host-names"]),
+  }),
   "http-token": optionalText({ sensitive: true }),
 };

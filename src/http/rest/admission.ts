@@ -1,13 +1,18 @@
 /** Who sends a REST request, and whether it may run commands at all. */
-import { Region } from "../../../assembly/abi.ts";
 import { nameInRestToken, passwordInRestToken } from "../../acl/rest-token.ts";
-import { hashOf, isOpen } from "../../acl/user.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { restCallersMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Login } from "../../node/forwarding/plain-client.ts";
+import {
+  admitsAnyone,
+  isProtected,
+  isSameSecret,
+  logWrongPassword,
+  passwordCheck,
+} from "../access.ts";
 import { refusalOfBasic, refusalWithoutSecret } from "./browsers.ts";
 import { Refusal } from "./refusal.ts";
 
@@ -33,14 +38,11 @@ export class Admission {
 
   /** `token` is `_token` of the query. */
   admit(headers: Headers, token: string | undefined, peer: HttpPeer): Caller | Refusal {
-    const { access, configuration } = this.node;
     const header = headers.get("authorization");
     const shown = token === undefined ? (header ?? "") : `Bearer ${token}`;
     const caller = this.remembered(shown) ?? this.check(shown, peer);
     if (caller instanceof Refusal || caller.proof === "token") return caller;
-    const isProtected =
-      configuration.get("protected-mode") && access.defaultUser.passwords === "nopass";
-    if (isProtected && !isLoopback(peer.remoteIp)) {
+    if (isProtected(this.node) && !isLoopback(peer.remoteIp)) {
       const advice = "Set a password for the default user, or use http-rest-token.";
       return new Refusal(403, `DENIED Protected mode admits only local clients. ${advice}`);
     }
@@ -67,13 +69,7 @@ export class Admission {
     this.callers.delete(shown);
     if (shown === "")
       return new Refusal(401, "NOAUTH Send a token, or the name and password of a user.");
-    this.node.access.addToLog({
-      reason: "auth",
-      object: "AUTH",
-      context: "toplevel",
-      username: name.slice(0, Region.DeniedName),
-      clientInfo: `addr=${peer.remoteAddress} laddr=${peer.localAddress} name=http`,
-    });
+    logWrongPassword(this.node, name, peer);
     return new Refusal(401, "WRONGPASS invalid token or password, or the user is disabled.");
   }
 
@@ -91,7 +87,7 @@ export class Admission {
     }
     const token = scheme.toLowerCase() === "bearer" ? value : "";
     for (const directive of ["http-rest-token", "http-rest-read-only-token"] as const) {
-      if (token !== "" && isSame(token, configuration.get(directive)))
+      if (token !== "" && isSameSecret(token, configuration.get(directive)))
         return { name: "default", caller: this.byToken(directive, token) };
     }
     const name = nameInRestToken(token);
@@ -119,28 +115,13 @@ export class Admission {
   }
 
   private byPassword(name: string, password: string): Caller {
-    const hash = hashOf(password);
-    const holds = (): boolean => {
-      const user = this.node.access.user(name);
-      return user?.isEnabled === true && user.passwords !== "nopass" && user.passwords.has(hash);
-    };
+    const holds = passwordCheck(this.node, name, password);
     return { login: { user: name, password }, proof: "password", isReadOnly: false, holds };
   }
 
-  /** A user without a password admits anyone, unless the operator has set a token for this port. */
   private anyone(name: string): Caller {
-    const { access, configuration } = this.node;
-    const holds = (): boolean => {
-      const user = access.user(name);
-      return user !== undefined && isOpen(user) && allTokens.every((it) => !configuration.get(it));
-    };
+    const holds = (): boolean => admitsAnyone(this.node, name);
     // With a password, other nodes judge for themselves. Without one they would take this node's word.
     return { login: { user: name, password: "" }, proof: "none", isReadOnly: false, holds };
   }
-}
-
-const allTokens = ["http-token", "http-rest-token", "http-rest-read-only-token"] as const;
-
-function isSame(left: string, right: string): boolean {
-  return crypto.timingSafeEqual(latin1(hashOf(left)), latin1(hashOf(right)));
 }

@@ -2,6 +2,7 @@
 import { decode } from "@msgpack/msgpack";
 import { array, type core, custom, minLength, safeParse } from "zod/mini";
 import { restArgumentsMax } from "../../base/limits.ts";
+import { surveyMessagePack } from "../message-pack.ts";
 import { badRequest, Refusal } from "./refusal.ts";
 import { type Words, wordOf } from "./words.ts";
 
@@ -105,42 +106,10 @@ function closingQuote(text: string, opening: number): number {
 
 function fromMessagePack(body: Uint8Array, depthMax: number): unknown {
   try {
-    const refusal = surveyMessagePack(body, depthMax);
-    return refusal ?? decode(body, { rawStrings: true, useBigInt64: true });
+    const fault = surveyMessagePack(body, { depthMax, elementsMax: restArgumentsMax });
+    if (fault !== undefined) return { tooDeep, tooMany, hasObject }[fault];
+    return decode(body, { rawStrings: true, useBigInt64: true });
   } catch {
     return badRequest("the body is not valid MessagePack");
   }
-}
-
-/** The decoder reserves memory for each array that is announced, so depth and size are checked before. Throws if the body ends early. */
-function surveyMessagePack(body: Uint8Array, depthMax: number): Refusal | undefined {
-  const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
-  let at = 0;
-  let count = 0;
-  const read = (size: number): number => {
-    at += size;
-    return bytes.readUIntBE(at - size, size);
-  };
-  const skip = (size: number): undefined => {
-    at += size;
-  };
-  const visit = (depth: number): Refusal | undefined => {
-    const type = read(1);
-    if (type < 0x80 || type >= 0xe0 || (type >= 0xc0 && type <= 0xc3)) return undefined;
-    if (type >= 0xa0 && type <= 0xbf) return skip(type - 0xa0);
-    if (type >= 0xc4 && type <= 0xc6) return skip(read(1 << (type - 0xc4)));
-    if (type >= 0xd9 && type <= 0xdb) return skip(read(1 << (type - 0xd9)));
-    if (type >= 0xca && type <= 0xd3) return skip(1 << (type % 4));
-    if (type >> 4 !== 9 && type !== 0xdc && type !== 0xdd) return hasObject;
-    if (depth === depthMax) return tooDeep;
-    const length = type < 0xa0 ? type - 0x90 : read(2 << (type - 0xdc));
-    count += length;
-    if (count > restArgumentsMax) return tooMany;
-    for (let index = 0; index < length; index++) {
-      const refusal = visit(depth + 1);
-      if (refusal !== undefined) return refusal;
-    }
-    return undefined;
-  };
-  return visit(0);
 }

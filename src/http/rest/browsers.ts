@@ -2,8 +2,8 @@
  * What web pages may do. A page can make the browser send requests to any address, and the browser adds the Basic
  * credentials that it has cached. So only a secret token proves that the sender has the rights.
  */
-import { isIpv4 } from "../../base/ip.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { hostOf, isNobodysName } from "../access.ts";
 import { Refusal } from "./refusal.ts";
 
 /**
@@ -26,9 +26,7 @@ export function refusalOfBasic(headers: Headers): Refusal | undefined {
 
 /** Checks a request that has shown no secret. */
 export function refusalWithoutSecret(headers: Headers, hasBearer: boolean): Refusal | undefined {
-  // Whoever owns a name can point it at this node. The browser then takes the node for that owner's site.
-  const host = (headers.get("host") ?? "localhost").replace(/:\d*$/, "").toLowerCase();
-  if (!isIpv4(host) && !/^(?:localhost|\[[\da-f:.]+\])$/.test(host)) {
+  if (!isNobodysName(hostOf(headers))) {
     const rule = "Without a password, the host in the URL must be an IP address or localhost.";
     return new Refusal(403, `DENIED ${rule} ${useToken}`);
   }

@@ -32,7 +32,7 @@ class Listener extends RestLink {
 
   start(caller: Caller, words: Words): Refusal | undefined {
     const refusal = this.open(caller);
-    if (refusal === undefined) this.write([words]);
+    if (refusal === undefined) this.writeCommands([words]);
     return refusal;
   }
 

@@ -1,8 +1,7 @@
 /** Which commands a request may contain. The user's ACL rules apply in addition, where the command runs. */
 import { CommandFlag } from "../../../assembly/command-ids.ts";
-import { latin1 } from "../../base/bytes.ts";
-import type { CommandRow } from "../../commands/row.ts";
 import type { CommandTable } from "../../commands/table.ts";
+import { looksLikeHttp, mayBlock, rowOf } from "../command-rows.ts";
 import type { Words } from "./words.ts";
 
 export interface Verdict {
@@ -42,8 +41,7 @@ const tooMighty: ReadonlySet<string> = new Set([
 
 export function judge(commands: CommandTable, words: Words, isReadOnly: boolean): Verdict {
   const row = rowOf(commands, words);
-  // A server takes these for an attack by a browser, and closes the client.
-  if (row === undefined && /^(?:post|host:)$/i.test(words[0] as string))
+  if (row === undefined && looksLikeHttp(words))
     return { error: `ERR unknown command '${words[0]}'` };
   // Another node may know the command.
   if (row === undefined && !isReadOnly) return { mayLeaveState: true };
@@ -60,22 +58,4 @@ export function judge(commands: CommandTable, words: Words, isReadOnly: boolean)
 
 export function readOnlyError(command: string): string {
   return `NOPERM the read-only token has no permissions to run ${command} command`;
-}
-
-function rowOf(commands: CommandTable, [name = "", second]: Words): CommandRow | undefined {
-  const row = name.includes("|") ? undefined : commands.lookup(name);
-  if (row === undefined || row.subcommands.length === 0 || second === undefined) return row;
-  return commands.lookupLine([latin1(name), latin1(second)]);
-}
-
-function mayBlock({ flags, name }: CommandRow, words: Words): boolean {
-  if ((flags & CommandFlag.Blocking) === 0) return false;
-  if (!name.startsWith("xread")) return true;
-  for (let at = 1; at < words.length; at++) {
-    const option = (words[at] as string).toLowerCase();
-    if (option === "block") return true;
-    if (option === "streams") break;
-    if (option === "group") at += 2;
-  }
-  return false;
 }

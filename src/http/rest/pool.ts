@@ -1,8 +1,8 @@
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { restIdleClientsMax, restWaitSecondsMax } from "../../base/limits.ts";
 import type { Node } from "../../node/node.ts";
+import { freePlaces } from "../socketless-link.ts";
 import type { Caller } from "./admission.ts";
-import { freePlaces } from "./link.ts";
 import type { Refusal } from "./refusal.ts";
 import { Session } from "./session.ts";
 

@@ -1,6 +1,7 @@
 import { restReplyBytesMax, restWaitSecondsMax } from "../../base/limits.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { passBarrier } from "../socketless-link.ts";
 import { notServed, RestLink } from "./link.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
@@ -35,7 +36,7 @@ export class Session extends RestLink {
     this.replies = [];
     this.replyBytes = 0;
     this.expectedCount = commands.length;
-    if (!this.isClosed) this.write(commands);
+    if (!this.isClosed) this.writeCommands(commands);
     const { barrier } = this.node.journal;
     return this.isDone && !barrier.isActive ? this.answer() : this.answerLater();
   }
@@ -45,17 +46,12 @@ export class Session extends RestLink {
   }
 
   private async answerLater(): Promise<Answer> {
-    const { journal, system } = this.node;
     if (!this.isDone) {
       await new Promise<void>((resolve) => {
         this.wake = resolve;
       });
     }
-    if (journal.barrier.isActive) {
-      // The requests of one turn share a sync.
-      await new Promise<void>((resolve) => system.soon(resolve));
-      journal.barrier.pass();
-    }
+    if (this.node.journal.barrier.isActive) await passBarrier(this.node);
     return this.answer();
   }
 

@@ -1,20 +1,24 @@
 /** The text of responses, and the answers that the HTTP port gives without its routes. */
 import { WholeResponse } from "../../base/http-messages.ts";
+import { apiPath } from "../../dashboard/protocol.ts";
 import type { Refusal } from "./request.ts";
 
 /** The reason is optional (RFC 9112, section 4), but some health checks compare the whole line. */
 const reasons: Readonly<Record<number, string>> = {
   200: "OK",
   204: "No Content",
+  304: "Not Modified",
   400: "Bad Request",
   401: "Unauthorized",
   403: "Forbidden",
   404: "Not Found",
   405: "Method Not Allowed",
   408: "Request Timeout",
+  409: "Conflict",
   413: "Content Too Large",
   415: "Unsupported Media Type",
   417: "Expectation Failed",
+  429: "Too Many Requests",
   431: "Request Header Fields Too Large",
   500: "Internal Server Error",
   501: "Not Implemented",
@@ -52,6 +56,10 @@ export function withContent(
 /** Returns true for health checks and metrics. */
 export function isMonitoring(target: string): boolean {
   return /^\/(?:healthz|readyz|metrics)\/?(?:\?|$)/.test(target);
+}
+
+export function isDashboardCall(target: string): boolean {
+  return target.startsWith(apiPath);
 }
 
 /** REST clients look for the cause in JSON. */

@@ -18,7 +18,7 @@ import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { type ConnectionHost, HttpConnection } from "./connection.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
-import { busy, isMonitoring, withContent } from "./response.ts";
+import { busy, isDashboardCall, isMonitoring, withContent } from "./response.ts";
 
 /** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
 const metricsGarbage = 50;
@@ -144,7 +144,8 @@ export class HttpServer implements ConnectionHost {
     if (bodyBytes > httpBodyBytesMax) {
       const { configuration } = this.modules;
       const bytesMax = configuration.get("http-max-body-size");
-      if (!configuration.get("http-rest"))
+      const isCall = configuration.get("http-dashboard") && isDashboardCall(request.target);
+      if (!configuration.get("http-rest") && !isCall)
         return tooLarge(httpBodyBytesMax, "the limit without http-rest");
       if (bodyBytes > bytesMax) return tooLarge(bytesMax, "the limit of http-max-body-size");
     }

@@ -30,6 +30,22 @@ export class HttpPort {
       reserveForHttp(modules.configuration, modules.log);
       return undefined;
     });
+    modules.configuration.onChange(["http-dashboard"], () => {
+      reserveForHttp(modules.configuration, modules.log);
+      this.logDashboard();
+      return undefined;
+    });
+  }
+
+  private logDashboard(): void {
+    const { configuration, log } = this.modules;
+    if (!configuration.get("http-dashboard") || this.listenings.length === 0) return;
+    const first = (configuration.get("http-bind")[0] ?? "").replace(/^-/, "");
+    const host = /^(?:\*|0\.0\.0\.0)$/.test(first) ? "127.0.0.1" : first.replace(/^::\*?$/, "::1");
+    const scheme = configuration.get("http-tls") ? "https" : "http";
+    log.notice(
+      `The dashboard is at ${scheme}://${endpoint(host, configuration.get("http-port"))}/`,
+    );
   }
 
   /** The garbage of all requests so far, as a number of connections: see `GarbageWatch`. */
@@ -66,6 +82,7 @@ export class HttpPort {
     if (this.listenings.length === 0) return opened !== undefined;
     const withTls = configuration.get("http-tls") ? ", with TLS" : "";
     log.notice(`Serving /metrics, /healthz and /readyz on HTTP port ${port}${withTls}`);
+    this.logDashboard();
     reserveForHttp(configuration, log);
     return true;
   }

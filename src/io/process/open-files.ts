@@ -29,28 +29,38 @@ export function limitMaxClients(configuration: Configuration, log: Logger): bool
         "to compensate for low ulimit. If you need higher maxclients increase 'ulimit -n'.",
     );
   }
-  const refusal = (name: "maxclients" | "http-max-connections", others: number) =>
-    configuration.get(name) + others <= available
+  const refusal = (name: "maxclients" | "http-max-connections", possible: number) =>
+    configuration.get(name) <= possible
       ? undefined
       : "The operating system is not able to handle the specified number of clients, " +
-        `try with ${available - others}`;
-  configuration.onChange(["maxclients"], () => refusal("maxclients", httpShare(configuration)));
-  configuration.onChange(["http-max-connections"], () =>
-    httpShare(configuration) === 0
-      ? undefined
-      : refusal("http-max-connections", configuration.get("maxclients") + httpSpareConnectionsMax),
+        `try with ${Math.floor(possible)}`;
+  configuration.onChange(["maxclients"], () =>
+    refusal("maxclients", available - httpShare(configuration)),
   );
+  configuration.onChange(["http-max-connections"], () => {
+    if (httpShare(configuration) === 0) return undefined;
+    const left = available - configuration.get("maxclients") - httpSpareConnectionsMax;
+    return refusal("http-max-connections", left / httpFactor(configuration));
+  });
   return true;
 }
 
-/** Without REST the port has few connections, and takes none from the clients. */
+/**
+ * Returns the descriptors for each of `http-max-connections`. Without REST and the dashboard the port has few connections,
+ * and takes none from the clients. The dashboard may have as many again to other nodes.
+ */
+function httpFactor(configuration: Configuration): number {
+  if (configuration.get("http-port") === 0) return 0;
+  return configuration.get("http-dashboard") ? 2 : Number(configuration.get("http-rest"));
+}
+
 function httpShare(configuration: Configuration): number {
-  if (configuration.get("http-port") === 0 || !configuration.get("http-rest")) return 0;
-  return configuration.get("http-max-connections") + httpSpareConnectionsMax;
+  const count = httpFactor(configuration) * configuration.get("http-max-connections");
+  return count === 0 ? 0 : count + httpSpareConnectionsMax;
 }
 
 /**
- * Makes room for the connections of the HTTP port, if it serves REST. If the descriptors are too few for both,
+ * Makes room for the connections of the HTTP port, if it serves REST or the dashboard. If the descriptors are too few for both,
  * HTTP gets what `maxclients` leaves, but at least a quarter of them, and the clients get the rest.
  */
 export function reserveForHttp(configuration: Configuration, log: Logger): void {
@@ -66,11 +76,12 @@ export function reserveForHttp(configuration: Configuration, log: Logger): void 
         "because clients and the HTTP port share them. If you need more, increase 'ulimit -n'.",
     );
   };
+  const factor = httpFactor(configuration);
   reduce(
     "http-max-connections",
-    Math.max(available - configuration.get("maxclients"), available / 4),
+    Math.max(available - configuration.get("maxclients"), available / 4) / factor,
   );
-  reduce("maxclients", available - configuration.get("http-max-connections"));
+  reduce("maxclients", available - factor * configuration.get("http-max-connections"));
 }
 
 /** Returns what each open descriptor is, for example `socket:[1234]` (proc(5)). Empty without /proc. */

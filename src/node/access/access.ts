@@ -10,6 +10,7 @@ import type { CommandRow } from "../../commands/row.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
+import { Observers } from "../observers.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
 
 interface Account {
@@ -30,6 +31,8 @@ function userOf({ user }: Account): User {
  */
 export class AccessControl {
   readonly log = new AclLog();
+  /** Notified when a user has been changed or removed. */
+  readonly changed = new Observers();
   /** The garbage that work on users has left so far, in units of what a closed connection leaves. */
   garbage = 0;
   private accounts = new Map<string, Account>([
@@ -91,6 +94,7 @@ export class AccessControl {
     for (const client of this.node.clients) if (client.user === name) this.disconnect(client);
     this.accounts.delete(name);
     this.release([account]);
+    this.changed.notify();
     return true;
   }
 
@@ -184,6 +188,7 @@ export class AccessControl {
       if (this.mayKeepSubscriptions(client, user)) this.assign(client, name, client.authenticated);
       else this.disconnect(client);
     }
+    this.changed.notify();
   }
 
   private mayKeepSubscriptions(client: Client, user: User): boolean {

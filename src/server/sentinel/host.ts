@@ -7,7 +7,7 @@ import type { ServerTls } from "../../io/net/server-tls.ts";
 import { startProgram } from "../../io/process/programs.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { SocketEvents } from "../../resp/link.ts";
-import type { SentinelHost, SentinelSocket } from "../../sentinel/driver.ts";
+import type { SentinelHost } from "../../sentinel/driver.ts";
 import type { SentinelFile } from "./file.ts";
 
 /** The exit code after SENTINEL SIMULATE-FAILURE, as in Redis. */
@@ -29,7 +29,7 @@ export class ProcessHost implements SentinelHost {
     this.system = node.system;
   }
 
-  connect(host: string, port: number, events: SocketEvents): SentinelSocket {
+  connect(host: string, port: number, events: SocketEvents): ServerConnection {
     this.openedCount++;
     return new ServerConnection({ host, port }, events, {
       soon: this.node.system.soon,

@@ -60,17 +60,18 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   }
   // The ports come first: a sentinel that is started twice must not write the file of the one that runs.
   if (!server.prepare() || server.listen() === undefined) return 1;
-  const routeModules = { node, context, certificateExpiryMs: server.tls.expiryMs };
+  const file = new SentinelFile(node, context, isPortAnOption);
+  const host = new ProcessHost(node, server.tls, file);
+  const connect = host.connect.bind(host);
+  const routeModules = { node, context, certificateExpiryMs: server.tls.expiryMs, connect };
   const loadRoutes = async () =>
     (await import("../../http/sentinel.ts")).createSentinelApp(routeModules);
   if (!server.openHttp(loadRoutes)) return 1;
-  const file = new SentinelFile(node, context, isPortAnOption);
   const failure = file.write();
   if (failure !== undefined) {
     server.close();
     return refuseFor(`Sentinel cannot save its state in ${system.configFile}: ${failure}.`);
   }
-  const host = new ProcessHost(node, server.tls, file);
   const driver = new SentinelDriver(core, host);
   const stop = (): never => shutDown(server);
   addHandlers(node, sentinelHandlers(driver, file, stop));

@@ -14,11 +14,19 @@ export interface RestOptions {
 export const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 export const basic = (login: string) => ({ authorization: `Basic ${btoa(login)}` });
 
+export function noNetwork(): never {
+  throw new Error("no connection is expected");
+}
+
 export class RestNode {
   readonly node = wholeNode((action) => void setImmediate(action));
   /** Runs an inline command as a local client, and returns the bytes of the reply. */
   readonly say = linkClient(this.node).say;
-  private readonly app = createApp({ node: this.node, certificateExpiryMs: new Map() });
+  private readonly app = createApp({
+    node: this.node,
+    certificateExpiryMs: new Map(),
+    connect: noNetwork,
+  });
   private timers: (() => void)[] = [];
   private peerPort = 5000;
 

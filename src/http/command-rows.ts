@@ -1,0 +1,29 @@
+/** What REST and the dashboard must know about a command before they send it. */
+import { CommandFlag } from "../../assembly/command-ids.ts";
+import { latin1 } from "../base/bytes.ts";
+import type { CommandRow } from "../commands/row.ts";
+import type { CommandTable } from "../commands/table.ts";
+import type { Words } from "../dashboard/protocol.ts";
+
+/** A server takes these names for an attack by a browser, and closes the client. */
+export function looksLikeHttp([name = ""]: Words): boolean {
+  return /^(?:post|host:)$/i.test(name);
+}
+
+export function rowOf(commands: CommandTable, [name = "", second]: Words): CommandRow | undefined {
+  const row = name.includes("|") ? undefined : commands.lookup(name);
+  if (row === undefined || row.subcommands.length === 0 || second === undefined) return row;
+  return commands.lookupLine([latin1(name), latin1(second)]);
+}
+
+export function mayBlock({ flags, name }: CommandRow, words: Words): boolean {
+  if ((flags & CommandFlag.Blocking) === 0) return false;
+  if (!name.startsWith("xread")) return true;
+  for (let at = 1; at < words.length; at++) {
+    const option = (words[at] as string).toLowerCase();
+    if (option === "block") return true;
+    if (option === "streams") break;
+    if (option === "group") at += 2;
+  }
+  return false;
+}

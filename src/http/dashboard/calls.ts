@@ -1,0 +1,27 @@
+/** The calls that need a session. */
+import type { CallName, InputOf, OutputOf } from "../../dashboard/protocol.ts";
+import type { DashboardModules } from "../context.ts";
+import * as inputs from "./inputs.ts";
+import { Survey } from "./survey/survey.ts";
+import type { Visit } from "./visit.ts";
+
+export type Handler = (visitor: Visit, body: Uint8Array) => unknown;
+
+export function createCalls({ node }: DashboardModules): ReadonlyMap<string, Handler> {
+  const survey = new Survey(node);
+  return new Map([
+    call("may", inputs.commands, (visitor, commands) => commands.map((it) => visitor.may(it))),
+    call("run", inputs.batches, (visitor, batches) =>
+      visitor.run(batches, (address) => survey.knows(visitor, address)),
+    ),
+    call("site", inputs.nothing, (visitor) => survey.site(visitor)),
+  ]);
+}
+
+function call<Name extends CallName>(
+  name: Name,
+  schema: inputs.Schema<InputOf<Name>>,
+  answer: (visitor: Visit, input: InputOf<Name>) => OutputOf<Name> | Promise<OutputOf<Name>>,
+): [Name, Handler] {
+  return [name, (visitor, body) => answer(visitor, inputs.inputIn(body, schema))];
+}

@@ -1,0 +1,160 @@
+/** One connection of the dashboard to a node. It passes replies on as they are, and only finds their ends. */
+import { concat, latin1Text } from "../../base/bytes.ts";
+import { dashboardBatchBytesMax } from "../../base/limits.ts";
+import { printableUnicode } from "../../base/printable.ts";
+import type { Failure, Words } from "../../dashboard/protocol.ts";
+import { encodeCommands } from "../../resp/command.ts";
+import type { SocketEvents } from "../../resp/link.ts";
+import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
+
+/** A socket, or a client of this node. */
+export interface Transport {
+  /** Empty without a socket. */
+  readonly localIp: string;
+  write(bytes: Uint8Array): void;
+  close(): void;
+  /** Returns a promise if replies must wait for the disk. It resolves to the reason if they must be dropped. */
+  untilSafe?(): Promise<string | undefined> | undefined;
+}
+
+export interface Replies {
+  readonly bytes: Uint8Array;
+  /** The text of the last reply, if that is an error. */
+  readonly error: string | undefined;
+}
+
+/** How many bytes of replies may be held. */
+export class Allowance {
+  private takenBytes = 0;
+
+  constructor(
+    private readonly bytesMax: number,
+    private readonly whole?: Allowance,
+  ) {}
+
+  take(bytes: number): boolean {
+    if (this.takenBytes + bytes > this.bytesMax || this.whole?.take(bytes) === false) return false;
+    this.takenBytes += bytes;
+    return true;
+  }
+
+  /** Returns what was taken to the whole. */
+  release(bytes = this.takenBytes): void {
+    const returned = Math.min(bytes, this.takenBytes);
+    this.takenBytes -= returned;
+    this.whole?.release(returned);
+  }
+}
+
+interface Exchange {
+  missingCount: number;
+  readonly chunks: Uint8Array[];
+  length: number;
+  /** Where the current reply begins. */
+  lastStart: number;
+  readonly allowance: Allowance;
+  readonly silentMsMax: number;
+  readonly done: (outcome: Replies | Failure) => void;
+}
+
+const tooLong: Failure = {
+  code: "too-long",
+  text: `The replies are too long for the dashboard, which shows ${dashboardBatchBytesMax >> 20} MB at most.`,
+};
+
+export function silent(text: string): Failure {
+  return { code: "silent", text };
+}
+
+export const timedOut = silent("The node does not answer.");
+
+export class Channel {
+  /** Why it has ended. */
+  failure: Failure | undefined;
+  database = 0;
+  /** Since the last bytes were written or received, as `tick` has counted. */
+  quietMs = 0;
+  readonly transport: Transport;
+  private readonly ends = new ReplyEnds();
+  private current: Exchange | undefined;
+
+  constructor(open: (events: SocketEvents) => Transport) {
+    this.transport = open({
+      onOpen: () => undefined,
+      onData: (bytes) => this.onData(bytes),
+      onClose: (reason) => this.close(silent(`The connection to the node has failed: ${reason}.`)),
+    });
+  }
+
+  /** Sends commands, and returns one reply for each. Only one exchange may run at a time. */
+  async exchange(
+    commands: readonly Words[],
+    silentMsMax: number,
+    allowance = new Allowance(dashboardBatchBytesMax),
+  ): Promise<Replies | Failure> {
+    if (this.failure !== undefined) return this.failure;
+    if (commands.length === 0) return { bytes: new Uint8Array(0), error: undefined };
+    const { promise, resolve: done } = Promise.withResolvers<Replies | Failure>();
+    const missingCount = commands.length;
+    this.current = {
+      missingCount,
+      chunks: [],
+      length: 0,
+      lastStart: 0,
+      allowance,
+      silentMsMax,
+      done,
+    };
+    this.quietMs = 0;
+    this.transport.write(encodeCommands(commands));
+    const outcome = await promise;
+    const loss = await this.transport.untilSafe?.();
+    return loss === undefined ? outcome : silent(loss);
+  }
+
+  private onData(bytes: Uint8Array): void {
+    const { current, ends } = this;
+    if (this.failure !== undefined) return;
+    this.quietMs = 0;
+    if (current?.allowance.take(bytes.length) === false) {
+      this.close(tooLong);
+      return;
+    }
+    let at = 0;
+    while (current !== undefined && current.missingCount > 0 && at >= 0 && at < bytes.length) {
+      at = ends.find(bytes, at, bytes.length);
+      if (at >= 0 && --current.missingCount > 0) current.lastStart = current.length + at;
+    }
+    // The next batch must not get a reply that nobody has asked for.
+    if (current === undefined || ends.isInvalid || (at >= 0 && at < bytes.length)) {
+      this.close(silent("The node has sent something that is no reply. Does it need TLS?"));
+      return;
+    }
+    current.chunks.push(new Uint8Array(bytes));
+    current.length += bytes.length;
+    if (current.missingCount > 0) return;
+    this.current = undefined;
+    current.done(repliesOf(current));
+  }
+
+  /** Counts time. So a stall of this process does not make the other nodes silent. */
+  tick(elapsedMs: number): void {
+    this.quietMs += elapsedMs;
+    if (this.quietMs > (this.current?.silentMsMax ?? Infinity)) this.close(timedOut);
+  }
+
+  close(failure = silent("The connection to the node was closed.")): void {
+    if (this.failure !== undefined) return;
+    this.failure = failure;
+    this.transport.close();
+    this.current?.done(failure);
+    this.current = undefined;
+  }
+}
+
+function repliesOf({ chunks, lastStart }: Exchange): Replies {
+  const bytes = chunks.length === 1 ? (chunks[0] as Uint8Array) : concat(chunks);
+  if (bytes[lastStart] !== ReplyMark.Error) return { bytes, error: undefined };
+  const end = Math.min(bytes.length - 2, lastStart + 300);
+  return { bytes, error: printableUnicode(latin1Text(bytes.subarray(lastStart + 1, end))) };
+}

@@ -1,0 +1,145 @@
+/** Opens the connections of the dashboard, and logs them in as the visitor. */
+import { isLoopback } from "../../base/ip.ts";
+import { dashboardLoginMsMax } from "../../base/limits.ts";
+import { type Failure, type Words, wholeSite } from "../../dashboard/protocol.ts";
+import type { PlainClient } from "../../node/forwarding/plain-client.ts";
+import type { AnyNode } from "../../node/node.ts";
+import type { SocketEvents } from "../../resp/link.ts";
+import type { DashboardModules } from "../context.ts";
+import { passBarrier, SocketlessLink } from "../socketless-link.ts";
+import { Channel, silent, type Transport } from "./channel.ts";
+import type { Session } from "./sessions.ts";
+import type { Source } from "./source.ts";
+
+/** Who connects to what. */
+export interface Route {
+  readonly session: Session;
+  readonly source: Source;
+  /** `wholeSite`, `ownNode`, or the address of another node. */
+  readonly target: string;
+}
+
+export const ownNode = "";
+
+/** In CLIENT LIST and SLOWLOG. */
+const clientName = "atoll-dashboard";
+
+export function needsSocket({ target }: Route): boolean {
+  return target !== ownNode && target !== wholeSite;
+}
+
+export function dial({ node, connect }: DashboardModules, route: Route): Channel {
+  if (needsSocket(route)) {
+    const [, host = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(route.target) ?? [];
+    return new Channel((events) => connect(host, Number(port), events));
+  }
+  let error: string | undefined;
+  const channel = new Channel((events) => {
+    const link = new OwnLink(node, route, events);
+    error = link.open();
+    return link.transport;
+  });
+  if (error !== undefined) channel.close(silent(`The node has answered: ${error}.`));
+  return channel;
+}
+
+/** No command may be sent before this has succeeded: it would run as the default user. */
+export async function logIn(channel: Channel, route: Route): Promise<Failure | undefined> {
+  const { user, password } = route.session;
+  const say = async (words: Words): Promise<Failure | string | undefined> => {
+    const outcome = await channel.exchange([words], dashboardLoginMsMax);
+    return "code" in outcome ? outcome : outcome.error;
+  };
+  // Protected mode there would keep this visitor out, but does not see where the visitor is.
+  if (needsSocket(route) && !route.source.isLocal) {
+    const answer = await say(["PING"]);
+    if (typeof answer === "object") return answer;
+    if (answer?.startsWith("NOAUTH") !== true && isLoopback(channel.transport.localIp))
+      return denied("The node has no password, so only a browser on its machine may look.");
+  }
+  const needsLogin = needsSocket(route) && (user !== "default" || password !== "");
+  const login = needsLogin ? ["AUTH", user, password] : [];
+  // Unlike CLIENT SETNAME, this needs no right.
+  let answer = await say(["HELLO", "2", ...login, "SETNAME", clientName]);
+  if (isUnknown(answer)) answer = needsLogin ? await say(login) : undefined;
+  if (typeof answer !== "string") return answer;
+  // That error would quote the password.
+  if (isUnknown(answer)) return denied("The node has neither HELLO nor AUTH.");
+  if (/^(?:WRONGPASS|NOAUTH)/.test(answer))
+    return denied(
+      "The node does not accept this user and password. Give all nodes the same users.",
+    );
+  if (answer.startsWith("DENIED"))
+    return denied("The node is in protected mode. Give it a password.");
+  return (answer.startsWith("NOPERM") ? denied : silent)(`The node has answered: ${answer}`);
+}
+
+function isUnknown(answer: unknown): boolean {
+  return typeof answer === "string" && answer.startsWith("ERR unknown command");
+}
+
+function denied(text: string): Failure {
+  return { code: "denied", text };
+}
+
+/** A client of this node, or of its plain front. */
+class OwnLink extends SocketlessLink<AnyNode> {
+  private hasLostWrites = false;
+
+  readonly transport: Transport = {
+    localIp: "",
+    write: (bytes) => this.write(bytes),
+    close: () => this.destroy(),
+    untilSafe: () => (this.node.journal.barrier.isActive ? this.untilSafe() : undefined),
+  };
+
+  constructor(
+    node: AnyNode,
+    private readonly route: Route,
+    private readonly events: SocketEvents,
+  ) {
+    super(node, route.source.peer);
+  }
+
+  open(): string | undefined {
+    const { user, password } = this.route.session;
+    return this.admit(() =>
+      this.route.target === ownNode
+        ? this.openOrdinary(user)
+        : this.node.plain?.open(this, { user, password }),
+    );
+  }
+
+  private openOrdinary(user: string): PlainClient | undefined {
+    const { sessions, access, execution } = this.node;
+    const client = sessions.open(this);
+    if (client === undefined) return undefined;
+    if (!access.logInWithoutPassword(client, user)) {
+      sessions.close(client);
+      return undefined;
+    }
+    return {
+      receive: (chunk) => execution.receive(client, chunk),
+      onDrained: () => sessions.onDrained(client),
+      onPeerDone: () => sessions.onPeerDone(client),
+      close: () => sessions.close(client),
+    };
+  }
+
+  send(memory: Uint8Array, offset: number, length: number): void {
+    if (!this.isClosed && length > 0) this.events.onData(memory.subarray(offset, offset + length));
+  }
+
+  private async untilSafe(): Promise<string | undefined> {
+    await passBarrier(this.node);
+    return this.hasLostWrites ? "The node cannot write its append-only file." : undefined;
+  }
+
+  discardReplies(): void {
+    this.hasLostWrites = true;
+  }
+
+  protected onClosed(): void {
+    this.events.onClose("closed by the node");
+  }
+}

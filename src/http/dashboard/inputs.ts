@@ -1,0 +1,86 @@
+/** The bodies of calls, and what they must contain. */
+import { decode } from "@msgpack/msgpack";
+import * as z from "zod/mini";
+import type { HttpRequest } from "../../base/http-messages.ts";
+import { dashboardBatchesMax, dashboardElementsMax, httpBodyBytesMax } from "../../base/limits.ts";
+import type { Action, Batch, Words } from "../../dashboard/protocol.ts";
+import { surveyMessagePack } from "../message-pack.ts";
+import { CallRefusal } from "./visitor.ts";
+
+export type Schema<Value> = z.ZodMiniType<Value>;
+
+const isByteText = (value: unknown): boolean =>
+  typeof value === "string" && !/[\u0100-\uffff]/.test(value);
+const byteText = z.custom<string>(isByteText);
+const name = z.string().check(z.maxLength(300));
+/** One check for all words: a batch may have thousands. */
+const words = z.custom<Words>((it) => Array.isArray(it) && it.length > 0 && it.every(isByteText));
+
+export const nothing = z.null();
+export const credentials = z.object({ user: byteText, password: byteText });
+export const commands = z.array(words);
+
+/** MessagePack has no `undefined`, so the page sends null for it. */
+export const batches: Schema<Batch[]> = z
+  .array(
+    z.pipe(
+      z.object({
+        target: name,
+        database: z.nullish(z.int().check(z.minimum(0))),
+        line: z.nullish(name),
+        commands,
+      }),
+      z.transform(({ database, line, ...rest }) => ({
+        ...rest,
+        database: database ?? 0,
+        ...(typeof line === "string" && { line }),
+      })),
+    ),
+  )
+  .check(z.maxLength(dashboardBatchesMax));
+
+export const action: Schema<Action> = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("failover"), replica: name, isForced: z.boolean() }),
+  z.object({ kind: z.literal("sentinel-failover"), group: name }),
+  z.object({ kind: z.literal("add-node"), address: name, primary: z.nullable(name) }),
+  z.object({ kind: z.literal("remove-node"), node: name }),
+  z.object({ kind: z.literal("rebalance") }),
+  z.object({
+    kind: z.literal("save"),
+    nodes: z.array(name).check(z.maxLength(dashboardBatchesMax)),
+  }),
+]);
+
+/** The port reads a long body only when it is asked for, so a stranger cannot make the node hold one. */
+export async function bodyOf(request: HttpRequest, mayBeLong: boolean): Promise<Uint8Array> {
+  const length =
+    request.arrivedBody?.length ?? Number(request.headers.get("content-length") ?? NaN);
+  if (!mayBeLong && !(length <= httpBodyBytesMax))
+    throw new CallRefusal(413, `This call needs a length of at most ${httpBodyBytesMax} bytes.`);
+  return (
+    request.arrivedBody ??
+    request.bytes().catch(() => {
+      throw new CallRefusal(400, "The body has not arrived completely.");
+    })
+  );
+}
+
+export function inputIn<Value>(body: Uint8Array, schema: Schema<Value>): Value {
+  const parsed = z.safeParse(schema, decoded(body));
+  if (parsed.success) return parsed.data;
+  const place = parsed.error.issues[0]?.path.join(".");
+  throw new CallRefusal(400, `The input of the call is invalid${place ? ` at ${place}` : ""}.`);
+}
+
+function decoded(body: Uint8Array): unknown {
+  let fault: string | undefined;
+  try {
+    const limits = { depthMax: 4, elementsMax: dashboardElementsMax, allowsMaps: true };
+    fault = surveyMessagePack(body, limits);
+    if (fault === undefined) return decode(body);
+  } catch {
+    // The decoder's message can quote a password.
+  }
+  if (fault !== "tooMany") throw new CallRefusal(400, "The body is not the MessagePack of a call.");
+  throw new CallRefusal(413, `A call can have ${dashboardElementsMax} words at most.`);
+}

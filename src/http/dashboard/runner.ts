@@ -1,0 +1,176 @@
+/** Runs batches on the nodes, and remembers for a moment which nodes have failed. */
+import { concat } from "../../base/bytes.ts";
+import {
+  dashboardBatchBytesMax,
+  dashboardCallBytesMax,
+  dashboardFailureKeptMs,
+  dashboardHeldBytesMax,
+  dashboardLineReplyMsMax,
+  dashboardReplyMsMax,
+  dashboardRetryMsMax,
+} from "../../base/limits.ts";
+import { type Batch, type BatchResult, type Failure, wholeSite } from "../../dashboard/protocol.ts";
+import type { DashboardModules } from "../context.ts";
+import { Allowance, type Channel, silent, timedOut } from "./channel.ts";
+import { dial, logIn, needsSocket, ownNode, type Route } from "./dial.ts";
+import { type Lane, Lanes } from "./lanes.ts";
+import { type Plan, Policy, refused } from "./policy.ts";
+import type { Session } from "./sessions.ts";
+
+export interface RunOptions {
+  /** That of the call. */
+  readonly allowance: Allowance;
+  /** The result comes within this time, also if the commands still run. */
+  readonly withinMs?: number | undefined;
+}
+
+/** A batch on its way. */
+interface Task extends RunOptions {
+  readonly plan: Plan;
+  readonly database: number;
+  readonly queuedMs: number;
+  /** `dropped`: nobody waits for it any more. */
+  state: "waiting" | "sent" | "dropped";
+}
+
+const lostLine = silent("The connection was lost, with its database and its transaction.");
+const loggedOut: Failure = { code: "denied", text: "The session has ended." };
+
+export class Runner {
+  private readonly lanes: Lanes;
+  private readonly policy: Policy;
+  private readonly held = new Allowance(dashboardHeldBytesMax);
+  /** When nodes were last silent, by their address. */
+  private readonly silentMs = new Map<string, number>();
+  /** Each attempt would add to the node's ACL LOG. */
+  private readonly denials = new WeakMap<Session, Map<string, Failure>>();
+
+  constructor(private readonly modules: DashboardModules) {
+    this.lanes = new Lanes(modules.node);
+    this.policy = new Policy(modules.node.commands);
+  }
+
+  /** Runs the batches of one call, whose replies have a common bound. */
+  async withAllowance<Result>(work: (allowance: Allowance) => Promise<Result>): Promise<Result> {
+    const allowance = new Allowance(dashboardCallBytesMax, this.held);
+    try {
+      return await work(allowance);
+    } finally {
+      allowance.release();
+    }
+  }
+
+  /** In a later turn, because the session may have ended itself by a command that has no reply yet. */
+  end(session: Session): void {
+    this.modules.node.system.soon(() => this.lanes.closeAll(session));
+  }
+
+  async run(route: Route, batch: Omit<Batch, "target">, options: RunOptions): Promise<BatchResult> {
+    const { node } = this.modules;
+    const { commands, line, database = 0 } = batch;
+    if (route.session.hasEnded) return { failure: loggedOut };
+    if (route.target === wholeSite && node.plain === undefined)
+      return { failure: refused("A sentinel has no data.") };
+    const isOwn = route.target === ownNode || (route.target === wholeSite && !node.cluster);
+    const maySeemLocal = !route.source.isLocal && !isOwn;
+    const plan = this.policy.judge(commands, { hasLine: line !== undefined, maySeemLocal });
+    if ("code" in plan) return { failure: plan };
+    const { lanes } = this;
+    const lane =
+      line === undefined ? lanes.shared(route, plan.readsReplica) : lanes.line(route, line);
+    if ("code" in lane) return { failure: lane };
+    const queuedMs = node.clock.steadyMs();
+    const task: Task = { ...options, plan, database, queuedMs, state: "waiting" };
+    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array | Failure>();
+    const giveUp = (): void => {
+      task.state = "dropped";
+      resolve(timedOut);
+    };
+    if (options.withinMs !== undefined) node.system.after(options.withinMs, giveUp);
+    if (!lane.isLine && queuedMs - (this.silentMs.get(route.target) ?? 0) < dashboardFailureKeptMs)
+      node.system.after(dashboardRetryMsMax, () => task.state === "waiting" && giveUp());
+    lane.enqueue(() => this.perform(lane, task)).then(resolve, reject);
+    const outcome = await promise;
+    return "code" in outcome ? { failure: outcome } : { replies: outcome };
+  }
+
+  private async perform(lane: Lane, task: Task): Promise<Uint8Array | Failure> {
+    const { target, session } = lane.route;
+    const isDropped = (): boolean => task.state === "dropped";
+    // The batches behind one that has waited in vain do not wait again.
+    if (isDropped() || (this.silentMs.get(target) ?? 0) > task.queuedMs) return timedOut;
+    if (session.hasEnded) return loggedOut;
+    let outcome: Channel | Uint8Array | Failure = await this.channelOf(lane);
+    if (!("code" in outcome)) {
+      this.silentMs.delete(target);
+      if (isDropped() || session.hasEnded) return timedOut;
+      task.state = "sent";
+      outcome = await this.send(outcome, lane.isLine, task);
+      // A line may block for as long as it likes.
+      if (lane.isLine) return outcome;
+    }
+    if (outcome === timedOut) this.noteSilence(target);
+    return outcome;
+  }
+
+  private async channelOf(lane: Lane): Promise<Channel | Failure> {
+    const { route, channel: last } = lane;
+    if (last !== undefined && lane.isOpen) return last;
+    lane.channel = undefined;
+    if (last !== undefined && lane.isLine) return lostLine;
+    const denials = this.denials.get(route.session) ?? new Map<string, Failure>();
+    const channel =
+      denials.get(route.target) ?? this.lanes.connect(lane, () => dial(this.modules, route));
+    if ("code" in channel) return channel;
+    const failure = await logIn(channel, route);
+    if (failure === undefined) return channel;
+    channel.close();
+    lane.channel = undefined;
+    if (failure.code === "denied" && needsSocket(route)) {
+      this.denials.set(route.session, denials.set(route.target, failure));
+      this.modules.node.system.after(dashboardFailureKeptMs, () => denials.delete(route.target));
+    }
+    return failure;
+  }
+
+  private async send(channel: Channel, isLine: boolean, task: Task): Promise<Uint8Array | Failure> {
+    const { plan, database } = task;
+    const silentMsMax = Math.max(
+      isLine ? dashboardLineReplyMsMax : dashboardReplyMsMax,
+      task.withinMs ?? 0,
+    );
+    if (!isLine && database !== channel.database) {
+      const selected = await channel.exchange([["SELECT", String(database)]], silentMsMax);
+      if ("code" in selected) return selected;
+      if (selected.error !== undefined) return refused(`SELECT has failed: ${selected.error}`);
+      channel.database = database;
+    }
+    const allowance = new Allowance(dashboardBatchBytesMax, task.allowance);
+    const parts: Uint8Array[] = [];
+    let error: string | undefined;
+    for (const commands of plan.parts) {
+      if (error !== undefined) break;
+      const replies = await channel.exchange(commands, silentMsMax, allowance);
+      if ("code" in replies) {
+        allowance.release();
+        return replies;
+      }
+      parts.push(replies.bytes);
+      error = replies.error;
+    }
+    if (task.state === "dropped") allowance.release();
+    // If the node has no EXEC, the transaction is still open.
+    if (!isLine && (plan.mayLeaveState || plan.parts.length > 1)) channel.close();
+    if (parts.length < plan.parts.length) return refused(`MULTI has failed: ${error}`);
+    return parts.length === 1 ? (parts[0] as Uint8Array) : concat(parts);
+  }
+
+  private noteSilence(target: string): void {
+    if (target === ownNode) return;
+    const nowMs = this.modules.node.clock.steadyMs();
+    for (const [address, atMs] of this.silentMs)
+      if (nowMs - atMs >= dashboardFailureKeptMs) this.silentMs.delete(address);
+    this.silentMs.set(target, nowMs);
+    this.lanes.closeIdle(target);
+  }
+}

@@ -1,0 +1,90 @@
+/** A session, as it is used from one address. The calls may keep what they have learnt by this object. */
+import { latin1 } from "../../base/bytes.ts";
+import {
+  type Batch,
+  type BatchResult,
+  type Failure,
+  type Words,
+  wholeSite,
+} from "../../dashboard/protocol.ts";
+import { ReplyReader } from "../../resp/reader.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { rowOf } from "../command-rows.ts";
+import type { DashboardModules } from "../context.ts";
+import { silent } from "./channel.ts";
+import { ownNode, type Route } from "./dial.ts";
+import { ownAddressOf } from "./own-address.ts";
+import { refused } from "./policy.ts";
+import type { Runner } from "./runner.ts";
+import type { Session } from "./sessions.ts";
+import type { Source } from "./source.ts";
+import type { Visitor } from "./visitor.ts";
+
+const unknownTarget: BatchResult = { failure: refused("This is not the address of a known node.") };
+
+export class Visit implements Visitor {
+  readonly user: string;
+  readonly password: string;
+
+  constructor(
+    private readonly session: Session,
+    readonly source: Source,
+    private readonly modules: DashboardModules,
+    private readonly runner: Runner,
+  ) {
+    this.user = session.user;
+    this.password = session.password;
+  }
+
+  get ownAddress(): string {
+    return ownAddressOf(this.modules);
+  }
+
+  may(command: Words): boolean {
+    const { commands, access } = this.modules.node;
+    const row = rowOf(commands, command);
+    if (row === undefined || this.session.hasEnded) return false;
+    // The engine expects the arguments that the command needs.
+    const length = Math.max(command.length, Math.abs(row.arity));
+    const argv = Array.from({ length }, (_, at) => latin1(command[at] ?? ""));
+    return access.dryRun(this.user, row, argv, 0) === undefined;
+  }
+
+  async ask(
+    address: string,
+    commands: readonly Words[],
+    withinMs?: number,
+  ): Promise<Reply[] | Failure> {
+    const { runner } = this;
+    const result = await runner.withAllowance((allowance) =>
+      runner.run(this.routeTo(address), { commands }, { allowance, withinMs }),
+    );
+    if ("failure" in result) return result.failure;
+    const replies = new ReplyReader().read(result.replies);
+    return replies.length === commands.length ? replies : silent("The node's reply is invalid.");
+  }
+
+  /** The node gets the user's password, so the page may name only those for which `knows` is true. */
+  run(
+    batches: readonly Batch[],
+    knows: (address: string) => Promise<boolean>,
+  ): Promise<BatchResult[]> {
+    const { runner } = this;
+    const isKnown = new Map([wholeSite, this.ownAddress].map((it) => [it, Promise.resolve(true)]));
+    for (const { target } of batches) if (!isKnown.has(target)) isKnown.set(target, knows(target));
+    return runner.withAllowance((allowance) =>
+      Promise.all(
+        batches.map(async (batch) =>
+          (await isKnown.get(batch.target))
+            ? runner.run(this.routeTo(batch.target), batch, { allowance })
+            : unknownTarget,
+        ),
+      ),
+    );
+  }
+
+  private routeTo(address: string): Route {
+    const { session, source } = this;
+    return { session, source, target: address === this.ownAddress ? ownNode : address };
+  }
+}
