@@ -29,6 +29,10 @@ export function writeContents(
     "lib/systemd/system/atoll-sentinel.service": fill("system/atoll-sentinel.service"),
     "share/atoll/atoll.conf": fill("system/atoll.conf"),
     "share/atoll/sentinel.conf": fill("system/sentinel.conf"),
+    "share/atoll/monitoring/alerts.yml": readFileSync(join(root, "build/monitoring/alerts.yml")),
+    "share/atoll/monitoring/grafana.json": readFileSync(
+      join(root, "build/monitoring/grafana.json"),
+    ),
     "share/man/man1/atoll.1.gz": gzip(fill("system/atoll.1")),
     "share/bash-completion/completions/atoll": fill("completion/atoll.bash"),
     "share/fish/vendor_completions.d/atoll.fish": fill("completion/atoll.fish"),

@@ -9,6 +9,7 @@ export function effort(usual: number, full: number): number {
 export const longTests: readonly string[] = isFull
   ? []
   : [
+      "test/build/monitoring/monitoring.{rules,servers}.test.ts",
       "test/compat/differential/cluster.test.ts",
       "test/compat/differential/plain/plain.test.ts",
       "test/docs/examples.test.ts",

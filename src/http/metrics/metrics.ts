@@ -23,6 +23,10 @@ export function metricsText(modules: HttpModules): string {
     )(Number(node.configuration.text(name)));
   }
   output.gauge("redis_config_io_threads", "Always 1: one thread serves all clients.")(1);
+  output.gauge(
+    "atoll_save_points",
+    "How many the directive save has. 0: the node does not save by itself.",
+  )(node.configuration.get("save").length);
   addInfoMetrics(output, serverLines(node));
   addDatabases(output, node);
   addCommands(output, node);

@@ -15,7 +15,7 @@ test("the page stays valid with hostile names, and a scrape counts as no command
     "yes",
   ).finally(() => authority.remove());
   await node.client.call("EVAL", String.raw`return {err = 'A"\\\255} b'}`, 0);
-  await node.set("latency-tracking-info-percentiles", "50 50");
+  await node.set("latency-tracking-info-percentiles", "50 50", "save", "900 5 60 99");
   const twins = [await node.server.connect(), await node.server.connect()];
   for (const twin of twins) {
     await twin.call("REPLCONF", "ip-address", "a\r\ncluster_b c:1\r\nmaster_link_status:down\r\n");
@@ -25,6 +25,7 @@ test("the page stays valid with hostile names, and a scrape counts as no command
   const metrics = await node.metrics();
   expect(metrics['redis_errors_total{err="A\\"\\\\_}"}']).toBe(1);
   expect(metrics["atoll_ready"]).toBe(1);
+  expect(metrics["atoll_save_points"]).toBe(2);
   const expiry = metrics['atoll_tls_certificate_expiry_timestamp_seconds{use="server"}'] ?? 0;
   const twoDays = 2 * 86_400;
   expect(expiry - twoDays).toBeWithin(performance.timeOrigin / 1000 - 1, Date.now() / 1000 + 1);

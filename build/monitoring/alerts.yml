@@ -1,0 +1,280 @@
+# Alert rules for /metrics of Atoll's servers and sentinels. Name this file under `rule_files` in prometheus.yml.
+#
+# Only Atoll has `atoll_build_info`. It keeps these rules away from servers that redis_exporter watches.
+groups:
+  - name: atoll-nodes
+    rules:
+      # A job with "atoll" in its name counts at once. In other jobs, a target counts for a day after its last answer.
+      - alert: AtollDown
+        expr: |
+          up{job=~"(?i).*atoll.*"} == 0
+          or (up == 0 and on (job, instance) last_over_time(atoll_build_info[1d]))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: >-
+            Start it again, and read the end of its log. If it runs, check the network, http-bind and the password of
+            the scrape. The page Targets of Prometheus has the error.
+
+      - alert: AtollNotReady
+        expr: atoll_ready == 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not ready for clients"
+          description: Its page /readyz gives the reason.
+
+      - alert: AtollRestartsOften
+        expr: changes(redis_start_time_seconds[30m]) >= 3 and on (job, instance) atoll_build_info
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has started {{ $value }} times in 30 minutes"
+          description: Look for a crash report in its log, and for "Out of memory" in the log of the kernel.
+
+      - alert: AtollConnectionsNearLimit
+        expr: redis_connected_clients / redis_config_maxclients > 0.9 and on (job, instance) atoll_build_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its connections"
+          description: Find the program that opens them with CLIENT LIST, or raise maxclients and the limit of open files.
+
+      - alert: AtollRejectsConnections
+        expr: increase(redis_rejected_connections_total[5m]) > 0 and on (job, instance) atoll_build_info
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} rejects connections"
+          description: >-
+            If it has reached maxclients, close idle connections or raise that limit. Otherwise protected mode refuses
+            clients of other machines: set a password.
+
+      - alert: AtollProcessorBusy
+        expr: |
+          rate(redis_cpu_user_main_thread_seconds_total[5m]) + rate(redis_cpu_sys_main_thread_seconds_total[5m]) > 0.9
+          and on (job, instance) atoll_build_info
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its core"
+          description: One thread runs all commands. Look for slow ones with SLOWLOG GET, or add a shard.
+
+      - alert: AtollCertificateExpiresSoon
+        expr: 2 * 86400 <= atoll_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: Replace its files, and set tls-cert-file again with CONFIG SET.
+
+      - alert: AtollCertificateExpires
+        expr: atoll_tls_certificate_expiry_timestamp_seconds - time() < 2 * 86400
+        labels: { severity: critical }
+        annotations:
+          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires within two days, or has expired"
+          description: Renew it now. Clients and other nodes refuse an expired certificate.
+
+  - name: atoll-memory
+    rules:
+      # A cache that evicts keys is meant to be full.
+      - alert: AtollMemoryNearCeiling
+        expr: |
+          redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9
+          and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+          and on (job, instance) atoll_build_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory ceiling"
+          description: >-
+            At the ceiling it refuses writes. Delete keys, raise maxmemory, add a shard, or choose a maxmemory-policy
+            that evicts.
+
+      # The series begins with the first error, which `increase` does not see.
+      - alert: AtollOutOfMemory
+        expr: |
+          (
+            increase(redis_errors_total{err="OOM"}[5m]) > 0
+            or (redis_errors_total{err="OOM"} unless redis_errors_total{err="OOM"} offset 5m)
+          )
+          and on (job, instance) atoll_build_info offset 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} refuses commands for lack of memory"
+          description: >-
+            Delete keys, raise maxmemory, or add a shard. A policy that begins with "volatile" evicts only keys that
+            have an expiry time.
+
+  - name: atoll-persistence
+    rules:
+      - alert: AtollSaveFailed
+        expr: redis_rdb_last_bgsave_status == 0 and on (job, instance) atoll_build_info
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot save its data"
+          description: >-
+            It may refuse writes until a save succeeds. Its log has the reason, mostly a full disk. Repair that, then
+            send BGSAVE.
+
+      - alert: AtollSaveOld
+        expr: |
+          time() - redis_rdb_last_save_timestamp_seconds > 86400
+          and redis_rdb_changes_since_last_save > 0 and redis_aof_enabled == 0 and atoll_save_points > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has unsaved changes, and its last save was {{ $value | humanizeDuration }} ago"
+          description: A crash would lose them. Send BGSAVE, and add a save point for few changes, such as "3600 1".
+
+      - alert: AtollAppendOnlyWriteFailed
+        expr: redis_aof_last_write_status == 0 and on (job, instance) atoll_build_info
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its append-only file"
+          description: It refuses writes until it can. Its log has the reason, mostly a full disk.
+
+      - alert: AtollAppendOnlyRewriteFailed
+        expr: |
+          redis_aof_last_bgrewrite_status == 0 and redis_aof_enabled == 1 and on (job, instance) atoll_build_info
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot rewrite its append-only file"
+          description: The file keeps growing. Make room on the disk for a second copy of the data, then send BGREWRITEAOF.
+
+      - alert: AtollDiskSlow
+        expr: increase(redis_aof_delayed_fsync[10m]) > 5 and on (job, instance) atoll_build_info
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is too slow for its append-only file"
+          description: Writes wait for it. Find what else uses the disk, or move the data to a faster one.
+
+  - name: atoll-replication
+    rules:
+      # A server that never had replicas is left alone, and so is a cluster without any.
+      - alert: AtollPrimaryWithoutReplica
+        expr: |
+          redis_connected_slaves == 0
+          and on (job, instance) redis_instance_info{role="master"}
+          and on (job, instance) atoll_build_info
+          and on (job, instance) (
+            max_over_time(redis_connected_slaves[1d]) > 0
+            or last_over_time(redis_slave_info[1d])
+            or (redis_cluster_known_nodes > redis_cluster_size and on (job, instance) redis_db_keys > 0)
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The primary {{ $labels.instance }} has no replica"
+          description: No node can take over if it fails. Start its replica again, or add one.
+
+      - alert: AtollReplicaLinkDown
+        expr: redis_master_link_up == 0 and on (job, instance) atoll_build_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is not in sync with its primary {{ $labels.master_host }}:{{ $labels.master_port }}"
+          description: >-
+            Its data is getting old. Check that the primary runs. The replica's log has the reason, such as a wrong
+            masterauth.
+
+      - alert: AtollReplicaLags
+        expr: redis_connected_slave_lag_seconds{slave_state="online"} > 10 and on (job, instance) atoll_build_info
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} has not answered {{ $labels.instance }} for {{ $value }} s"
+          description: A failover would lose the latest writes. Check the replica's processor, disk and network.
+
+      # A replica that answers may still be behind: here, behind what its primary had a minute ago.
+      - alert: AtollReplicaBehind
+        expr: |
+          redis_connected_slave_offset_bytes{slave_state="online"}
+          < on (job, instance) group_left () redis_master_repl_offset offset 1m
+          and on (job, instance) atoll_build_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is more than a minute behind {{ $labels.instance }}"
+          description: Writes arrive faster than it applies them. Give it a faster machine or network, or add a shard.
+
+      - alert: AtollFullSynchronizationsRepeat
+        expr: |
+          increase(redis_replica_resyncs_full[1h]) > 3 * clamp_min(redis_connected_slaves, 1)
+          and on (job, instance) atoll_build_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} sends all its data to replicas again and again"
+          description: Its log says why they lose their link. Raise repl-backlog-size, or client-output-buffer-limit for replicas.
+
+  - name: atoll-cluster
+    rules:
+      - alert: AtollClusterDown
+        expr: redis_cluster_state == 0 and on (job, instance) atoll_build_info
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster is down for {{ $labels.instance }}"
+          description: >-
+            It refuses commands, because slots have no working primary or it cannot reach most primaries. Start the
+            nodes that are down. "atoll cluster check" shows what is missing.
+
+      # With cluster-require-full-coverage no, the cluster stays up without these slots.
+      - alert: AtollSlotsNotServed
+        expr: 16384 - redis_cluster_slots_ok > 0 and redis_cluster_state == 1 and on (job, instance) atoll_build_info
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} sees {{ $value }} slots without a working primary"
+          description: >-
+            Their keys are not available. Start their primary, or send CLUSTER FAILOVER FORCE to its replica.
+            "atoll cluster fix" assigns slots that have no owner.
+
+  - name: atoll-sentinel
+    rules:
+      # The labels that are left out change with the state, which would start the wait again.
+      - alert: AtollSentinelPrimaryDown
+        expr: |
+          min without (master_status, master_address) (redis_sentinel_master_status) == 0
+          and on (job, instance) atoll_build_info
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The primary of {{ $labels.master_name }} is down for {{ $labels.instance }}, and was not replaced"
+          description: Start the primary. The sentinel's log says why no failover has happened.
+
+      - alert: AtollSentinelNoQuorum
+        expr: |
+          min without (message) (redis_sentinel_master_ckquorum_status) == 0 and on (job, instance) atoll_build_info
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reaches too few sentinels to fail {{ $labels.master_name }} over"
+          description: Start the other sentinels. If some are gone for good, send SENTINEL RESET to each of the rest.
+
+      - alert: AtollSentinelPeerDown
+        expr: |
+          redis_sentinel_master_sentinels - redis_sentinel_master_ok_sentinels > 0 and on (job, instance) atoll_build_info
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ $value }} of the sentinels of {{ $labels.master_name }}"
+          description: SENTINEL SENTINELS shows which. Start them, or send SENTINEL RESET if they are gone for good.
+
+      - alert: AtollSentinelNoReplica
+        expr: redis_sentinel_master_ok_slaves == 0 and on (job, instance) atoll_build_info
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} knows no working replica of {{ $labels.master_name }}"
+          description: No server can take over if the primary fails. Start a replica.
+
+      - alert: AtollSentinelTilt
+        expr: redis_sentinel_tilt == 1 and on (job, instance) atoll_build_info
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is in TILT mode, and starts no failover"
+          description: Its process stalls again and again. Check the load, the disk and the clock of its machine.
