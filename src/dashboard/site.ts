@@ -8,6 +8,8 @@ export interface Site {
   readonly nodes: readonly SiteNode[];
   /** Only for a sentinel. */
   readonly groups: readonly Group[];
+  /** From CLUSTER INFO, if the user may run that. */
+  readonly cluster?: { readonly isDown: boolean; readonly replicasVote: boolean };
   /** Null, or the command that the user lacks to see the nodes. `nodes` then has only the one that serves the page. */
   readonly missingRight: string | null;
 }
@@ -23,6 +25,8 @@ export interface SiteNode {
   /** True for the node that serves the page. */
   readonly isSelf: boolean;
   readonly role: "primary" | "replica" | "sentinel";
+  /** True for a primary that only votes, and cannot have slots or replicas. */
+  readonly isWitness?: boolean;
   /** For a replica, the address of its primary. */
   readonly primary: string | null;
   /** The name of the sentinel's group. */

@@ -278,6 +278,9 @@ export class ClusterQueries {
         ["cluster_automatic_failover", Number(canFailOver(state))],
       );
     }
+    const witnesses = state.nodeList.filter((node) => node.is(NodeFlag.witness));
+    if (witnesses.length > 0)
+      lines.push(["cluster_witnesses", witnesses.map(({ id }) => id).join()]);
     return lines.map(([name, value]) => `${name}:${value}\r\n`).join("");
   }
 

@@ -1,18 +1,26 @@
 /** The nodes of a cluster, as this node sees them. */
 import type { SiteNode } from "../../../dashboard/site.ts";
+import { infoText } from "../../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../../resp/node-lines.ts";
-import { CallRefusal } from "../visitor.ts";
+import { CallRefusal, type Visitor } from "../visitor.ts";
 import { problemOf, silence } from "./readings.ts";
 import { type Member, type Members, type Place, placeOf, type Round } from "./round.ts";
 
-export async function surveyCluster(round: Round): Promise<Members> {
-  const reply = (await round.askSelf([["CLUSTER", "NODES"]]))[0]!;
+export async function surveyCluster(round: Round, visitor: Visitor): Promise<Members> {
+  const commands = [
+    ["CLUSTER", "NODES"],
+    ["CLUSTER", "INFO"],
+  ].filter((words) => visitor.may(words));
+  const replies = await round.askSelf(commands);
+  const reply = replies[0]!;
   if (reply.type === "error") {
     if (!reply.text.startsWith("LOADING")) throw new CallRefusal(503, problemOf(reply).text);
     return { members: [{ ...round.own, role: "primary", reading: round.ownReading }] };
   }
   const lines = parseClusterNodes(reply.text);
   const places = placesOf(lines, round.own);
+  const field = (name: string): string | undefined => infoText(replies[1]?.text ?? "", name);
+  const witnesses = field("cluster_witnesses")?.split(",") ?? [];
   const memberOf = async (line: NodeLine): Promise<Member> => {
     const place = places.get(line.id)!;
     const standing = standingOf(line);
@@ -22,6 +30,7 @@ export async function surveyCluster(round: Round): Promise<Members> {
       ...place,
       id: line.id,
       role: line.flags.includes("slave") ? "replica" : "primary",
+      isWitness: witnesses.includes(line.id),
       primary: places.get(line.primaryId ?? "")?.address ?? null,
       slots: line.slots.map(({ first, last }) => [first, last]),
       migrating: line.openSlots.flatMap((text) => {
@@ -34,7 +43,10 @@ export async function surveyCluster(round: Round): Promise<Members> {
       reading: isUnverified ? silence(why) : await round.read(place.address),
     };
   };
-  return { members: await Promise.all(lines.filter(({ id }) => places.has(id)).map(memberOf)) };
+  const members = await Promise.all(lines.filter(({ id }) => places.has(id)).map(memberOf));
+  const state = field("cluster_state");
+  const replicasVote = field("cluster_replicas_vote") === "1";
+  return { members, ...(state && { cluster: { isDown: state !== "ok", replicasVote } }) };
 }
 
 function standingOf({ flags }: NodeLine): SiteNode["standing"] {

@@ -1,7 +1,7 @@
 /** One survey: what the three kinds of sites work with, and what they return. */
 import { isLoopback } from "../../../base/ip.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
-import type { Group, SiteNode } from "../../../dashboard/site.ts";
+import type { Group, Site, SiteNode } from "../../../dashboard/site.ts";
 import { addressText } from "../../../replication/context.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Answer, Reading } from "./readings.ts";
@@ -23,9 +23,8 @@ export interface Round {
 /** A node before its INFO is evaluated. */
 export type Member = Place &
   Pick<SiteNode, "role"> &
-  Partial<
-    Pick<SiteNode, "id" | "primary" | "group" | "slots" | "migrating" | "standing" | "reportedLink">
-  > & {
+  Partial<Pick<SiteNode, "id" | "primary" | "group" | "slots" | "migrating" | "standing">> &
+  Pick<SiteNode, "isWitness" | "reportedLink"> & {
     readonly reading: Reading;
     /** True if the address is not known to lead to this node, so that it must not get the user's password. */
     readonly isUnverified?: boolean;
@@ -34,6 +33,7 @@ export type Member = Place &
 export interface Members {
   readonly members: readonly Member[];
   readonly groups?: readonly Group[];
+  readonly cluster?: Site["cluster"];
 }
 
 export function placeOf(host: string, port: number | string): Place {

@@ -91,13 +91,16 @@ class Surveyor {
     const kind = kinds[configuration.mode];
     const missing = neededCommands[kind].find((command) => !this.visitor.may(command));
     const missingRight = missing?.slice(0, 2).join(" ") ?? null;
-    const { members, groups = [] } =
-      missingRight === null ? await this.findAll(kind) : await this.findSelf(kind);
+    const {
+      members,
+      groups = [],
+      cluster,
+    } = missingRight === null ? await this.findAll(kind) : await this.findSelf(kind);
     this.known = new Set(members.filter((it) => !it.isUnverified).map(({ address }) => address));
     this.surveyedMs = clock.monotonicMs();
     const nowMs = clock.nowMs();
     const nodes = nodesOf(members, this.visitor.ownAddress, nowMs);
-    return { kind, nowMs, nodes, groups, missingRight };
+    return { kind, nowMs, nodes, groups, missingRight, ...(cluster && { cluster }) };
   }
 
   private async findSelf(kind: Site["kind"]): Promise<Members> {
@@ -113,7 +116,7 @@ class Surveyor {
 
   private async findAll(kind: Site["kind"]): Promise<Members> {
     const round = await this.startRound();
-    if (kind === "cluster") return surveyCluster(round);
+    if (kind === "cluster") return surveyCluster(round, this.visitor);
     if (kind === "sentinel") return surveySentinel(round);
     const seenMs = this.node.clock.monotonicMs();
     const recent = this.recent.filter((each) => seenMs - each.seenMs < surveyMissedMs);
@@ -175,6 +178,7 @@ function nodesOf(members: readonly Member[], ownAddress: string, nowMs: number):
       slots: member.slots ?? [],
       migrating: member.migrating ?? [],
       standing: member.standing ?? "up",
+      ...(member.isWitness && { isWitness: true }),
       ...(reportedLink && { reportedLink }),
       facts: isAnswer(reading)
         ? factsOf(reading, isAnswer(source) ? source : undefined, nowMs)

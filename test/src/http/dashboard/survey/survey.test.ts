@@ -64,10 +64,11 @@ const outline = ({ nodes }: Site) =>
 describe("a cluster", () => {
   const other = "127.0.0.1:7001";
   const myself = line("a", ":7000", "myself,master", "-", "0-99 200 [5->-b] [300-<-b]");
+  const state = text("cluster_state:fail\r\ncluster_witnesses:b\r\n");
   const cluster = (lines, infos = {}, forbidden = "") => {
     infos[own] = primary("a");
     const nodes = text([myself, ...lines].join("\n"));
-    return setUp("cluster", infos, { "CLUSTER NODES": nodes }, forbidden);
+    return setUp("cluster", infos, { "CLUSTER NODES": nodes, "CLUSTER INFO": state }, forbidden);
   };
   const pair = (infos, forbidden = "") => cluster([line("b", other, "master")], infos, forbidden);
 
@@ -122,6 +123,15 @@ describe("a cluster", () => {
     expect([await knows("x:1"), timesAsked(other)]).toEqual([false, 2]);
     world.nowMs += surveyKnownMs + 1;
     expect([await knows(other), timesAsked(other)]).toEqual([true, 3]);
+  });
+
+  test("has the state and the witnesses, if the user may see them", async () => {
+    expect(await pair({}).site()).toMatchObject({
+      cluster: { isDown: true, replicasVote: false },
+      nodes: [{}, { isWitness: true }],
+    });
+    const { cluster, nodes } = await pair({}, "CLUSTER INFO").site();
+    expect([cluster, nodes.length]).toEqual([undefined, 2]);
   });
 
   test("two tabs share one survey", async () => {
