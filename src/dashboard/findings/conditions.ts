@@ -1,0 +1,124 @@
+/** What the nodes that answer say of themselves: memory, saves, replication and versions. */
+import { bytesText, durationText, percentText } from "../format.ts";
+import {
+  keyCountOf,
+  type NodeFacts,
+  nodeAt,
+  replicasOf,
+  type Site,
+  type SiteNode,
+} from "../site.ts";
+import { about, type Finding, isDown, linkStateOf, listed } from "./finding.ts";
+
+/** A node logs a warning at the same share. */
+export const memoryPartHigh = 0.9;
+const memoryPartFull = 0.99;
+export const lagBytesHigh = 8 * 1024 * 1024;
+/** INFO does not tell the save points. The default ones save any change within an hour. */
+const unsavedSecondsMax = 3700;
+
+export function memoryPartOf(facts: NodeFacts | null): number {
+  return facts?.ceilingBytes ? facts.memoryBytes / facts.ceilingBytes : 0;
+}
+
+/** The nodes for which `measure` reaches `least`, the worst first. */
+function worstOf(site: Site, least: number, measure: (facts: NodeFacts) => number): SiteNode[] {
+  const valueFor = ({ facts }: SiteNode): number => (facts === null ? 0 : measure(facts));
+  return site.nodes
+    .filter((node) => valueFor(node) >= least)
+    .sort((left, right) => valueFor(right) - valueFor(left));
+}
+
+export function storage(site: Site): Finding[] {
+  const high = worstOf(site, memoryPartHigh, (facts) => (facts.evicts ? 0 : memoryPartOf(facts)));
+  const full = high.filter(
+    (it) => it.role === "primary" && memoryPartOf(it.facts) >= memoryPartFull,
+  );
+  const near = high.filter(
+    (node) => !full.includes(node) && !high.some(({ address }) => address === node.primary),
+  );
+  const room = `Delete keys, ${site.kind === "cluster" ? "add a primary, " : ""}raise \`maxmemory\`, or set a \`maxmemory-policy\` that evicts.`;
+  const failed = site.nodes.filter(({ facts }) => facts?.save.hasFailed);
+  const unsaved = site.nodes.filter(
+    (node) =>
+      node.role === "primary" &&
+      keyCountOf(node) > 0 &&
+      [node, ...replicasOf(site, node)].every(isUnsaved),
+  );
+  const hurts = failed.some(({ role }) => role === "primary");
+  return [
+    ...about(full, "bad", "memory-full", ({ names, pick }) => [
+      `${names} ${pick("is at its", "are at their")} memory ceiling: writes that need more are refused.`,
+      room,
+    ]),
+    ...about(failed, hurts ? "bad" : "warning", "failed-save", ({ names, pick }) => [
+      `${names} could not save: ${pick("it", "they")} may refuse writes, and a restart loses data.`,
+      "The log says why. Check the free space and the permissions of the folder, then save again.",
+    ]),
+    ...about(near, "warning", "memory-high", ({ names, first, pick }) => [
+      `${names} ${pick("uses", "use up to")} ${percentText(memoryPartOf(first.facts))} of ${pick("its", "their")} memory, and cannot evict keys.`,
+      `At the ceiling, writes are refused. ${room}`,
+    ]),
+    ...about(unsaved, "remark", "unsaved", ({ names, first, pick }) => [
+      `${names} ${pick(`has not saved for ${durationText(first.facts!.save.ageSeconds)}`, "have not saved for over an hour")}: a restart may lose the changes since.`,
+      "If the data matters, set `save` or `appendonly yes`.",
+    ]),
+  ];
+}
+
+/** A node that evicts is a cache. */
+function isUnsaved({ facts }: SiteNode): boolean {
+  if (facts === null || facts.evicts) return false;
+  const { isAppendOnly, isRunning, hasFailed, changes, ageSeconds } = facts.save;
+  return !(isAppendOnly || isRunning || hasFailed) && changes > 0 && ageSeconds > unsavedSecondsMax;
+}
+
+export function replication(site: Site): Finding[] {
+  // A link to a primary that is down is no news.
+  const replicas = site.nodes.filter((node) => {
+    const primary = nodeAt(site, node.primary);
+    return node.role === "replica" && !isDown(node) && !(primary && isDown(primary));
+  });
+  const copying = replicas.filter((node) => linkStateOf(node) === "synchronizing");
+  const loading = site.nodes.filter((node) => node.facts?.isLoading && !copying.includes(node));
+  const cut = replicas.filter((node) => linkStateOf(node) === "down" && !loading.includes(node));
+  const behind = worstOf(site, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
+  const hurts = loading.some(({ role }) => role === "primary");
+  return [
+    ...about(loading, hurts ? "bad" : "warning", "loading", ({ names, pick }) => [
+      `${names} ${pick("is loading its", "are loading their")} data, and cannot serve keys yet.`,
+      "Wait until that has finished.",
+    ]),
+    ...about(cut, "warning", "link-down", ({ names, pick }) => [
+      `${names} ${pick("has no link to its primary: its copy is", "have no link to their primaries: their copies are")} out of date.`,
+      "If that lasts, read the replica's log, and check the network and `masterauth`.",
+    ]),
+    ...about(copying, "warning", "synchronizing", ({ names, pick }) => [
+      `${names} ${pick("is copying all data from its primary", "are copying all data from their primaries")}, and cannot take over yet.`,
+      "Wait until that has finished. If it happens often, raise `repl-backlog-size`.",
+    ]),
+    ...about(behind, "warning", "lag", ({ names, first, pick }) => [
+      `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failover now would lose those writes.`,
+      "Check the network, and the load on the replica's machine.",
+    ]),
+  ];
+}
+
+export function oddities(site: Site): Finding[] {
+  const denied = site.nodes.filter(({ problem }) => problem?.code === "denied");
+  const versions = new Set(
+    site.nodes.flatMap(({ facts, role }) =>
+      facts === null || role === "sentinel" ? [] : `${facts.product} ${facts.version}`,
+    ),
+  );
+  return [
+    ...about(denied, "remark", "denied", ({ names, pick }) => [
+      `${names} ${pick("does not show its", "do not show their")} figures to this user.`,
+      "To see them, the user needs the same password there, and the right to run `INFO`.",
+    ]),
+    ...about(versions.size > 1 ? site.nodes : [], "remark", "versions", () => [
+      `The nodes run ${listed([...versions].sort())}.`,
+      "That is fine during an upgrade or a move. After a failover, newer commands may be missing.",
+    ]),
+  ];
+}

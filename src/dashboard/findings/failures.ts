@@ -1,0 +1,119 @@
+/** Nodes that are down, and primaries that one more failure would take away. */
+import { counted } from "../format.ts";
+import { nodeAt, replicasOf, type Site, type SiteNode } from "../site.ts";
+import {
+  about,
+  type Finding,
+  isDown,
+  isGivenUp,
+  livingReplicasOf,
+  machinesOf,
+  namesOf,
+  ownersOf,
+  slotSumOf,
+  stakeOf,
+} from "./finding.ts";
+import { canReplace } from "./votes.ts";
+
+/** `has failed` is said only of nodes that the cluster or the sentinel has declared so. */
+function fateOf(nodes: readonly SiteNode[]): string {
+  const [one, many] = nodes.every(({ standing }) => standing === "failed")
+    ? ["has failed", "have failed"]
+    : ["does not answer", "do not answer"];
+  return `${namesOf(nodes)} ${nodes.length === 1 ? one : many}`;
+}
+
+export function lostPrimaries(site: Site): Finding[] {
+  const down = ownersOf(site).filter(isDown);
+  const lost = down.filter((node) => site.kind === "servers" || isGivenUp(node));
+  const silent = down.filter((node) => !lost.includes(node));
+  const alone = lost.filter((node) => livingReplicasOf(site, node).length === 0);
+  const waiting = lost.filter((node) => !alone.includes(node) && canReplace(site, node));
+  const stuck = lost.filter((node) => !alone.includes(node) && !waiting.includes(node));
+  const stop = (nodes: readonly SiteNode[]): string =>
+    `that stops ${site.cluster?.isDown ? "the cluster" : stakeOf(site, nodes)}`;
+  const heirs = (nodes: readonly SiteNode[]): string =>
+    nodes.length === 1 && livingReplicasOf(site, nodes[0]!).length === 1
+      ? namesOf(livingReplicasOf(site, nodes[0]!))
+      : "a replica";
+  const byHand = site.kind === "servers" ? "run `REPLICAOF NO ONE` on" : "force a failover to";
+  return [
+    ...about(alone, "bad", "lost-alone", ({ pick }) => [
+      `${fateOf(alone)}, and no replica can take over: ${stop(alone)}.`,
+      `Start ${pick("it", "them")} again, or restore the data from a backup.`,
+    ]),
+    ...about(stuck, "bad", "lost-stuck", ({ pick }) => [
+      `${fateOf(stuck)}, and no replica takes over by itself: ${stop(stuck)}.`,
+      `Start ${pick("it", "them")} again. If that is not possible, ${byHand} ${heirs(stuck)}.`,
+    ]),
+    ...about(waiting, "bad", "lost-waiting", () => [
+      `${fateOf(waiting)}: ${stop(waiting)} until ${heirs(waiting)} takes over.`,
+      "That usually takes seconds. If it does not happen, force the failover.",
+    ]),
+    ...about(silent, "warning", "silent-primary", ({ first, pick }) => [
+      `${fateOf(silent)}: that may stop ${stakeOf(site, silent)}.`,
+      `${pick(`${first.problem?.text.replace(/\.$/, "")}. `, "")}Check the ${pick("process and its machine", "processes and their machines")}, and the network.`,
+    ]),
+  ];
+}
+
+/** Replicas, sentinels, witnesses, and primaries that were replaced. */
+export function lostOthers(site: Site): Finding[] {
+  const owners = ownersOf(site);
+  const down = site.nodes.filter((node) => isDown(node) && !owners.includes(node));
+  const isServing = !owners.some(isDown) && !site.cluster?.isDown;
+  const forGood = {
+    cluster: "remove",
+    sentinel: "run `SENTINEL RESET` on each sentinel to forget",
+    servers: "this page soon forgets",
+  }[site.kind];
+  const failed = down.filter(({ standing }) => standing === "failed");
+  return [failed, down.filter((node) => !failed.includes(node))].flatMap((nodes) =>
+    about(nodes, "warning", nodes === failed ? "failed" : "silent", ({ pick }) => [
+      `${fateOf(nodes)}${isServing ? ", but all keys are still served" : ""}.`,
+      `Start ${pick("it", "them")} again, or check the network. If ${pick("it is", "they are")} gone for good, ${forGood} ${pick("it", "them")}.`,
+    ]),
+  );
+}
+
+export function failingOver(site: Site): Finding[] {
+  const nodes = site.groups.flatMap((it) => (it.isFailingOver && nodeAt(site, it.primary)) || []);
+  return about(nodes, "warning", "failing-over", () => [
+    `The sentinels are replacing the primary of ${stakeOf(site, nodes)}.`,
+    "That usually takes seconds. Clients that ask a sentinel follow by themselves.",
+  ]);
+}
+
+/** A single server is meant to be single. */
+export function unprotected(site: Site): Finding[] {
+  if (site.nodes.length === 1) return [];
+  const owners = ownersOf(site).filter((node) => !isDown(node));
+  const bare = owners.filter((node) => livingReplicasOf(site, node).length === 0);
+  const hasDead = bare.some((node) => replicasOf(site, node).length > 0);
+  const machines = machinesOf(bare);
+  const [worst = []] = machines
+    .map((machine) => bare.filter(({ host }) => host === machine))
+    .sort((left, right) => slotSumOf(right) - slotSumOf(left));
+  const cause = machines.length === 1 ? "this machine stops" : "one machine can stop";
+  const isSpread = machinesOf(site.nodes).length > 1;
+  const beside = owners.filter((node) => {
+    const replicas = livingReplicasOf(site, node);
+    return isSpread && replicas.length > 0 && replicas.every(({ host }) => host === node.host);
+  });
+  return [
+    ...about(bare, "warning", "no-replica", ({ names, pick }) => [
+      `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(site, worst)}.`,
+      hasDead || site.nodes.some((node) => isDown(node) && node.role !== "sentinel")
+        ? "Start what is down, or add a replica on another machine."
+        : `Add ${pick("a replica", "a replica for each")} on another machine.`,
+    ]),
+    ...about(beside, "warning", "replica-beside", ({ names, pick }) => [
+      `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: a failure there takes both.`,
+      "Add a replica on another machine, or let two primaries swap their replicas.",
+    ]),
+    ...about(isSpread ? [] : site.nodes, "remark", "one-machine", () => [
+      `${site.nodes.length === 2 ? "Both nodes" : `All ${counted(site.nodes.length, "node")}`} run on one machine.`,
+      "That is fine for development. To outlive a failure of the machine, spread them over several.",
+    ]),
+  ];
+}

@@ -1,0 +1,124 @@
+/** Whether a failed primary can be replaced: the voters of a cluster, and the sentinels of a group. */
+import { counted } from "../format.ts";
+import { type Group, nodeAt, replicasOf, type Site, type SiteNode } from "../site.ts";
+import {
+  about,
+  type Finding,
+  isGivenUp,
+  listed,
+  machinesOf,
+  ownersOf,
+  stakeOf,
+} from "./finding.ts";
+
+/** The rules are those of `src/cluster/failover/voters.ts`. */
+function votersOf(site: Site): SiteNode[] {
+  const owners = ownersOf(site);
+  const witnesses = site.nodes.filter(({ isWitness }) => isWitness);
+  const [only] = owners.length === 1 ? owners : [];
+  if (only === undefined) return [...owners, ...witnesses];
+  const votes = ({ facts }: SiteNode): boolean =>
+    witnesses.length > 0 ||
+    (site.cluster?.replicasVote === true && (facts?.product ?? "Atoll") === "Atoll");
+  return [only, ...replicasOf(site, only).filter(votes), ...witnesses];
+}
+
+function majorityOf(count: number): number {
+  return Math.floor(count / 2) + 1;
+}
+
+function sentinelsNeeded({ quorum, sentinels }: Group): number {
+  return Math.max(quorum, majorityOf(sentinels.length));
+}
+
+function hasQuorum(group: Group): boolean {
+  return group.reachableSentinelCount >= sentinelsNeeded(group);
+}
+
+/** Returns true if the others can elect a successor of this primary. */
+export function canReplace(site: Site, primary: SiteNode): boolean {
+  if (site.kind !== "cluster")
+    return site.groups.some((group) => group.primary === primary.address && hasQuorum(group));
+  const voters = votersOf(site);
+  const others = voters.filter((voter) => voter !== primary && !isGivenUp(voter));
+  return others.length >= majorityOf(voters.length);
+}
+
+export function lostMajority(site: Site): Finding[] {
+  const voters = site.kind === "cluster" ? votersOf(site) : [];
+  const lost = voters.filter(isGivenUp);
+  const left = voters.length - lost.length;
+  if (voters.length < 2 || left >= majorityOf(voters.length)) return [];
+  return about(lost, "bad", "no-majority", ({ names, pick }) => [
+    `The cluster is down: it reaches ${left} of its ${voters.length} voters, which is no majority.`,
+    `Start ${names} again, or repair the network. Only if ${pick("it is", "they are")} lost for good, use \`CLUSTER FAILOVER TAKEOVER\` on a replica, or \`CLUSTER FORGET\`.`,
+  ]);
+}
+
+export function weakVotes(site: Site): Finding[] {
+  if (site.kind === "sentinel") return weakSentinels(site);
+  if (site.kind === "servers") return [];
+  const voters = votersOf(site);
+  if (voters.length > 2)
+    return crowded(site, [{ voters, needed: majorityOf(voters.length) }], "voters");
+  const owners = ownersOf(site);
+  // Without CLUSTER INFO, witnesses and voting replicas are unknown.
+  if (site.cluster === undefined || !site.nodes.some(({ role }) => role === "replica")) return [];
+  return about(owners, "remark", "no-election", ({ pick }) => [
+    pick("The single shard does", "Two shards do") +
+      pick(
+        " not fail over by itself.",
+        " not fail over by themselves: one primary is no majority.",
+      ),
+    pick(
+      "For that it needs a witness, or two replicas and `cluster-replicas-vote yes`.",
+      "Add a witness or a third shard.",
+    ),
+  ]);
+}
+
+function weakSentinels(site: Site): Finding[] {
+  const nodesAt = (addresses: readonly string[]): SiteNode[] =>
+    addresses.flatMap((address) => nodeAt(site, address) ?? []);
+  const weak = site.groups.filter((group) => !hasQuorum(group));
+  const few = site.groups.filter((group) => hasQuorum(group) && group.sentinels.length < 3);
+  const [weakPrimaries = [], fewPrimaries = []] = [weak, few].map((groups) =>
+    nodesAt(groups.map(({ primary }) => primary)),
+  );
+  const electorates = site.groups
+    .filter((group) => hasQuorum(group) && !few.includes(group))
+    .map((group) => ({ voters: nodesAt(group.sentinels), needed: sentinelsNeeded(group) }));
+  return [
+    ...about(weakPrimaries, "warning", "no-quorum", () => [
+      `No failover is possible for ${stakeOf(site, weakPrimaries)}: it takes ${counted(sentinelsNeeded(weak[0]!), "sentinel")}, and this one reaches ${weak[0]!.reachableSentinelCount}, itself included.`,
+      "Start the missing sentinels. If some are gone for good, run `SENTINEL RESET` on the others, and check the quorum.",
+    ]),
+    ...crowded(site, electorates, "sentinels"),
+    ...about(fewPrimaries, "remark", "few-sentinels", () => [
+      `Fewer than three sentinels monitor ${stakeOf(site, fewPrimaries)}: without one of them there is no failover.`,
+      "Run three sentinels, on three machines.",
+    ]),
+  ];
+}
+
+/** Finds machines without which too few votes are left. A site on one machine has a remark of its own. */
+function crowded(
+  site: Site,
+  electorates: readonly { voters: readonly SiteNode[]; needed: number }[],
+  noun: string,
+): Finding[] {
+  if (machinesOf(site.nodes).length < 2) return [];
+  const found = electorates.flatMap(({ voters, needed }) =>
+    machinesOf(voters)
+      .map((machine) => ({ held: voters.filter(({ host }) => host === machine), voters }))
+      .filter(({ held }) => voters.length - held.length < needed),
+  );
+  const nodes = [...new Set(found.flatMap(({ held }) => held))];
+  const machines = machinesOf(nodes);
+  return about(nodes, "warning", "crowded-votes", () => [
+    `${listed(machines)} ${machines.length === 1 ? "has" : "each have"} ${found[0]!.held.length} of the ${found[0]!.voters.length} ${noun}: if that machine fails, nothing fails over.`,
+    site.kind === "cluster"
+      ? "Fail over to replicas on other machines. With only two machines, add a witness on a third."
+      : "Spread the sentinels over three machines, and keep the quorum below their number.",
+  ]);
+}

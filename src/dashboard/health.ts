@@ -1,0 +1,45 @@
+/** Is all well with a site? If not: what is wrong, and what to do. */
+import { oddities, replication, storage } from "./findings/conditions.ts";
+import { failingOver, lostOthers, lostPrimaries, unprotected } from "./findings/failures.ts";
+import { allSlotCount, type Finding, linkStateOf, ownersOf } from "./findings/finding.ts";
+import { uncovered, unsettled } from "./findings/slots.ts";
+import { lostMajority, weakVotes } from "./findings/votes.ts";
+import { counted, countText } from "./format.ts";
+import type { Site } from "./site.ts";
+
+/** Among findings of one severity, causes come before their effects. */
+const rules = [
+  lostMajority,
+  uncovered,
+  failingOver,
+  lostPrimaries,
+  weakVotes,
+  lostOthers,
+  storage,
+  replication,
+  unprotected,
+  unsettled,
+  oddities,
+];
+
+/** The worst first. There are none for a user who may not see the site. */
+export function findingsOf(site: Site): Finding[] {
+  const all = site.missingRight === null ? rules.flatMap((rule) => rule(site)) : [];
+  return ["bad", "warning", "remark"].flatMap((each) => all.filter((it) => it.severity === each));
+}
+
+/** Says why all is well, for a site that has only remarks. */
+export function reassuranceOf(site: Site): string {
+  const owners = ownersOf(site);
+  const replicaCount = site.nodes.filter((node) => linkStateOf(node) === "up").length;
+  const copies =
+    replicaCount === 0
+      ? ""
+      : `, and ${counted(replicaCount, "replica is", "replicas are")} in sync`;
+  if (site.kind === "cluster")
+    return `${counted(owners.length, "primary serves", "primaries serve")} all ${countText(allSlotCount)} slots${copies}.`;
+  if (site.kind === "servers")
+    return replicaCount === 0 ? "The server is up." : `The primary is up${copies}.`;
+  if (owners.length === 0) return "This sentinel monitors nothing yet.";
+  return `${counted(owners.length, "monitored primary is", "monitored primaries are")} up${copies}.`;
+}

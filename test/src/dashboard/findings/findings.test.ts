@@ -1,0 +1,223 @@
+import { expect, test } from "bun:test";
+import { shareText } from "../../../../src/dashboard/findings/finding.ts";
+import { findingsOf } from "../../../../src/dashboard/health.ts";
+import type { Site } from "../../../../src/dashboard/site.ts";
+import {
+  changed,
+  failedNode,
+  sampleFacts,
+  sampleSite,
+  silentNode,
+} from "../../../support/sample-sites.ts";
+
+const six = sampleSite();
+const pair = sampleSite({ kind: "servers" });
+const single = sampleSite({ kind: "servers", replicas: 0 });
+const watched = sampleSite({ kind: "sentinel" });
+const shard = sampleSite({ primaries: 1, replicas: 2 });
+const withCluster = (site, state) => ({ ...site, cluster: { ...site.cluster, ...state } });
+const withGroup = (site, more) => ({ ...site, groups: [{ ...site.groups[0], ...more }] });
+const empty = { role: "primary", primary: null, facts: { link: null } };
+const witness = { ...empty, isWitness: true };
+const link = (state, lagBytes = null) => ({ facts: { link: { state, lagBytes } } });
+const memory = (part, evicts = false) => ({
+  facts: { memoryBytes: part, ceilingBytes: 100, evicts },
+});
+const save = (more) => ({ facts: { save: { ...sampleFacts().save, ...more } } });
+const seven = sampleSite({ replicas: 4 });
+
+/** The site, the kinds of its findings in their order, and the first one's severity and text. */
+const cases: Record<string, [Site, string, string?]> = {
+  "six machines": [six, ""],
+  "three machines, crosswise": [sampleSite({ machines: [1, 2, 3, 2, 3, 1] }), ""],
+  "one machine": [
+    sampleSite({ machines: [1, 1, 1, 1, 1, 1] }),
+    "one-machine",
+    "remark: All 6 nodes run on one machine.",
+  ],
+  "a single server": [single, ""],
+  "a cluster of one": [sampleSite({ primaries: 1, replicas: 0 }), ""],
+  "a primary with a replica": [pair, ""],
+  "a sentinel": [watched, ""],
+  "no replica": [
+    sampleSite({ replicas: 2 }),
+    "no-replica",
+    "warning: 7002 has no replica: a failure of this machine stops a third of the keys.",
+  ],
+  "no replicas at all": [
+    sampleSite({ primaries: 100, replicas: 0 }),
+    "no-replica",
+    "warning: 7000, 7001 and 98 more have no replica: a failure of one machine can stop 1 % of the keys.",
+  ],
+  "a replica beside its primary": [
+    sampleSite({ machines: [1, 2, 3, 1, 3, 2] }),
+    "replica-beside",
+    "warning: 7000 has its replica on its own machine: a failure there takes both.",
+  ],
+  "two machines": [
+    sampleSite({ machines: [1, 1, 2, 2, 2, 1] }),
+    "crowded-votes",
+    "warning: 10.0.0.1 has 2 of the 3 voters: if that machine fails, nothing fails over.",
+  ],
+  "a primary has just fallen silent": [
+    changed(six, { 1: silentNode }),
+    "silent-primary",
+    "warning: 7001 does not answer: that may stop a third of the keys.",
+  ],
+  "a primary has failed": [
+    changed(six, { 1: failedNode, 4: link("down") }),
+    "lost-waiting",
+    "bad: 7001 has failed: that stops a third of the keys until 7004 takes over.",
+  ],
+  "a shard has failed": [
+    withCluster(changed(six, { 1: failedNode, 4: failedNode }), { isDown: true }),
+    "lost-alone failed",
+    "bad: 7001 has failed, and no replica can take over: that stops the cluster.",
+  ],
+  "no majority": [
+    changed(six, { 1: failedNode, 2: { ...silentNode, standing: "suspected" } }),
+    "no-majority lost-stuck",
+    "bad: The cluster is down: it reaches 1 of its 3 voters, which is no majority.",
+  ],
+  "a replica has failed": [
+    changed(six, { 5: failedNode }),
+    "failed no-replica",
+    "warning: 7005 has failed, but all keys are still served.",
+  ],
+  "a spare replica is silent": [changed(seven, { 6: silentNode }), "silent"],
+  "the cluster is starting": [withCluster(six, { isDown: true }), "cluster-down"],
+  "uncovered slots": [
+    changed(six, { 0: { slots: [[1, 5460]] } }),
+    "uncovered",
+    "bad: 1 slot has no owner: that stops a few keys.",
+  ],
+  "no slots": [
+    changed(sampleSite({ primaries: 1, replicas: 0 }), { 0: { slots: [] } }),
+    "no-slots",
+  ],
+  "loading, before it knows its slots": [
+    changed(sampleSite({ primaries: 1, replicas: 0 }), {
+      0: { slots: [], facts: { isLoading: true } },
+    }),
+    "loading",
+    "bad: 7000 is loading its data, and cannot serve keys yet.",
+  ],
+  "an open slot": [
+    changed(six, { 0: { migrating: [[5, "x"]] } }),
+    "open-slots",
+    "warning: 1 slot is being moved away from 7000.",
+  ],
+  "an empty primary": [changed(seven, { 6: empty }), "empty-primary"],
+  "a handshake": [
+    changed(seven, { 6: { ...empty, ...silentNode, standing: "joining" } }),
+    "joining",
+  ],
+  "uneven slots": [
+    changed(six, { 0: { slots: [[0, 9000]] }, 1: { slots: [[9001, 10_922]] } }),
+    "imbalance",
+    "remark: The slots are spread unevenly: 7000 has 9,001, and 7001 has 1,922.",
+  ],
+  "two shards": [sampleSite({ primaries: 2 }), "no-election"],
+  "one shard without votes": [
+    shard,
+    "no-election",
+    "remark: The single shard does not fail over by itself.",
+  ],
+  "one shard without votes has failed": [
+    changed(shard, { 0: failedNode }),
+    "lost-stuck no-election",
+  ],
+  "one shard whose replicas vote": [withCluster(shard, { replicasVote: true }), ""],
+  "one shard has lost its voters": [
+    withCluster(changed(shard, { 1: failedNode, 2: failedNode }), { replicasVote: true }),
+    "no-majority failed no-replica",
+  ],
+  "a witness": [changed(shard, { 2: witness }), ""],
+  "a witness helps to elect": [changed(shard, { 0: failedNode, 2: witness }), "lost-waiting"],
+  "a link is down": [changed(six, { 3: link("down") }), "link-down"],
+  "a full synchronization": [
+    changed(six, { 3: { facts: { ...link("synchronizing").facts, isLoading: true } } }),
+    "synchronizing",
+  ],
+  "a small lag": [changed(six, { 3: link("up", 100_000) }), ""],
+  "large lags": [
+    changed(six, { 3: link("up", 2 ** 24), 4: link("up", 2 ** 25) }),
+    "lag",
+    "warning: 7004 and 7003 are up to 32 MiB behind: a failover now would lose those writes.",
+  ],
+  "high memory": [
+    changed(six, { 0: memory(93), 3: memory(93) }),
+    "memory-high",
+    "warning: 7000 uses 93 % of its memory, and cannot evict keys.",
+  ],
+  "full memory": [changed(single, { 0: memory(100) }), "memory-full"],
+  "a full cache": [changed(single, { 0: memory(100, true) }), ""],
+  "a failed save": [
+    changed(single, { 0: save({ hasFailed: true }) }),
+    "failed-save",
+    "bad: 7000 could not save: it may refuse writes, and a restart loses data.",
+  ],
+  "no persistence": [
+    changed(single, { 0: save({ ageSeconds: 7200 }) }),
+    "unsaved",
+    "remark: 7000 has not saved for 2 h: a restart may lose the changes since.",
+  ],
+  "an append-only file": [
+    changed(single, { 0: save({ ageSeconds: 7200, isAppendOnly: true }) }),
+    "",
+  ],
+  "only the replica saves": [changed(pair, { 0: save({ ageSeconds: 7200 }) }), ""],
+  "mixed versions": [
+    changed(six, { 4: { facts: { product: "Valkey", version: "9.1.0" } } }),
+    "versions",
+    "remark: The nodes run Atoll 1.0.0 and Valkey 9.1.0.",
+  ],
+  "a primary without a cluster is silent": [
+    changed(pair, { 0: silentNode, 1: link("down") }),
+    "lost-stuck",
+    "bad: 7000 does not answer, and no replica takes over by itself: that stops all writes.",
+  ],
+  "a server refuses the user": [
+    changed(watched, {
+      1: { facts: null, problem: { code: "denied", text: "" }, reportedLink: "down" },
+    }),
+    "link-down denied",
+  ],
+  "no quorum": [
+    withGroup(changed(watched, { 3: failedNode, 4: failedNode }), { reachableSentinelCount: 1 }),
+    "no-quorum failed",
+    "warning: No failover is possible for the group shop0: it takes 2 sentinels, and this one reaches 1, itself included.",
+  ],
+  "a lone sentinel": [
+    withGroup(watched, { quorum: 1, sentinels: ["10.0.0.3:7002"], reachableSentinelCount: 1 }),
+    "few-sentinels",
+  ],
+  "sentinels on one machine": [
+    sampleSite({ kind: "sentinel", machines: [1, 2, 1, 1, 2] }),
+    "crowded-votes",
+  ],
+  "sentinels fail over": [
+    withGroup(changed(watched, { 0: failedNode }), { isFailingOver: true }),
+    "lost-waiting failing-over",
+  ],
+};
+
+test.each(Object.entries(cases))("%s", (_, [site, kinds, first]) => {
+  const findings = findingsOf(site);
+  expect(findings.map(({ kind }) => kind).join(" ")).toBe(kinds);
+  if (first !== undefined) expect(`${findings[0]?.severity}: ${findings[0]?.text}`).toBe(first);
+  for (const { text, advice } of findings) {
+    expect(`${text} ${advice}`).not.toMatch(/undefined|NaN|null/);
+    expect(advice).toMatch(/^[A-Z].*\.$/);
+  }
+});
+
+test.each([
+  [16_384, "all keys"],
+  [16_380, "nearly all keys"],
+  [8192, "half of the keys"],
+  [10_923, "two thirds of the keys"],
+  [2000, "12 % of the keys"],
+])("%d slots are %s", (count, text) => {
+  expect(shareText(count)).toBe(text);
+});
