@@ -1,6 +1,58 @@
+/** The first view: is all well, the site in figures, its machines and nodes, and what has happened lately. */
 import type { JSX } from "preact";
-import { ViewTitle } from "../parts/parts.tsx";
+import { findingsOf } from "../../health.ts";
+import type { Site } from "../../site.ts";
+import { SiteActions } from "../actions/buttons.tsx";
+import { useSurroundings } from "../data/hooks.ts";
+import { hrefOf } from "../data/route.ts";
+import { shown } from "../data/text.ts";
+import { Empty, ViewTitle } from "../parts/parts.tsx";
+import { Events } from "./events.tsx";
+import { Machines } from "./machines.tsx";
+import { Groups, Nodes } from "./nodes.tsx";
+import { Totals } from "./totals.tsx";
+import { Verdict } from "./verdict.tsx";
+import "./overview.css";
 
 export function OverviewView(): JSX.Element {
-  return <ViewTitle title="Overview" />;
+  const { site } = useSurroundings();
+  if (site.missingRight !== null) return <Forbidden right={site.missingRight} />;
+  const findings = findingsOf(site);
+  return (
+    <>
+      <ViewTitle title="Overview" note={kindText(site)} tools={<SiteActions />} />
+      <Verdict findings={findings} />
+      <Totals />
+      {site.nodes.length > 1 && <Machines />}
+      {site.kind === "sentinel" ? <Groups /> : <Nodes findings={findings} />}
+      <Events />
+    </>
+  );
+}
+
+function kindText({ kind, nodes }: Site): string {
+  if (kind === "servers") return nodes.length === 1 ? "Single server" : "Primary with replicas";
+  return kind === "cluster" ? "Cluster" : "Sentinel";
+}
+
+function Forbidden({ right }: { right: string }): JSX.Element {
+  const { user, mode } = useSurroundings().session;
+  const rule = `+${right.toLowerCase().replace(" ", "|")}`;
+  return (
+    <>
+      <ViewTitle title="Overview" />
+      <div class="card">
+        <Empty title="This user may not see the nodes.">
+          <p>
+            The overview needs the right to run <code>{right}</code>. An administrator can grant it
+            with <code>{`ACL SETUSER ${shown(user, 40)} ${rule}`}</code>.
+          </p>
+          <p class="overview-ways">
+            {mode !== "sentinel" && <a href={hrefOf("keys")}>Browse the keys</a>}
+            <a href={hrefOf("console")}>Open the console</a>
+          </p>
+        </Empty>
+      </div>
+    </>
+  );
 }

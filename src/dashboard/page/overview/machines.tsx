@@ -1,0 +1,97 @@
+/** Which nodes share a machine. Nodes of one shard have one colour, so that a bad placement can be seen. */
+import type { JSX } from "preact";
+import { isDown, machinesOf } from "../../findings/finding.ts";
+import { bytesText, counted } from "../../format.ts";
+import type { SiteNode } from "../../site.ts";
+import { useSurroundings } from "../data/hooks.ts";
+import { hrefOf, useRoute } from "../data/route.ts";
+import { Card } from "../parts/parts.tsx";
+import { roleOf, shardsOf } from "./shards.ts";
+
+const machinesShownMax = 12;
+
+export function Machines(): JSX.Element {
+  const { site } = useSurroundings();
+  const { query } = useRoute();
+  const colours = new Map(
+    shardsOf(site)
+      .flat()
+      .map(({ node, colour }) => [node, colour]),
+  );
+  const all = machinesOf(site.nodes);
+  const isCut = all.length > machinesShownMax && query.get("machines") !== "all";
+  const troubled = machinesOf(site.nodes.filter(isDown));
+  const hosts = isCut ? [...new Set([...troubled, ...all])].slice(0, machinesShownMax) : all;
+  const href = hrefOf("overview", {
+    ...Object.fromEntries(query),
+    machines: isCut ? "all" : undefined,
+  });
+  const tools = (
+    <>
+      <span class="overview-legend muted" aria-hidden="true">
+        <i class="overview-mark primary" /> primary <i class="overview-mark replica" /> replica
+      </span>
+      {all.length > machinesShownMax && (
+        <a href={href}>{isCut ? `Show all ${all.length}` : "Show fewer"}</a>
+      )}
+    </>
+  );
+  return (
+    <Card title="Machines" tools={tools}>
+      <ul class="overview-machines">
+        {hosts.map((host) => {
+          const nodes = site.nodes.filter((node) => node.host === host);
+          const memory = nodes.reduce((sum, { facts }) => sum + (facts?.memoryBytes ?? 0), 0);
+          return (
+            <li key={host}>
+              <p>
+                <strong>{host}</strong>
+                <span class="muted">
+                  {counted(nodes.length, "node")}
+                  {memory > 0 && ` · ${bytesText(memory)}`}
+                </span>
+              </p>
+              <div class="overview-chips">
+                {nodes.map((node) => (
+                  <Chip key={node.address} node={node} colour={colours.get(node)} isShort />
+                ))}
+              </div>
+            </li>
+          );
+        })}
+      </ul>
+    </Card>
+  );
+}
+
+/** `isShort`: the machine is named beside it, so the port is enough. */
+export function Chip(props: {
+  node: SiteNode;
+  colour?: string | undefined;
+  isShort?: boolean;
+}): JSX.Element {
+  const { node } = props;
+  const { address } = node;
+  const about = `${roleOf(node)}${isDown(node) ? ", down" : ""}`;
+  return (
+    <a
+      class={`overview-chip ${isDown(node) ? "bad" : ""}`}
+      href={hrefOf("node", { address })}
+      title={`${address}: ${about}`}
+    >
+      <Mark node={node} colour={props.colour} />
+      {props.isShort ? address.slice(address.lastIndexOf(":") + 1) : node.label}
+      <span class="unseen"> {about}</span>
+    </a>
+  );
+}
+
+export function Mark({
+  node,
+  colour,
+}: {
+  node: SiteNode;
+  colour: string | undefined;
+}): JSX.Element {
+  return <i class={`overview-mark ${roleOf(node)}`} style={{ color: colour }} />;
+}

@@ -1,0 +1,188 @@
+/** The primaries, each with its replicas beneath it. */
+import type { JSX } from "preact";
+import { memoryPartHigh, memoryPartOf } from "../../findings/conditions.ts";
+import type { Finding } from "../../findings/finding.ts";
+import { bytesText, counted, countText } from "../../format.ts";
+import { keyCountOf, type NodeFacts, nodeAt, type SiteNode, slotCountOf } from "../../site.ts";
+import { NodeActions } from "../actions/buttons.tsx";
+import { useSurroundings } from "../data/hooks.ts";
+import { hrefOf, useRoute } from "../data/route.ts";
+import { Badge, Card, Choice, Empty, Meter, NodeLink, Table } from "../parts/parts.tsx";
+import { Chip, Mark } from "./machines.tsx";
+import { type Row, roleOf, shardsOf, stateOf } from "./shards.ts";
+import { amountText } from "./totals.tsx";
+
+/** With more nodes, the list can be narrowed to those that have a finding. */
+const nodesAtAGlanceMax = 12;
+
+export function Nodes({ findings }: { findings: readonly Finding[] }): JSX.Element {
+  const { site } = useSurroundings();
+  const { query } = useRoute();
+  const isNarrow = query.get("nodes") === "troubled";
+  const troubled = new Set(findings.flatMap((it) => (it.severity === "remark" ? [] : it.nodes)));
+  const shards = shardsOf(site).filter(
+    (rows) => !isNarrow || rows.some(({ node }) => troubled.has(node.address)),
+  );
+  const choose = (value: string): void => {
+    const nodes = value === "all" ? undefined : value;
+    location.hash = hrefOf("overview", { ...Object.fromEntries(query), nodes });
+  };
+  const options = [
+    ["all", "All"],
+    ["troubled", `Need attention (${troubled.size})`],
+  ] as const;
+  const tools = (isNarrow || site.nodes.length > nodesAtAGlanceMax) && (
+    <Choice
+      label="Nodes to show"
+      value={isNarrow ? "troubled" : "all"}
+      options={options}
+      onChange={choose}
+    />
+  );
+  return (
+    <Card title="Nodes" tools={tools}>
+      {shards.length > 0 ? (
+        <Shards label="Nodes" shards={shards} />
+      ) : (
+        <Empty title="No node needs attention." />
+      )}
+    </Card>
+  );
+}
+
+export function Groups(): JSX.Element {
+  const { site } = useSurroundings();
+  const shards = shardsOf(site);
+  if (site.groups.length === 0) {
+    return (
+      <Card title="Groups">
+        <Empty title="There are no groups.">
+          Name a primary with <code>SENTINEL MONITOR name host port quorum</code>.
+        </Empty>
+      </Card>
+    );
+  }
+  const cards = site.groups.map(({ name, primary, quorum, sentinels, ...group }) => (
+    <Card
+      key={name}
+      title={name}
+      note={`Quorum ${quorum} · ${group.reachableSentinelCount} of ${counted(sentinels.length, "sentinel")} reachable`}
+      tools={group.isFailingOver && <Badge tone="warning">Failing over</Badge>}
+    >
+      <Shards label={name} shards={shards.filter(([row]) => row?.node.address === primary)} />
+      <div class="overview-chips overview-sentinels">
+        <span class="muted">Sentinels</span>
+        {sentinels
+          .flatMap((it) => nodeAt(site, it) ?? [])
+          .map((node) => (
+            <Chip key={node.address} node={node} />
+          ))}
+      </div>
+    </Card>
+  ));
+  return <>{cards}</>;
+}
+
+function Shards(props: { label: string; shards: readonly (readonly Row[])[] }): JSX.Element {
+  const { kind, nodes } = useSurroundings().site;
+  const columns = {
+    // Elsewhere the label has the machine in it.
+    hasMachine: nodes.some(({ label, address, role }) => role !== "sentinel" && label !== address),
+    hasSlots: kind === "cluster",
+    hasLag: nodes.some(({ role }) => role === "replica"),
+  };
+  return (
+    <div class="overview-nodes">
+      <Table label={props.label}>
+        <thead>
+          <tr>
+            <th>Node</th>
+            <th>State</th>
+            {columns.hasMachine && <th class="wide-only">Machine</th>}
+            {columns.hasSlots && <th class="number wide-only">Slots</th>}
+            <th class="number wide-only">Keys</th>
+            <th class="overview-memory">Memory</th>
+            <th class="number wide-only">Commands/s</th>
+            {columns.hasLag && <th class="number wide-only">Lag</th>}
+            <th class="overview-version wide-only">Version</th>
+            <th class="wide-only">
+              <span class="unseen">Actions</span>
+            </th>
+          </tr>
+        </thead>
+        {props.shards.map((rows) => (
+          <tbody key={rows[0]?.node.address}>
+            {rows.map((row) => (
+              <NodeRow key={row.node.address} {...row} {...columns} />
+            ))}
+          </tbody>
+        ))}
+      </Table>
+    </div>
+  );
+}
+
+function NodeRow(props: Row & Record<"hasMachine" | "hasSlots" | "hasLag", boolean>): JSX.Element {
+  const { node, depth } = props;
+  const { facts } = node;
+  const [tone, state] = stateOf(node);
+  const lagBytes = facts?.link?.lagBytes ?? null;
+  return (
+    <tr class={depth > 0 ? "overview-replica" : undefined}>
+      <th scope="row">
+        <div class="overview-node" style={{ "--depth": Math.min(depth, 4) }}>
+          <Mark node={node} colour={props.colour} />
+          <NodeLink address={node.address} />
+          <span class="muted">{roleOf(node)}</span>
+        </div>
+      </th>
+      <td title={node.problem?.text}>
+        <Badge tone={tone}>{state}</Badge>
+      </td>
+      {props.hasMachine && <td class="wide-only">{node.host || "–"}</td>}
+      {props.hasSlots && (
+        <td class="number wide-only" title={rangesText(node)}>
+          {node.role === "primary" && !node.isWitness && countText(slotCountOf(node))}
+        </td>
+      )}
+      <td class="number wide-only">{facts ? amountText(keyCountOf(node)) : "–"}</td>
+      <td class="overview-memory">
+        {facts ? <Memory facts={facts} /> : node.problem?.code === "denied" ? "No access" : "–"}
+      </td>
+      <td class="number wide-only">{facts ? amountText(facts.commandsPerSecond) : "–"}</td>
+      {props.hasLag && (
+        <td class="number wide-only">
+          {node.role === "replica" && (lagBytes === null ? "–" : bytesText(lagBytes))}
+        </td>
+      )}
+      <td class="overview-version wide-only">
+        {facts ? `${facts.product} ${facts.version}` : "–"}
+      </td>
+      <td class="overview-actions number wide-only">
+        <NodeActions node={node} isInRow />
+      </td>
+    </tr>
+  );
+}
+
+function rangesText({ slots }: SiteNode): string {
+  const texts = slots
+    .slice(0, 8)
+    .map(([first, last]) => (first === last ? first : `${first}–${last}`));
+  return texts.join(", ") + (slots.length > 8 ? ", …" : "");
+}
+
+function Memory({ facts }: { facts: NodeFacts }): JSX.Element {
+  const part = memoryPartOf(facts);
+  return (
+    <div>
+      <span>
+        {bytesText(facts.memoryBytes)}
+        {part > 0 && <span class="muted"> of {bytesText(facts.ceilingBytes)}</span>}
+      </span>
+      {part > 0 && (
+        <Meter part={part} tone={part >= memoryPartHigh && !facts.evicts ? "warning" : "accent"} />
+      )}
+    </div>
+  );
+}

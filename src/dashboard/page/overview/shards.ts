@@ -1,0 +1,52 @@
+/** How the overview orders, names and colours nodes. */
+import { lagBytesHigh } from "../../findings/conditions.ts";
+import { isDown, linkStateOf } from "../../findings/finding.ts";
+import { replicasOf, type Site, type SiteNode } from "../../site.ts";
+import type { Tone } from "../parts/parts.tsx";
+
+export interface Row {
+  readonly node: SiteNode;
+  /** 0 for a primary, 1 for its replicas, 2 for theirs. */
+  readonly depth: number;
+  /** The same for all nodes of a shard. */
+  readonly colour: string;
+}
+
+/** Each primary with its replicas. They are in the order of their slots, which a failover does not change. */
+export function shardsOf(site: Site): Row[][] {
+  const seen = new Set<SiteNode>();
+  const rowsOf = (node: SiteNode, depth: number, colour: string): Row[] => {
+    if (seen.has(node)) return [];
+    seen.add(node);
+    const replicas = replicasOf(site, node).flatMap((each) => rowsOf(each, depth + 1, colour));
+    return [{ node, depth, colour }, ...replicas];
+  };
+  // Replicas come last, for those whose primary is not known.
+  const rankOf = ({ role, slots }: SiteNode): number =>
+    role === "replica" ? 2e5 : (slots[0]?.[0] ?? 1e5);
+  return site.nodes
+    .filter(({ role }) => role !== "sentinel")
+    .sort((left, right) => rankOf(left) - rankOf(right))
+    .map((node, index) => {
+      const hasData = site.kind !== "cluster" || node.slots.length > 0;
+      return rowsOf(node, 0, hasData ? `var(--series-${index % 8})` : "var(--muted)");
+    })
+    .filter((rows) => rows.length > 0);
+}
+
+export function roleOf(node: SiteNode): string {
+  return node.isWitness ? "witness" : node.role;
+}
+
+export function stateOf(node: SiteNode): readonly [Tone, string] {
+  const { standing, facts } = node;
+  const link = linkStateOf(node);
+  if (standing === "joining") return ["neutral", "Joining"];
+  if (isDown(node)) return ["bad", standing === "failed" ? "Failed" : "No answer"];
+  if (link === "synchronizing") return ["warning", "Copying"];
+  if (facts?.isLoading) return ["warning", "Loading"];
+  if (link === "down") return ["warning", "No link"];
+  if (facts?.save.hasFailed) return ["warning", "Save failed"];
+  if ((facts?.link?.lagBytes ?? 0) >= lagBytesHigh) return ["warning", "Behind"];
+  return ["good", link === "up" ? "In sync" : "Up"];
+}

@@ -1,0 +1,59 @@
+/** The one sentence, and the further findings below it. */
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import type { Finding } from "../../findings/finding.ts";
+import { reassuranceOf } from "../../health.ts";
+import { useSurroundings } from "../data/hooks.ts";
+import { Badge } from "../parts/parts.tsx";
+
+const badges = {
+  bad: ["bad", "Urgent"],
+  warning: ["warning", "Warning"],
+  remark: ["neutral", "Note"],
+} as const;
+
+export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Element {
+  const { site } = useSurroundings();
+  const worst = findings.find(({ severity }) => severity !== "remark");
+  const tone = worst?.severity ?? "good";
+  const sentence = worst?.text ?? "All is well.";
+  // A screen reader hears of another finding, but not of each new number in the same one.
+  const spoken = useMemo(() => sentence, [worst?.kind, worst?.nodes.toSorted().join()]);
+  const others = findings.filter((finding) => finding !== worst);
+  return (
+    <section class={`card overview-verdict ${tone}`} aria-label="Health">
+      <div class="overview-lead">
+        <svg viewBox="0 0 36 36" aria-hidden="true">
+          <circle cx="18" cy="18" r="18" />
+          <path d={worst ? "M18 10.5v9M18 25v.1" : "m11 18.5 5 5 9-10.5"} />
+        </svg>
+        <h2>{sentence}</h2>
+        <p class="muted">
+          <Advice text={worst?.advice ?? reassuranceOf(site)} />
+        </p>
+      </div>
+      {others.length > 0 && (
+        <ul class="overview-findings">
+          {others.map(({ kind, severity, text, advice }) => (
+            <li key={kind}>
+              <Badge tone={badges[severity][0]}>{badges[severity][1]}</Badge>
+              <p>
+                {text}{" "}
+                <span class="muted">
+                  <Advice text={advice} />
+                </span>
+              </p>
+            </li>
+          ))}
+        </ul>
+      )}
+      <p class="unseen" role="status">
+        {spoken}
+      </p>
+    </section>
+  );
+}
+
+function Advice({ text }: { text: string }): JSX.Element {
+  return <>{text.split("`").map((part, at) => (at % 2 ? <code key={at}>{part}</code> : part))}</>;
+}
