@@ -4,7 +4,8 @@
 #   docker compose -f build/docker/compose.yaml up -d
 #
 # They listen on 127.0.0.1. To serve other machines, set ATOLL_ADDRESS to an address of this one,
-# and REDISCLI_AUTH to a password.
+# and REDISCLI_AUTH to a password. With ATOLL_DASHBOARD=yes, the nodes serve the dashboard on
+# 127.0.0.1, on the ports 28000 to 28005.
 name: atoll
 
 x-image: &image
@@ -14,6 +15,7 @@ x-image: &image
 
 x-environment: &environment
   ATOLL_ADDRESS: ${ATOLL_ADDRESS:-127.0.0.1}
+  ATOLL_DASHBOARD: ${ATOLL_DASHBOARD:-no}
   REDISCLI_AUTH:
 
 x-node: &node
@@ -25,9 +27,11 @@ x-node: &node
     - sh
     - -c
     - >-
+      [ "$$ATOLL_DASHBOARD" = no ] ||
+      set -- --http-port $$((ATOLL_PORT + 21000)) --http-dashboard "$$ATOLL_DASHBOARD";
       exec atoll server --port "$$ATOLL_PORT" --bind "$$ATOLL_ADDRESS"
       --cluster-enabled yes --cluster-announce-ip "$$ATOLL_ADDRESS" --cluster-node-timeout 5000
-      --appendonly yes --requirepass "$$REDISCLI_AUTH" --masterauth "$$REDISCLI_AUTH"
+      --appendonly yes --requirepass "$$REDISCLI_AUTH" --masterauth "$$REDISCLI_AUTH" "$$@"
   healthcheck:
     test: [CMD, atoll, ping, -h, "${ATOLL_ADDRESS:-127.0.0.1}"]
     interval: 5s

@@ -5,4 +5,6 @@ export interface HttpPeer {
   readonly remoteAddress: string;
   readonly localAddress: string;
   readonly usesTls: boolean;
+  /** It has come to the port of `atoll up`, which has the dashboard whatever the directives say, and nothing else. */
+  readonly isDashboardOnly?: boolean;
 }

@@ -43,10 +43,10 @@ export function withDashboard(modules: DashboardModules, others: Routes): Routes
   );
   return {
     fetch: (request, peer) =>
-      (node.configuration.get("http-dashboard") && isDashboard(request) ? dashboard : others).fetch(
-        request,
-        peer,
-      ),
+      (peer.isDashboardOnly || (node.configuration.get("http-dashboard") && isDashboard(request))
+        ? dashboard
+        : others
+      ).fetch(request, peer),
   };
 }
 

@@ -158,7 +158,9 @@ export class ServerProcess {
     const { garbage } = this.node.system;
     const modules = { configuration, log, loop, polledLoop, garbage, openSession, loadRoutes };
     this.http = new HttpPort(modules);
-    return this.http.open();
+    if (!this.http.open()) return false;
+    this.http.openForDashboard();
+    return true;
   }
 
   /** Shows that the process runs: by the banner, the pid file and the title. From now on it handles signals. */

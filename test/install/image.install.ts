@@ -205,6 +205,7 @@ async function testCompose(address: string, password: string): Promise<void> {
   const text = readFileSync(join(root, "build/docker/compose.yaml"), "utf8");
   const resolved = text
     .replace(/\$\{ATOLL_ADDRESS:-127.0.0.1\}/g, address)
+    .replace(/\$\{ATOLL_DASHBOARD:-no\}/, password === "" ? "no" : "yes")
     .replaceAll("$$", () => "$");
   const { create, ...nodes } = (Bun.YAML.parse(resolved) as { services: Record<string, Service> })
     .services;
@@ -236,6 +237,8 @@ async function testCompose(address: string, password: string): Promise<void> {
   expect(await system.sh(`redis-cli -h ${address} -p 7000 ping`)).toMatch(
     password === "" ? /PONG/ : /NOAUTH/,
   );
+  const page = await system.run("curl -fsS --noproxy '*' http://127.0.0.1:28005/");
+  expect(page.output.includes("<title>")).toBe(password !== "");
   await Promise.all(first.servers.map((server) => server.stop()));
   const second = await up();
   expect(second.created).toBe("");

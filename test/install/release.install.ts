@@ -64,6 +64,7 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
   test.each([
     ["st", "status"],
     ["up --det", "--detach"],
+    ["up --dash", "--dashboard-port"],
     ["up -- --maxmemory-po", "--maxmemory-policy"],
     ["server --appendon", "--appendonly"],
     ["sen", "sentinel"],

@@ -5,6 +5,7 @@ import { judgeFailover } from "../cluster/single-shard.ts";
 import { clientVariable } from "../shared/environment.ts";
 import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
 import { writeText } from "../shared/visible.ts";
+import { addressLines, servedPorts } from "./dashboard.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { type DirectoryLock, lockDirectory } from "./lock.ts";
 import { NodeProcess, suspension } from "./node.ts";
@@ -20,7 +21,8 @@ const LOCK_POLL_MS = 100;
 
 const STATUS_HELP = `usage: atoll status [--dir PATH]
 
-Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}).
+Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}), and the
+address of their dashboard.
 The exit code is 0 when all nodes reply and the state is ok. The password is that of REDISCLI_AUTH
 or VALKEYCLI_AUTH in the environment, or else the one in the files of a Sentinel setup.
 `;
@@ -47,21 +49,23 @@ export async function status(argv: readonly string[]): Promise<number> {
       const reading = await probe.read();
       probe.close();
       const { failure, clusterInfo } = probe;
-      return { place, reading, pid: NodeProcess.find(place)?.pid, failure, clusterInfo };
+      return { place, reading, running: NodeProcess.find(place), failure, clusterInfo };
     }),
   );
-  for (const { place, reading, pid, failure } of nodes) {
+  for (const { place, reading, running, failure } of nodes) {
     const plain = place.plainPort === undefined ? "" : ` | plain port ${place.plainPort}`;
-    print(`${place.host}:${place.port}  ${describeNode(reading, pid, failure)}${plain}\n`);
+    print(`${place.host}:${place.port}  ${describeNode(reading, running?.pid, failure)}${plain}\n`);
   }
   const failover = judgeFailover(nodes.map(({ clusterInfo }) => clusterInfo));
   if (failover?.isOff === false) print(`${failover.text}\n`);
+  const answering = nodes.flatMap(({ reading, running }) => (reading && running) ?? []);
+  for (const line of addressLines(servedPorts(answering), 0)) print(`${line}\n`);
   const { health, load, isOk } = summarize(
     found.layout,
     nodes.map(({ reading }) => reading),
   );
   print(`${health} | ${load}\n`);
-  if (nodes.some(({ pid }) => pid === undefined)) {
+  if (nodes.some(({ running }) => running === undefined)) {
     const options = found.layout.sentinel ? ["--sentinel"] : [];
     print(`${suggest("up", found.directory, ...options)} starts the nodes that are down.\n`);
   }

@@ -17,7 +17,7 @@ import {
 } from "./config-file.ts";
 import { configName, type NodePlace } from "./node.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
-import { plainPortsProblem, primariesOf, type Shape } from "./shape.ts";
+import { addedPortsProblem, primariesOf, type Shape } from "./shape.ts";
 import { clientOptions, writeCertificates } from "./tls.ts";
 
 export interface Layout extends Shape {
@@ -52,13 +52,19 @@ export function nounOf({ sentinel }: Pick<Layout, "sentinel">): string {
 
 /**
  * Returns what to start: the existing cluster of the directory, or a new one. Options that were given must match an
- * existing cluster; the others are taken from it. Only --plain-port may change it. Writes nothing except a test file.
+ * existing cluster; the others are taken from it. Only --plain-port and --dashboard-port may change it. Writes
+ * nothing except a test file.
  */
 export function readLayout(options: UpOptions): LayoutResult {
   const found = matchDirectory(options);
-  if (!found.ok || options.plainPort === undefined) return found;
-  const layout = { ...found.layout, plainPort: options.plainPort || undefined };
-  const reason = plainPortsProblem(layout);
+  if (!found.ok) return found;
+  const { plainPort, dashboardPort } = options;
+  const layout = {
+    ...found.layout,
+    ...(plainPort !== undefined && { plainPort: plainPort || undefined }),
+    ...(dashboardPort !== undefined && { dashboardPort }),
+  };
+  const reason = addedPortsProblem(layout);
   return reason === undefined ? { ...found, layout } : { ok: false, reason };
 }
 
@@ -224,9 +230,11 @@ function parseRecord(text: string): Layout | undefined {
   if (typeof host !== "string" || typeof formed !== "boolean") return undefined;
   if (shards !== undefined && !isCount(shards)) return undefined;
   if (plainPort !== undefined && !isCount(plainPort)) return undefined;
+  const { dashboardPort } = record;
+  if (dashboardPort !== undefined && !isCount(dashboardPort)) return undefined;
   const kind = record["sentinel"] === true ? ({ sentinel: true } as const) : {};
-  const shape = { nodes, replicas, shards, port, plainPort, ...kind };
-  if ((layoutProblem(shape) ?? plainPortsProblem(shape)) !== undefined) return undefined;
+  const shape = { nodes, replicas, shards, port, plainPort, dashboardPort, ...kind };
+  if ((layoutProblem(shape) ?? addedPortsProblem(shape)) !== undefined) return undefined;
   return {
     ...shape,
     host,

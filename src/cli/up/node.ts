@@ -73,12 +73,13 @@ export class NodeProcess {
     command: readonly string[],
     serverArguments: readonly string[],
     nodeCount = 1,
+    variables: Readonly<Record<string, string>> = {},
   ): NodeProcess {
     const log = openSync(join(place.directory, LOG), "a");
     try {
       const child = Bun.spawn([...command, configName(place), ...serverArguments], {
         cwd: place.directory,
-        env: sharingMemory(nodeCount),
+        env: { ...sharingMemory(nodeCount), ...variables },
         detached: true,
         stdin: "ignore",
         stdout: log,

@@ -64,6 +64,9 @@ Nodes that are still running are kept.
                        the cluster bus uses the same ports + ${busPortIncrement}
   --plain-port P       a second port for each node, from P on, for clients without a cluster mode;
                        can be changed at a later start; 0 removes these ports
+  --dashboard-port P   port of the first node's dashboard, always on 127.0.0.1 and without TLS; the
+                       others use the following ports (default: --port + 21000; off with --tls);
+                       can be changed at a later start; 0 turns the dashboard off
   --host ADDRESS       IP address to listen on and to announce (default 127.0.0.1)
   --tls                use only TLS, with certificates that are created in <dir>/tls
   --dir PATH           directory for the files of the nodes (default ./atoll-data)
@@ -88,6 +91,7 @@ const OPTIONS = {
   replicas: { type: "string" },
   port: { type: "string" },
   "plain-port": { type: "string" },
+  "dashboard-port": { type: "string" },
   host: { type: "string" },
   tls: { type: "boolean" },
   dir: { type: "string" },
@@ -144,6 +148,7 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
         : { shards, ...sizeForShards(shards, nodes, replicas) }),
       port: parseCount("--port", values.port, 1, portMax) ?? preset.port,
       plainPort: parseCount("--plain-port", values["plain-port"], 0, PORT_MAX),
+      dashboardPort: parseCount("--dashboard-port", values["dashboard-port"], 0, PORT_MAX),
       host: parseAddress(values.host ?? "127.0.0.1"),
       tls: values.tls ?? false,
       ...(sentinel ? { sentinel } : {}),

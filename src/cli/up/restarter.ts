@@ -9,6 +9,8 @@ export interface RestarterModules {
   readonly start: (place: NodePlace) => NodeProcess;
   readonly print: (text: string) => void;
   readonly waitForTakeover: (place: NodePlace) => Promise<void>;
+  /** Returns lines about what a node that is running again lacks. */
+  readonly warnings: (node: NodeProcess) => readonly string[];
 }
 
 const DELAY_MS_MIN = 1_000;
@@ -69,7 +71,8 @@ export class NodeRestarter {
   private async announce(node: NodeProcess): Promise<void> {
     try {
       await node.ready(READY_WITHIN_MS);
-      if (!this.stopped) this.modules.print(`Node ${node.name} is running again.\n`);
+      const lines = [`Node ${node.name} is running again.`, ...this.modules.warnings(node)];
+      if (!this.stopped) this.modules.print(`${lines.join("\n")}\n`);
     } catch {
       // If the process has ended, the loop that restarts it reports that.
     }

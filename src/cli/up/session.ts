@@ -7,6 +7,7 @@ import { messageOf } from "../../base/attempt.ts";
 import { currentDirectory } from "../shared/environment.ts";
 import { StatusLine } from "../shared/status-line.ts";
 import { ClusterTopology } from "./cluster-topology.ts";
+import { UpDashboard } from "./dashboard.ts";
 import { type Layout, nounOf, placesOf, saveRecord } from "./layout.ts";
 import { type NodePlace, NodeProcess } from "./node.ts";
 import type { UpOptions } from "./options.ts";
@@ -51,6 +52,7 @@ export class UpSession {
   private readonly nodes = new Map<number, NodeProcess>();
   /** Processes of an earlier `atoll up` that were already running. */
   private readonly found: ReadonlySet<NodeProcess>;
+  private readonly dashboard: UpDashboard;
   private readonly restarter: NodeRestarter;
   private readonly stopped = Promise.withResolvers<"stop">();
   private stop: NodeStop | undefined;
@@ -70,11 +72,13 @@ export class UpSession {
     const isStopping = (): boolean => this.stop !== undefined;
     const context = { options, layout, directory, nodes, print, isStopping };
     this.topology = layout.sentinel ? new SentinelTopology(context) : new ClusterTopology(context);
+    this.dashboard = new UpDashboard(layout, placesOf(directory, layout), options.serverArguments);
     this.restarter = new NodeRestarter({
       nodes,
       start: (place) => this.start(place),
       print,
       waitForTakeover: (place) => this.topology.waitForTakeover(place),
+      warnings: (node) => this.dashboard.warnings([node]),
     });
   }
 
@@ -118,7 +122,8 @@ export class UpSession {
     const words = place.kind === "sentinel" ? ["--sentinel"] : this.options.serverArguments;
     const sharing = placesOf(this.directory, this.layout).filter(({ kind }) => kind !== "sentinel");
     this.topology.prepare?.(place);
-    const node = NodeProcess.start(place, serverCommand, words, sharing.length);
+    const variables = this.dashboard.environmentOf(place);
+    const node = NodeProcess.start(place, serverCommand, words, sharing.length, variables);
     this.nodes.set(place.port, node);
     return node;
   }
@@ -174,6 +179,7 @@ export class UpSession {
       [
         "",
         ...this.topology.howToConnect(access),
+        ...this.dashboard.describe([...this.nodes.values()]),
         `Files and logs   ${directory}/<port>/`,
         this.options.detach
           ? `Show the nodes   ${suggest("status", given)}\nStop them        ${suggest("down", given)}`

@@ -12,6 +12,8 @@ export interface Shape {
   readonly port: number;
   /** The same for the plain ports. Undefined or 0: there are none. */
   readonly plainPort?: number | undefined;
+  /** The same for the dashboard, if --dashboard-port has set it. 0: it is off. */
+  readonly dashboardPort?: number | undefined;
 }
 
 export function primariesOf({ nodes, replicas, shards }: Shape): number {
@@ -57,18 +59,24 @@ function sizeProblem({ nodes, replicas, shards }: Shape): string | undefined {
   );
 }
 
-/** Returns why the plain ports do not go with the other ports, or undefined. */
-export function plainPortsProblem({ nodes, port, plainPort }: Shape): string | undefined {
-  if (!plainPort) return undefined;
+/** Returns why the plain ports or those of the dashboard do not go with the other ports, or undefined. */
+export function addedPortsProblem(shape: Shape & { readonly sentinel?: true }): string | undefined {
+  const { nodes, port, plainPort, dashboardPort, sentinel } = shape;
   const range = (first: number): string => `${first} to ${first + nodes - 1}`;
-  const need = `${nodes} nodes need the plain ports ${range(plainPort)}`;
-  if (plainPort + nodes - 1 > PORT_MAX) return `${need}; the last port is ${PORT_MAX}`;
-  for (const [first, name] of [
-    [port, "ports"],
-    [port + busPortIncrement, "bus ports"],
+  const taken = new Map([["ports", port]]);
+  if (!sentinel) taken.set("bus ports", port + busPortIncrement);
+  for (const [use, wanted] of [
+    ["plain", plainPort],
+    ["dashboard", dashboardPort],
   ] as const) {
-    if (Math.abs(first - plainPort) >= nodes) continue;
-    return `${need}, but their ${name} are ${range(first)}; choose another --plain-port`;
+    if (!wanted) continue;
+    const need = `${nodes} nodes need the ${use} ports ${range(wanted)}`;
+    if (wanted + nodes - 1 > PORT_MAX) return `${need}; the last port is ${PORT_MAX}`;
+    for (const [name, first] of taken) {
+      if (Math.abs(first - wanted) >= nodes) continue;
+      return `${need}, but their ${name} are ${range(first)}; choose another --${use}-port`;
+    }
+    taken.set(`${use} ports`, wanted);
   }
   return undefined;
 }

@@ -14,6 +14,7 @@ import {
   nounOf,
   placesOf,
   readLayout,
+  saveRecord,
   updateDirectories,
   updatePlainPorts,
   writeLayout,
@@ -89,6 +90,7 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
     if (layout.formed) updateDirectories(directory, layout);
     else writeLayout(directory, layout, options.nodeTimeoutMs);
     if (layout.formed && options.plainPort !== undefined) updatePlainPorts(directory, layout);
+    else if (layout.formed && options.dashboardPort !== undefined) saveRecord(directory, layout);
   } catch (error) {
     return fail(modules, `cannot write to ${directory}: ${messageOf(error)}`);
   }

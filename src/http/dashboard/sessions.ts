@@ -18,6 +18,8 @@ export interface Session {
   /** Other nodes need it. */
   readonly password: string;
   readonly isLocalOnly: boolean;
+  /** It has begun on `http-port`, so it ends with `http-dashboard`. */
+  readonly needsDirective: boolean;
   readonly network: string;
   readonly startedMs: number;
   usedMs: number;
@@ -103,6 +105,7 @@ export class Sessions {
     const session: Session = {
       ...{ token, user, password, isLocalOnly, network: networkOf(peer.remoteIp) },
       ...{ startedMs: nowMs, usedMs: nowMs, hasEnded: false },
+      needsDirective: !peer.isDashboardOnly,
       holds: isLocalOnly ? () => admitsAnyone(node, user) : passwordCheck(node, user, password),
     };
     this.endInvalid();
@@ -122,11 +125,12 @@ export class Sessions {
     return all.reduce((chosen, each) => (share(each) > share(chosen) ? each : chosen));
   }
 
-  private isValid({ usedMs, startedMs, token, holds }: Session): boolean {
+  private isValid({ usedMs, startedMs, token, needsDirective, holds }: Session): boolean {
     const nowMs = this.node.clock.steadyMs();
     const isOld = token !== "" && nowMs - startedMs >= dashboardSessionMsMax;
     const isIdle = nowMs - usedMs >= dashboardSessionIdleMs;
-    return !isOld && !isIdle && this.node.configuration.get("http-dashboard") && holds();
+    const isOff = needsDirective && !this.node.configuration.get("http-dashboard");
+    return !isOld && !isIdle && !isOff && holds();
   }
 
   private endInvalid(): void {

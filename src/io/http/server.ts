@@ -144,7 +144,8 @@ export class HttpServer implements ConnectionHost {
     if (bodyBytes > httpBodyBytesMax) {
       const { configuration } = this.modules;
       const bytesMax = configuration.get("http-max-body-size");
-      const isCall = configuration.get("http-dashboard") && isDashboardCall(request.target);
+      const hasDashboard = connection.peer.isDashboardOnly || configuration.get("http-dashboard");
+      const isCall = hasDashboard && isDashboardCall(request.target);
       if (!configuration.get("http-rest") && !isCall)
         return tooLarge(httpBodyBytesMax, "the limit without http-rest");
       if (bodyBytes > bytesMax) return tooLarge(bytesMax, "the limit of http-max-body-size");

@@ -1,3 +1,4 @@
+import { PORT_MAX } from "../../base/ip.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import { PolledSocket } from "../epoll/socket.ts";
@@ -6,7 +7,8 @@ import type { HttpServer, HttpServerModules } from "../http/server.ts";
 import { reserveForHttp } from "../process/open-files.ts";
 import { acceptOn } from "./accept.ts";
 import type { AcceptedSocket, ClientSocketEvents } from "./client-socket.ts";
-import { type Listening, listenOnAll } from "./listen.ts";
+import { dashboardVariable } from "./dashboard-variable.ts";
+import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
 import { endpoint } from "./socket.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
@@ -58,24 +60,16 @@ export class HttpPort {
    * in the log.
    */
   open(): boolean {
-    const { configuration, log, polledLoop } = this.modules;
+    const { configuration, log } = this.modules;
     for (const listening of this.listenings.splice(0)) listening.stop();
     this.server?.closeAll();
     const port = configuration.get("http-port");
     if (port === 0) return true;
-    // Few servers need this code, and a static import would delay every start.
-    const { HttpServer }: typeof import("../http/server.ts") = require("../http/server.ts");
-    this.server ??= new HttpServer(this.modules);
-    const { server } = this;
+    this.loadServer();
     const opened = listenOnAll(
       configuration.get("http-bind"),
       port,
-      (options) =>
-        acceptOn((socket) => Bun.listen({ ...options, socket }), {
-          log,
-          loop: polledLoop,
-          accept: (socket, remote, local) => this.accept(server, socket, remote, local),
-        }),
+      (options) => this.listen(options, false),
       (address, reason) => log.warning(`Could not listen for HTTP on ${address}: ${reason}`),
     );
     this.listenings = opened ?? [];
@@ -87,25 +81,58 @@ export class HttpPort {
     return true;
   }
 
+  /**
+   * Opens the port that `atoll up` has asked for, if any. The node also runs without it. It costs nothing before the
+   * first visit.
+   */
+  openForDashboard(): void {
+    const { log } = this.modules;
+    const port = Number(process.env[dashboardVariable]);
+    if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) return;
+    const opened = listenOnAll(
+      ["127.0.0.1"],
+      port,
+      (options) => this.listen(options, true),
+      (address, reason) => log.warning(`Running without the dashboard on ${address}: ${reason}`),
+    );
+    if (opened?.length) log.notice(`The dashboard is at http://127.0.0.1:${port}/`);
+  }
+
+  private listen(options: ListenOptions, isDashboardOnly: boolean): Listening {
+    return acceptOn((socket) => Bun.listen({ ...options, socket }), {
+      log: this.modules.log,
+      loop: this.modules.polledLoop,
+      accept: (socket, remote, local) => this.accept(socket, remote, local, isDashboardOnly),
+    });
+  }
+
+  private loadServer(): HttpServer {
+    // Few servers need this code, and a static import would delay every start.
+    const { HttpServer }: typeof import("../http/server.ts") = require("../http/server.ts");
+    this.server ??= new HttpServer(this.modules);
+    return this.server;
+  }
+
   private accept(
-    server: HttpServer,
     socket: AcceptedSocket,
     remote: SocketAddress,
     local: SocketAddress,
+    isDashboardOnly: boolean,
   ): ClientSocketEvents {
     const { configuration } = this.modules;
     const peer = {
       remoteIp: remote.address,
       remoteAddress: endpoint(remote.address, remote.port),
       localAddress: endpoint(local.address, local.port),
-      usesTls: configuration.get("http-tls"),
+      usesTls: !isDashboardOnly && configuration.get("http-tls"),
+      isDashboardOnly,
     };
     socket.setNoDelay(true);
     // Nothing else finds the dead peer of a quiet event stream.
     const keepAliveMs = configuration.get("tcp-keepalive") * 1000;
     if (keepAliveMs > 0) socket.setKeepAlive(true, keepAliveMs);
     const tls = peer.usesTls ? this.secure(socket, peer.remoteAddress) : undefined;
-    const connection = server.open(tls ?? socket, peer, () => {
+    const connection = (this.server ?? this.loadServer()).open(tls ?? socket, peer, () => {
       if (socket instanceof PolledSocket) socket.onReady(EpollEvent.In);
     });
     tls?.open(connection);

@@ -85,11 +85,11 @@ export function reserveForHttp(configuration: Configuration, log: Logger): void 
 }
 
 /** Returns what each open descriptor is, for example `socket:[1234]` (proc(5)). Empty without /proc. */
-export function descriptorTargets(): Map<number, string> {
+export function descriptorTargets(pid: number | "self" = "self"): Map<number, string> {
   const targets = new Map<number, string>();
-  for (const name of attempt(() => readdirSync("/proc/self/fd")) ?? []) {
+  for (const name of attempt(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
     // The descriptor with which the directory was read is closed already.
-    const target = attempt(() => readlinkSync(`/proc/self/fd/${name}`));
+    const target = attempt(() => readlinkSync(`/proc/${pid}/fd/${name}`));
     if (target !== undefined) targets.set(Number(name), target);
   }
   return targets;

@@ -28,6 +28,7 @@ test("a failed start is tried again", async () => {
     },
     print: (text) => said.push(text),
     waitForTakeover: async () => {},
+    warnings: () => [],
   });
   restarter.watch();
   await restarted.promise;

@@ -196,6 +196,8 @@ describe("atoll up", () => {
       await again.prints(/^cluster ok \| 3 primaries, 3 replicas \| 16384 slots/m);
       expect(again.text).toContain("have loaded their files");
       expect(again.text).not.toMatch(/[0-9a-f]{40}/);
+      // In its address, or in a warning: the system may have given this port to a connection.
+      expect(again.text).toContain(String(port + 21_000));
       expect((await clusterNodes(port)).map(({ id }) => id).sort()).toEqual(ids);
       expect(await follow("GET", "k1")).toBe("v1");
       expect(await again.stop("SIGTERM")).toBe(0);

@@ -1,0 +1,2 @@
+/** In this variable of the environment, `atoll up` gives a node a port on 127.0.0.1 that serves only the dashboard. */
+export const dashboardVariable = "ATOLL_UP_DASHBOARD";
