@@ -39,8 +39,8 @@ export class Dialogue {
   private readonly line = `console-${Math.random().toString(36).slice(2, 10)}`;
   private readonly states = new Map<string, ConnectionState>();
   private lastId = 0;
-  /** Commands run in the order in which they were typed. */
-  private queue: Promise<unknown> = Promise.resolve();
+  /** The commands for a target run in the order in which they were typed. One that blocks holds up no other target. */
+  private readonly queues = new Map<string, Promise<unknown>>();
 
   promptOf(target: string, label: string): string {
     const { database = "0", isInTransaction } = this.states.get(target) ?? {};
@@ -65,7 +65,8 @@ export class Dialogue {
     const batches: Batch[] = isOne
       ? [{ target: targets, line: this.line, commands }]
       : targets.map((target) => ({ target, commands }));
-    const results = this.queue
+    const queue = isOne ? targets : "";
+    const results = Promise.resolve(this.queues.get(queue))
       .then(() => runAll(batches))
       .then((answers) => {
         if (isOne) this.note(targets, command, answers[0] ?? []);
@@ -75,7 +76,7 @@ export class Dialogue {
         }));
       })
       .catch((reason) => [{ text: messageOf(reason), isError: true }]);
-    this.queue = results;
+    this.queues.set(queue, results);
     return results;
   }
 

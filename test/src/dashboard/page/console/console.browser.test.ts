@@ -41,6 +41,9 @@ describeWithBrowser("the console", () => {
     expect(await send(tab, "incr visits")).toEqual(["QUEUED"]);
     expect(await send(tab, "exec")).toEqual(["1) (integer) 1"]);
 
+    // It blocks this target, but no other.
+    await type(tab, "blpop nothing 0");
+    await tab.untilText("Waiting for the reply");
     await tab.page.getByLabel("Send to").selectOption(site.member(0).address);
     await tab.untilText(`${site.member(0).port}>`);
     expect(tab.page.url()).toEndWith(`#/console?node=${site.member(0).address}`);
