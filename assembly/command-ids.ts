@@ -114,6 +114,7 @@ export enum Command {
   SlowLog,
   CommandLog,
   HotKeys,
+  History,
   Module,
   Time,
   Wait,

@@ -38,7 +38,7 @@ const NODE_ORDER: readonly (readonly string[])[] = [
   ["data-node"],
   ["migration"],
   ["cluster"],
-  ["shutdown", "forwarding"],
+  ["shutdown", "forwarding", "history"],
   ["node"],
   ["info"],
   ["commands", "crash-report"],

@@ -30,6 +30,28 @@ export const clientsCronMin = 5;
 export const metricSamples = 16;
 export const metricPeriodMs = 100;
 
+/** The curves of HISTORY. A step takes 4 bytes for each series: 36 KB in all. */
+export const historyHour = { stepMs: 10_000, steps: 360 } as const;
+export const historyDay = { stepMs: 300_000, steps: 288 } as const;
+/** Events that a node keeps, and that the dashboard shows. */
+export const historyEventsMax = 200;
+/** Slots that a node gets within this time of the last ones are the same event. */
+export const slotEventsMergeMs = 60_000;
+/** While a node gets to know its cluster, a node that it finds within this time of the last one is no event. */
+export const joinsQuietMs = 5000;
+/** Nor is what a sentinel finds in this time after its start: a little more than two periods of INFO. */
+export const sentinelDiscoveryMs = 25_000;
+/** What a node learns by gossip within this time after its start may have happened while it was down. */
+export const catchUpMs = 30_000;
+/** Two nodes note the same event at most this far apart. */
+export const sameEventMs = 5000;
+/** The dashboard asks this many nodes for events without a reason, waits this long, and so long after a refusal. */
+export const eventNodesPerCall = 3;
+export const eventsWaitMs = 300;
+export const eventsRetryMs = 600_000;
+/** Of another node's reply to HISTORY EVENTS. */
+export const eventListBytesMax = 256 * 1024;
+
 /** Longer process titles are cut to this many bytes. */
 export const processTitleBytesMax = 4096;
 

@@ -1,5 +1,18 @@
 /** Commands that show what loads the server and delays its clients. */
-import { family, helpRow } from "./row.ts";
+import { family, helpRow, type RowSource } from "./row.ts";
+
+function historyRow(name: string, summary: string): RowSource {
+  return {
+    name,
+    arity: 2,
+    flags: "noscript loading stale",
+    categories: "dangerous",
+    tips: "nondeterministic_output",
+    since: "255.255.255",
+    complexity: "O(1)",
+    summary,
+  };
+}
 
 export const monitoringCommands = family({ group: "server", categories: "", host: true }, [
   {
@@ -49,6 +62,29 @@ LEN (SLOW|LARGE-REQUEST|LARGE-REPLY)
     Return the number of entries.
 RESET (SLOW|LARGE-REQUEST|LARGE-REPLY)
     Remove all entries.
+`,
+  },
+  {
+    name: "history",
+    arity: -2,
+    since: "255.255.255",
+    complexity: "Depends on subcommand.",
+    summary: "Returns what the node remembers of its past",
+    subcommands: [
+      historyRow("day", "Returns the curves of the last day as MessagePack"),
+      historyRow("events", "Returns the last failovers and other events as MessagePack"),
+      helpRow("255.255.255"),
+      historyRow("hour", "Returns the curves of the last hour as MessagePack"),
+    ],
+    help: `
+HOUR
+    Return memory, commands and other figures of the last hour as MessagePack.
+    All subcommands also need the right to run INFO.
+DAY
+    Return the same for the last day, in longer steps.
+EVENTS
+    Return the last starts, failures, failovers, full synchronizations and moves
+    of slots. In a cluster this also needs the right to run CLUSTER NODES.
 `,
   },
   {

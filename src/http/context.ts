@@ -1,6 +1,7 @@
 /** What the routes of the HTTP port work with. */
 import type { HttpPeer } from "../base/http-peer.ts";
 import type { BareNode } from "../node/bare-node.ts";
+import type { EventLog } from "../node/history/event-log.ts";
 import type { AnyNode, Node } from "../node/node.ts";
 import type { Connect, LinkSocket } from "../resp/link.ts";
 import type { Context } from "../sentinel/context.ts";
@@ -21,10 +22,12 @@ export interface NodeSocket extends LinkSocket {
 export interface DashboardModules extends HttpModules<AnyNode> {
   /** Only for a sentinel. */
   readonly context?: Context;
+  readonly events?: EventLog;
 }
 
 export interface SentinelHttpModules extends HttpModules<BareNode> {
   readonly context: Context;
+  readonly events: EventLog;
 }
 
 /** What is known about each request. Of `Request`, routes may use only what `HttpRequest` has. */

@@ -1,3 +1,4 @@
+import { Stat } from "../../assembly/abi.ts";
 import type { BareNode } from "./bare-node.ts";
 import type { AppendOnly } from "./persistence/append-only.ts";
 import type { Persistence } from "./persistence/persistence.ts";
@@ -8,4 +9,9 @@ export interface DataNode extends BareNode {
   readonly persistence: Persistence;
   readonly appendOnly: AppendOnly;
   readonly replication: NodeReplication;
+}
+
+/** Returns `used_memory`. */
+export function usedBytes({ engine, clients, replication }: DataNode): number {
+  return engine.counters.stat(Stat.UsedMemory) + clients.memory.bytes + replication.bufferBytes;
 }

@@ -3,12 +3,14 @@ import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
 import { PlainFront, type RemoteWays } from "./forwarding/front.ts";
 import { layoutOf } from "./forwarding/layout.ts";
+import { type History, startHistory } from "./history/history.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
 /** A whole node, as host commands and reports see it. The parts themselves take only what lies below them. */
 export interface Node extends DataNode {
   /** Undefined without cluster mode. */
   readonly cluster: ClusterRuntime | undefined;
+  readonly history: History;
   readonly plain: PlainFront;
   readonly shutdown: Shutdown;
 }
@@ -41,5 +43,5 @@ export function createNode(
   });
   const plain = new PlainFront(node, cluster && layoutOf(cluster), ways);
   cron.add(plain);
-  return { ...node, cluster, plain, shutdown };
+  return { ...node, cluster, history: startHistory(node, cluster), plain, shutdown };
 }

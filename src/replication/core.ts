@@ -229,6 +229,12 @@ export class ReplicationCore {
     return this.primarySide.links.size;
   }
 
+  /** Returns null for a client that has named no port, such as a tool that makes a backup. */
+  replicaAddress(clientId: number): string | null {
+    const link = this.primarySide.links.get(clientId);
+    return link === undefined || link.traits.listeningPort === 0 ? null : linkName(link);
+  }
+
   get goodReplicaCount(): number {
     return this.primarySide.goodReplicaCount;
   }

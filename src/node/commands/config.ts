@@ -86,6 +86,11 @@ export function rewriteFile(call: HostCall, withDefaults = false): ReplyValue {
 }
 
 function resetStatistics(call: HostCall): ReplyValue {
+  call.node.history.recorder.acrossReset(() => resetCounters(call));
+  return ok;
+}
+
+function resetCounters(call: HostCall): void {
   const { engine } = call.node;
   const { stats, latencies, commandStats } = call.node.diagnostics;
   stats.reset();
@@ -97,7 +102,6 @@ function resetStatistics(call: HostCall): ReplyValue {
   engine.counters.resetCommandStats(statCount);
   engine.counters.resetErrorCounts();
   for (const stat of resetStats) engine.counters.resetStat(stat);
-  return ok;
 }
 
 const resetStats = [

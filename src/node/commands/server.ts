@@ -17,6 +17,7 @@ import type { ShutdownRequest } from "../shutdown.ts";
 import { commandLogHandler, slowlogHandler } from "./command-log.ts";
 import { configHandler } from "./config.ts";
 import { debug } from "./debug.ts";
+import { historyHandler } from "./history.ts";
 import { type BareCall, container, type Handler, type HostCall, syntaxError } from "./host-call.ts";
 import { hotKeysHandler } from "./hot-keys.ts";
 import { info } from "./info.ts";
@@ -24,7 +25,7 @@ import { latencyHandler } from "./latency.ts";
 import { lolwut } from "./lolwut.ts";
 import { moduleHandler } from "./module.ts";
 
-/** COMMAND CONFIG DEBUG INFO TIME MONITOR ROLE LASTSAVE LATENCY LOLWUT SHUTDOWN SLOWLOG COMMANDLOG HOTKEYS MODULE. */
+/** COMMAND CONFIG DEBUG INFO TIME MONITOR ROLE LASTSAVE LATENCY LOLWUT SHUTDOWN SLOWLOG COMMANDLOG HOTKEYS HISTORY MODULE. */
 export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
   [Command.Command, commandHandler()],
   [Command.Config, configHandler],
@@ -40,6 +41,7 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.SlowLog, slowlogHandler],
   [Command.CommandLog, commandLogHandler],
   [Command.HotKeys, hotKeysHandler],
+  [Command.History, historyHandler],
   [Command.Module, moduleHandler],
 ]);
 

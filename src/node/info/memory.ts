@@ -1,4 +1,5 @@
 import { Stat } from "../../../assembly/abi.ts";
+import { usedBytes } from "../data-node.ts";
 import type { Node } from "../node.ts";
 import { fields } from "./fields.ts";
 
@@ -31,7 +32,7 @@ export function memoryFacts(node: Node): MemoryFacts {
   // (object.c).
   const stream = node.replication.bufferBytes;
   const backlog = Math.min(stream, backlogMax);
-  const used = engine.counters.stat(Stat.UsedMemory) + node.clients.memory.bytes + stream;
+  const used = usedBytes(node);
   const startup = engine.counters.stat(Stat.StartupMemory);
   const overhead =
     startup +

@@ -54,6 +54,8 @@ export class NodeReplication implements ReplicationStream {
   readonly synchronized = new Observers();
   /** A replica has acknowledged an offset. */
   readonly acknowledged = new Observers();
+  /** An effect of the core is about to be performed. */
+  readonly performing = new Observers<ReplicationEffect>();
   core: ReplicationCore;
   private readonly outputs: ReplicaOutputs;
   readonly upstream: Upstream;
@@ -350,6 +352,7 @@ export class NodeReplication implements ReplicationStream {
 
   private perform(effect: ReplicationEffect): void {
     const { node } = this;
+    this.performing.notify(effect);
     switch (effect.kind) {
       case "log":
         node.log[effect.level](effect.text);

@@ -6,6 +6,7 @@ import { ServerConnection } from "../../io/net/server-connection.ts";
 import type { ServerTls } from "../../io/net/server-tls.ts";
 import { startProgram } from "../../io/process/programs.ts";
 import type { BareNode } from "../../node/bare-node.ts";
+import type { SentinelEvents } from "../../node/history/sentinel-events.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import type { SentinelHost } from "../../sentinel/driver.ts";
 import type { SentinelFile } from "./file.ts";
@@ -24,6 +25,7 @@ export class ProcessHost implements SentinelHost {
     private readonly node: BareNode,
     private readonly tls: ServerTls,
     private readonly file: SentinelFile,
+    private readonly events: SentinelEvents,
   ) {
     this.clock = node.clock;
     this.system = node.system;
@@ -51,6 +53,7 @@ export class ProcessHost implements SentinelHost {
   }
 
   publish(channel: string, text: string): void {
+    this.events.onPublished(channel, text);
     this.node.publisher.publish(latin1(channel), latin1(text));
   }
 

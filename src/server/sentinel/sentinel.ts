@@ -9,6 +9,7 @@ import { OomScore } from "../../io/process/oom-score.ts";
 import { isExecutable } from "../../io/process/programs.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { addHandlers } from "../../node/commands/host-call.ts";
+import { SentinelEvents } from "../../node/history/sentinel-events.ts";
 import { SentinelCore } from "../../sentinel/core.ts";
 import { SentinelDriver } from "../../sentinel/driver.ts";
 import { loadLines } from "../../sentinel/file/read.ts";
@@ -61,9 +62,11 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   // The ports come first: a sentinel that is started twice must not write the file of the one that runs.
   if (!server.prepare() || server.listen() === undefined) return 1;
   const file = new SentinelFile(node, context, isPortAnOption);
-  const host = new ProcessHost(node, server.tls, file);
+  const events = new SentinelEvents(node.clock);
+  const host = new ProcessHost(node, server.tls, file, events);
   const connect = host.connect.bind(host);
-  const routeModules = { node, context, certificateExpiryMs: server.tls.expiryMs, connect };
+  const certificateExpiryMs = server.tls.expiryMs;
+  const routeModules = { node, context, events: events.log, certificateExpiryMs, connect };
   const loadRoutes = async () =>
     (await import("../../http/sentinel.ts")).createSentinelApp(routeModules);
   if (!server.openHttp(loadRoutes)) return 1;

@@ -1,0 +1,42 @@
+import { historyEventsMax, slotEventsMergeMs } from "../../base/limits.ts";
+import { type EventList, ownName, type SiteEvent } from "../../dashboard/history.ts";
+import type { Clock } from "../clock.ts";
+
+/** The last events that a node or a sentinel has seen. The first is its own start. */
+export class EventLog {
+  /** The oldest first, with times of the steady clock. */
+  private readonly events: SiteEvent[] = [];
+
+  constructor(private readonly clock: Pick<Clock, "steadyMs" | "wallOffsetMs">) {
+    this.add("start", ownName);
+  }
+
+  add(kind: SiteEvent["kind"], node: string, from: string | null = null, count = 0): void {
+    this.events.push({ atMs: this.clock.steadyMs(), kind, node, from, count });
+    if (this.events.length > historyEventsMax) this.events.shift();
+  }
+
+  /** Slots move one by one, so all that a node gets without a long break are one event. */
+  addSlots(node: string, from: string, count: number): void {
+    const sinceMs = this.clock.steadyMs() - slotEventsMergeMs;
+    const index = this.events.findLastIndex(
+      (event) => event.kind === "slots" && event.node === node && event.atMs >= sinceMs,
+    );
+    const [earlier] = index < 0 ? [] : this.events.splice(index, 1);
+    const source = earlier === undefined || earlier.from === from ? from : null;
+    this.add("slots", node, source, count + (earlier?.count ?? 0));
+  }
+
+  /** Returns the kind of the newest event about a node, among these kinds. */
+  lastKind(node: string, kinds: readonly SiteEvent["kind"][]): SiteEvent["kind"] | undefined {
+    return this.events.findLast((event) => event.node === node && kinds.includes(event.kind))?.kind;
+  }
+
+  list(): EventList {
+    const wallMs = (steadyMs: number): number => Math.round(steadyMs + this.clock.wallOffsetMs);
+    return {
+      nowMs: wallMs(this.clock.steadyMs()),
+      events: this.events.map((event) => ({ ...event, atMs: wallMs(event.atMs) })).reverse(),
+    };
+  }
+}

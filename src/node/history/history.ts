@@ -1,0 +1,27 @@
+import type { ClusterRuntime } from "../cluster/cluster.ts";
+import type { DataNode } from "../data-node.ts";
+import { ClusterEvents } from "./cluster-events.ts";
+import { EventLog } from "./event-log.ts";
+import { gaugesOf } from "./gauges.ts";
+import { Recorder } from "./recorder.ts";
+import { ReplicationEvents } from "./replication-events.ts";
+
+/** What a node remembers of its past, for HISTORY. Every node keeps it, because any other may serve the dashboard. */
+export interface History {
+  readonly recorder: Recorder;
+  readonly events: EventLog;
+}
+
+export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined): History {
+  const recorder = new Recorder(node.clock, gaugesOf(node));
+  node.cron.add(recorder);
+  const events = new EventLog(node.clock);
+  const ofReplication = new ReplicationEvents(events, node);
+  node.replication.performing.add((effect) => ofReplication.onEffect(effect));
+  if (cluster !== undefined) {
+    const ofCluster = new ClusterEvents(events, cluster.core.queries.config());
+    cluster.configChanged.add((config) => ofCluster.onChanged(config));
+    node.cron.add(ofCluster);
+  }
+  return { recorder, events };
+}

@@ -1,0 +1,54 @@
+import { ownName } from "../../dashboard/history.ts";
+import { addressText } from "../../replication/context.ts";
+import type { ReplicationEffect } from "../../replication/events.ts";
+import type { Client } from "../clients/client.ts";
+import type { DataNode } from "../data-node.ts";
+import type { EventLog } from "./event-log.ts";
+
+/** Finds full synchronizations in the effects of replication and, outside of a cluster, changes of the role. */
+export class ReplicationEvents {
+  /** Replicas that are getting a snapshot. */
+  private readonly loading = new WeakSet<Client>();
+  private primary: string | null;
+
+  constructor(
+    private readonly log: EventLog,
+    private readonly node: DataNode,
+  ) {
+    this.primary = this.currentPrimary();
+  }
+
+  onEffect(effect: ReplicationEffect): void {
+    if (effect.kind === "startSnapshot") for (const id of effect.clientIds) this.onSnapshot(id);
+    else if (effect.kind === "sendSpool") this.onSnapshot(effect.clientId);
+    else if (effect.kind === "streamReady") this.onStream(effect.clientId);
+    else if (effect.kind === "roleChanged" || effect.kind === "connectPrimary") this.checkRole();
+    else if (effect.kind === "streamBegin" && !effect.resumed)
+      this.log.add("full-sync", ownName, this.currentPrimary());
+  }
+
+  private onSnapshot(clientId: number): void {
+    const client = this.node.clients.get(clientId);
+    if (client !== undefined) this.loading.add(client);
+  }
+
+  private onStream(clientId: number): void {
+    const client = this.node.clients.get(clientId);
+    if (client === undefined || !this.loading.delete(client)) return;
+    const address = this.node.replication.core.replicaAddress(clientId);
+    if (address !== null) this.log.add("full-sync", address, ownName);
+  }
+
+  private checkRole(): void {
+    const former = this.primary;
+    this.primary = this.currentPrimary();
+    if (this.primary === former || this.node.configuration.get("cluster-enabled")) return;
+    if (this.primary === null) this.log.add("failover", ownName, former);
+    else this.log.add("join", ownName, this.primary);
+  }
+
+  private currentPrimary(): string | null {
+    const address = this.node.replication.core.primaryAddress;
+    return address === null ? null : addressText(address.host, address.port);
+  }
+}

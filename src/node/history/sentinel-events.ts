@@ -1,0 +1,43 @@
+import { joinsQuietMs, sentinelDiscoveryMs } from "../../base/limits.ts";
+import type { SiteEvent } from "../../dashboard/history.ts";
+import { addressText } from "../../replication/context.ts";
+import type { Clock } from "../clock.ts";
+import { EventLog } from "./event-log.ts";
+
+/** Finds the events of a sentinel's groups in what it publishes. */
+export class SentinelEvents {
+  readonly log: EventLog;
+  /** A sentinel announces all that it finds after its start, and all replicas again after a failover. */
+  private quietUntilMs: number;
+
+  constructor(private readonly clock: Pick<Clock, "steadyMs" | "wallOffsetMs">) {
+    this.log = new EventLog(clock);
+    this.quietUntilMs = clock.steadyMs() + sentinelDiscoveryMs;
+  }
+
+  onPublished(channel: string, text: string): void {
+    const { log } = this;
+    const words = text.split(" ");
+    const addressAt = (at: number): string => addressText(words[at] ?? "", Number(words[at + 1]));
+    const nowMs = this.clock.steadyMs();
+    if (channel === "+switch-master") {
+      // <group> <old host> <old port> <new host> <new port>
+      log.add("failover", addressAt(3), addressAt(1));
+      this.quietUntilMs = Math.max(this.quietUntilMs, nowMs + joinsQuietMs);
+      return;
+    }
+    // <role> <name> <host> <port> ...
+    const node = addressAt(2);
+    if (channel === "+sdown") this.addOnce("failure", "return", node);
+    else if (channel === "-sdown") this.addOnce("return", "failure", node);
+    else if (channel === "+reboot") log.add("start", node);
+    else if (channel === "-monitor") log.add("leave", node);
+    else if (["+monitor", "+slave", "+sentinel"].includes(channel) && nowMs >= this.quietUntilMs)
+      this.addOnce("join", "leave", node);
+  }
+
+  /** Another sentinel is announced for each group, and a failed primary again as a replica. */
+  private addOnce(kind: SiteEvent["kind"], opposite: SiteEvent["kind"], node: string): void {
+    if (this.log.lastKind(node, [kind, opposite]) !== kind) this.log.add(kind, node);
+  }
+}
