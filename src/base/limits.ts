@@ -49,6 +49,8 @@ export const sameEventMs = 5000;
 export const eventNodesPerCall = 3;
 export const eventsWaitMs = 300;
 export const eventsRetryMs = 600_000;
+/** It chooses these nodes by a survey of at most this age. */
+export const surveyRecentMs = 3000;
 /** Of another node's reply to HISTORY EVENTS. */
 export const eventListBytesMax = 256 * 1024;
 

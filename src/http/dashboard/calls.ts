@@ -1,20 +1,27 @@
 /** The calls that need a session. */
 import type { CallName, InputOf, OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules } from "../context.ts";
+import { SiteEvents, sentinelEvents } from "./events.ts";
 import * as inputs from "./inputs.ts";
 import { Survey } from "./survey/survey.ts";
 import type { Visit } from "./visit.ts";
 
 export type Handler = (visitor: Visit, body: Uint8Array) => unknown;
 
-export function createCalls({ node }: DashboardModules): ReadonlyMap<string, Handler> {
+export function createCalls({ node, events }: DashboardModules): ReadonlyMap<string, Handler> {
   const survey = new Survey(node);
+  const siteEvents = new SiteEvents(node);
   return new Map([
     call("may", inputs.commands, (visitor, commands) => commands.map((it) => visitor.may(it))),
     call("run", inputs.batches, (visitor, batches) =>
       visitor.run(batches, (address) => survey.knows(visitor, address)),
     ),
     call("site", inputs.nothing, (visitor) => survey.site(visitor)),
+    call("events", inputs.nothing, async (visitor) =>
+      events === undefined
+        ? siteEvents.list(visitor, await survey.recentSite(visitor))
+        : sentinelEvents(visitor, events),
+    ),
   ]);
 }
 

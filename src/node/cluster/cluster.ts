@@ -57,7 +57,7 @@ export class ClusterRuntime implements BusEvents {
   /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
   readonly layoutChanging = new Observers();
   /** What nodes.conf says has changed. */
-  readonly configChanged = new Observers<ClusterConfig>();
+  readonly configChanged = new Observers();
   private readonly queue: ClusterEvent[] = [];
   private readonly duringScript: DuringScript;
   private handling = false;
@@ -243,7 +243,7 @@ export class ClusterRuntime implements BusEvents {
     const { node, bus } = this;
     switch (effect.kind) {
       case "saveConfig":
-        this.configChanged.notify(effect.config);
+        this.configChanged.notify();
         // Peers repeat what they send, so their changes are saved only once per tick. During a reshard, thousands of
         // messages would otherwise cause as many writes of the file.
         if (this.handledKind === "messages" && effect.need === "written") {

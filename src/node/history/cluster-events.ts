@@ -1,7 +1,7 @@
 import { joinsQuietMs } from "../../base/limits.ts";
 import { NodeFlag } from "../../cluster/bus/message.ts";
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
 import type { NodeRecord } from "../../cluster/file/node-line.ts";
-import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import {
   commonSlots,
   countSlots,
@@ -23,31 +23,36 @@ interface Member {
 }
 
 /**
- * Finds the events of the whole cluster by comparing the configurations that the core saves. So it sees those of Redis
+ * Finds the events of the whole cluster by comparing its configuration after each save. So it sees those of Redis
  * and Valkey nodes too, and has no work while nothing changes.
  */
 export class ClusterEvents {
   private readonly members = new Map<string, Member>();
-  private changed: ClusterConfig | undefined;
+  private isChanged = false;
+  /** A node that is learnt by gossip causes no save, but changes this. */
+  private connectionCount: number;
   /** Until then, new nodes are the cluster that this node is getting to know. */
   private quietUntilMs = 0;
 
   constructor(
     private readonly log: EventLog,
-    atStart: ClusterConfig,
+    private readonly queries: Pick<ClusterQueries, "config" | "connectionCount">,
   ) {
-    for (const record of atStart.nodes) this.members.set(record.id, newMember(record));
+    this.connectionCount = queries.connectionCount;
+    for (const record of queries.config().nodes) this.members.set(record.id, newMember(record));
   }
 
   /** While slots move this is called for each, so the comparison waits for the cron. */
-  onChanged(config: ClusterConfig): void {
-    this.changed = config;
+  onChanged(): void {
+    this.isChanged = true;
   }
 
   cron(nowMs: number): void {
-    if (this.changed === undefined) return;
-    const records = this.changed.nodes;
-    this.changed = undefined;
+    const { connectionCount } = this.queries;
+    if (!this.isChanged && connectionCount === this.connectionCount) return;
+    this.isChanged = false;
+    this.connectionCount = connectionCount;
+    const records = this.queries.config().nodes;
     this.addMembers(records, nowMs);
     const gains = records.map((record) => this.update(record));
     const ids = new Set(records.map(({ id }) => id));

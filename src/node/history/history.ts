@@ -19,8 +19,8 @@ export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined
   const ofReplication = new ReplicationEvents(events, node);
   node.replication.performing.add((effect) => ofReplication.onEffect(effect));
   if (cluster !== undefined) {
-    const ofCluster = new ClusterEvents(events, cluster.core.queries.config());
-    cluster.configChanged.add((config) => ofCluster.onChanged(config));
+    const ofCluster = new ClusterEvents(events, cluster.core.queries);
+    cluster.configChanged.add(() => ofCluster.onChanged());
     node.cron.add(ofCluster);
   }
   return { recorder, events };

@@ -2,6 +2,7 @@
 import {
   surveyKnownMs,
   surveyMissedMs,
+  surveyRecentMs,
   surveyReplyMsMax,
   surveyServersMax,
   surveyWaitMs,
@@ -44,6 +45,11 @@ export class Survey {
     return this.surveyorOf(visitor).site();
   }
 
+  /** While a page is open, this causes no survey of its own. */
+  recentSite(visitor: Visitor): Promise<Site> {
+    return this.surveyorOf(visitor).recentSite();
+  }
+
   /** Returns true if the address is that of a node of the site, which may get the user's password. */
   async knows(visitor: Visitor, address: string): Promise<boolean> {
     return address === visitor.ownAddress || this.surveyorOf(visitor).knows(address);
@@ -60,6 +66,7 @@ export class Survey {
 class Surveyor {
   private readonly readings: Readings;
   private running: Promise<Site> | undefined;
+  private last: Site | undefined;
   private known = new Set<string>();
   private surveyedMs = Number.NEGATIVE_INFINITY;
   /** The replicas of servers without a cluster, and when their primary has last listed them. */
@@ -77,6 +84,11 @@ class Surveyor {
       this.running = undefined;
     });
     return this.running;
+  }
+
+  async recentSite(): Promise<Site> {
+    const ageMs = this.node.clock.monotonicMs() - this.surveyedMs;
+    return this.last !== undefined && ageMs < surveyRecentMs ? this.last : this.site();
   }
 
   /** An open page keeps the list fresh. Unknown addresses cause few surveys, however many there are. */
@@ -100,7 +112,8 @@ class Surveyor {
     this.surveyedMs = clock.monotonicMs();
     const nowMs = clock.nowMs();
     const nodes = nodesOf(members, this.visitor.ownAddress, nowMs);
-    return { kind, nowMs, nodes, groups, missingRight, ...(cluster && { cluster }) };
+    this.last = { kind, nowMs, nodes, groups, missingRight, ...(cluster && { cluster }) };
+    return this.last;
   }
 
   private async findSelf(kind: Site["kind"]): Promise<Members> {

@@ -21,15 +21,16 @@ const promoted = { flags: primary, primaryId: "" };
 function rig(config = threePrimaries()) {
   const clock = steppedClock();
   const log = new EventLog(clock);
-  const events = new ClusterEvents(log, config);
   const nodes = new Map(config.nodes.map((each) => [each.id, each]));
+  const queries = { connectionCount: 0, config: () => ({ ...config, nodes: [...nodes.values()] }) };
+  const events = new ClusterEvents(log, queries);
   /** Changes records; null removes one. */
   const change = (changes: Record<string, object | null>) => {
     for (const [id, fields] of Object.entries(changes)) {
       if (fields === null) nodes.delete(id);
       else nodes.set(id, { ...(nodes.get(id) ?? record(id, {})), ...fields });
     }
-    events.onChanged({ ...config, nodes: [...nodes.values()] });
+    events.onChanged();
     clock.now += 100;
     events.cron(clock.now);
   };

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { joinsQuietMs } from "../../../../src/base/limits.ts";
 import type { EventList } from "../../../../src/dashboard/history.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { DashboardCluster } from "../../../support/dashboard.ts";
 import { eventLines, unpack } from "../../../support/history.ts";
 import { until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
@@ -47,5 +48,38 @@ test("a node sees what happens to the others", async () => {
     expect(await client.rawCall("HISTORY", "HOUR")).toStartWith("$");
   } finally {
     await Promise.all([cluster.stop(), other.stop()]);
+  }
+}, 120_000);
+
+test("the dashboard of a node that was down tells what has happened meanwhile, and all only once", async () => {
+  const site = await DashboardCluster.start({
+    kinds: ["atoll", "atoll", "atoll", "atoll"],
+    nodeTimeoutMs: 1000,
+    hasLoad: false,
+  });
+  try {
+    const { members } = site.cluster;
+    const [first, , , replica] = members;
+    await site.cluster.untilInSync();
+    await first.kill();
+    await until(async () => String(await replica.must("ROLE")).startsWith("master"), 30_000);
+    await first.start();
+    const client = site.client();
+    await client.call("session", null);
+    const expected = [
+      ...members.map(({ address }) => `start ${address}`),
+      `full-sync ${replica.address} ${first.address}`,
+      `failure ${first.address}`,
+      `failover ${replica.address} ${first.address}`,
+      `return ${first.address}`,
+      `full-sync ${first.address} ${replica.address}`,
+    ].sort();
+    const lines = async () => eventLines(await client.call("events", null)).sort();
+    await until(async () => String(await lines()) === String(expected), 30_000).catch(
+      () => undefined,
+    );
+    expect(await lines()).toEqual(expected);
+  } finally {
+    await site.stop();
   }
 }, 120_000);

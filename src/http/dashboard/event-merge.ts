@@ -1,0 +1,79 @@
+/** Makes one list of the events that several nodes remember. */
+import { catchUpMs, historyEventsMax, sameEventMs } from "../../base/limits.ts";
+import type { SiteEvent } from "../../dashboard/history.ts";
+
+/** The events of one node, with addresses of the site and times of one clock. */
+export interface Testimony {
+  readonly address: string;
+  readonly startedMs: number;
+  readonly events: readonly SiteEvent[];
+}
+
+/** Returns the one that has run longest, and so knows most of what happened before this node's start. */
+export function eldestOf<Each extends Testimony>(others: readonly Each[]): Each | undefined {
+  return others
+    .filter(({ events }) => events.length > 0)
+    .reduce<Each | undefined>(
+      (best, each) => (best && best.startedMs <= each.startedMs ? best : each),
+      undefined,
+    );
+}
+
+/** Returns the events, the newest first. */
+export function mergeEvents(
+  own: Testimony,
+  others: readonly Testimony[],
+  isCluster: boolean,
+): SiteEvent[] {
+  const all = [own, ...others];
+  const isGossip = ({ kind }: SiteEvent): boolean =>
+    isCluster && kind !== "start" && kind !== "full-sync";
+  const byAddress = new Map(all.map((each) => [each.address, each]));
+  const firstHand = all.flatMap(({ address, events }) =>
+    events.filter(
+      (event) =>
+        !isGossip(event) && (event.node === address || !isToldBy(byAddress.get(event.node), event)),
+    ),
+  );
+  const gossip = mergeGossip(
+    own,
+    own.events.filter(isGossip),
+    eldestOf(others)?.events.filter(isGossip) ?? [],
+  );
+  return [...firstHand, ...gossip]
+    .sort((left, right) => right.atMs - left.atMs)
+    .slice(0, historyEventsMax);
+}
+
+/** Both sides note a full synchronization: the primary when it has sent the data, the replica when it has loaded it. */
+function isToldBy(replica: Testimony | undefined, event: SiteEvent): boolean {
+  if (replica === undefined || replica.startedMs > event.atMs + sameEventMs) return false;
+  return replica.events.some(
+    ({ kind, node, atMs }) =>
+      kind === event.kind && node === event.node && atMs > event.atMs - sameEventMs,
+  );
+}
+
+/**
+ * All nodes see the same by gossip, at slightly different times. So one witness is enough, and only for what this node
+ * cannot know: the time before its start, and its own absence. What it learns as it catches up has happened earlier.
+ */
+function mergeGossip(
+  own: Testimony,
+  seen: readonly SiteEvent[],
+  witnessed: readonly SiteEvent[],
+): SiteEvent[] {
+  const caughtUpMs = own.startedMs + catchUpMs;
+  const isAbsence = ({ kind, node }: SiteEvent): boolean =>
+    node === own.address && (kind === "failure" || kind === "return" || kind === "join");
+  const added = witnessed.filter((event) => event.atMs < caughtUpMs || isAbsence(event));
+  const unmatched = new Set(added);
+  const isKnown = (event: SiteEvent): boolean => {
+    if (event.atMs > caughtUpMs + sameEventMs) return false;
+    const twin = added.find(
+      (other) => unmatched.has(other) && other.kind === event.kind && other.node === event.node,
+    );
+    return twin !== undefined && unmatched.delete(twin);
+  };
+  return [...added, ...seen.filter((event) => !isKnown(event))];
+}
