@@ -73,7 +73,8 @@ function describe(event: SiteEvent): readonly [Tone, readonly (JSX.Element | str
     case "slots":
       return ["accent", [node, ` got ${counted(event.count, "slot")}`, ...from, "."]];
     case "join":
-      return ["neutral", [node, " joined."]];
+      if (event.from === null) return ["neutral", [node, " joined."]];
+      return ["neutral", [node, " became a replica of ", ...from.slice(1), "."]];
     case "leave":
       return ["neutral", [node, " left."]];
   }
