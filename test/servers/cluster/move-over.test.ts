@@ -104,7 +104,7 @@ async function moveByFailovers(kind: LaterServer): Promise<void> {
     }
     await writer.untilMore(30);
     await writer.stop();
-    await writer.expectNoLoss();
+    await writer.expectNoLoss(cluster.members);
   } finally {
     await writer?.stop();
     await cluster.stop();
@@ -150,7 +150,7 @@ async function moveBySlots(kind: LaterServer): Promise<void> {
       await reshard([...cli, "--cluster-use-atomic-slot-migration"], atoll, old);
     }
     await writer.stop();
-    await writer.expectNoLoss();
+    await writer.expectNoLoss(cluster.members);
     const expected = await contentsOf(old);
     await cluster.member(2).must("READONLY");
     await until(async () => Bun.deepEquals(await contentsOf(cluster.member(2)), expected));

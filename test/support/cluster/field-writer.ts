@@ -1,6 +1,7 @@
 /** A client of a cluster that writes hashes with expiring fields, and later checks each confirmed write. */
 import { expect } from "bun:test";
 import { hashSlot } from "../hash-slot.ts";
+import type { Member } from "../member.ts";
 import { until } from "../server.ts";
 import { LibraryWriter, PATIENT_MS, PlainPool } from "../writers.ts";
 
@@ -54,14 +55,20 @@ export class FieldWriter {
     return this.writer.stop();
   }
 
-  async expectNoLoss(): Promise<void> {
+  /** Fails with the first lost writes, the times of their confirmation, and the logs of `members`. */
+  async expectNoLoss(members: readonly Member[]): Promise<void> {
     const pool = new PlainPool(this.ports, PATIENT_MS);
-    for (const { value } of this.writer.confirmed) {
+    const lost: string[] = [];
+    for (const { value, atMs } of this.writer.confirmed) {
       const key = this.keyOf(value);
       const found = await pool.call(key, "HGET", key, value);
       const times = await pool.call(key, "HPEXPIRETIME", key, "FIELDS", "1", value);
-      expect([key, found, times]).toEqual([key, value, [farMs + Number(value)]]);
+      if (Bun.deepEquals([found, times], [value, [farMs + Number(value)]])) continue;
+      const confirmed = new Date(atMs).toISOString();
+      lost.push(`${key} ${value}, confirmed at ${confirmed}, is ${found} until ${times}`);
     }
     await pool.close();
+    const logs = members.map(({ kind, port, history }) => `--- ${kind} at ${port}\n${history}`);
+    expect(lost.slice(0, 10), [`${lost.length} are lost`, ...logs].join("\n")).toEqual([]);
   }
 }

@@ -191,7 +191,7 @@ async function run(kind: LaterServer): Promise<void> {
       await expectEqual(source, ofSource);
       expect(await keysOf(ofSource)).toEqual(sourceKeys);
     }
-    await writer.expectNoLoss();
+    await writer.expectNoLoss(cluster.members);
   } finally {
     await Promise.all(writers.map((writer) => writer.stop()));
     await cluster.stop();
