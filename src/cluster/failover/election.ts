@@ -22,7 +22,7 @@ import {
   singleCandidateDelayMs,
   splitVoteDelayMs,
 } from "../limits.ts";
-import { broadcastPong } from "../membership/gossip.ts";
+import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
 import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
@@ -278,6 +278,8 @@ export function replacePrimary(context: ClusterContext, listed: readonly string[
   context.due.updateHealth = true;
   // All nodes receive the new claim at once.
   broadcastPong(context, "all");
+  // A paused primary that misses the pong accepts writes again. The next usual ping may be too late for that.
+  if (context.manual.primaryOffset !== -1 && old.link !== null) sendPing(context, old.link, "ping");
   resetManualFailover(context);
 }
 

@@ -1,3 +1,4 @@
+import { settle } from "../barriers.ts";
 import { until } from "../server.ts";
 import type { ClusterMember } from "./cluster.ts";
 
@@ -12,19 +13,25 @@ export async function takeOver(replica: ClusterMember, primary: ClusterMember): 
   const logs = (): string => `the failover:\n${replica.log}\n--- primary\n${primary.log}`;
   await until(() => isFollowing(replica), 20_000, logs);
   // Redis 8.8 hangs if it reads a pong from before the promotion after the news of it, which comes on the other link.
-  // Without pongs it learns from the next ping.
   const dropsPongs = primary.kind === "redis8";
   if (dropsPongs) await primary.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", pongType);
   let askedMs = 0;
   await until(
     async () => {
+      if ((await replica.fields("replication")).get("role") === "master") return true;
       if (Date.now() - askedMs > repeatMs && (await replica.call("CLUSTER", "FAILOVER")) === "OK") {
         askedMs = Date.now();
       }
-      return isFollowing(primary);
+      return false;
     },
     40_000,
     logs,
   );
-  if (dropsPongs) await primary.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
+  if (dropsPongs) {
+    // The news is a pong, too. A primary that has not got it when its pause ends confirms writes that are lost. So it
+    // gets pongs again as soon as the old ones are gone.
+    await settle(primary);
+    await primary.must("DEBUG", "DROP-CLUSTER-PACKET-FILTER", -1);
+  }
+  await until(() => isFollowing(primary), 40_000, logs);
 }

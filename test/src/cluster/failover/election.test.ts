@@ -255,6 +255,20 @@ describe("a replica", () => {
     },
   );
 
+  test("manual failover: the paused primary gets the news twice", () => {
+    const teller = replicaOfA();
+    teller.admin({ kind: "failover", mode: "normal" });
+    teller.hear(a, ping("ping"), { messageFlags: MessageFlag.paused, replicationOffset: 100 });
+    const news = [b, c]
+      .flatMap((id) => teller.hear(id, { type: "failoverAuthAck" }, { currentEpoch: 6 }))
+      .filter((it) => it.kind === "send" && it.linkId === teller.links.get(a))
+      .map(({ message }) => [message.body.type, message.primaryId, message.configEpoch]);
+    expect(news).toEqual([
+      ["pong", "", 6],
+      ["ping", "", 6],
+    ]);
+  });
+
   test("whose primary is a replica follows that one's primary", () => {
     const teller = replicaOfA();
     const effects = [
