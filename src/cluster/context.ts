@@ -62,6 +62,8 @@ export interface ManualFailover {
   canStart: boolean;
   /** Primary: the replica that requested the failover. Writes are paused for it. */
   replica: ClusterNode | null;
+  /** Primary: when a tick first found that the time is up. 0: not yet. */
+  overdueMs: number;
   /** Replica: the replication offset of the paused primary, in bytes. -1: not received yet. */
   primaryOffset: number;
 }
@@ -139,6 +141,7 @@ export class ClusterContext {
     endMs: 0,
     canStart: false,
     replica: null,
+    overdueMs: 0,
     primaryOffset: -1,
   };
   /**

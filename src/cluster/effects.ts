@@ -96,10 +96,10 @@ export type ClusterEffect =
   /** Become a primary, as by REPLICAOF NO ONE, and keep the data and the replication offset. */
   | { readonly kind: "becomePrimary" }
   /**
-   * Pause commands that write, for a manual failover (CLIENT PAUSE untilMs WRITE with purpose "failover"). Expiry and
-   * eviction stop too, so that the replication offset does not change.
+   * Pause commands that write, for a manual failover, until `resumeWrites`. Expiry and eviction stop too, so that the
+   * replication offset does not change.
    */
-  | { readonly kind: "pauseWrites"; readonly untilMs: number }
+  | { readonly kind: "pauseWrites" }
   | { readonly kind: "resumeWrites" }
   /** Delete the keys of slots that we lost. Some of the slots may have no keys. */
   | { readonly kind: "deleteSlotKeys"; readonly slots: readonly number[] }

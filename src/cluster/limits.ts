@@ -75,9 +75,10 @@ export const listedVotePauseMs = 1000;
 export const cannotFailoverRelogMs = 300_000;
 export const cannotFailoverQuietMs = 5000;
 
-/** A manual failover times out after this. The primary pauses its clients for twice that time. */
+/** A manual failover times out after this. */
 export const manualFailoverTimeoutMs = 5000;
-export const manualFailoverPauseTimeouts = 2;
+/** After that, the primary waits at most so long for a silent replica that may have won. */
+export const manualFailoverSilenceMsMax = 5000;
 
 /** A replica takes over only if its primary stays paused for this long, so that the primary is notified in time. */
 export const manualFailoverMarginMs = 500;

@@ -22,7 +22,7 @@ export const longTests: readonly string[] = isFull
       "test/servers/sentinel/healing.test.ts",
       "test/servers/single/{idle,turn-length}.test.ts",
       "test/src/cli/up/{dashboard.servers,up.plain}.test.ts",
-      "test/src/cluster/failover/listing.servers.test.ts",
+      "test/src/cluster/failover/{listing,manual-failover}.servers.test.ts",
       "test/src/dashboard/page/**/*.browser.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
       "test/src/node/forwarding/spread/spread.{compat,servers}.test.ts",

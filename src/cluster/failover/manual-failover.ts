@@ -6,7 +6,7 @@
  */
 import { type BusMessage, MessageFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
-import { manualFailoverPauseTimeouts, manualFailoverTimeoutMs } from "../limits.ts";
+import { manualFailoverSilenceMsMax, manualFailoverTimeoutMs } from "../limits.ts";
 import { sendPing } from "../membership/gossip.ts";
 import type { ClusterNode, Link } from "../state.ts";
 
@@ -17,14 +17,31 @@ export function resetManualFailover(context: ClusterContext): void {
   manual.endMs = 0;
   manual.canStart = false;
   manual.replica = null;
+  manual.overdueMs = 0;
   manual.primaryOffset = -1;
 }
 
 export function expireManualFailover(context: ClusterContext): void {
   const { manual } = context;
   if (manual.endMs === 0 || manual.endMs >= context.nowMs) return;
+  if (manual.replica !== null) {
+    manual.overdueMs ||= context.nowMs;
+    if (mayHaveWon(context, manual.replica)) return;
+  }
   context.log("warning", "Manual failover timed out.");
   resetManualFailover(context);
+}
+
+/**
+ * Returns true while the replica may have won in time without our knowledge. Writes that we accepted then would be
+ * lost. (Redis accepts them.)
+ */
+function mayHaveWon({ manual, candidate, nowMs }: ClusterContext, replica: ClusterNode): boolean {
+  // If this process stood still, the news waits in a socket. It is read before the next tick.
+  if (nowMs === manual.overdueMs) return true;
+  // The winner may stand still, too: it saves its configuration before it tells anybody.
+  const isSilent = candidate?.node === replica && replica.dataReceivedMs <= manual.overdueMs;
+  return isSilent && nowMs - manual.overdueMs < manualFailoverSilenceMsMax;
 }
 
 /** Handles the request of one of our replicas to take over. */
@@ -44,8 +61,7 @@ export function onManualFailoverStart(
   resetManualFailover(context);
   manual.endMs = nowMs + manualFailoverTimeoutMs;
   manual.replica = sender;
-  const untilMs = nowMs + manualFailoverTimeoutMs * manualFailoverPauseTimeouts;
-  context.addLocalEffect({ kind: "pauseWrites", untilMs });
+  context.addLocalEffect({ kind: "pauseWrites" });
   context.log("warning", `Manual failover requested by replica ${sender.id}.`);
   // The header of this PING contains the PAUSED flag and our offset.
   sendPing(context, link, "ping");

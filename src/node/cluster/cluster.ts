@@ -287,7 +287,7 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "pauseWrites":
         node.replication.pausePings(true);
-        node.pauses.begin("failover", "write", effect.untilMs);
+        node.pauses.begin("failover", "write", Number.MAX_SAFE_INTEGER);
         return;
       case "resumeWrites":
         node.replication.pausePings(false);

@@ -8,6 +8,7 @@ import {
   ping,
   replica,
   rival,
+  slotsOf,
   Teller,
   threePrimaries,
 } from "../../../support/cluster/core.ts";
@@ -24,6 +25,39 @@ describe("a primary in a manual failover", () => {
     const later = teller.wait(5200);
     expect(logs(later)).toContain("Manual failover timed out.");
     expect(kinds(later)).toContain("resumeWrites");
+  });
+
+  /** Returns a primary that has paused for its replica. */
+  function paused(): Teller {
+    const teller = new Teller(threePrimaries(), { nodeTimeoutMs: 15_000 }).connect();
+    teller.hear(replica, { type: "mfStart" }, { primaryId: me });
+    return teller;
+  }
+  const voteRequest = { type: "failoverAuthRequest" } as const;
+  const candidacy = { currentEpoch: 6, messageFlags: MessageFlag.forceAck };
+  const victory = { primaryId: "", currentEpoch: 6, configEpoch: 6, slots: slotsOf([0, 99]) };
+
+  test.each([6000, 12_000])("reads the bus before it resumes, after %d ms of standstill", (ms) => {
+    const teller = paused();
+    teller.nowMs += ms;
+    expect(kinds(teller.tick())).not.toContain("resumeWrites");
+    const effects = kinds(teller.hear(replica, ping("pong"), victory));
+    expect(effects).toEqual(expect.arrayContaining(["replicate", "resumeWrites"]));
+  });
+
+  test("stays paused until a replica that has asked for votes shows that it has not won", () => {
+    const teller = paused();
+    teller.hear(replica, voteRequest, candidacy);
+    expect(kinds(teller.wait(8000))).not.toContain("resumeWrites");
+    teller.pong(replica);
+    expect(kinds(teller.wait(100))).toContain("resumeWrites");
+  });
+
+  test("waits for a silent candidate only for a while", () => {
+    const teller = paused();
+    teller.hear(replica, voteRequest, candidacy);
+    expect(kinds(teller.wait(10_000))).not.toContain("resumeWrites");
+    expect(kinds(teller.wait(100))).toContain("resumeWrites");
   });
 
   test("lets only the first of two replicas take over", () => {

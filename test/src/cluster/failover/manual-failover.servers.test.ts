@@ -1,0 +1,33 @@
+/** CLUSTER FAILOVER between processes, one of which stands still at the worst moment. */
+import { expect, test } from "bun:test";
+import { untilBlocked } from "../../../support/barriers.ts";
+import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { RespClient } from "../../../support/resp-client.ts";
+import { until } from "../../../support/server.ts";
+import { elapse } from "../../../support/time.ts";
+
+test("a primary that wakes up after the failover's end redirects the write that has waited", async () => {
+  const kinds = ["atoll", "atoll", "atoll"] as const;
+  const cluster = await TestCluster.start({ kinds, nodeTimeoutMs: 60_000 });
+  const [primary, voter, replica] = cluster.members;
+  try {
+    await cluster.form(2);
+    const client = await RespClient.connect({ port: primary.port });
+    // The election waits for this vote.
+    voter.pause();
+    await replica.must("CLUSTER", "FAILOVER");
+    await until(() => primary.log.includes("Failover auth granted"));
+    const reply = client.rawCall("SET", "b", "1");
+    await untilBlocked(primary, 1);
+    primary.pause();
+    voter.resume();
+    await until(() => replica.log.includes("Failover election won"));
+    // Longer than any pause, but shorter than the node timeout.
+    await elapse(10_500);
+    primary.resume();
+    expect(await reply).toBe(`-MOVED 3300 ${replica.address}\r\n`);
+    client.close();
+  } finally {
+    await cluster.stop();
+  }
+}, 120_000);
