@@ -65,7 +65,7 @@ export interface Batch {
   readonly database?: number;
   /**
    * Batches of a session with the same line and target get a connection of their own, which keeps its state (SELECT,
-   * WATCH, MULTI) for some minutes and may block. If it was lost, the next batch fails, and the one after has a new one.
+   * WATCH, MULTI) for some minutes and may block. If it is lost with such a state, one batch fails, and the next has a new one.
    */
   readonly line?: string;
   readonly commands: readonly Words[];

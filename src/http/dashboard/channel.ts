@@ -53,7 +53,6 @@ interface Exchange {
   /** Where the current reply begins. */
   lastStart: number;
   readonly allowance: Allowance;
-  readonly silentMsMax: number;
   readonly done: (outcome: Replies | Failure) => void;
 }
 
@@ -66,6 +65,11 @@ export function silent(text: string): Failure {
   return { code: "silent", text };
 }
 
+export function answered(error: string): Failure {
+  return silent(`The node has answered: ${error}`);
+}
+
+const noReply = silent("The node has sent something that is no reply. Does it need TLS?");
 export const timedOut = silent("The node does not answer.");
 
 export class Channel {
@@ -77,13 +81,24 @@ export class Channel {
   readonly transport: Transport;
   private readonly ends = new ReplyEnds();
   private current: Exchange | undefined;
+  /** Of the current wait. */
+  private silentMsMax = Number.POSITIVE_INFINITY;
+  private onOpen: ((failure: Failure | undefined) => void) | undefined;
 
   constructor(open: (events: SocketEvents) => Transport) {
     this.transport = open({
-      onOpen: () => undefined,
+      onOpen: () => this.onOpen?.(undefined),
       onData: (bytes) => this.onData(bytes),
       onClose: (reason) => this.close(silent(`The connection to the node has failed: ${reason}.`)),
     });
+  }
+
+  /** Must be called in the turn in which a socket was dialled. */
+  async untilOpen(silentMsMax: number): Promise<Failure | undefined> {
+    const { promise, resolve } = Promise.withResolvers<Failure | undefined>();
+    this.onOpen = resolve;
+    this.silentMsMax = silentMsMax;
+    return this.failure ?? promise;
   }
 
   /** Sends commands, and returns one reply for each. Only one exchange may run at a time. */
@@ -102,10 +117,10 @@ export class Channel {
       length: 0,
       lastStart: 0,
       allowance,
-      silentMsMax,
       done,
     };
     this.quietMs = 0;
+    this.silentMsMax = silentMsMax;
     this.transport.write(encodeCommands(commands));
     const outcome = await promise;
     const loss = await this.transport.untilSafe?.();
@@ -127,26 +142,29 @@ export class Channel {
     }
     // The next batch must not get a reply that nobody has asked for.
     if (current === undefined || ends.isInvalid || (at >= 0 && at < bytes.length)) {
-      this.close(silent("The node has sent something that is no reply. Does it need TLS?"));
+      const error = current === undefined ? errorAt(bytes, 0) : undefined;
+      this.close(error === undefined ? noReply : answered(error));
       return;
     }
     current.chunks.push(new Uint8Array(bytes));
     current.length += bytes.length;
     if (current.missingCount > 0) return;
     this.current = undefined;
+    this.silentMsMax = Number.POSITIVE_INFINITY;
     current.done(repliesOf(current));
   }
 
   /** Counts time. So a stall of this process does not make the other nodes silent. */
   tick(elapsedMs: number): void {
     this.quietMs += elapsedMs;
-    if (this.quietMs > (this.current?.silentMsMax ?? Infinity)) this.close(timedOut);
+    if (this.quietMs > this.silentMsMax) this.close(timedOut);
   }
 
   close(failure = silent("The connection to the node was closed.")): void {
     if (this.failure !== undefined) return;
     this.failure = failure;
     this.transport.close();
+    this.onOpen?.(failure);
     this.current?.done(failure);
     this.current = undefined;
   }
@@ -154,7 +172,11 @@ export class Channel {
 
 function repliesOf({ chunks, lastStart }: Exchange): Replies {
   const bytes = chunks.length === 1 ? (chunks[0] as Uint8Array) : concat(chunks);
-  if (bytes[lastStart] !== ReplyMark.Error) return { bytes, error: undefined };
-  const end = Math.min(bytes.length - 2, lastStart + 300);
-  return { bytes, error: printableUnicode(latin1Text(bytes.subarray(lastStart + 1, end))) };
+  return { bytes, error: errorAt(bytes, lastStart) };
+}
+
+function errorAt(bytes: Uint8Array, start: number): string | undefined {
+  if (bytes[start] !== ReplyMark.Error) return undefined;
+  const [line = ""] = latin1Text(bytes.subarray(start + 1, start + 300)).split("\r\n");
+  return printableUnicode(line);
 }

@@ -7,7 +7,7 @@ import type { AnyNode } from "../../node/node.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import type { DashboardModules } from "../context.ts";
 import { passBarrier, SocketlessLink } from "../socketless-link.ts";
-import { Channel, silent, type Transport } from "./channel.ts";
+import { answered, Channel, type Transport } from "./channel.ts";
 import type { Session } from "./sessions.ts";
 import type { Source } from "./source.ts";
 
@@ -33,13 +33,13 @@ export function dial({ node, connect }: DashboardModules, route: Route): Channel
     const [, host = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(route.target) ?? [];
     return new Channel((events) => connect(host, Number(port), events));
   }
-  let error: string | undefined;
+  let link: OwnLink | undefined;
   const channel = new Channel((events) => {
-    const link = new OwnLink(node, route, events);
-    error = link.open();
+    link = new OwnLink(node, route, events);
     return link.transport;
   });
-  if (error !== undefined) channel.close(silent(`The node has answered: ${error}.`));
+  const error = link?.open();
+  if (error !== undefined) channel.close(answered(error));
   return channel;
 }
 
@@ -50,12 +50,15 @@ export async function logIn(channel: Channel, route: Route): Promise<Failure | u
     const outcome = await channel.exchange([words], dashboardLoginMsMax);
     return "code" in outcome ? outcome : outcome.error;
   };
-  // Protected mode there would keep this visitor out, but does not see where the visitor is.
   if (needsSocket(route) && !route.source.isLocal) {
-    const answer = await say(["PING"]);
-    if (typeof answer === "object") return answer;
-    if (answer?.startsWith("NOAUTH") !== true && isLoopback(channel.transport.localIp))
+    const failure = await channel.untilOpen(dashboardLoginMsMax);
+    if (failure !== undefined) return failure;
+    // Protected mode there would keep this visitor out, but sees a local client.
+    const answer = isLoopback(channel.transport.localIp) ? await say(["PING"]) : "NOAUTH";
+    if (answer === undefined)
       return denied("The node has no password, so only a browser on its machine may look.");
+    if (typeof answer !== "string") return answer;
+    if (!answer.startsWith("NOAUTH")) return answered(answer);
   }
   const needsLogin = needsSocket(route) && (user !== "default" || password !== "");
   const login = needsLogin ? ["AUTH", user, password] : [];
@@ -71,7 +74,7 @@ export async function logIn(channel: Channel, route: Route): Promise<Failure | u
     );
   if (answer.startsWith("DENIED"))
     return denied("The node is in protected mode. Give it a password.");
-  return (answer.startsWith("NOPERM") ? denied : silent)(`The node has answered: ${answer}`);
+  return answer.startsWith("NOPERM") ? denied(answered(answer).text) : answered(answer);
 }
 
 function isUnknown(answer: unknown): boolean {
@@ -84,6 +87,8 @@ function denied(text: string): Failure {
 
 /** A client of this node, or of its plain front. */
 class OwnLink extends SocketlessLink<AnyNode> {
+  /** The addresses and ports in its replies must be those that the dashboard connects to. */
+  readonly isInternal = true;
   private hasLostWrites = false;
 
   readonly transport: Transport = {
@@ -99,6 +104,10 @@ class OwnLink extends SocketlessLink<AnyNode> {
     private readonly events: SocketEvents,
   ) {
     super(node, route.source.peer);
+  }
+
+  override get usesTls(): boolean {
+    return this.node.configuration.get("tls-cluster");
   }
 
   open(): string | undefined {

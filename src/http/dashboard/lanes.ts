@@ -17,8 +17,9 @@ const tickMs = 500;
 
 /** Batches that run one after the other on one connection. */
 export class Lane {
-  /** That of a line stays after its end, until a batch has learnt of the loss. */
   channel: Channel | undefined;
+  /** True for a line whose connection has a state. It stays so after a loss, until a batch has learnt of that. */
+  hasState = false;
   /** The batches that run or wait. */
   load = 0;
   private last: Promise<unknown> = Promise.resolve();
@@ -143,7 +144,7 @@ function forgetUnused(groups: Map<string, Lane[]>): void {
   const lost: string[] = [];
   for (const [key, lanes] of groups) {
     if (lanes.some(({ isOpen, load }) => isOpen || load > 0)) continue;
-    if (lanes[0]?.isLine && lanes[0].channel !== undefined) lost.push(key);
+    if (lanes[0]?.hasState) lost.push(key);
     else groups.delete(key);
   }
   for (const key of lost.slice(0, -dashboardLostLinesMax)) groups.delete(key);

@@ -17,6 +17,8 @@ export interface Plan {
   readonly readsReplica: boolean;
   /** It has a command that this node does not know, and that may change the connection. */
   readonly mayLeaveState: boolean;
+  /** Later batches of its line may rely on what it does to the connection. */
+  readonly setsState: boolean;
 }
 
 function byName(causes: Record<string, string>): ReadonlyMap<string, string> {
@@ -34,8 +36,9 @@ const neverSent = byName({
   "the dashboard stays logged in as its user, and speaks RESP2": "auth hello reset quit",
 });
 
+const changes = "it changes the connection, which other views share";
 const keepsState = byName({
-  "it changes the connection, which other views share": `select watch discard readonly readwrite
+  [changes]: `select watch discard readonly readwrite
     client|setname client|setinfo client|caching client|capa client|no-evict client|no-touch
     client|import-source`,
   "it blocks the connection, which other views share": "wait waitaof",
@@ -53,6 +56,7 @@ export class Policy {
   judge(commands: readonly Words[], circumstances: Circumstances): Plan | Failure {
     const parts: Words[][] = [[]];
     let [readsReplica, mayLeaveState, isInTransaction, isAsking] = [false, false, false, false];
+    let setsState = false;
     for (const [at, words] of commands.entries()) {
       const row = rowOf(this.own, words) ?? rowOf(this.original, words);
       const name = row?.fullName ?? (words[0] as string).slice(0, 64).toLowerCase();
@@ -66,12 +70,14 @@ export class Policy {
       if (name === "multi" && at + 1 < commands.length) parts.push([]);
       if (name === "multi" || name === "exec") isInTransaction = name === "multi";
       isAsking = name === "asking";
+      setsState ||= keepsState.get(name) === changes;
       readsReplica ||= isPrelude;
       mayLeaveState ||= row === undefined;
     }
     if (!circumstances.hasLine && (isInTransaction || isAsking))
       return refused("A batch must have the EXEC for its MULTI, and a command after ASKING.");
-    return { parts, readsReplica, mayLeaveState };
+    setsState ||= mayLeaveState || isInTransaction || isAsking;
+    return { parts, readsReplica, mayLeaveState, setsState };
   }
 }
 

@@ -50,15 +50,21 @@ class Api {
 
   private async answer(name: string, request: Request, source: Source): Promise<Response> {
     const { sessions } = this;
-    const session = sessions.find(tokensIn(request.headers, source), source);
-    if (name === "session") return respond(session && this.describe(session));
+    const tokens = tokensIn(request.headers, source);
+    const session = sessions.find(tokens, source);
+    // A page whose login has ended must not go on as the default user without knowing it.
+    const isOutdated = session?.token === "" && tokens.some((token) => token !== "");
+    if (name === "session") {
+      const headers = isOutdated ? { "Set-Cookie": cookie(undefined, source) } : {};
+      return respond(session && this.describe(session), headers);
+    }
     if (name === "login" || name === "logout") {
       const input = name === "login" && inputIn(await bodyOf(request, false), credentials);
       const next = input ? sessions.logIn(input.user, input.password, source) : undefined;
       if (session?.token) sessions.end(session);
       return respond(next && this.describe(next), { "Set-Cookie": cookie(next, source) });
     }
-    if (session === undefined) throw mustLogIn();
+    if (session === undefined || isOutdated) throw mustLogIn();
     const handler = this.calls.get(name);
     if (handler === undefined)
       throw new CallRefusal(404, "There is no such call. Reload the page.");

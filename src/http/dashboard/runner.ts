@@ -98,7 +98,8 @@ export class Runner {
     const { target, session } = lane.route;
     const isDropped = (): boolean => task.state === "dropped";
     // The batches behind one that has waited in vain do not wait again.
-    if (isDropped() || (this.silentMs.get(target) ?? 0) > task.queuedMs) return timedOut;
+    const isLate = !lane.isLine && (this.silentMs.get(target) ?? 0) > task.queuedMs;
+    if (isDropped() || isLate) return timedOut;
     if (session.hasEnded) return loggedOut;
     let outcome: Channel | Uint8Array | Failure = await this.channelOf(lane);
     if (!("code" in outcome)) {
@@ -106,8 +107,13 @@ export class Runner {
       if (isDropped() || session.hasEnded) return timedOut;
       task.state = "sent";
       outcome = await this.send(outcome, lane.isLine, task);
-      // A line may block for as long as it likes.
-      if (lane.isLine) return outcome;
+      if (lane.isLine) {
+        lane.hasState ||= task.plan.setsState;
+        // The sender of this batch learns of the loss, but one that waits behind it does not.
+        if ("code" in outcome && !lane.isOpen && lane.load === 1) lane.hasState = false;
+        // Its silence may be a command that blocks.
+        return outcome;
+      }
     }
     if (outcome === timedOut) this.noteSilence(target);
     return outcome;
@@ -116,8 +122,10 @@ export class Runner {
   private async channelOf(lane: Lane): Promise<Channel | Failure> {
     const { route, channel: last } = lane;
     if (last !== undefined && lane.isOpen) return last;
-    lane.channel = undefined;
-    if (last !== undefined && lane.isLine) return lostLine;
+    if (lane.hasState) {
+      lane.hasState = false;
+      return lostLine;
+    }
     const denials = this.denials.get(route.session) ?? new Map<string, Failure>();
     const channel =
       denials.get(route.target) ?? this.lanes.connect(lane, () => dial(this.modules, route));
@@ -125,7 +133,6 @@ export class Runner {
     const failure = await logIn(channel, route);
     if (failure === undefined) return channel;
     channel.close();
-    lane.channel = undefined;
     if (failure.code === "denied" && needsSocket(route)) {
       this.denials.set(route.session, denials.set(route.target, failure));
       this.modules.node.system.after(dashboardFailureKeptMs, () => denials.delete(route.target));

@@ -6,6 +6,7 @@ import {
   dashboardSessionsMax,
 } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
+import { tokenNames } from "../../node/unsupported-settings.ts";
 import { admitsAnyone, isProtected, logWrongPassword, passwordCheck } from "../access.ts";
 import { Attempts, networkOf } from "./attempts.ts";
 import type { Source } from "./source.ts";
@@ -39,7 +40,7 @@ export class Sessions {
     private readonly onEnded: (session: Session) => void,
   ) {
     node.access.changed.add(() => this.endInvalid());
-    node.configuration.onChange(["http-dashboard"], () => {
+    node.configuration.onChange(["http-dashboard", ...tokenNames], () => {
       this.endInvalid();
       return undefined;
     });

@@ -33,11 +33,14 @@ export function sourceOf(headers: Headers, peer: HttpPeer, configuration: Config
     );
   }
   const [, scheme, origin = ""] = /^(https?):\/\/(.+)$/.exec(headers.get("origin") ?? "") ?? [];
-  const withPort = (name: string): string =>
-    /:\d+$/.test(name) ? name : `${name}:${scheme === "https" ? 443 : 80}`;
-  const asked = withPort(headers.get("host")?.toLowerCase() ?? "");
-  const site = headers.get("sec-fetch-site") ?? "same-origin";
-  if (scheme === undefined || withPort(origin) !== asked || site !== "same-origin") {
+  const usualPort = scheme === "https" ? "443" : "80";
+  const portOf = (name: string): string => /:(\d{1,5})$/.exec(name)?.[1] ?? usualPort;
+  const port = portOf(origin);
+  const site = headers.get("sec-fetch-site");
+  // Many proxies drop the port. Then only the browser can tell that it is the same.
+  const isSamePort =
+    site === null ? port === portOf(headers.get("host") ?? "") : site === "same-origin";
+  if (origin.replace(/:\d+$/, "") !== host || !isSamePort) {
     const advice = "A proxy must pass on the header Host unchanged, with its port.";
     throw new CallRefusal(403, `The headers Origin and Host do not name the same site. ${advice}`);
   }
@@ -49,7 +52,7 @@ export function sourceOf(headers: Headers, peer: HttpPeer, configuration: Config
   return {
     peer: isNear && !isLocal ? { ...peer, remoteIp: "0.0.0.0", remoteAddress: "0.0.0.0:0" } : peer,
     isLocal,
-    port: asked.slice(asked.lastIndexOf(":") + 1),
+    port,
     isSecure: peer.usesTls || scheme === "https",
   };
 }

@@ -1,5 +1,6 @@
 /** A session, as it is used from one address. The calls may keep what they have learnt by this object. */
 import { latin1 } from "../../base/bytes.ts";
+import { memoize } from "../../base/memoize.ts";
 import {
   type Batch,
   type BatchResult,
@@ -18,9 +19,7 @@ import { refused } from "./policy.ts";
 import type { Runner } from "./runner.ts";
 import type { Session } from "./sessions.ts";
 import type { Source } from "./source.ts";
-import type { Visitor } from "./visitor.ts";
-
-const unknownTarget: BatchResult = { failure: refused("This is not the address of a known node.") };
+import { CallRefusal, type Visitor } from "./visitor.ts";
 
 export class Visit implements Visitor {
   readonly user: string;
@@ -70,15 +69,23 @@ export class Visit implements Visitor {
     knows: (address: string) => Promise<boolean>,
   ): Promise<BatchResult[]> {
     const { runner } = this;
-    const isKnown = new Map([wholeSite, this.ownAddress].map((it) => [it, Promise.resolve(true)]));
-    for (const { target } of batches) if (!isKnown.has(target)) isKnown.set(target, knows(target));
+    const check = memoize(async (target: string): Promise<Failure | undefined> => {
+      try {
+        if (target === wholeSite || target === this.ownAddress || (await knows(target))) return;
+        return refused("This is not the address of a known node.");
+      } catch (reason) {
+        if (reason instanceof CallRefusal) return silent(reason.message);
+        throw reason;
+      }
+    });
     return runner.withAllowance((allowance) =>
       Promise.all(
-        batches.map(async (batch) =>
-          (await isKnown.get(batch.target))
-            ? runner.run(this.routeTo(batch.target), batch, { allowance })
-            : unknownTarget,
-        ),
+        batches.map(async (batch) => {
+          const failure = await check(batch.target);
+          return failure
+            ? { failure }
+            : runner.run(this.routeTo(batch.target), batch, { allowance });
+        }),
       ),
     );
   }

@@ -1,6 +1,5 @@
 /** The text of responses, and the answers that the HTTP port gives without its routes. */
 import { WholeResponse } from "../../base/http-messages.ts";
-import { apiPath } from "../../dashboard/protocol.ts";
 import type { Refusal } from "./request.ts";
 
 /** The reason is optional (RFC 9112, section 4), but some health checks compare the whole line. */
@@ -56,10 +55,6 @@ export function withContent(
 /** Returns true for health checks and metrics. */
 export function isMonitoring(target: string): boolean {
   return /^\/(?:healthz|readyz|metrics)\/?(?:\?|$)/.test(target);
-}
-
-export function isDashboardCall(target: string): boolean {
-  return target.startsWith(apiPath);
 }
 
 /** REST clients look for the cause in JSON. */

@@ -13,12 +13,13 @@ import {
 } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { apiPath } from "../../dashboard/protocol.ts";
 import type { NodeSystem } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
 import { type ConnectionHost, HttpConnection } from "./connection.ts";
 import type { IncomingRequest, Refusal } from "./request.ts";
-import { busy, isDashboardCall, isMonitoring, withContent } from "./response.ts";
+import { busy, isMonitoring, withContent } from "./response.ts";
 
 /** Garbage, as a number of connections: see `GarbageWatch`. A page of metrics leaves much more than its length. */
 const metricsGarbage = 50;
@@ -145,7 +146,7 @@ export class HttpServer implements ConnectionHost {
       const { configuration } = this.modules;
       const bytesMax = configuration.get("http-max-body-size");
       const hasDashboard = connection.peer.isDashboardOnly || configuration.get("http-dashboard");
-      const isCall = hasDashboard && isDashboardCall(request.target);
+      const isCall = hasDashboard && request.target.startsWith(apiPath);
       if (!configuration.get("http-rest") && !isCall)
         return tooLarge(httpBodyBytesMax, "the limit without http-rest");
       if (bodyBytes > bytesMax) return tooLarge(bytesMax, "the limit of http-max-body-size");

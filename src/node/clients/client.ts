@@ -13,6 +13,8 @@ export interface ClientLink {
   readonly fileDescriptor: number;
   readonly unixSocket: boolean;
   readonly usesTls?: boolean;
+  /** It is shown the addresses that the nodes of a cluster use, not those for clients. */
+  readonly isInternal?: boolean;
   /** It takes the replies to many plain clients. The limits on output apply to each of those. */
   readonly isShared?: boolean;
   /** The client of the tunnel that carries this one. */

@@ -5,6 +5,7 @@ import type { Client } from "../clients/client.ts";
 
 /** Returns where a client comes from, which decides the addresses in its redirections and CLUSTER replies. */
 export function originOf({ link }: Client, configuration: Configuration): Origin {
+  if (link.isInternal) return "internal";
   const { remoteAddress } = link;
   const list = configuration.get("cluster-internal-networks");
   if (list !== "") {

@@ -33,7 +33,8 @@ export async function call<Name extends CallName>(
   // A proxy, or a node that is busy with a script, answers in another form.
   if (response.headers.get("content-type") !== apiType) {
     const isText = response.headers.get("content-type")?.startsWith("text/plain");
-    const text = isText ? new TextDecoder().decode(body.slice(0, 300)).trim() : "";
+    const start = new TextDecoder().decode(body.slice(0, 300)).trim();
+    const text = isText ? start : /^\{"error":"ERR (.*)"\}$/.exec(start)?.[1];
     throw new Error(text || `The node has answered with the status ${response.status}.`);
   }
   const output = decode(body);
