@@ -4,6 +4,7 @@ import {
   apiPath,
   apiType,
   type Batch,
+  type BatchResult,
   type CallError,
   type CallName,
   type InputOf,
@@ -71,15 +72,22 @@ export class DashboardClient {
     return this;
   }
 
-  /** Runs commands whose words are separated by blanks. Returns the replies in RESP, or `code: text` of the failure. */
-  async run(place: string | Omit<Batch, "commands">, ...lines: string[]): Promise<string> {
-    const commands = lines.map((line) => line.split(" "));
-    const batch = { ...(typeof place === "string" ? { target: place } : place), commands };
-    const [result] = await this.call("run", [batch]);
-    if (result === undefined) throw new Error("no result");
-    if ("failure" in result) return `${result.failure.code}: ${result.failure.text}`;
-    return Buffer.from(result.replies).toString("latin1");
+  /** Runs one batch: see `batchOf` and `resultText`. */
+  async run(...args: Parameters<typeof batchOf>): Promise<string> {
+    return resultText((await this.call("run", [batchOf(...args)]))[0]!);
   }
+}
+
+/** The words of each line are separated by blanks. */
+export function batchOf(place: string | Omit<Batch, "commands">, ...lines: string[]): Batch {
+  const commands = lines.map((line) => line.split(" "));
+  return { ...(typeof place === "string" ? { target: place } : place), commands };
+}
+
+/** Returns the replies in RESP, or `code: text` of the failure. */
+export function resultText(result: BatchResult): string {
+  if ("failure" in result) return `${result.failure.code}: ${result.failure.text}`;
+  return Buffer.from(result.replies).toString("latin1");
 }
 
 export function dashboardArgs(httpPort: number): string[] {

@@ -24,6 +24,7 @@ export const longTests: readonly string[] = isFull
       "test/src/cli/up/{dashboard.servers,up.plain}.test.ts",
       "test/src/cluster/failover/{listing,manual-failover}.servers.test.ts",
       "test/src/dashboard/page/**/*.browser.test.ts",
+      "test/src/http/dashboard/dashboard.servers.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
       "test/src/node/forwarding/spread/spread.{compat,servers}.test.ts",
       "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",

@@ -1,27 +1,51 @@
-import { afterAll, beforeAll, expect, test } from "bun:test";
-import { DashboardCluster } from "../../../support/dashboard.ts";
-import { until } from "../../../support/server.ts";
+/** The dashboard's server in real processes. */
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { startDashboard } from "../../../support/dashboard.ts";
 
-let site: DashboardCluster;
-beforeAll(async () => {
-  site = await DashboardCluster.start({ kinds: ["atoll", "atoll", "atoll"], primaries: 2 });
+const directory = mkdtempSync(join(tmpdir(), "atoll-dashboard-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test("its code is loaded only when it is on and visited, and the log says where it is", async () => {
+  const preload = join(directory, "modules.ts");
+  const names = `Object.keys(require.cache).filter((it) => /http.dashboard|msgpack/.test(it))`;
+  writeFileSync(
+    preload,
+    `process.on("SIGWINCH", () => console.log("modules:" + ${names}.length));`,
+  );
+  const args = ["--http-dashboard", "no"];
+  const { server, httpPort, client, address } = await startDashboard({ preload, args });
+  try {
+    expect((await fetch(client.origin)).status).toBe(404);
+    server.process.kill("SIGWINCH");
+    await server.untilLogged("modules:0\n");
+    expect(server.log).not.toContain("dashboard");
+    const admin = await server.connect();
+    await admin.must("CONFIG", "SET", "http-dashboard", "yes");
+    await server.untilLogged(`The dashboard is at http://127.0.0.1:${httpPort}/\n`);
+    expect(await client.run(address, `SET a ${"x".repeat(100_000)}`)).toBe("+OK\r\n");
+    server.process.kill("SIGWINCH");
+    await server.untilLogged(/modules:[1-9]/);
+    await admin.must("CONFIG", "SET", "http-port", 0);
+    await server.untilLogged("http-dashboard has no effect without http-port.");
+  } finally {
+    await server.stop();
+  }
 });
-afterAll(() => site.stop());
 
-test("a call reaches this node, the others, and all data", async () => {
-  const client = site.client();
-  expect(await client.call("session", null)).toMatchObject({ user: "default", mode: "cluster" });
-  for (const { address, id } of site.cluster.members)
-    expect(await client.run(address, "CLUSTER MYID")).toBe(`$40\r\n${id}\r\n`);
-  expect(await client.run("*", "SET a 1", "SET b 2", "GET a")).toBe("+OK\r\n+OK\r\n$1\r\n1\r\n");
-  const { nodes } = await client.call("site", null);
-  expect(nodes.map(({ problem }) => problem)).toEqual([null, null, null]);
-  expect(nodes.find(({ isSelf }) => isSelf)?.address).toBe(site.member(0).address);
-});
-
-test("the keys of a replica are read after READONLY, and only then", async () => {
-  const [client, { address }] = [site.client(), site.member(2)];
-  await client.run("*", "SET b 3");
-  await until(async () => (await client.run(address, "READONLY", "GET b")).endsWith("\n3\r\n"));
-  expect(await client.run(address, "GET b")).toStartWith("-MOVED");
+test("a sentinel serves it, and has no data", async () => {
+  const config = "requirepass secret\n";
+  const { server, client, address } = await startDashboard({ config, args: ["--sentinel"] });
+  try {
+    expect(await (await fetch(client.origin)).text()).toContain("<title>Atoll");
+    await client.logIn("default", "secret");
+    expect(await client.call("session", null)).toMatchObject({ mode: "sentinel" });
+    expect(await client.run(address, "SENTINEL MASTERS")).toBe("*0\r\n");
+    expect(await client.run("*", "PING")).toBe("refused: A sentinel has no data.");
+    expect(await client.call("may", [["GET", "a"], ["INFO"]])).toEqual([false, true]);
+  } finally {
+    await server.stop();
+  }
 });

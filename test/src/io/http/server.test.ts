@@ -27,6 +27,16 @@ test.each([
   }
 });
 
+test("without REST, only the calls of a dashboard that is on may have long bodies", async () => {
+  const http = new TestHttp();
+  const status = async (path: string) =>
+    statusOf(await http.connect().say(post(path, "x".repeat(5000))));
+  http.configuration.set(["http-rest", "no"]);
+  expect(await status("/dashboard/api/run")).toEqual(["413"]);
+  http.configuration.set(["http-dashboard", "yes"]);
+  expect([await status("/dashboard/api/run"), await status("/")]).toEqual([["200"], ["413"]]);
+});
+
 test("a long body is not read before its route asks for it", async () => {
   const decision = Promise.withResolvers<Response>();
   const http = new TestHttp(() => decision.promise);

@@ -109,6 +109,10 @@ test("few descriptors are shared between clients and HTTP, and a peer may close 
   expect(await set("maxclients", 151)).toContain("try with 150");
   expect(await set("http-max-connections", 51)).toContain("try with 50");
   expect(await set("maxclients", 100, "http-max-connections", 100)).toBe("OK");
+  // The dashboard may have as many again to other nodes.
+  expect(await set("http-dashboard", "yes")).toBe("OK");
+  expect(await get("http-max-connections")).toBe("http-max-connections,50");
+  expect(await set("http-max-connections", 51)).toContain("try with 50");
 
   // As `printf ... | nc` does.
   const socket = connect({ host: "127.0.0.1", port: httpPort, allowHalfOpen: true });

@@ -1,0 +1,90 @@
+/** The dashboard's connections to other processes. */
+import { afterAll, afterEach, expect, test } from "bun:test";
+import { TestCluster } from "../../../support/cluster/cluster.ts";
+import {
+  DashboardClient,
+  DashboardCluster,
+  dashboardArgs,
+  startDashboard,
+} from "../../../support/dashboard.ts";
+import { testWithLater } from "../../../support/later-servers.ts";
+import { freePorts } from "../../../support/ports.ts";
+import { startServer, until } from "../../../support/server.ts";
+import { TestAuthority } from "../../../support/tls.ts";
+
+const authority = new TestAuthority();
+const running: { stop(): Promise<unknown> }[] = [];
+afterEach(() => Promise.all(running.splice(0).map((it) => it.stop())));
+afterAll(() => authority.remove());
+
+const problemsOf = async (client: DashboardClient) =>
+  (await client.call("site", null)).nodes.map(({ address, problem }) => [address, problem]);
+
+testWithLater(
+  ["redis8", "valkey9"],
+  "a user reaches each kind of node, all data, and a replica's keys",
+  async () => {
+    const site = await DashboardCluster.start({
+      kinds: ["atoll", "redis8", "valkey9", "redis"],
+      args: ["--slowlog-log-slower-than", "0"],
+    });
+    running.push(site);
+    await site.stopLoad();
+    await site.onAll("ACL", "SETUSER", "ann", "on", ">her-word", "+@all", "~*");
+    const client = await site.client().logIn("ann", "her-word");
+    for (const member of site.cluster.members) {
+      const { address, id } = member;
+      expect(await client.run(address, "CLUSTER MYID")).toBe(`$40\r\n${id}\r\n`);
+      expect(await client.run(address, "CLIENT INFO")).toMatch(/name=atoll-dashboard .* user=ann /);
+      expect(await client.run(address, "SLOWLOG GET 128")).not.toMatch(/\nher-word/);
+    }
+    expect(await client.run("*", "SET a 1", "SET b 2", "GET a")).toBe("+OK\r\n+OK\r\n$1\r\n1\r\n");
+    const replica = site.member(3);
+    const read = () => client.run(replica.address, "READONLY", "GET b");
+    await until(async () => (await read()) === "+OK\r\n$1\r\n2\r\n");
+    expect(await client.run(replica.address, "GET b")).toStartWith("-MOVED");
+
+    replica.pause();
+    expect(await read()).toBe("silent: The node does not answer.");
+    replica.resume();
+    await until(async () => (await read()).endsWith("2\r\n"));
+    await replica.kill();
+    await until(async () => (await read()).includes("Connection refused"));
+  },
+);
+
+test("in a cluster it connects as the nodes do: with TLS, and not to the addresses for clients", async () => {
+  const httpPort = freePorts(1);
+  const cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    places: Array(2).fill({ host: "127.0.0.1", tls: authority.clientOptions }),
+    args: [
+      ...authority.serverArguments,
+      ...["--tls-cluster", "yes", "--tls-replication", "yes"],
+      ...["--cluster-announce-client-tls-port", String(freePorts(1))],
+    ],
+    ownArgs: [dashboardArgs(httpPort)],
+  });
+  running.push(cluster);
+  await cluster.form(2);
+  const client = new DashboardClient(httpPort);
+  expect(await problemsOf(client)).toEqual(cluster.members.map(({ address }) => [address, null]));
+  expect(await client.run(cluster.member(1).address, "PING")).toBe("+PONG\r\n");
+});
+
+test("a replica reaches its primary with TLS", async () => {
+  const port = freePorts(2);
+  const args = [...authority.serverArguments, "--tls-replication", "yes", "--save", ""];
+  const at = (each: number) => ({
+    port: each,
+    address: { port: each, tls: authority.clientOptions },
+  });
+  running.push(await startServer({ ...at(port), args }));
+  const replicaOf = ["--replicaof", "127.0.0.1", String(port)];
+  const { server, client } = await startDashboard({
+    ...at(port + 1),
+    args: [...args, ...replicaOf],
+  });
+  running.push(server);
+  expect(await problemsOf(client)).toEqual([port, port + 1].map((it) => [`127.0.0.1:${it}`, null]));
+});
