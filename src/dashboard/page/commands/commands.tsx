@@ -1,6 +1,132 @@
+/** The view of hot keys, and of slow and large commands. Its address has `node`, `kind` and `sort`. */
 import type { JSX } from "preact";
-import { ViewTitle } from "../parts/parts.tsx";
+import { useMemo } from "preact/hooks";
+import type { SiteNode } from "../../site.ts";
+import { useSurroundings } from "../data/hooks.ts";
+import { hrefOf, useRoute } from "../data/route.ts";
+import { Card, Empty, Loading, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
+import { LeftOut, MayNot, useInquiry, usePolled } from "./asking.tsx";
+import { hotKeysDirective, readHotKeys } from "./hot-keys.ts";
+import { HotList } from "./hot-list.tsx";
+import { type Inquiry, isSilent } from "./inquiry.ts";
+import { LogList } from "./log-list.tsx";
+import { kinds, LogReader, orders, thresholdNames } from "./logs.ts";
+import { readSettings } from "./setting.ts";
+import "./commands.css";
+
+/** The node that serves the page passes on all replies, so a larger site is read less often. */
+const everyMsMin = 3000;
+const everyMsPerNode = 100;
+
+const directives = [hotKeysDirective, ...Object.values(thresholdNames)];
+const rights = [
+  ["SLOWLOG", "GET", "1"],
+  ["COMMANDLOG", "GET", "1", "slow"],
+  ["HOTKEYS", "GET"],
+  ["CONFIG", "GET", hotKeysDirective],
+  ["CONFIG", "SET", hotKeysDirective, "0"],
+];
+
+function change(query: URLSearchParams, changes: Record<string, string | undefined>): void {
+  location.hash = hrefOf("commands", { ...Object.fromEntries(query), ...changes });
+}
 
 export function CommandsView(): JSX.Element {
-  return <ViewTitle title="Commands" />;
+  const { query } = useRoute();
+  const inquiry = useInquiry(rights);
+  const servers = useSurroundings().site.nodes.filter(({ role }) => role !== "sentinel");
+  const chosen = query.get("node") ?? "";
+  const nodes = servers.filter(({ address }) => chosen === "" || address === chosen);
+  const tools = (servers.length > 1 || chosen !== "") && (
+    <select
+      aria-label="Node"
+      value={chosen}
+      onChange={(event) => change(query, { node: event.currentTarget.value || undefined })}
+    >
+      <option value="">All nodes</option>
+      {servers.map(({ address, label, role }) => (
+        <option key={address} value={address}>
+          {label} ({role})
+        </option>
+      ))}
+    </select>
+  );
+  return (
+    <>
+      <ViewTitle title="Commands" tools={tools} />
+      {nodes.length === 0 ? (
+        <Empty title={chosen === "" ? "There is no server to ask." : "There is no such node."}>
+          {chosen !== "" && <a href={hrefOf("commands")}>Show all nodes</a>}
+        </Empty>
+      ) : (
+        <WhenLoaded loaded={inquiry}>
+          {(value) => <Lists key={chosen} inquiry={value} nodes={nodes} query={query} />}
+        </WhenLoaded>
+      )}
+    </>
+  );
+}
+
+interface ListsProps {
+  readonly inquiry: Inquiry;
+  readonly nodes: readonly SiteNode[];
+  readonly query: URLSearchParams;
+}
+
+function Lists({ inquiry, nodes, query }: ListsProps): JSX.Element {
+  const reader = useMemo(() => new LogReader(inquiry), [inquiry]);
+  const everyMs = Math.max(everyMsMin, nodes.length * everyMsPerNode);
+  const read = () => Promise.all([readHotKeys(inquiry, nodes), reader.read(nodes)]);
+  const lists = usePolled(nodes, read, everyMs);
+  const settings = usePolled(nodes, () => readSettings(inquiry, nodes, directives), 5 * everyMs);
+  const answering = nodes.filter((node) => !isSilent(node));
+  const isDenied = (name: string): boolean => {
+    const codes = answering.map((node) => inquiry.obstacle(node, name)?.code);
+    return codes.includes("denied") && !codes.includes(undefined);
+  };
+  const seesKeys = !isDenied("HOTKEYS GET");
+  const seesLogs =
+    !isDenied("SLOWLOG GET") || answering.some((node) => !inquiry.obstacle(node, "COMMANDLOG GET"));
+  const reload = (): void => {
+    settings.reload();
+    lists.reload();
+  };
+  if (answering.length === 0) {
+    return (
+      <Empty title={`${nodes.length === 1 ? "The node does not answer" : "No node answers"}.`}>
+        The lists appear when that changes.
+      </Empty>
+    );
+  }
+  if (settings.value === undefined && settings.error === undefined) return <Loading />;
+  const values = settings.value ?? new Map();
+  return (
+    <WhenLoaded loaded={lists}>
+      {([hot, logs]) => (
+        <>
+          <LeftOut gaps={[...(seesKeys ? hot.gaps : []), ...(seesLogs ? logs.gaps : [])]} />
+          {seesKeys ? (
+            <HotList {...{ inquiry, nodes, hot }} settings={values} onChanged={reload} />
+          ) : (
+            <Card title="Hot keys">
+              <MayNot see="hot keys" command="HOTKEYS GET" />
+            </Card>
+          )}
+          {seesLogs ? (
+            <LogList
+              logs={logs}
+              settings={values}
+              kind={kinds.find((kind) => kind === query.get("kind")) ?? "all"}
+              order={orders.find((order) => order === query.get("sort")) ?? "time"}
+              onChange={(changes) => change(query, changes)}
+            />
+          ) : (
+            <Card title="Slow and large commands">
+              <MayNot see="slow commands" command="SLOWLOG GET" />
+            </Card>
+          )}
+        </>
+      )}
+    </WhenLoaded>
+  );
 }

@@ -1,0 +1,70 @@
+/** What the views of slots and of commands share: the user's rights, polling, and the notice of missing nodes. */
+import type { JSX } from "preact";
+import { useMemo, useRef } from "preact/hooks";
+import type { Words } from "../../protocol.ts";
+import type { Site, SiteNode } from "../../site.ts";
+import { call, command, runAll } from "../data/api.ts";
+import { type Loaded, useLoaded, useSurroundings } from "../data/hooks.ts";
+import { Empty, Notice } from "../parts/parts.tsx";
+import { type Gaps, gapsText, Inquiry, isSilent, nameOf } from "./inquiry.ts";
+
+/**
+ * The rules of a sentinel say nothing about those of its servers. So commands that read are tried there, and a server is
+ * asked about CONFIG SET, which has a button.
+ */
+async function rightsAtServers(
+  site: Site,
+  user: string,
+  commands: readonly Words[],
+): Promise<boolean[]> {
+  const server = site.nodes.find(({ role, facts }) => role !== "sentinel" && facts !== null);
+  const may = async (words: Words): Promise<boolean> => {
+    if (nameOf([words]) !== "CONFIG SET") return true;
+    if (server === undefined) return false;
+    const asked = command({ target: server.address }, ["ACL", "DRYRUN", user, ...words]);
+    return (await asked.catch(() => undefined))?.text === "OK";
+  };
+  return Promise.all(commands.map(may));
+}
+
+/** Returns an inquiry that knows which of these commands the user may run. */
+export function useInquiry(commands: readonly Words[]): Loaded<Inquiry> {
+  const { session, site } = useSurroundings();
+  const loaded = useLoaded("rights", () =>
+    site.kind === "sentinel"
+      ? rightsAtServers(site, session.user, commands)
+      : call("may", commands),
+  );
+  const rights = loaded.value;
+  const value = useMemo(() => {
+    const forbidden = commands.filter((_, at) => !rights?.[at]).map((words) => nameOf([words]));
+    return rights && new Inquiry(runAll, forbidden);
+  }, [rights]);
+  return { ...loaded, value };
+}
+
+/** Like `useLoaded`, but it loads anew when one of the nodes falls silent or returns, and keeps the value meanwhile. */
+export function usePolled<Value>(
+  nodes: readonly SiteNode[],
+  load: () => Promise<Value>,
+  everyMs: number,
+): Loaded<Value> {
+  const key = nodes.map((node) => `${node.address} ${isSilent(node)}`).join();
+  const loaded = useLoaded(key, load, everyMs);
+  const last = useRef<Value | undefined>(undefined);
+  last.current = loaded.value ?? last.current;
+  return { ...loaded, value: last.current };
+}
+
+export function LeftOut({ gaps }: { gaps: Gaps }): JSX.Element | null {
+  if (gaps.length === 0) return null;
+  return <Notice tone="warning">Some nodes are left out. {gapsText(gaps)}</Notice>;
+}
+
+export function MayNot({ see, command }: { see: string; command: string }): JSX.Element {
+  return (
+    <Empty title={`This user may not see ${see}.`}>
+      That needs the right <code>+{command.toLowerCase().replace(" ", "|")}</code>.
+    </Empty>
+  );
+}

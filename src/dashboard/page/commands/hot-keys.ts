@@ -1,0 +1,40 @@
+/** The most used keys of many nodes as one list. */
+import type { SiteNode } from "../../site.ts";
+import { fieldsOf } from "../data/replies.ts";
+import { type Gaps, type Inquiry, isGap } from "./inquiry.ts";
+
+export const hotKeysDirective = "hotkeys-top-k";
+export const hotKeysMax = 100;
+
+export interface HotKey {
+  readonly node: string;
+  readonly key: string;
+  readonly database: number;
+  readonly perSecond: number;
+}
+
+export interface HotKeys {
+  /** The most used first. */
+  readonly keys: readonly HotKey[];
+  /** Nodes that do not have the command. */
+  readonly unable: readonly SiteNode[];
+  readonly gaps: Gaps;
+}
+
+export async function readHotKeys(inquiry: Inquiry, nodes: readonly SiteNode[]): Promise<HotKeys> {
+  const outcomes = await inquiry.ask(nodes.map((node) => [node, [["HOTKEYS", "GET"]]]));
+  const keys = outcomes.flatMap((outcome, at) =>
+    (isGap(outcome) ? [] : (outcome[0]?.items ?? [])).map(fieldsOf).map((fields) => ({
+      node: nodes[at]!.address,
+      key: fields.get("key")?.text ?? "",
+      database: Number(fields.get("db")?.text ?? 0),
+      perSecond: Number(fields.get("qps")?.text ?? 0),
+    })),
+  );
+  const gaps = outcomes.flatMap((each, at) => (isGap(each) ? [[nodes[at]!, each] as const] : []));
+  return {
+    keys: keys.sort((left, right) => right.perSecond - left.perSecond).slice(0, hotKeysMax),
+    unable: gaps.filter(([, { code }]) => code === "unknown").map(([node]) => node),
+    gaps: gaps.filter(([, { code }]) => code !== "unknown"),
+  };
+}

@@ -1,0 +1,115 @@
+/** The card with the hot keys. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { countText } from "../../format.ts";
+import type { SiteNode } from "../../site.ts";
+import { Card, Empty, Meter, NodeLink, Table } from "../parts/parts.tsx";
+import { type HotKey, type HotKeys, hotKeysDirective } from "./hot-keys.ts";
+import { type Inquiry, labelsOf } from "./inquiry.ts";
+import { KeyLink } from "./key-link.tsx";
+import type { Change, Settings } from "./setting.ts";
+import { Switch } from "./switch.tsx";
+
+/** What the button sets the directive to. */
+const keysPerNode = 16;
+const firstRowCount = 8;
+
+const changes: Record<"on" | "off", Change> = {
+  on: (_, old) => (old === "0" ? [`${keysPerNode}`] : []),
+  off: () => ["0"],
+};
+const texts = {
+  on: `Each node then counts a sample of the keys that commands use, 1 % by default, and keeps the ${keysPerNode} most used. That costs some processor time for each command.`,
+  off: "The nodes stop counting keys, also for other tools that read HOTKEYS.",
+};
+const needs = "That needs Atoll or Valkey 9.2; the HOTKEYS of Redis is another command.";
+
+interface HotListProps {
+  readonly inquiry: Inquiry;
+  readonly nodes: readonly SiteNode[];
+  readonly hot: HotKeys;
+  readonly settings: Settings;
+  readonly onChanged: () => void;
+}
+
+export function HotList({ inquiry, nodes, hot, settings, onChanged }: HotListProps): JSX.Element {
+  const able = nodes.filter((node) => !hot.unable.some(({ address }) => address === node.address));
+  const settingOf = ({ address }: SiteNode): string | undefined =>
+    settings.get(address)?.get(hotKeysDirective);
+  const off = able.filter((node) => settingOf(node) === "0");
+  const isOn = able.some((node) => Number(settingOf(node)) > 0);
+  const tools = (
+    <Switch
+      {...{ inquiry, changes, texts, onChanged }}
+      nodes={able}
+      subject="hot keys"
+      directive={hotKeysDirective}
+      state={{ on: isOn, off: off.length > 0 }}
+    />
+  );
+  const remarks = [
+    isOn && off.length > 0 && `Turned off at ${labelsOf(off)}.`,
+    able.length > 0 && hot.unable.length > 0 && `Not counted at ${labelsOf(hot.unable)}. ${needs}`,
+  ].filter(Boolean);
+  return (
+    <Card title="Hot keys" note={hot.keys.length > 0 && "estimated from a sample"} tools={tools}>
+      {hot.keys.length > 0 ? (
+        <Rows keys={hot.keys} />
+      ) : able.length === 0 ? (
+        <Empty title={`Hot keys are not counted at ${labelsOf(nodes)}.`}>{needs}</Empty>
+      ) : isOn ? (
+        <Empty title="No key is hot.">
+          With little traffic, raise <code>hotkeys-sampling-percentage</code>.
+        </Empty>
+      ) : (
+        <Empty title={off.length > 0 ? "Hot keys are turned off." : "No hot keys are known."}>
+          Nodes count their most used keys while <code>{hotKeysDirective}</code> is above 0.
+        </Empty>
+      )}
+      {remarks.length > 0 && <p class="commands-foot">{remarks.join(" ")}</p>}
+    </Card>
+  );
+}
+
+function Rows({ keys }: { keys: readonly HotKey[] }): JSX.Element {
+  const [showsAll, setShowsAll] = useState(false);
+  const most = keys[0]?.perSecond || 1;
+  return (
+    <>
+      <Table label="Hot keys">
+        <thead>
+          <tr>
+            <th class="commands-name">Key</th>
+            <th>Node</th>
+            <td class="wide-only commands-bar" />
+            <th class="number">Uses/s</th>
+          </tr>
+        </thead>
+        <tbody>
+          {keys.slice(0, showsAll ? undefined : firstRowCount).map((each) => (
+            <tr key={`${each.node} ${each.database} ${each.key}`}>
+              <td>
+                <KeyLink name={each.key} database={each.database} node={each.node} />
+                {each.database > 0 && <span class="muted"> in database {each.database}</span>}
+              </td>
+              <td>
+                <NodeLink address={each.node} />
+              </td>
+              <td class="wide-only">
+                <Meter part={each.perSecond / most} />
+              </td>
+              <td class="number">{countText(each.perSecond)}</td>
+            </tr>
+          ))}
+        </tbody>
+      </Table>
+      {keys.length > firstRowCount && (
+        <div class="commands-foot">
+          <button type="button" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? "Show fewer" : `Show ${keys.length} keys`}
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
