@@ -1,6 +1,177 @@
+/** The view of a cluster's slots. Its address has `by` (keys or traffic), `slot` and `owner`. */
 import type { JSX } from "preact";
-import { ViewTitle } from "../parts/parts.tsx";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { LeftOut, useInquiry, usePolled } from "../commands/asking.tsx";
+import { type Inquiry, isSilent, labelsOf } from "../commands/inquiry.ts";
+import { type Loaded, useSurroundings } from "../data/hooks.ts";
+import { hrefOf, useRoute } from "../data/route.ts";
+import { Card, Choice, Empty, Notice, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
+import { Details, Finder } from "./details.tsx";
+import { Marks, Owners, TopSlots } from "./legend.tsx";
+import { SlotMap } from "./map.tsx";
+import { type Ownership, ownershipOf, slotOf } from "./owners.ts";
+import { scaleOf } from "./scale.ts";
+import { TrafficState } from "./traffic.tsx";
+import { countEveryMs, statsCommand, statsDirective, type Usage, UsageReader } from "./usage.ts";
+import "./slots.css";
+
+/** Reading all slots costs their owners some tens of milliseconds together. */
+const everyMs = 15_000;
+/** A rate needs two readings. */
+const secondReadingMs = 1500;
+/** Browsers ignore an address that changes as often as a held key repeats. */
+const settleMs = 150;
+
+const rights = [
+  ["CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", "0"],
+  ["CLUSTER", "COUNTKEYSINSLOT", "0"],
+  ["CLUSTER", "GETKEYSINSLOT", "0", "1"],
+  ["CLUSTER", "KEYSLOT", "key"],
+  ["CONFIG", "GET", statsDirective],
+  ["CONFIG", "SET", statsDirective, "yes"],
+];
 
 export function SlotsView(): JSX.Element {
-  return <ViewTitle title="Slots" />;
+  const { missingRight } = useSurroundings().site;
+  const inquiry = useInquiry(rights);
+  if (missingRight === null && inquiry.value !== undefined)
+    return <Slots inquiry={inquiry.value} />;
+  return (
+    <>
+      <ViewTitle title="Slots" />
+      {missingRight === null ? (
+        <WhenLoaded loaded={inquiry}>{() => null}</WhenLoaded>
+      ) : (
+        <Empty title="This user may not see the slots.">
+          That needs the right to run <code>{missingRight}</code>.
+        </Empty>
+      )}
+    </>
+  );
+}
+
+function useUsage(inquiry: Inquiry, { owners }: Ownership): Loaded<Usage> & { isWaiting: boolean } {
+  const reader = useMemo(() => new UsageReader(inquiry, () => performance.now()), [inquiry]);
+  const nodes = owners.map(({ node }) => node);
+  const loaded = usePolled(nodes, () => reader.read(nodes), everyMs);
+  const slots = loaded.value?.slots;
+  // A few slots lack a rate all the time while slots are moved.
+  const isWaiting = useMemo(() => {
+    const measured = slots?.filter((use) => use?.total) ?? [];
+    return measured.filter((use) => !use?.rate).length > measured.length / 4;
+  }, [slots]);
+  useEffect(() => {
+    const timer = isWaiting ? setTimeout(loaded.reload, secondReadingMs) : undefined;
+    return () => clearTimeout(timer);
+  }, [slots]);
+  return { ...loaded, isWaiting };
+}
+
+/** The selected slot, which the address follows after a moment. */
+function useSelection(
+  inAddress: number | undefined,
+  addressOf: (slot: number | undefined) => string,
+): [number | undefined, (slot: number) => void] {
+  const [ahead, setAhead] = useState<number>();
+  const address = addressOf(ahead);
+  useEffect(() => {
+    if (ahead === undefined) return;
+    if (ahead === inAddress) return setAhead((now) => (now === ahead ? undefined : now));
+    const timer = setTimeout(() => location.replace(address), settleMs);
+    return () => clearTimeout(timer);
+  }, [ahead, inAddress, address]);
+  return [ahead ?? inAddress, setAhead];
+}
+
+function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
+  const { site } = useSurroundings();
+  const { query } = useRoute();
+  const addressWith = (changes: Record<string, string | undefined>): string =>
+    hrefOf("slots", { ...Object.fromEntries(query), ...changes });
+  const by = (["keys", "traffic"] as const).find((name) => name === query.get("by"));
+  const settled = slotOf(query.get("slot"));
+  const [selected, select] = useSelection(settled, (slot) =>
+    addressWith({ slot: slot?.toString() }),
+  );
+  const panel = useRef<HTMLDivElement>(null);
+
+  const ownership = useMemo(() => ownershipOf(site), [site]);
+  const { value: usage, error, reload, isWaiting } = useUsage(inquiry, ownership);
+  const scale = useMemo(() => scaleOf(usage?.slots ?? [], by ?? "keys"), [usage, by]);
+  const only = ownership.owners.find(({ node }) => node.address === query.get("owner"));
+  const picture = { ownership, scale: by && scale, only };
+  const showOnly = (owner: string | undefined): void => location.assign(addressWith({ owner }));
+  const colours = (
+    <Choice
+      label="Colour by"
+      value={by ?? "owner"}
+      options={[
+        ["owner", "Owner"],
+        ["keys", "Keys"],
+        ["traffic", "Traffic"],
+      ]}
+      onChange={(name) => location.assign(addressWith({ by: name === "owner" ? undefined : name }))}
+    />
+  );
+  const tools = (
+    <>
+      {only && (
+        <button type="button" class="quiet" onClick={() => showOnly(undefined)}>
+          Show all owners
+        </button>
+      )}
+      {colours}
+    </>
+  );
+  const owners = ownership.owners.map(({ node }) => node);
+  const seldom = owners.filter(
+    (node) => by === "keys" && !isSilent(node) && inquiry.obstacle(node, statsCommand),
+  );
+  const pace = `read every ${everyMs / 1000} s${seldom.length > 0 ? `; ${labelsOf(seldom)} every ${countEveryMs / 1000} s` : ""}`;
+  return (
+    <>
+      <ViewTitle
+        title="Slots"
+        tools={<a href={hrefOf("commands")}>Hot keys and slow commands</a>}
+      />
+      {error !== undefined && <Notice>{error}</Notice>}
+      <LeftOut gaps={usage?.gaps ?? []} />
+      <Card title="Map" note={by && <span class="wide-only">{pace}</span>} tools={tools}>
+        {by === "traffic" && usage && (
+          <TrafficState inquiry={inquiry} owners={owners} usage={usage} onChanged={reload} />
+        )}
+        <div class="slots-layout">
+          <div class="padded">
+            <SlotMap picture={picture} selected={selected} onSelect={select} />
+            <Marks picture={picture} />
+          </div>
+          <div ref={panel} class="padded slots-panel">
+            <Finder inquiry={inquiry} onFound={select} />
+            {selected === undefined ? (
+              <p class="muted">Select a slot on the map, by a click or with the arrow keys.</p>
+            ) : (
+              <Details
+                {...{ inquiry, ownership }}
+                slot={selected}
+                isSettled={selected === settled}
+                use={usage?.slots[selected]}
+                onSelect={select}
+              />
+            )}
+          </div>
+        </div>
+      </Card>
+      <div class="columns slots-tables">
+        <Owners picture={picture} onOnly={showOnly} />
+        <TopSlots
+          {...{ ownership, scale, selected }}
+          isWaiting={usage === undefined || (by === "traffic" && isWaiting)}
+          onSelect={(slot) => {
+            select(slot);
+            panel.current?.scrollIntoView({ block: "nearest" });
+          }}
+        />
+      </div>
+    </>
+  );
 }

@@ -1,0 +1,150 @@
+/** Reads the keys and the traffic of all slots from their owners. */
+import type { Reply } from "../../../resp/reply.ts";
+import type { Words } from "../../protocol.ts";
+import type { SiteNode } from "../../site.ts";
+import { type Gap, type Gaps, type Inquiry, isGap } from "../commands/inquiry.ts";
+import type { Change } from "../commands/setting.ts";
+import { fieldsOf } from "../data/replies.ts";
+import { slotCount } from "./owners.ts";
+
+export const statsDirective = "cluster-slot-stats-enabled";
+export const statsCommand = "CLUSTER SLOT-STATS";
+
+/** Of one node in one call. Its clients wait meanwhile, and all slots at once would appear in its slow log. */
+export const pieceSlotsMax = 1024;
+/** A node without SLOT-STATS gets a command for each slot, which shows in its statistics. */
+export const countEveryMs = 60_000;
+/** A rate over a shorter time would be mostly noise. */
+const spanMsMin = 500;
+
+export interface Traffic {
+  readonly bytesIn: number;
+  readonly bytesOut: number;
+  readonly microseconds: number;
+}
+
+export interface SlotUse {
+  readonly owner: string;
+  readonly atMs: number;
+  readonly keys: number;
+  /** Undefined if the owner does not measure it. */
+  readonly total?: Traffic | undefined;
+  /** Per second; undefined until there are two totals. */
+  readonly rate?: Traffic | undefined;
+}
+
+export interface Usage {
+  /** By slot; undefined where the owner has not answered. */
+  readonly slots: readonly (SlotUse | undefined)[];
+  readonly gaps: Gaps;
+}
+
+export type Measure = "keys" | "traffic";
+
+export function amountOf(use: SlotUse | undefined, measure: Measure): number | undefined {
+  return measure === "keys" ? use?.keys : use?.rate && use.rate.bytesIn + use.rate.bytesOut;
+}
+
+function piecesOf({ slots }: SiteNode): number[][] {
+  const all = slots
+    .toSorted(([left], [right]) => left - right)
+    .flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, at) => first + at));
+  return Array.from({ length: Math.ceil(all.length / pieceSlotsMax) }, (_, at) =>
+    all.slice(at * pieceSlotsMax, (at + 1) * pieceSlotsMax),
+  );
+}
+
+function useOf(owner: string, atMs: number, stats: Reply, old: SlotUse | undefined): SlotUse {
+  const fields = fieldsOf(stats);
+  const number = (name: string): number => Number(fields.get(name)?.text ?? 0);
+  const keys = number("key-count");
+  if (!fields.has("network-bytes-in")) return { owner, atMs, keys };
+  const total = {
+    bytesIn: number("network-bytes-in"),
+    bytesOut: number("network-bytes-out"),
+    microseconds: number("cpu-usec"),
+  };
+  const before = old?.owner === owner ? old.total : undefined;
+  if (old === undefined || before === undefined) return { owner, atMs, keys, total };
+  if (atMs - old.atMs < spanMsMin) return { ...old, keys };
+  const perSecond = (name: keyof Traffic): number =>
+    ((total[name] - before[name]) * 1000) / (atMs - old.atMs);
+  const rate = {
+    bytesIn: perSecond("bytesIn"),
+    bytesOut: perSecond("bytesOut"),
+    microseconds: perSecond("microseconds"),
+  };
+  // Totals start again after a restart and after CONFIG RESETSTAT.
+  const isReset = Object.values(rate).some((value) => value < 0);
+  return { owner, atMs, keys, total, rate: isReset ? undefined : rate };
+}
+
+export class UsageReader {
+  private last: Usage["slots"] = [];
+
+  constructor(
+    private readonly inquiry: Inquiry,
+    private readonly nowMs: () => number,
+  ) {}
+
+  async read(owners: readonly SiteNode[]): Promise<Usage> {
+    const { inquiry, last } = this;
+    const slots = new Array<SlotUse | undefined>(slotCount).fill(undefined);
+    const gaps = new Map<SiteNode, Gap>();
+    const hasStats = (node: SiteNode): boolean => !inquiry.obstacle(node, statsCommand);
+    const isCounted = (node: SiteNode, slot: number): boolean =>
+      last[slot]?.owner === node.address && this.nowMs() - last[slot].atMs < countEveryMs;
+    let open = owners.map((node) => ({ node, pieces: piecesOf(node) }));
+    open = open.filter(({ node, pieces }) => {
+      if (hasStats(node) || inquiry.obstacle(node, "CLUSTER COUNTKEYSINSLOT")) return true;
+      if (!pieces.flat().every((slot) => isCounted(node, slot))) return true;
+      for (const slot of pieces.flat()) slots[slot] = last[slot];
+      return false;
+    });
+    for (;;) {
+      open = open.filter(({ node, pieces }) => pieces.length > 0 && !gaps.has(node));
+      if (open.length === 0) break;
+      const round = open.map((each) => ({ ...each, byStats: hasStats(each.node) }));
+      // The time of the answer would depend on the slowest node.
+      const atMs = this.nowMs();
+      const outcomes = await inquiry.ask(
+        round.map(({ node, pieces, byStats }) => [node, commandsOf(pieces[0]!, byStats)]),
+      );
+      round.forEach(({ node, pieces, byStats }, at) => {
+        const outcome = outcomes[at]!;
+        const owner = node.address;
+        if (isGap(outcome)) {
+          // A node that has just refused SLOT-STATS gets the other command in the next round.
+          if (!byStats || hasStats(node)) gaps.set(node, outcome);
+          return;
+        }
+        const piece = pieces.shift()!;
+        if (!byStats) {
+          for (const [index, slot] of piece.entries())
+            slots[slot] = { owner, atMs, keys: Number(outcome[index]?.text) };
+          return;
+        }
+        for (const { items } of outcome[0]?.items ?? []) {
+          const slot = Number(items[0]?.text);
+          slots[slot] = useOf(owner, atMs, items[1]!, last[slot]);
+        }
+      });
+    }
+    this.last = slots;
+    return { slots, gaps: [...gaps] };
+  }
+}
+
+function commandsOf(piece: readonly number[], byStats: boolean): Words[] {
+  if (!byStats) return piece.map((slot) => ["CLUSTER", "COUNTKEYSINSLOT", `${slot}`]);
+  return [["CLUSTER", "SLOT-STATS", "SLOTSRANGE", `${piece[0]}`, `${piece.at(-1)}`]];
+}
+
+// In later versions of Redis `yes` includes `mem`, which only a start can turn on. So it is neither added nor removed.
+const measuresMemory = (old: string): boolean => /yes|mem/.test(old);
+
+export const statsOn: Change = ({ facts }, old) =>
+  facts?.product === "Redis" && !measuresMemory(old) ? ["cpu net", "yes"] : ["yes"];
+
+export const statsOff: Change = ({ facts }, old) =>
+  facts?.product === "Redis" && measuresMemory(old) ? ["mem", "no"] : ["no"];
