@@ -167,6 +167,25 @@ export const waitRoundMs = 100;
 /** Ranges of slots that one call of SCAN visits. */
 export const scanRangesMax = 64;
 
+/** The dashboard's search for keys: COUNT of one SCAN, the nodes that are asked at once, and the pause after that. */
+export const keySearchCountMax = 1000;
+export const keySearchNodesMax = 8;
+export const keySearchPauseMs = 5;
+/** It stops after it has looked at so many keys, until the user asks for more. */
+export const keySearchBudget = 500_000;
+/** The names that it keeps, and their bytes. */
+export const keyListCountMax = 10_000;
+export const keyListBytesMax = 32 * 1024 * 1024;
+/** A key with a longer name is listed without details; and the same for opening it, as its name is in the address. */
+export const keyListedNameBytesMax = 1024;
+export const keyOpenedNameBytesMax = 64 * 1024;
+/** The dashboard loads and edits a value up to this size as a whole. A page of elements aims at the same size. */
+export const wholeValueBytesMax = 1024 * 1024;
+/** Calls of HSCAN and the like for one page of elements. */
+export const elementScansMax = 50;
+/** Attempts at a transaction whose key others keep changing. */
+export const editAttemptsMax = 5;
+
 /** Bytes of published messages that wait to be sent; and the same bytes counted once per subscriber. */
 export const outboxBytesMax = 256 * 1024;
 export const outboxCopiedBytesMax = 8 * 1024 * 1024;

@@ -1,0 +1,110 @@
+/** What the parts of the view share. */
+import type { ComponentChildren, JSX } from "preact";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { durationText } from "../../format.ts";
+import type { Words } from "../../protocol.ts";
+import { type Loaded, useLoaded } from "../data/hooks.ts";
+import { shown } from "../data/text.ts";
+import { type Change, commandsOf, type Store } from "./store.ts";
+
+/** Bytes in one line. Spaces at the ends are marked, since they are part of the name. */
+export function Bytes({ of, lengthMax }: { of: string; lengthMax?: number }): JSX.Element {
+  if (of === "") return <em class="muted">empty</em>;
+  const text = shown(of, lengthMax).replace(/^ | $/g, "\\x20");
+  return <span class="mono keys-bytes">{text}</span>;
+}
+
+export function ttlText(ttlMs: number): string {
+  return ttlMs <= 0 ? "expired" : durationText(Math.ceil(ttlMs / 1000));
+}
+
+/** A button stays in place while it cannot be pressed, so that it keeps the focus. */
+export function Pager(props: {
+  label: string;
+  onPrevious: (() => void) | false;
+  onNext: (() => void) | false;
+  children: ComponentChildren;
+}): JSX.Element {
+  const button = (text: string, onClick: (() => void) | false): JSX.Element => (
+    <button type="button" aria-disabled={!onClick} onClick={onClick || undefined}>
+      {text}
+    </button>
+  );
+  return (
+    <nav class="keys-pager" aria-label={props.label}>
+      <span class="muted">{props.children}</span>
+      {button("Previous", props.onPrevious)}
+      {button("Next", props.onNext)}
+    </nav>
+  );
+}
+
+/** A field whose text counts after Enter, or when it is cleared. */
+export function Finder(props: {
+  label: string;
+  value: string;
+  onFind: (text: string) => void;
+}): JSX.Element {
+  const [text, setText] = useState(props.value);
+  useEffect(() => setText(props.value), [props.value]);
+  return (
+    <input
+      type="search"
+      aria-label={props.label}
+      placeholder={props.label}
+      value={text}
+      spellcheck={false}
+      autocapitalize="off"
+      onKeyDown={({ key, currentTarget }) => key === "Enter" && props.onFind(currentTarget.value)}
+      onInput={({ currentTarget: { value } }) => {
+        setText(value);
+        if (value === "" && props.value !== "") props.onFind("");
+      }}
+    />
+  );
+}
+
+export interface Rights {
+  /** False until it is known. */
+  allow(change: Change | undefined): boolean;
+  /** Commands that alone keep the user from a change whose writes are allowed. */
+  readonly lacking: readonly string[];
+}
+
+/** Asks for the rights to make these changes, which have the real key and sample values. */
+export function useRights(store: Store, changes: readonly (Change | undefined)[]): Rights {
+  const nameOf = (command: Words): string => JSON.stringify(command.slice(0, 2));
+  const given = changes.filter((change) => change !== undefined);
+  const commands = new Map(given.flatMap(commandsOf).map((each) => [nameOf(each), each]));
+  const { value: allowed } = useLoaded([...commands.keys()].join(), async () => {
+    const rights = await store.may([...commands.values()]);
+    return new Set([...commands.keys()].filter((_, at) => rights[at]));
+  });
+  const may = (command: Words): boolean => allowed?.has(nameOf(command)) ?? false;
+  const hindered = given.filter(({ writes }) => writes.every(may)).flatMap(commandsOf);
+  return {
+    allow: (change) => change !== undefined && commandsOf(change).every(may),
+    lacking: [...new Set(hindered.filter((each) => !may(each)).map(([name]) => name!))],
+  };
+}
+
+export function Lacking({ rights: { lacking } }: { rights: Rights }): JSX.Element | null {
+  if (lacking.length === 0) return null;
+  return <p class="keys-note">To edit this safely, the user also needs {lacking.join(", ")}.</p>;
+}
+
+/** Loads anew at each revision and after a failover. The old value stays until then, and with it the focus. */
+export function useFresh<Value>(
+  { revision, store }: { readonly revision: number; readonly store: Store },
+  key: string,
+  load: () => Promise<Value>,
+): Loaded<Value> {
+  const loaded = useLoaded(key, load);
+  const state = `${revision} ${store.target}`;
+  const last = useRef(state);
+  useEffect(() => {
+    if (last.current !== state) loaded.reload();
+    last.current = state;
+  });
+  return loaded;
+}

@@ -1,0 +1,138 @@
+/** What is the same for keys of all types: their summary, and creating, renaming, expiring and deleting them. */
+import { keyListedNameBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
+import { isError, type Reply } from "../../../resp/reply.ts";
+import type { Words } from "../../protocol.ts";
+import { type Kind, keyIsGone, kinds } from "./kinds.ts";
+import { accepted, type Change, checkThat, type Store } from "./store.ts";
+
+export interface Summary {
+  /** `none` if the key does not exist. */
+  readonly type: string;
+  /** By the browser's clock; Infinity if never. The numbers are undefined if the user may not ask for them. */
+  readonly expiresAtMs: number | undefined;
+  readonly length: number | undefined;
+  readonly memoryBytes?: number | undefined;
+}
+
+function numberIn(reply: Reply | undefined): number | undefined {
+  return reply?.type === "integer" ? Number(reply.text) : undefined;
+}
+
+function summaryOf(type: Reply, ttl: Reply | undefined, length: Reply | undefined): Summary {
+  const ttlMs = numberIn(ttl);
+  const expiresAtMs = ttlMs === undefined ? undefined : ttlMs < 0 ? Infinity : Date.now() + ttlMs;
+  return { type: type.text, expiresAtMs, length: numberIn(length) };
+}
+
+export async function summarize(store: Store, key: string): Promise<Summary> {
+  const [type, ttl, memory] = await store.ask([
+    ["TYPE", key],
+    ["PTTL", key],
+    ["MEMORY", "USAGE", key],
+  ]);
+  const kind = kinds.get(accepted(type!).text);
+  const [length] = await store.ask(kind ? [[kind.lengthCommand, key]] : []);
+  return { ...summaryOf(type!, ttl, length), memoryBytes: numberIn(memory) };
+}
+
+/** For the rows of the list. Keys with very long names are left out. */
+export async function summarizeAll(
+  store: Store,
+  names: readonly string[],
+): Promise<Map<string, Summary | "no access" | "unavailable">> {
+  const keys = names.filter(({ length }) => length <= keyListedNameBytesMax);
+  const replies = await store.ask(
+    ["TYPE", "PTTL"].flatMap((name) => keys.map((key) => [name, key])),
+  );
+  const lengthCommands = keys.flatMap((key, at) => {
+    const kind = kinds.get(replies[at]!.text);
+    return kind ? [[kind.lengthCommand, key]] : [];
+  });
+  const lengthReplies = await store.ask(lengthCommands);
+  const lengths = new Map(lengthCommands.map(([, key], at) => [key, lengthReplies[at]]));
+  return new Map(
+    keys.map((key, at) => {
+      const type = replies[at]!;
+      const lack = isError(type, /^NOPERM/) ? "no access" : "unavailable";
+      const summary = summaryOf(type, replies[keys.length + at], lengths.get(key));
+      return [key, type.type === "error" ? lack : summary];
+    }),
+  );
+}
+
+export async function readRange(
+  store: Store,
+  key: string,
+  first: number,
+  last: number,
+): Promise<string> {
+  return (await store.read(["GETRANGE", key, `${first}`, `${last}`])).text;
+}
+
+/** Returns all bytes, or of a large string only the first. Never GET: the string may have grown since STRLEN. */
+export async function readString(
+  store: Store,
+  key: string,
+): Promise<{ bytes: string; length: number }> {
+  const length = Number((await store.read(["STRLEN", key])).text);
+  if (length > wholeValueBytesMax) return { bytes: await readRange(store, key, 0, 255), length };
+  const bytes = await readRange(store, key, 0, wholeValueBytesMax);
+  return bytes.length > wholeValueBytesMax
+    ? readString(store, key)
+    : { bytes, length: bytes.length };
+}
+
+const nameIsTaken = "A key of this name exists already. Choose another name, or delete that key.";
+
+export function createKey(key: string, kind: Kind, values: Words, ttlMs?: number): Change {
+  const checks = [checkThat(["TYPE", key], ({ text }) => text === "none", nameIsTaken)];
+  const expiry = ttlMs === undefined ? [] : expire(key, undefined, ttlMs).writes;
+  return { key, checks, writes: [kind.put(key, values), ...expiry] };
+}
+
+export function renameKey(key: string, name: string): Change {
+  return { key, checks: [], writes: [["RENAMENX", key, name]], ifNothing: nameIsTaken };
+}
+
+/** UNLINK frees a large value without holding up the node. */
+export function deleteKey(key: string, command: "UNLINK" | "DEL"): Change {
+  return { key, checks: [], writes: [[command, key]] };
+}
+
+/** Sets the time to live of a key or of one field. Undefined removes it. */
+export function expire(key: string, field: string | undefined, ttlMs: number | undefined): Change {
+  const [name, ...time] = ttlMs === undefined ? ["PERSIST"] : ["PEXPIRE", `${ttlMs}`];
+  const command =
+    field === undefined ? [name!, key, ...time] : [`H${name}`, key, ...time, "FIELDS", "1", field];
+  const ifNothing =
+    ttlMs === undefined
+      ? "There is no expiry to remove. Perhaps the time has run out."
+      : field === undefined
+        ? keyIsGone
+        : "The field no longer exists.";
+  return { key, checks: [], writes: [command], ifNothing };
+}
+
+const unitMs: Readonly<Record<string, number>> = {
+  ms: 1,
+  s: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+};
+
+/** Takes `90`, which is seconds, `15 min` or `1 d 12 h`. Nothing means no expiry. Zero would delete, and is refused. */
+export function ttlMsOf(typed: string): number | undefined {
+  const text = typed.trim().replace(/^[\d.]+$/, "$& s");
+  if (text === "") return undefined;
+  let sum = 0;
+  const rest = text.replace(/(\d+(?:\.\d+)?)\s*(ms|min|[smhd])\s*/g, (_, amount, unit) => {
+    sum += Number(amount) * unitMs[unit]!;
+    return "";
+  });
+  if (rest === "" && sum >= 1 && sum <= Number.MAX_SAFE_INTEGER) return Math.round(sum);
+  throw new Error(
+    "A time to live is more than zero, and looks like 90 s, 15 min, 2 h or 1 d 12 h.",
+  );
+}

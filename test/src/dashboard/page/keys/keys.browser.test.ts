@@ -1,0 +1,311 @@
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
+import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
+import type { Argument } from "../../../../support/resp-client.ts";
+import { startServer, until } from "../../../../support/server.ts";
+
+const markup = "<img src=x onerror=alert(1)>";
+const json = '{"id":732189744448016455,"name":"Zoë Müller","plan":"team","tags":["beta","eu"]}';
+const binaryName = Buffer.from("bin:\xff\x00", "latin1");
+const farMs = Date.now() + 30 * 86_400_000;
+
+describeWithBrowser("the view of keys", () => {
+  let browser: TestBrowser;
+  let site: DashboardCluster;
+  let tab: Tab;
+  const call = (...args: Argument[]) => site.cluster.callCluster(...args);
+  const lua = (key: Argument, code: string) => call("EVAL", code, 1, key);
+  const names = (on = tab) => on.page.locator(".keys-names tbody td:first-child").allInnerTexts();
+  const panel = (on = tab) => on.page.locator(".keys-open");
+  const row = (text: string) => panel().getByRole("row").filter({ hasText: text });
+  const dialog = (on = tab) => on.page.getByRole("dialog");
+  const untilNames = (count: number, on = tab) =>
+    until(async () => (await names(on)).length === count, 30_000);
+
+  async function open(key: string, pattern = "app:*"): Promise<void> {
+    await tab.go(`#/keys?${new URLSearchParams({ pattern, key })}`);
+    await panel().getByRole("heading", { name: key }).waitFor();
+  }
+  async function fill(values: Record<string, string>, on = tab): Promise<void> {
+    for (const [label, text] of Object.entries(values))
+      await dialog(on).getByLabel(label, { exact: true }).fill(text);
+  }
+  async function answer(button: string, values: Record<string, string> = {}, on = tab) {
+    await fill(values, on);
+    await on.press(button);
+    await dialog(on).waitFor({ state: "detached" });
+  }
+  const pressIn = (text: string, name: string) => row(text).getByRole("button", { name }).click();
+
+  beforeAll(async () => {
+    const args = ["--cluster-require-full-coverage", "no"];
+    [browser, site] = await Promise.all([TestBrowser.start(), DashboardCluster.start({ args })]);
+    await site.onAll("ACL", "SETUSER", "reader", "on", ">secret", "~app:*", "+@read");
+    await call("SET", "app:profile:1042", json, "PXAT", farMs);
+    await call(
+      "HSET",
+      "app:user:1042",
+      "name",
+      "Zoë Müller",
+      "email",
+      "zoe@example.org",
+      "code",
+      "00014",
+      "settings",
+      json,
+    );
+    await call("HPEXPIREAT", "app:user:1042", farMs, "FIELDS", 1, "code");
+    await call("RPUSH", "app:queue:mail", "welcome", "invoice", "reminder");
+    await call("SADD", "app:tags", "beta", "trial");
+    await call("ZADD", "app:scores", 1520, "ada", 990.5, "linus", "inf", "grace");
+    await call("XADD", "app:orders", "1700000000000-0", "item", "lamp", "price", "39.90");
+    await call("XGROUP", "CREATE", "app:orders", "billing", 0);
+    await call("SET", binaryName, Buffer.from("\xac\xed\x00\x05a\r\nb ", "latin1"));
+    await call("HSET", markup, markup, markup);
+    for (let at = 0; at < 120; at++) await call("SET", `session:${at}`, "v", "EX", 3600 + at * 97);
+    tab = await browser.open(site.httpPort(3), { at: "#/keys" });
+  });
+  afterAll(() => Promise.all([browser?.stop(), site?.stop()]));
+
+  test("finds the keys of all shards in pages, by the keyboard", async () => {
+    await tab.page.getByRole("searchbox").fill("session:*");
+    await tab.page.keyboard.press("Enter");
+    await tab.untilText("session:");
+    const found = [];
+    for (const [count, text] of [
+      [50, "1–50 of"],
+      [50, "51–100 of"],
+      [20, "101–120 of 120 keys"],
+    ] as const) {
+      await tab.untilText(text);
+      await until(
+        async () => (await names()).filter((name) => /^session/.test(name)).length === count,
+        30_000,
+      );
+      found.push(...(await names()));
+      if (count === 50) await tab.press("Next");
+    }
+    expect(new Set(found).size).toBe(120);
+    await tab.expectSound("keys-search");
+    await tab.page.getByRole("link", { name: found[100], exact: true }).focus();
+    await tab.page.keyboard.press("ArrowDown");
+    await tab.page.keyboard.press("Enter");
+    await panel().getByRole("heading", { name: found[101] }).waitFor();
+    await tab.go("#/keys?pattern=app:*&type=zset");
+    await untilNames(1);
+    expect(await names()).toEqual(["app:scores"]);
+  });
+
+  test("edits a string, but not over the change of someone else", async () => {
+    const key = "app:profile:1042";
+    await open(key);
+    await tab.untilText('"id": 732189744448016455');
+    await tab.expectSound("keys-string");
+    await tab.press("Edit");
+    expect(await dialog().getByLabel("Value").inputValue()).toBe(json);
+    await call("SET", key, "theirs", "KEEPTTL");
+    await fill({ Value: "mine" });
+    await tab.press("Save");
+    await tab.untilText("Someone has changed the value");
+    await tab.expectSound("keys-conflict");
+    await answer("Cancel");
+    await tab.untilText("theirs");
+    await tab.press("Edit");
+    await answer("Save", { Value: "mine é " });
+    expect([await call("GET", key), await call("PEXPIRETIME", key)]).toEqual(["mine é ", farMs]);
+  });
+
+  test("edits each kind of collection", async () => {
+    await open("app:user:1042");
+    await pressIn("settings", "Show");
+    await tab.expectSound("keys-hash");
+    await pressIn("00014", "Edit");
+    await answer("Save", { Value: "00015" });
+    expect(await call("HGET", "app:user:1042", "code")).toBe("00015");
+    expect(await call("HPEXPIRETIME", "app:user:1042", "FIELDS", 1, "code")).toEqual([farMs]);
+    await pressIn("email", "Expiry");
+    await answer("Save", { "Time to live": "2 d" });
+    await row("email").getByText(/^\d d/).waitFor();
+
+    await open("app:queue:mail");
+    await pressIn("invoice", "Delete");
+    await answer("Delete");
+    await row("invoice").waitFor({ state: "detached" });
+    await pressIn("reminder", "Edit");
+    await answer("Save", { Value: "farewell" });
+    expect(await call("LRANGE", "app:queue:mail", 0, -1)).toEqual(["welcome", "farewell"]);
+
+    await open("app:tags");
+    await tab.press("Add member");
+    await answer("Add", { Member: "paid" });
+    expect(await call("SISMEMBER", "app:tags", "paid")).toBe(1);
+
+    await open("app:scores");
+    await pressIn("linus", "Edit");
+    await answer("Save", { Score: "1e-17" });
+    expect(Number(await call("ZSCORE", "app:scores", "linus"))).toBe(1e-17);
+
+    await open("app:orders");
+    await tab.press("Add entry");
+    await tab.press("One more field");
+    await answer("Add", { Field: "item", Value: "desk", "Field 2": "price", "Value 2": "249" });
+    const [[, fields]] = await call("XREVRANGE", "app:orders", "+", "-", "COUNT", 1);
+    expect(fields).toEqual(["item", "desk", "price", "249"]);
+    await row("desk").waitFor();
+    await row("billing").waitFor();
+    await tab.expectSound("keys-stream");
+  });
+
+  test("creates, renames and deletes a key, and sets its expiry", async () => {
+    await tab.press("New key");
+    await dialog().getByLabel("Type").selectOption("Hash");
+    await fill({ Name: "{n}a", Field: "f", Value: "v", "Time to live": "1 h" });
+    await tab.expectSound("keys-new");
+    await answer("Create");
+    expect(await call("TTL", "{n}a")).toBeGreaterThan(0);
+    await panel().getByRole("heading", { name: "{n}a" }).waitFor();
+    await tab.press("Set expiry");
+    await answer("Save", { "Time to live": "" });
+    await tab.untilText("Never expires");
+    await tab.press("Rename");
+    await fill({ Name: "elsewhere" });
+    await tab.press("Rename");
+    await tab.untilText("must be in the same slot");
+    await answer("Rename", { Name: "{n}b" });
+    expect([await call("HGET", "{n}b", "f"), await call("TTL", "{n}b")]).toEqual(["v", -1]);
+    await panel().getByRole("heading", { name: "{n}b" }).waitFor();
+    await tab.press("Delete key");
+    await answer("Delete");
+    expect(await call("EXISTS", "{n}b")).toBe(0);
+  });
+
+  test("keeps binary values and markup as they are", async () => {
+    await open("bin:\\xff\\x00", "bin:*");
+    await tab.untilText("ac ed 00 05 61 0d 0a 62 20");
+    await tab.press("Edit");
+    await tab.page.keyboard.press("Control+End");
+    await tab.page.keyboard.type("\\x80");
+    await answer("Save");
+    expect(
+      await lua(
+        binaryName,
+        String.raw`return redis.call("GET", KEYS[1]) == "\172\237\0\5a\r\nb \128"`,
+      ),
+    ).toBe(1);
+    await open(markup, "<*");
+    await pressIn(markup, "Delete");
+    expect(await dialog().innerText()).toContain(markup);
+    expect([await names(), await tab.page.locator("img").count()]).toEqual([[markup], 0]);
+    await tab.expectSound("keys-markup");
+    await answer("Cancel");
+  });
+
+  test("shows huge values in parts", async () => {
+    await call("SETRANGE", "huge:string", 20_000_000, "the end");
+    await open("huge:string", "huge:*");
+    await tab.untilText("cannot be edited here");
+    await tab.page.getByLabel("Start at byte").fill("19999904");
+    await tab.page.keyboard.press("Enter");
+    await tab.untilText("the end");
+    expect(await panel().getByRole("button", { name: "Edit" }).count()).toBe(0);
+    await tab.expectSound("keys-huge");
+    await lua("huge:list", `redis.call("RPUSH", KEYS[1], string.rep("x", 17e6), "small")`);
+    await open("huge:list", "huge:*");
+    await tab.untilText("too large to show");
+    await tab.press("Next");
+    await row("small").waitFor();
+    await call("SET", `long:${"n".repeat(100_000)}`, "v");
+    await tab.go("#/keys?pattern=long:*");
+    await tab.untilText("too long to open");
+    await tab.expectSound("keys-long-name");
+  });
+
+  test("a user who may only read sees no button to change, on a dark phone", async () => {
+    const options = { viewport: phone, colorScheme: "dark" } as const;
+    const own = await browser.open(site.httpPort(0), { ...options, at: "#/keys?pattern=app:*" });
+    await own.page.getByRole("cell", { name: "Sorted set" }).waitFor();
+    await untilNames(6, own);
+    await own.expectSound("keys-phone-list");
+    await own.page.getByRole("link", { name: "app:user:1042" }).click();
+    await own.untilText("zoe@example.org");
+    await own.expectSound("keys-phone-hash");
+    const login = await site.client(0).logIn("reader", "secret");
+    const [name, value] = login.cookie.split("=");
+    await own.page.context().addCookies([{ name, value, url: own.url }]);
+    await own.page.reload();
+    await own.untilText("zoe@example.org");
+    await own.page.getByRole("link", { name: "Back to the list" }).click();
+    await own.go("#/keys?pattern=session:*");
+    await own.untilText("no access");
+    await own.page
+      .getByRole("link", { name: /^session/ })
+      .first()
+      .click();
+    await own.untilText("This user may not run TYPE on this key.");
+    await own.go("#/keys?key=app:user:1042");
+    await own.untilText("zoe@example.org");
+    await own.expectSound("keys-phone-reader");
+    const buttons = await own.page.getByRole("main").getByRole("button").allInnerTexts();
+    expect(buttons.filter((text) => text !== "Show")).toEqual(["Reload"]);
+    for (const member of site.cluster.members) expect(await member.call("ACL", "LOG")).toEqual([]);
+    await own.close();
+  });
+
+  test("on a replica and on a sentinel it changes the primary, in any database", async () => {
+    const primary = await startServer({ args: ["--save", ""] });
+    const port = String(primary.port);
+    const fronts = [
+      await startDashboard({ args: ["--replicaof", "127.0.0.1", port] }),
+      await startDashboard({
+        args: ["--sentinel"],
+        config: `sentinel monitor shop 127.0.0.1 ${port} 1\n`,
+      }),
+    ];
+    try {
+      const client = await primary.connect();
+      await client.must("SELECT", 3);
+      await client.must("SET", "k", "v");
+      for (const { httpPort } of fronts) {
+        const own = await browser.open(httpPort, { at: "#/keys?db=3&key=k", colorScheme: "dark" });
+        await own.press("Edit");
+        await answer("Save", { Value: `by ${httpPort}` }, own);
+        expect(await client.call("GET", "k")).toBe(`by ${httpPort}`);
+        await own.untilText(`by ${httpPort}`);
+        await own.expectSound("keys-dark");
+        await own.close();
+      }
+    } finally {
+      await Promise.all([primary.stop(), ...fronts.map(({ server }) => server.stop())]);
+    }
+  });
+
+  test("a long search stops by itself, and goes on when asked", async () => {
+    const { server, httpPort } = await startDashboard({ args: ["--enable-debug-command", "yes"] });
+    try {
+      await (await server.connect()).must("DEBUG", "POPULATE", 700_000);
+      const own = await browser.open(httpPort, { at: "#/keys?pattern=*rare*" });
+      await own.press("Stop");
+      await own.press("Search further");
+      await own.untilText(/Stopped: about [56]\d\d k keys/);
+      await own.expectSound("keys-stopped");
+      await own.close();
+    } finally {
+      await server.stop();
+    }
+  });
+
+  test("with a shard down, it finds the keys of the others", async () => {
+    const [lost, ...rest] = [2, 0, 1].map((index) => site.member(index));
+    const kept = (
+      await Promise.all(rest.map((member) => member.call("KEYS", "session:1?")))
+    ).flat();
+    await site.stopLoad();
+    await Promise.all([lost.kill(), site.member(5).kill()]);
+    await tab.go("#/keys?pattern=session:1?");
+    await tab.untilText(`The keys of ${lost.port} are missing`);
+    await untilNames(kept.length);
+    expect((await names()).sort()).toEqual(kept.sort());
+    await tab.page.getByRole("cell", { name: "String" }).first().waitFor();
+    await tab.expectSound("keys-shard-down");
+  });
+});

@@ -1,0 +1,62 @@
+import { expect, test } from "bun:test";
+import { databasesOf, keyCountIn, placeOf } from "../../../../../src/dashboard/page/keys/place.ts";
+
+const facts = {
+  keys: [
+    [0, 5],
+    [20, 1],
+  ],
+};
+const node = (address: string, more = {}) => ({
+  address,
+  role: "primary",
+  slots: [],
+  problem: null,
+  standing: "up",
+  facts,
+  ...more,
+});
+const siteOf = (kind: string, nodes: unknown[], more = {}) => ({
+  kind,
+  nodes,
+  groups: [],
+  missingRight: null,
+  ...more,
+});
+const silent = { problem: { code: "silent" }, facts: null };
+const slots = [[0, 1]];
+
+test("a cluster is scanned as a whole, and primary by primary while one is down", () => {
+  const well = [
+    node("a", { slots }),
+    node("b", { slots }),
+    node("r", { role: "replica", ...silent }),
+  ];
+  const whole = placeOf(siteOf("cluster", well));
+  expect([whole.target, whole.sources, keyCountIn(whole, 0)]).toEqual(["*", ["*"], 10]);
+  expect(databasesOf(siteOf("cluster", well), whole, 3)).toEqual([0, 3, 20]);
+  const lost = node("c", { slots, ...silent });
+  expect(placeOf(siteOf("cluster", [...well, lost]))).toMatchObject({
+    sources: ["a", "b"],
+    missing: [lost],
+  });
+  const blind = placeOf(siteOf("cluster", [lost], { missingRight: "INFO" }));
+  expect([blind.sources, keyCountIn(blind, 0)]).toEqual([["*"], undefined]);
+});
+
+test("a replica leads to its primary, or is read-only", () => {
+  const self = node("r", { role: "replica", isSelf: true });
+  expect(placeOf(siteOf("servers", [self, node("p")]))).toMatchObject({
+    target: "p",
+    isReadOnly: false,
+  });
+  expect(placeOf(siteOf("servers", [self, node("p", silent)]))).toMatchObject({
+    target: "*",
+    isReadOnly: true,
+  });
+});
+
+test("a sentinel leads to the primary of the group", () => {
+  const site = siteOf("sentinel", [node("p")], { groups: [{ name: "g", primary: "p" }] });
+  expect([placeOf(site, "g").sources, placeOf(site, "other")]).toEqual([["p"], undefined]);
+});
