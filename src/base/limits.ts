@@ -168,11 +168,11 @@ export const waitRoundMs = 100;
 export const scanRangesMax = 64;
 
 /** The dashboard's search for keys: COUNT of one SCAN, the nodes that are asked at once, and the pause after that. */
-export const keySearchCountMax = 1000;
+export const keySearchCountMax = 4000;
 export const keySearchNodesMax = 8;
 export const keySearchPauseMs = 5;
 /** It stops after it has looked at so many keys, until the user asks for more. */
-export const keySearchBudget = 500_000;
+export const keySearchBudget = 1_000_000;
 /** The names that it keeps, and their bytes. */
 export const keyListCountMax = 10_000;
 export const keyListBytesMax = 32 * 1024 * 1024;
@@ -181,8 +181,9 @@ export const keyListedNameBytesMax = 1024;
 export const keyOpenedNameBytesMax = 64 * 1024;
 /** The dashboard loads and edits a value up to this size as a whole. A page of elements aims at the same size. */
 export const wholeValueBytesMax = 1024 * 1024;
-/** Calls of HSCAN and the like for one page of elements. */
+/** Calls of HSCAN and the like for one page of elements, and their COUNT with a pattern. */
 export const elementScansMax = 50;
+export const elementScanCountMax = 1000;
 /** Attempts at a transaction whose key others keep changing. */
 export const editAttemptsMax = 5;
 

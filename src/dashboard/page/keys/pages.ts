@@ -1,5 +1,5 @@
 /** Reads the elements of a collection in pages whose size suits the elements. */
-import { elementScansMax, keySearchCountMax, wholeValueBytesMax } from "../../../base/limits.ts";
+import { elementScanCountMax, elementScansMax, wholeValueBytesMax } from "../../../base/limits.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
 import { patternOf } from "./escapes.ts";
@@ -113,7 +113,7 @@ async function scanned(
   cut: (items: Item[]) => Promise<Item[]> = async (items) => items,
 ): Promise<Page> {
   let { cursor, within } = { ...position, cursor: position.cursor || "0" };
-  const usual = find === "" || count < usualCount ? count : keySearchCountMax;
+  const usual = find === "" || count < usualCount ? count : elementScanCountMax;
   const ask = (options: Words): Promise<Reply> =>
     store.read([command!, key, cursor, ...options, ...flags]);
   const items: Item[] = [];

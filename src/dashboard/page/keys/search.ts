@@ -143,7 +143,9 @@ export class Search {
     this.hasSkipped ||= step.hasSkipped;
     this.keep(step.words);
     walk.cursor = step.cursor;
-    walk.count = Math.min(step.count * 2, keySearchCountMax);
+    // Steps grow only while they find little, so that replies stay short.
+    const factor = step.words.length < firstCount / 2 ? 2 : 1;
+    walk.count = Math.min(step.count * factor, keySearchCountMax);
     if (step.cursor !== "0") this.walks.push(walk);
   }
 

@@ -212,7 +212,7 @@ describeWithBrowser("the view of keys", () => {
     await lua("huge:list", `redis.call("RPUSH", KEYS[1], string.rep("x", 17e6), "small")`);
     await open("huge:list", "huge:*");
     await tab.untilText("too large to show");
-    await tab.press("Next");
+    await panel().getByRole("button", { name: "Next" }).click();
     await row("small").waitFor();
     await call("SET", `long:${"n".repeat(100_000)}`, "v");
     await tab.go("#/keys?pattern=long:*");
@@ -282,12 +282,17 @@ describeWithBrowser("the view of keys", () => {
   test("a long search stops by itself, and goes on when asked", async () => {
     const { server, httpPort } = await startDashboard({ args: ["--enable-debug-command", "yes"] });
     try {
-      await (await server.connect()).must("DEBUG", "POPULATE", 700_000);
+      await (await server.connect()).must("DEBUG", "POPULATE", 1_100_000);
       const own = await browser.open(httpPort, { at: "#/keys?pattern=*rare*" });
-      await own.press("Stop");
-      await own.press("Search further");
-      await own.untilText(/Stopped: about [56]\d\d k keys/);
+      await own.page.getByText("Stopped: about 1 M keys").waitFor({ timeout: 90_000 });
       await own.expectSound("keys-stopped");
+      const held = Promise.withResolvers<void>();
+      await own.page.route("**/run", (route) => held.promise.then(() => route.continue()));
+      await own.press("Search further");
+      await own.press("Stop");
+      held.resolve();
+      await own.press("Search further");
+      await own.untilText("No key matches.");
       await own.close();
     } finally {
       await server.stop();

@@ -1,6 +1,10 @@
 /** The view's reads and changes, without a browser, on Atoll and on the other servers that a site can have. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
-import { keySearchBudget, wholeValueBytesMax } from "../../../../../src/base/limits.ts";
+import {
+  keySearchBudget,
+  keySearchCountMax,
+  wholeValueBytesMax,
+} from "../../../../../src/base/limits.ts";
 import { decodeReplies } from "../../../../../src/dashboard/page/data/replies.ts";
 import { patternOf } from "../../../../../src/dashboard/page/keys/escapes.ts";
 import { changeString, kinds } from "../../../../../src/dashboard/page/keys/kinds.ts";
@@ -309,10 +313,10 @@ describe("a search of a database without end", () => {
     await search.fill(51);
     expect([search.state, search.names]).toEqual(["stopped", ["again"]]);
     const before = search.examinedCount;
-    expect(before).toBeWithin(keySearchBudget, keySearchBudget + 1000);
+    expect(before).toBeWithin(keySearchBudget, keySearchBudget + keySearchCountMax);
     pause = () => search.stop();
     await search.fill(51);
-    expect([search.state, search.examinedCount]).toEqual(["stopped", before + 1000]);
+    expect([search.state, search.examinedCount]).toEqual(["stopped", before + keySearchCountMax]);
   });
 
   test("keeps a bounded list", async () => {
