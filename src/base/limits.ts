@@ -420,6 +420,9 @@ export const surveyReplyMsMax = 5000;
 export const surveyDenialMs = 60_000;
 /** For how long the nodes of a survey may be addressed without a new one. */
 export const surveyKnownMs = 10_000;
+/** A site with more nodes is surveyed only every `surveyRestMs`, while all of them are up. */
+export const surveyEagerNodesMax = 32;
+export const surveyRestMs = 5000;
 /** Outside of a cluster, a replica that has gone is shown for this long. */
 export const surveyMissedMs = 10 * 60_000;
 /** Servers that are found by following replication. */

@@ -49,6 +49,8 @@ export interface NodeFacts {
   readonly version: string;
   readonly uptimeSeconds: number;
   readonly isLoading: boolean;
+  /** True for a sentinel that does not act, because it distrusts its clock. */
+  readonly isTilted?: boolean;
   readonly memoryBytes: number;
   /** `maxmemory`, or else what the node can have at most; 0 if that is unknown. */
   readonly ceilingBytes: number;

@@ -60,6 +60,7 @@ scenario(
     const { first, second, witness } = formPair(simulation);
     witness.crash();
     simulation.run(20_000);
+    expect(first.core.queries.info()).toEndWith(`cluster_witnesses:${witness.id}\r\n`);
     expect(first.serves(100)).toBe(true);
     witness.start();
     simulation.healAndAgree();

@@ -77,7 +77,11 @@ export const failedNode: NodeChange = { ...silentNode, standing: "failed" };
 export function changed(site: Site, changes: Readonly<Record<number, NodeChange>>): Site {
   const nodes = site.nodes.map((node, index) => {
     const { facts, ...rest } = changes[index] ?? {};
-    return { ...node, ...rest, facts: facts === null ? null : { ...node.facts!, ...facts } };
+    return {
+      ...node,
+      ...rest,
+      facts: facts === null ? null : node.facts && { ...node.facts, ...facts },
+    };
   });
   return { ...site, nodes };
 }

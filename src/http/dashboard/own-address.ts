@@ -18,8 +18,10 @@ function announced({ node, context }: DashboardModules): { host: string; port: n
   const myself = cluster?.core.queries.node(cluster.core.queries.myId);
   if (myself) return myself;
   if (context !== undefined) {
-    const { announceIp, announcePort } = context.state.settings;
-    return { host: announceIp, port: announcePort };
+    const { settings, groups } = context.state;
+    const linked = groups.values().find(({ primary }) => primary.contact.localIp !== "");
+    const host = settings.announceIp || (linked?.primary.contact.localIp ?? "");
+    return { host, port: settings.announcePort };
   }
   const host = configuration.get("replica-announce-ip");
   return { host, port: configuration.get("replica-announce-port") };

@@ -23,6 +23,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     ...productOf(info),
     uptimeSeconds: number("uptime_in_seconds"),
     isLoading: number("loading") === 1,
+    ...(info.includes("\nsentinel_tilt:1") && { isTilted: true }),
     memoryBytes: number("used_memory"),
     ceilingBytes: limit || number("total_system_memory"),
     evicts: limit > 0 && (policy.startsWith("allkeys") || hasVictims),

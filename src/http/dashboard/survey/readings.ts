@@ -26,7 +26,7 @@ export function silence(text: string): Problem {
   return { code: "silent", text };
 }
 
-const noAnswer = silence("It does not answer in time.");
+const noAnswer = silence("Its reply is overdue.");
 
 export class Readings {
   private readonly asking = new Set<string>();

@@ -3,7 +3,7 @@ import { surveyServersMax } from "../../../base/limits.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { isReplica } from "./facts.ts";
 import { isAnswer, type Reading } from "./readings.ts";
-import { isLocal, type Member, type Place, placeOf, portOf, type Round } from "./round.ts";
+import { isLocal, type Member, type Place, placeAt, placeOf, portOf, type Round } from "./round.ts";
 
 interface Server extends Place {
   host: string;
@@ -36,6 +36,8 @@ export async function surveyServers(
 
 class Walk {
   readonly servers: Server[] = [];
+  /** By address and by run ID. */
+  private readonly byName = new Map<string, Server>();
 
   constructor(private readonly round: Round) {}
 
@@ -46,10 +48,7 @@ class Walk {
 
   /** A server may have several addresses, but has one run ID. */
   find({ address }: Place, reading: Reading): Server | undefined {
-    const runId = runIdOf(reading);
-    return this.servers.find(
-      (each) => each.address === address || (runId && runId === runIdOf(each.reading)),
-    );
+    return this.byName.get(address) ?? this.byName.get(runIdOf(reading) ?? address);
   }
 
   private add({ address, host }: Place, reading: Reading, primary: string | null): Server {
@@ -57,6 +56,7 @@ class Walk {
     const role = follows ? "replica" : "primary";
     const server: Server = { address, host, reading, role, primary: follows ? primary : null };
     this.servers.push(server);
+    this.byName.set(address, server).set(runIdOf(reading) ?? address, server);
     return server;
   }
 
@@ -80,6 +80,9 @@ class Walk {
       if (known !== undefined && isLocal(known.host)) known.host = place.host;
       if (known !== undefined || this.isFull) return known;
       const replica = this.add(place, reading, primary.address);
+      // A primary that listens on all addresses does not know its own, but its replicas do.
+      const name = isAnswer(reading) ? infoText(reading.info, "master_host") : undefined;
+      if (name !== undefined && isLocal(primary.host) && !isLocal(place.host)) primary.host = name;
       await this.down(replica);
       return replica;
     };
@@ -104,8 +107,9 @@ class Walk {
 
   /** When a server on another machine says 127.0.0.1, it means that machine. */
   private seenFrom(server: Server, host: string, port: string): Place {
-    const isRemote = server.address !== this.round.own.address && !isLocal(server.host);
-    return placeOf(isRemote && isLocal(host) ? server.host : host, port);
+    const machine = placeAt(server.address).host;
+    const isRemote = server.address !== this.round.own.address && !isLocal(machine);
+    return placeOf(isRemote && isLocal(host) ? machine : host, port);
   }
 
   private get isFull(): boolean {

@@ -1,9 +1,11 @@
 /** Builds the `Site` that a user may see, by asking the nodes as that user. */
 import {
+  surveyEagerNodesMax,
   surveyKnownMs,
   surveyMissedMs,
   surveyRecentMs,
   surveyReplyMsMax,
+  surveyRestMs,
   surveyServersMax,
   surveyWaitMs,
 } from "../../../base/limits.ts";
@@ -103,6 +105,9 @@ class Surveyor {
     const kind = kinds[configuration.mode];
     const missing = neededCommands[kind].find((command) => !this.visitor.may(command));
     const missingRight = missing?.slice(0, 2).join(" ") ?? null;
+    const isFresh = clock.monotonicMs() - this.surveyedMs < surveyRestMs;
+    if (this.last && isFresh && missingRight === null && isLargeAndCalm(this.last))
+      return this.last;
     const {
       members,
       groups = [],
@@ -164,6 +169,12 @@ class Surveyor {
   }
 }
 
+function isLargeAndCalm({ nodes }: Site): boolean {
+  const isUp = ({ standing, problem }: SiteNode): boolean =>
+    standing === "up" && problem?.code !== "silent";
+  return nodes.length > surveyEagerNodesMax && nodes.every(isUp);
+}
+
 function refusal(reason: string): CallRefusal {
   return new CallRefusal(503, `The node that serves this page cannot list the nodes. ${reason}`);
 }
@@ -171,6 +182,7 @@ function refusal(reason: string): CallRefusal {
 /** In the order of their addresses, which does not change from one survey to the next. */
 function nodesOf(members: readonly Member[], ownAddress: string, nowMs: number): SiteNode[] {
   const readings = new Map(members.map(({ address, reading }) => [address, reading]));
+  const ownHost = members.find(({ address }) => address === ownAddress)?.host ?? "127.0.0.1";
   const byPort = Map.groupBy(members, portOf);
   const labelOf = (member: Member): string => {
     if (member.host === "") return member.address.slice(0, 8);
@@ -181,7 +193,7 @@ function nodesOf(members: readonly Member[], ownAddress: string, nowMs: number):
     const source = readings.get(primary ?? "");
     const node: SiteNode = {
       address,
-      host: host === "localhost" ? "127.0.0.1" : host,
+      host: ["localhost", "127.0.0.1", "::1"].includes(host) ? ownHost : host,
       label: labelOf(member),
       id: member.id ?? "",
       isSelf: address === ownAddress,

@@ -20,6 +20,7 @@ test.each([
   ["maxmemory:5 maxmemory_policy:volatile-lru", { evicts: false }],
   ["server_time_usec:50000000 rdb_last_save_time:20", { save: { ageSeconds: 30 } }],
   ["rdb_last_save_time:20", { save: { ageSeconds: 80, hasFailed: false } }],
+  ["sentinel_tilt:1", { isTilted: true }],
   ["rdb_last_bgsave_status:err", { save: { hasFailed: true } }],
   ["aof_enabled:1 aof_last_write_status:err", { save: { hasFailed: true, isAppendOnly: true } }],
   ["role:slave master_link_status:down", { link: { state: "down" } }],

@@ -2,8 +2,10 @@
 import { describe, expect, test } from "bun:test";
 import {
   surveyDenialMs,
+  surveyEagerNodesMax,
   surveyKnownMs,
   surveyMissedMs,
+  surveyRestMs,
   surveyServersMax,
   surveyWaitMs,
 } from "../../../../../src/base/limits.ts";
@@ -134,6 +136,26 @@ describe("a cluster", () => {
     expect([cluster, nodes.length]).toEqual([undefined, 2]);
   });
 
+  test("a large site is asked less often, unless a node is down", async () => {
+    const addresses = Array.from(
+      { length: surveyEagerNodesMax },
+      (_, at) => `127.0.0.1:${7001 + at}`,
+    );
+    const infos = Object.fromEntries(addresses.map((it) => [it, primary(it)]));
+    const { site, world, timesAsked } = cluster(
+      addresses.map((it) => line(it, it, "master")),
+      infos,
+    );
+    await site();
+    await site();
+    expect(timesAsked(other)).toBe(1);
+    delete infos[other];
+    world.nowMs += surveyRestMs;
+    await site();
+    await site();
+    expect(timesAsked(other)).toBe(3);
+  });
+
   test("two tabs share one survey", async () => {
     const { site, timesAsked } = pair({ [other]: primary("b") });
     await Promise.all([site(), site()]);
@@ -218,6 +240,14 @@ describe("servers", () => {
       [top]: primary("top", ["10.0.0.5", 7000]),
     }).site();
     expect(outline(site)).toEqual(["7001 primary - up ok", `7000 replica ${top} up ok`]);
+  });
+
+  test("a primary learns the name of its machine from a replica", async () => {
+    const { nodes } = await setUp("standalone", {
+      [own]: primary("me", ["10.0.0.1", 7001], ["::1", 7002]),
+      [top]: replica("b", ["10.0.0.5", 7000]),
+    }).site();
+    expect(nodes.map(({ host }) => host)).toEqual(["10.0.0.1", "10.0.0.5", "10.0.0.5"]);
   });
 
   test("a ring ends, and so does a long chain", async () => {
