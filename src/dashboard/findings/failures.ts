@@ -90,6 +90,8 @@ export function unprotected(site: Site): Finding[] {
   const owners = ownersOf(site).filter((node) => !isDown(node));
   const bare = owners.filter((node) => livingReplicasOf(site, node).length === 0);
   const hasDead = bare.some((node) => replicasOf(site, node).length > 0);
+  const isReplaced = (node: SiteNode): boolean =>
+    site.kind === "cluster" && isDown(node) && node.role === "primary" && node.slots.length === 0;
   const machines = machinesOf(bare);
   const [worst = []] = machines
     .map((machine) => bare.filter(({ host }) => host === machine))
@@ -103,7 +105,7 @@ export function unprotected(site: Site): Finding[] {
   return [
     ...about(bare, "warning", "no-replica", ({ names, pick }) => [
       `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(site, worst)}.`,
-      hasDead || site.nodes.some((node) => isDown(node) && node.role !== "sentinel")
+      hasDead || site.nodes.some(isReplaced)
         ? "Start what is down, or add a replica on another machine."
         : `Add ${pick("a replica", "a replica for each")} on another machine.`,
     ]),

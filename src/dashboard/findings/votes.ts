@@ -93,6 +93,15 @@ function weakSentinels(site: Site): Finding[] {
       `No failover is possible for ${stakeOf(site, weakPrimaries)}: it takes ${counted(sentinelsNeeded(weak[0]!), "sentinel")}, and this one reaches ${weak[0]!.reachableSentinelCount}, itself included.`,
       "Start the missing sentinels. If some are gone for good, run `SENTINEL RESET` on the others, and check the quorum.",
     ]),
+    ...about(
+      site.nodes.filter(({ facts }) => facts?.isTilted),
+      "warning",
+      "tilt",
+      ({ names, pick }) => [
+        `${names} ${pick("is", "are")} in TILT mode, and will start no failover.`,
+        "That ends 30 seconds after a stall or a jump of the clock. If it returns, check the machine.",
+      ],
+    ),
     ...crowded(site, electorates, "sentinels"),
     ...about(fewPrimaries, "remark", "few-sentinels", () => [
       `Fewer than three sentinels monitor ${stakeOf(site, fewPrimaries)}: without one of them there is no failover.`,

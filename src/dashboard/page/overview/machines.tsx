@@ -8,7 +8,7 @@ import { hrefOf, useRoute } from "../data/route.ts";
 import { Card } from "../parts/parts.tsx";
 import { roleOf, shardsOf } from "./shards.ts";
 
-const machinesShownMax = 12;
+const machinesShownMax = 4;
 
 export function Machines(): JSX.Element {
   const { site } = useSurroundings();
@@ -29,7 +29,13 @@ export function Machines(): JSX.Element {
   const tools = (
     <>
       <span class="overview-legend muted" aria-hidden="true">
-        <i class="overview-mark primary" /> primary <i class="overview-mark replica" /> replica
+        {["primary", "replica", "witness", "sentinel"]
+          .filter((role) => site.nodes.some((node) => roleOf(node) === role))
+          .map((role) => (
+            <span key={role}>
+              <i class={`overview-mark ${role}`} /> {role}
+            </span>
+          ))}
       </span>
       {all.length > machinesShownMax && (
         <a href={href}>{isCut ? `Show all ${all.length}` : "Show fewer"}</a>

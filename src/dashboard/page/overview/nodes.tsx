@@ -13,7 +13,7 @@ import { type Row, roleOf, shardsOf, stateOf } from "./shards.ts";
 import { amountText } from "./totals.tsx";
 
 /** With more nodes, the list can be narrowed to those that have a finding. */
-const nodesAtAGlanceMax = 12;
+export const nodesAtAGlanceMax = 12;
 
 export function Nodes({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const { site } = useSurroundings();

@@ -9,7 +9,7 @@ import { shown } from "../data/text.ts";
 import { Empty, ViewTitle } from "../parts/parts.tsx";
 import { Events } from "./events.tsx";
 import { Machines } from "./machines.tsx";
-import { Groups, Nodes } from "./nodes.tsx";
+import { Groups, Nodes, nodesAtAGlanceMax } from "./nodes.tsx";
 import { Totals } from "./totals.tsx";
 import { Verdict } from "./verdict.tsx";
 import "./overview.css";
@@ -18,14 +18,22 @@ export function OverviewView(): JSX.Element {
   const { site } = useSurroundings();
   if (site.missingRight !== null) return <Forbidden right={site.missingRight} />;
   const findings = findingsOf(site);
+  // Below a long list nobody would find them.
+  const isLong = site.nodes.length > nodesAtAGlanceMax;
+  const pair = (
+    <div class="columns overview-pair">
+      {site.nodes.length > 1 && <Machines />}
+      <Events />
+    </div>
+  );
   return (
     <>
       <ViewTitle title="Overview" note={kindText(site)} tools={<SiteActions />} />
       <Verdict findings={findings} />
       <Totals />
-      {site.nodes.length > 1 && <Machines />}
+      {isLong && pair}
       {site.kind === "sentinel" ? <Groups /> : <Nodes findings={findings} />}
-      <Events />
+      {!isLong && pair}
     </>
   );
 }

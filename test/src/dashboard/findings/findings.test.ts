@@ -188,6 +188,7 @@ const cases: Record<string, [Site, string, string?]> = {
     "no-quorum failed",
     "warning: No failover is possible for the group shop0: it takes 2 sentinels, and this one reaches 1, itself included.",
   ],
+  "a sentinel in TILT mode": [changed(watched, { 2: { facts: { isTilted: true } } }), "tilt"],
   "a lone sentinel": [
     withGroup(watched, { quorum: 1, sentinels: ["10.0.0.3:7002"], reachableSentinelCount: 1 }),
     "few-sentinels",
