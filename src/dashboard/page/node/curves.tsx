@@ -1,0 +1,187 @@
+/** The card of curves: from the node's history, or else from what the page has seen. */
+import { decode } from "@msgpack/msgpack";
+import type { JSX } from "preact";
+import { useMemo, useRef, useState } from "preact/hooks";
+import type { Curves } from "../../history.ts";
+import type { SiteNode } from "../../site.ts";
+import { run } from "../data/api.ts";
+import { useLoaded } from "../data/hooks.ts";
+import { hrefOf } from "../data/route.ts";
+import { bytesOf, shown } from "../data/text.ts";
+import { Card, Choice, Loading, Table } from "../parts/parts.tsx";
+import { Chart, clockText } from "./chart.tsx";
+import { type FilledPlot, measured, plotsOf, pointsOf } from "./plots.ts";
+import type { Point, Watched } from "./readings.ts";
+
+export type Span = "hour" | "day";
+
+const spans = {
+  hour: { everyMs: 10_000, secondsMin: 120, note: "One point every 10 seconds" },
+  day: { everyMs: 60_000, secondsMin: 3600, note: "One point every 5 minutes" },
+} as const;
+
+interface CurvesProps {
+  readonly node: SiteNode;
+  readonly watched: Watched;
+  readonly span: Span;
+  readonly mayAsk: boolean;
+}
+
+/** Returns why there is no history to ask for. */
+function lackOf({ node, watched, mayAsk }: CurvesProps): string | undefined {
+  const { fields } = watched.reading;
+  if (node.role === "sentinel") return "A sentinel keeps no history.";
+  if (!fields.has("atoll_version"))
+    return `${fields.has("valkey_version") ? "Valkey" : "Redis"} keeps no history.`;
+  return mayAsk ? undefined : "This user may not run HISTORY.";
+}
+
+function refusalText(error: string): string {
+  if (error.startsWith("NOPERM")) return "This user may not run HISTORY on this node.";
+  return error.includes("unknown command") ? "This version keeps no history." : shown(error);
+}
+
+export function CurvesCard(props: CurvesProps): JSX.Element {
+  const { node, watched, span } = props;
+  const { address } = node;
+  const [refusal, setRefusal] = useState<string>();
+  const lack = lackOf(props) ?? refusal;
+  const load = async (): Promise<Point[] | undefined> => {
+    if (lack !== undefined) return undefined;
+    const [reply] = await run({ target: address, commands: [["HISTORY", span]] });
+    if (reply?.type === "string")
+      return pointsOf(decode(bytesOf(reply.text)) as Curves, Date.now());
+    // A node that is busy with a script will answer later.
+    if (reply?.text.startsWith("BUSY")) throw new Error(shown(reply.text));
+    setRefusal(refusalText(reply?.text ?? ""));
+    return undefined;
+  };
+  const key = `${span} ${lack} ${watched.reading.fields.get("run_id")}`;
+  const history = useLoaded(key, load, spans[span].everyMs);
+  // The old curves stay until the new ones are here, so that the page does not jump.
+  const kept = useRef(history.value);
+  kept.current = history.value ?? kept.current;
+  const points = lack === undefined ? kept.current : watched.points;
+  const choice = (
+    <Choice<Span>
+      label="Time of the curves"
+      value={span}
+      options={[
+        ["hour", "Last hour"],
+        ["day", "Last day"],
+      ]}
+      onChange={(next) =>
+        location.assign(hrefOf("node", { address, span: next === "day" ? next : undefined }))
+      }
+    />
+  );
+  const note =
+    lack === undefined
+      ? (history.error ?? spans[span].note)
+      : `${lack} These curves began when you opened this view.`;
+  return (
+    <Card title="History" note={note} tools={lack === undefined && choice}>
+      {points === undefined ? (
+        <Loading />
+      ) : (
+        <Plots
+          points={points}
+          hasData={node.role !== "sentinel"}
+          secondsMin={lack === undefined ? spans[span].secondsMin : 60}
+        />
+      )}
+    </Card>
+  );
+}
+
+function Plots(props: {
+  points: readonly Point[];
+  hasData: boolean;
+  secondsMin: number;
+}): JSX.Element {
+  const { points, hasData, secondsMin } = props;
+  const [cursor, setCursor] = useState<number | null>(null);
+  const plots = useMemo(() => plotsOf(points, hasData), [points, hasData]);
+  const times = useMemo(() => points.map(({ atMs }) => atMs / 1000), [points]);
+  const cursorTime = times[cursor ?? -1];
+  return (
+    <>
+      <div class="node-plots">
+        {plots.map((plot) => (
+          <div key={plot.title} class="node-plot">
+            <header>
+              <h3>{plot.title}</h3>
+              {cursorTime !== undefined && <span class="muted">{clockText(cursorTime, true)}</span>}
+            </header>
+            <Legend plot={plot} index={cursor ?? times.length - 1} />
+            <Chart plot={plot} times={times} secondsMin={secondsMin} onCursor={setCursor} />
+            {plot.columns.every((column) => measured(column).length === 0) && (
+              <span class="node-no-values muted">
+                {points.length < 2
+                  ? "The first value comes in a few seconds."
+                  : "No values in this time."}
+              </span>
+            )}
+          </div>
+        ))}
+      </div>
+      <details class="node-fold">
+        <summary>The curves as a table</summary>
+        <Summary plots={plots} />
+      </details>
+    </>
+  );
+}
+
+function Legend({ plot, index }: { plot: FilledPlot; index: number }): JSX.Element {
+  return (
+    <p class="node-legend">
+      {plot.lines.map(({ label, isLimit }, at) => {
+        const value = plot.columns[at]?.[index];
+        return (
+          <span key={label} class={label && `node-key node-key-${isLimit ? "limit" : at}`}>
+            <strong>{value == null ? "–" : plot.unit.text(value)}</strong> {label}
+          </span>
+        );
+      })}
+    </p>
+  );
+}
+
+function Summary({ plots }: { plots: readonly FilledPlot[] }): JSX.Element {
+  const rows = plots.flatMap(({ title, unit, lines, columns }) =>
+    lines.map(({ label }, at) => {
+      const values = measured(columns[at] ?? []);
+      const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+      const numbers = [Math.min(...values), mean, Math.max(...values), values.at(-1) ?? 0];
+      const name = label === "" ? title : `${title}, ${label}`;
+      return { name, texts: numbers.map((each) => (values.length === 0 ? "–" : unit.text(each))) };
+    }),
+  );
+  return (
+    <Table label="The curves">
+      <thead>
+        <tr>
+          <th>Curve</th>
+          {["Lowest", "Mean", "Highest", "Last"].map((title) => (
+            <th key={title} class="number">
+              {title}
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map(({ name, texts }) => (
+          <tr key={name}>
+            <td>{name}</td>
+            {texts.map((text, at) => (
+              <td key={at} class="number">
+                {text}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </Table>
+  );
+}
