@@ -3,6 +3,7 @@ import { counted } from "../format.ts";
 import { nodeAt, replicasOf, type Site, type SiteNode } from "../site.ts";
 import {
   about,
+  allSlotCount,
   type Finding,
   isDown,
   isGivenUp,
@@ -21,6 +22,13 @@ function fateOf(nodes: readonly SiteNode[]): string {
     ? ["has failed", "have failed"]
     : ["does not answer", "do not answer"];
   return `${namesOf(nodes)} ${nodes.length === 1 ? one : many}`;
+}
+
+/** Until a node is given up, the cause may be another than its end: a script, or TLS. */
+function reasonOf(nodes: readonly SiteNode[]): string {
+  const node = nodes.find((each) => !isGivenUp(each));
+  if (!node?.problem) return "";
+  return `${nodes.length > 1 ? `${node.label}: ` : ""}${node.problem.text.replace(/\.$/, "")}. `;
 }
 
 export function lostPrimaries(site: Site): Finding[] {
@@ -50,9 +58,9 @@ export function lostPrimaries(site: Site): Finding[] {
       `${fateOf(waiting)}: ${stop(waiting)} until ${heirs(waiting)} takes over.`,
       "That usually takes seconds. If it does not happen, force the failover.",
     ]),
-    ...about(silent, "warning", "silent-primary", ({ first, pick }) => [
+    ...about(silent, "warning", "silent-primary", ({ pick }) => [
       `${fateOf(silent)}: that may stop ${stakeOf(site, silent)}.`,
-      `${pick(`${first.problem?.text.replace(/\.$/, "")}. `, "")}Check the ${pick("process and its machine", "processes and their machines")}, and the network.`,
+      `${reasonOf(silent)}Check the ${pick("process and its machine", "processes and their machines")}, and the network.`,
     ]),
   ];
 }
@@ -61,7 +69,8 @@ export function lostPrimaries(site: Site): Finding[] {
 export function lostOthers(site: Site): Finding[] {
   const owners = ownersOf(site);
   const down = site.nodes.filter((node) => isDown(node) && !owners.includes(node));
-  const isServing = !owners.some(isDown) && !site.cluster?.isDown;
+  const isCovered = site.kind !== "cluster" || slotSumOf(owners) === allSlotCount;
+  const isServing = isCovered && !owners.some(isDown) && !site.cluster?.isDown;
   const forGood = {
     cluster: "remove",
     sentinel: "run `SENTINEL RESET` on each sentinel to forget",
@@ -71,7 +80,7 @@ export function lostOthers(site: Site): Finding[] {
   return [failed, down.filter((node) => !failed.includes(node))].flatMap((nodes) =>
     about(nodes, "warning", nodes === failed ? "failed" : "silent", ({ pick }) => [
       `${fateOf(nodes)}${isServing ? ", but all keys are still served" : ""}.`,
-      `Start ${pick("it", "them")} again, or check the network. If ${pick("it is", "they are")} gone for good, ${forGood} ${pick("it", "them")}.`,
+      `${reasonOf(nodes)}Start ${pick("it", "them")} again, or check the network. If ${pick("it is", "they are")} gone for good, ${forGood} ${pick("it", "them")}.`,
     ]),
   );
 }

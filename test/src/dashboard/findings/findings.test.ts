@@ -213,6 +213,10 @@ test.each(Object.entries(cases))("%s", (_, [site, kinds, first]) => {
   }
 });
 
+test.each([1, 4])("the advice says why node %d is silent", (index) => {
+  expect(findingsOf(changed(six, { [index]: silentNode }))[0]?.advice).toStartWith("No way. ");
+});
+
 test.each([
   [16_384, "all keys"],
   [16_380, "nearly all keys"],
