@@ -1,0 +1,173 @@
+import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
+import { encode } from "@msgpack/msgpack";
+import { apiPath, apiType } from "../../../../../src/dashboard/protocol.ts";
+import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
+import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
+import { testWithLater } from "../../../../support/later-servers.ts";
+import { changed, failedNode, sampleSite } from "../../../../support/sample-sites.ts";
+import { startServer } from "../../../../support/server.ts";
+
+describeWithBrowser("the overview", () => {
+  let browser: TestBrowser;
+  const ends: (() => Promise<unknown>)[] = [];
+  beforeAll(async () => {
+    browser = await TestBrowser.start();
+  });
+  afterEach(async () => {
+    for (const end of ends.splice(0).reverse()) await end();
+  });
+  afterAll(() => browser.stop());
+
+  async function open(httpPort, options = {}): Promise<Tab> {
+    const tab = await browser.open(httpPort, options);
+    ends.push(() => tab.close());
+    return tab;
+  }
+
+  async function started(starting) {
+    const thing = await starting;
+    ends.push(() => (thing.server ?? thing).stop());
+    return thing;
+  }
+
+  const rowOf = ({ page }: Tab, port) =>
+    page.getByRole("row").filter({ has: page.getByRole("rowheader", { name: String(port) }) });
+  const spokenIn = ({ page }: Tab) =>
+    page.getByRole("region", { name: "Health" }).getByRole("status").textContent();
+  const untilRow = (tab: Tab, port, text) => rowOf(tab, port).getByText(text).waitFor();
+  const untilSentence = ({ page }: Tab, name) => page.getByRole("heading", { name }).waitFor();
+
+  test("six nodes under load, of which one is killed and returns", async () => {
+    const site = await started(DashboardCluster.start());
+    const [victim, heir] = [site.member(2), site.member(5)];
+    const tab = await open(site.httpPort());
+    await untilSentence(tab, "All is well.");
+    await tab.untilText("3 primaries serve all 16,384 slots, and 3 replicas are in sync.");
+    await tab.untilText("All 6 nodes run on one machine.");
+    const order = [0, 3, 1, 4, 2, 5].map((index) => String(site.member(index).port));
+    expect(await tab.page.getByRole("rowheader").getByRole("link").allInnerTexts()).toEqual(order);
+    await tab.expectSound("overview-six");
+
+    await victim.kill();
+    await untilSentence(tab, `${victim.port} has failed, but all keys are still served.`);
+    await tab.untilText(
+      `${heir.port} has no replica: a failure of this machine stops a third of the keys.`,
+    );
+    await untilRow(tab, victim.port, "Failed");
+    await tab.untilText(`${heir.port} took over as primary from ${victim.port}.`);
+    expect(await spokenIn(tab)).toContain(`${victim.port} has failed`);
+    await tab.expectSound("overview-failed");
+
+    await victim.start();
+    await untilSentence(tab, "All is well.");
+    await untilRow(tab, victim.port, "In sync");
+    await tab.page.emulateMedia({ colorScheme: "dark" });
+    await tab.expectSound("overview-dark");
+    await tab.page.setViewportSize(phone);
+    await tab.expectSound("overview-phone");
+  }, 180_000);
+
+  testWithLater(
+    ["redis8", "valkey9"],
+    "Redis and Valkey in a cluster, a frozen node, and a user who may only read",
+    async () => {
+      const kinds = ["atoll", "redis8", "valkey9", "redis"] as const;
+      const site = await started(
+        DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 60_000 }),
+      );
+      const tab = await open(site.httpPort());
+      for (const [index, version] of [
+        /^Atoll \d/,
+        /^Redis 8\./,
+        /^Valkey 9\./,
+        /^Redis 7\./,
+      ].entries())
+        await untilRow(tab, site.member(index).port, version);
+      await untilSentence(
+        tab,
+        /have no replica: a failure of this machine stops two thirds of the keys/,
+      );
+      site.member(1).pause();
+      await untilSentence(tab, `${site.member(1).port} does not answer`);
+      await tab.expectSound("overview-mixed");
+      site.member(1).resume();
+      await untilRow(tab, site.member(1).port, "Up");
+
+      await site.onAll("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read");
+      await site.member(0).must("ACL", "SETUSER", "default", "resetpass", ">other");
+      const reader = await open(site.httpPort(), { login: ["reader", "secret"] });
+      await reader.untilText("ACL SETUSER reader +info");
+      await reader.expectSound("overview-reader");
+      const log = await site.member(0).must("ACL", "LOG");
+      expect(JSON.stringify(log)).not.toContain("reader");
+      await reader.page.getByRole("link", { name: "Browse the keys" }).click();
+      await untilSentence(reader, "Keys");
+    },
+    180_000,
+  );
+
+  test("a single server, then with a replica, then under a sentinel", async () => {
+    const { server, httpPort } = await started(
+      startDashboard({ args: ["--repl-diskless-sync-delay", "0"] }),
+    );
+    const tab = await open(httpPort);
+    await tab.untilText("The server is up.");
+    expect(
+      await tab.page.getByRole("region", { name: "Health" }).getByRole("listitem").count(),
+    ).toBe(0);
+    await tab.expectSound("overview-single");
+
+    const replica = await started(
+      startDashboard({ args: ["--replicaof", "127.0.0.1", String(server.port)] }),
+    );
+    await tab.untilText("The primary is up, and 1 replica is in sync.");
+    await tab.expectSound("overview-pair");
+    const { nodes } = await replica.client.call("site", null);
+    expect(nodes.map(({ role, isSelf }) => `${role} ${isSelf}`).sort()).toEqual([
+      "primary false",
+      "replica true",
+    ]);
+
+    const config = `sentinel monitor shop 127.0.0.1 ${server.port} 2\n`;
+    const sentinel = await started(startDashboard({ config, args: ["--sentinel"] }));
+    const watch = await open(sentinel.httpPort);
+    await untilSentence(watch, "No failover is possible for the group shop");
+    for (const _ of [1, 2]) await started(startServer({ config, args: ["--sentinel"] }));
+    await watch.untilText("Quorum 2 · 3 of 3 sentinels reachable");
+    await untilSentence(watch, "All is well.");
+    await untilRow(watch, replica.server.port, "In sync");
+    await watch.expectSound("overview-sentinel");
+
+    await replica.server.signal("SIGKILL");
+    await untilSentence(tab, `${replica.server.port} does not answer`);
+  }, 180_000);
+
+  test("100 nodes can be narrowed to those that need attention", async () => {
+    const { httpPort } = await started(startDashboard());
+    const tab = await open(httpPort);
+    const machines = Array.from({ length: 100 }, (_, index) => 1 + (index % 20));
+    const behind = (mebibytes) => ({ facts: { link: { state: "up", lagBytes: mebibytes << 20 } } });
+    let site = changed(sampleSite({ primaries: 50, machines }), { 60: behind(20) });
+    await tab.page.route(`**${apiPath}site`, (route) =>
+      route.fulfill({ contentType: apiType, body: Buffer.from(encode(site)) }),
+    );
+    await untilSentence(tab, "7060 is 20 MiB behind");
+    site = changed(site, { 60: behind(30) });
+    await untilSentence(tab, "7060 is 30 MiB behind");
+    // A screen reader does not hear of each new number.
+    expect(await spokenIn(tab)).toContain("20 MiB");
+    site = changed(site, { 79: failedNode });
+    await untilSentence(tab, "7079 has failed");
+    expect(await tab.page.getByRole("rowheader").count()).toBe(100);
+    await tab.press("Need attention (3)");
+    await rowOf(tab, 7000).waitFor({ state: "detached" });
+    expect(await tab.page.getByRole("rowheader").getByRole("link").allInnerTexts()).toEqual([
+      "7010",
+      "7060",
+      "7029",
+      "7079",
+    ]);
+    expect(tab.page.url()).toEndWith("#/?nodes=troubled");
+    await tab.expectSound("overview-hundred");
+  }, 180_000);
+});
