@@ -410,6 +410,27 @@ export const dashboardFailureKeptMs = 5000;
 /** A batch waits only this long for a node that was silent. */
 export const dashboardRetryMsMax = 200;
 
+// The dashboard's actions.
+
+/** A job keeps so many lines of output, each cut to this length. */
+export const jobLinesMax = 200;
+export const jobLineLengthMax = 400;
+/** The result of `atoll cluster`, which lists all nodes with their slots. */
+export const jobResultBytesMax = 1024 * 1024;
+/** A job that waits for a node asks this often. */
+export const jobPollMs = 100;
+/** A job without progress for this time is stopped. That is checked every `jobWatchMs`. */
+export const jobStallMsMax = 30 * 60_000;
+export const jobWatchMs = 5000;
+/** In a failover without a cluster, writes pause this long at most while the replica catches up. */
+export const jobCatchUpMsMax = 5000;
+/** The wait for a sentinel's failover; longer than its usual `failover-timeout`. */
+export const jobSentinelMsMax = 200_000;
+/** After it was told to stop, `atoll cluster --progress` has this long to complete the slot that it is moving. */
+export const toolStopMsMax = 60_000;
+/** A shutdown waits only this long for that, because supervisors do not wait long either. */
+export const jobShutdownMsMax = 5000;
+
 // The dashboard's survey of the nodes.
 
 /** A survey waits this long for other nodes. */

@@ -74,7 +74,7 @@ export async function moveAtOnce(
       const { state, reason } = await job.status();
       if (state === "done") break;
       if (state === "failed") return failure(manager, source, reason);
-      if (isCancelled) await job.cancel();
+      if (isCancelled || manager.progressLines?.isStopping) await job.cancel();
       else if (keysToMove > 0) {
         const moved = (await countKeys(manager, target)) - keysBefore;
         manager.progress?.showPart(slots.length, moved / keysToMove);

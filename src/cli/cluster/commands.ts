@@ -8,12 +8,14 @@ import { clientVariable } from "../shared/environment.ts";
 import { backup } from "./backup.ts";
 import { call, setTimeoutOfAll } from "./call.ts";
 import { create } from "./create.ts";
+import { failover } from "./failover.ts";
 import { type CommandFacts, idleOptions, usageLine } from "./help.ts";
 import { importKeys } from "./import.ts";
 import { check, fix, info } from "./info.ts";
 import { jsonResult } from "./json-result.ts";
 import { ClusterManager } from "./manager.ts";
 import { addNode, deleteNode } from "./members.ts";
+import { ProgressLines } from "./progress-lines.ts";
 import { rebalance } from "./rebalance.ts";
 import { reshard } from "./reshard.ts";
 
@@ -102,6 +104,14 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
     options: [],
     about: "Remove a node that has no slots.",
   },
+  failover: {
+    run: failover,
+    arity: 1,
+    args: "replica_host:replica_port",
+    options: [],
+    moreOptions: ["force", "takeover"],
+    about: "Let this replica take the place of its primary.",
+  },
   call: {
     run: call,
     arity: -2,
@@ -176,14 +186,17 @@ export async function runClusterCommand(options: Options, output: Output): Promi
   }
   if (options.isOwnCommand) output.printError(idleOptions(name, command, clusterOptions));
   if (clientVariable("CLUSTER_YES") === "1") clusterOptions.set("yes", "");
-  if (options.format !== "json" || name === "help") {
+  const isFollowed = clusterOptions.has("progress");
+  if ((options.format !== "json" && !isFollowed) || name === "help") {
     return (await run(new ClusterManager(options, clusterOptions, output), args)) ? 0 : 1;
   }
-  const manager = new ClusterManager(options, clusterOptions, new Output(2));
+  const lines = isFollowed ? new ProgressLines() : undefined;
+  const manager = new ClusterManager(options, clusterOptions, new Output(2), lines);
   const isOk = await run(manager, args).catch((error) => {
     if (error instanceof Exit) return false;
     throw error;
   });
+  lines?.end();
   manager.output.flush();
   output.printReply(jsonResult(manager, isOk), "json");
   return isOk ? 0 : 1;
@@ -195,8 +208,8 @@ const COLUMN = 15;
 async function help({ output }: ClusterManager): Promise<boolean> {
   output.print("Cluster Manager Commands:\n");
   for (const [name, { args, options }] of Object.entries(commands)) {
-    // This text is that of redis-cli, which cannot restore.
-    if (name === "restore") continue;
+    // This text is that of redis-cli, which lacks these two.
+    if (name === "restore" || name === "failover") continue;
     output.print(`  ${name.padEnd(COLUMN)}${args}\n`);
     for (const option of options) output.print(`${" ".repeat(COLUMN)}  --cluster-${option}\n`);
   }

@@ -35,6 +35,8 @@ const optionTexts: Readonly<Record<string, readonly [value: string, meaning: str
   threshold: ["<percent>", "move nothing if all are this close to their share (default 2)"],
   slave: ["", "add the node as a replica"],
   "master-id": ["<id>", "its primary (default: one with the fewest replicas)"],
+  force: ["", "without the primary; writes that the replica lacks are lost"],
+  takeover: ["", "also without the votes of other nodes, if most are lost for good"],
   "only-masters": ["", "only to primaries"],
   "only-replicas": ["", "only to replicas"],
   "import from": ["<host>:<port>", "the single server"],
@@ -48,6 +50,7 @@ const common = `Options for all commands:
   -a <password>, --user <name>, --askpass   log in; REDISCLI_AUTH in the environment is safer than -a
   --tls ...                                 see 'atoll cli --help'
   --json                                    print the result as one object
+  --progress                                the same, after lines of JSON that say how far it is
   --verbose                                 print more, such as each slot that moves
 `;
 
@@ -83,7 +86,7 @@ export function commandHelp(name: string, command: CommandFacts): string {
 
 /** Returns a warning for each given option that the command does not use. */
 export function idleOptions(name: string, command: CommandFacts, given: ClusterOptions): string {
-  const used = [...optionsOf(command), "yes"];
+  const used = [...optionsOf(command), "yes", "progress"];
   const nameOf = (option: string): string => (option === "slave" ? "replica" : option);
   return [...given.keys()]
     .filter((option) => !used.includes(option))

@@ -11,7 +11,6 @@ import { reportAllDifferences } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { loginFor, MIGRATE_TIMEOUT_MS } from "./move-slot.ts";
 import { isPlainPort, ManagedNode } from "./node.ts";
-import { ProgressBar } from "./progress-bar.ts";
 
 const KEYS_PER_SCAN = "1000";
 
@@ -47,9 +46,7 @@ export async function importKeys(
   if (size === undefined) return false;
   for (const primary of manager.primaries) await reportAllDifferences(manager, source, primary);
   manager.log("warning", `*** Importing ${size.text} keys from DB 0\n`);
-  if (manager.output.isTerminal) {
-    manager.progress = new ProgressBar(manager.output, "Importing", Number(size.text), "keys");
-  }
+  manager.beginProgress("Importing", Number(size.text), "keys");
   const isDone = await moveAll(manager, source);
   if (isDone) manager.progress?.finish();
   manager.progress = undefined;

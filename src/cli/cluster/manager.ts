@@ -11,7 +11,8 @@ import type { ClusterOptions, Options } from "../client/options.ts";
 import type { Output } from "../client/output.ts";
 import { PipedLines } from "../client/piped-lines.ts";
 import { ManagedNode, type NodeAddress, whyNoCluster } from "./node.ts";
-import type { ProgressBar } from "./progress-bar.ts";
+import { type Progress, ProgressBar } from "./progress-bar.ts";
+import type { ProgressLines } from "./progress-lines.ts";
 import type { ClusterTool, Level } from "./tool.ts";
 
 /** The colours of messages, on terminals that have them. */
@@ -21,6 +22,8 @@ const colours = { info: "29;1m", warning: "33;1m", error: "31;1m", success: "32;
 const CONNECT_WITHIN_MS = 5000;
 /** A node that is suspended or cut off keeps its connection, but never replies. */
 const VIEW_WITHIN_MS = 60_000;
+/** For a node that the cluster has found silent already. */
+const FAILED_WITHIN_MS = 3000;
 const LISTED_SLOTS_MAX = 10;
 
 export class ClusterManager implements ClusterTool {
@@ -37,8 +40,8 @@ export class ClusterManager implements ClusterTool {
   readonly replies = new Map<string, Reply | undefined>();
   /** True for `fix`: problems are repaired, not only reported. */
   isFixing = false;
-  /** On a terminal, during long work. */
-  progress: ProgressBar | undefined;
+  /** During long work, on a terminal or with --progress. */
+  progress: Progress | undefined;
   private readonly knowsColours = process.env["TERM"]?.includes("xterm") ?? false;
   private answers: PipedLines | undefined;
 
@@ -46,7 +49,15 @@ export class ClusterManager implements ClusterTool {
     readonly options: Options,
     readonly clusterOptions: ClusterOptions,
     readonly output: Output,
+    readonly progressLines?: ProgressLines,
   ) {}
+
+  beginProgress(title: string, total: number, unit: string): void {
+    const { output, progressLines } = this;
+    this.progress =
+      progressLines?.begin(title, total, unit) ??
+      (output.isTerminal ? new ProgressBar(output, title, total, unit) : undefined);
+  }
 
   /** Returns true if each slot gets a line: if they are few, or if a program may read the output of redis-cli. */
   listsEachOf(slotCount: number): boolean {
@@ -129,7 +140,7 @@ export class ClusterManager implements ClusterTool {
   }
 
   /** Connects and logs in. Returns the reason of a failure; the connection is undefined if there is none. */
-  async open(node: ManagedNode): Promise<string | undefined> {
+  async open(node: ManagedNode, withinMs = VIEW_WITHIN_MS): Promise<string | undefined> {
     const { user, password, timeoutMs, tls, family } = this.options;
     const target = { host: node.host, port: node.port, tls, family };
     // The node of the command line may be far away. The others may have addresses that lead nowhere.
@@ -142,7 +153,7 @@ export class ClusterManager implements ClusterTool {
     }
     if (password === undefined) return undefined;
     const login = user === undefined ? [password] : [user, password];
-    const reply = await this.tryCall(node, "AUTH", ...login);
+    const reply = await this.within(withinMs, node, "AUTH", this.tryCall(node, "AUTH", ...login));
     return reply?.type === "error" ? reply.text : undefined;
   }
 
@@ -157,13 +168,17 @@ export class ClusterManager implements ClusterTool {
     topic: "INFO" | "NODES",
     withinMs = VIEW_WITHIN_MS,
   ): Promise<string | undefined> {
+    const reply = this.tryCall(node, "CLUSTER", topic);
+    return (await this.within(withinMs, node, `CLUSTER ${topic}`, reply))?.text;
+  }
+
+  /** Closes the connection if `work` takes too long, which ends that. */
+  private within<T>(ms: number, node: ManagedNode, what: string, work: Promise<T>): Promise<T> {
     const timer = setTimeout(() => {
-      this.lose(node, `no reply to CLUSTER ${topic} within ${withinMs / 1000} s`);
+      this.lose(node, `no reply to ${what} within ${ms / 1000} s`);
       node.connection?.close();
-    }, withinMs);
-    const reply = await this.tryCall(node, "CLUSTER", topic);
-    clearTimeout(timer);
-    return reply?.text;
+    }, ms);
+    return work.finally(() => clearTimeout(timer));
   }
 
   private async nextReply(node: ManagedNode): Promise<Reply | undefined> {
@@ -231,28 +246,37 @@ export class ClusterManager implements ClusterTool {
     return lines;
   }
 
-  /** Finds all nodes of the cluster to which this address belongs. Ends the program if that fails. */
-  async load({ host, port }: NodeAddress): Promise<void> {
+  /**
+   * Finds all nodes of the cluster to which this address belongs. Ends the program if that fails. Other nodes that are
+   * silent for `withinMs` count as unreachable.
+   */
+  async load({ host, port }: NodeAddress, withinMs = VIEW_WITHIN_MS): Promise<void> {
     const first = new ManagedNode(host, port);
     const lines = await this.loadNode(first);
     if (lines === undefined) throw new Exit(1);
     this.nodes = [first];
     this.unreachable = [];
+    for (const { id, flags } of lines)
+      if (flags.some((flag) => flag.startsWith("fail"))) this.failedIds.add(id);
     const others = lines
       .filter(({ flags }) => !flags.includes("myself"))
-      .map((line) => ({ line, node: new ManagedNode(line.host, line.port) }));
+      .map((line) => ({
+        line,
+        node: new ManagedNode(line.host, line.port),
+        ms: this.failedIds.has(line.id) ? FAILED_WITHIN_MS : withinMs,
+      }));
     // All at once, because addresses that lead nowhere take long.
     const isKnown = ({ host, port }: ManagedNode): boolean => host !== "" && port !== 0;
     const failures = await Promise.all(
-      others.map(({ node }) => (isKnown(node) ? this.open(node) : "")),
+      others.map(({ node, ms }) => (isKnown(node) ? this.open(node, ms) : "")),
     );
-    for (const [index, { line, node }] of others.entries()) {
-      if (await this.loadOther(node, failures[index])) this.nodes.push(node);
+    for (const [index, { line, node, ms }] of others.entries()) {
+      const loading = this.loadOther(node, failures[index]);
+      if (await this.within(ms, node, "CLUSTER NODES", loading)) this.nodes.push(node);
       else {
         node.update(line);
         this.unreachable.push(node);
       }
-      if (line.flags.some((flag) => flag.startsWith("fail"))) this.failedIds.add(line.id);
     }
     this.countReplicas();
   }

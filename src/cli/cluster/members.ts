@@ -7,6 +7,7 @@ import { reportAllDifferences, wouldLoseLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { ManagedNode } from "./node.ts";
 import { warnOfSecondShard } from "./second-shard.ts";
+import { dataPrimaries } from "./witnesses.ts";
 
 export async function addNode(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const member = addressIn(manager, args.slice(1));
@@ -16,7 +17,7 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
   manager.log("info", `>>> Adding node ${node.address} to cluster ${cluster}\n`);
   await manager.load(member);
   if (!(await checkCluster(manager))) return false;
-  const primary = manager.clusterOptions.has("slave") ? choosePrimary(manager) : undefined;
+  const primary = manager.clusterOptions.has("slave") ? await choosePrimary(manager) : undefined;
   if (primary === "unknown") return false;
   if ((await manager.loadNode(node)) === undefined) {
     if (node.connection === undefined) {
@@ -51,14 +52,14 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
   return true;
 }
 
-function choosePrimary(manager: ClusterManager): ManagedNode | "unknown" {
+async function choosePrimary(manager: ClusterManager): Promise<ManagedNode | "unknown"> {
   const id = manager.clusterOptions.get("master-id");
   if (id !== undefined) {
     const node = manager.nodeById(id);
     if (node === undefined) manager.log("error", `[ERR] No such master ID ${id}\n`);
     return node ?? "unknown";
   }
-  const node = withFewestReplicas(manager.primaries);
+  const node = withFewestReplicas(await dataPrimaries(manager));
   if (node === undefined) return "unknown";
   manager.output.print(`Automatically selected master ${node.address}\n`);
   return node;
@@ -165,7 +166,8 @@ async function moveReplica(
   replica: ManagedNode,
   leaving: ManagedNode,
 ): Promise<boolean> {
-  const primary = withFewestReplicas(manager.primaries.filter((node) => node !== leaving));
+  const others = (await dataPrimaries(manager)).filter((node) => node !== leaving);
+  const primary = withFewestReplicas(others);
   if (primary === undefined) return false;
   manager.log("info", `>>> ${replica.address} as replica of ${primary.address}\n`);
   return (await manager.call(replica, "CLUSTER", "REPLICATE", primary.id)) !== undefined;

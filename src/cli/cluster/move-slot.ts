@@ -13,8 +13,8 @@ const SERVED_WITHIN_MS = 5000;
 const POLL_MS = 100;
 /** DEBUG DIGEST-VALUE returns this for a key that does not exist. */
 const NO_DIGEST = "0".repeat(40);
-/** The reply of a node that became a replica because it has lost its last slot. */
-const IS_REPLICA_NOW = "ERR Please use SETSLOT only with masters";
+/** The replies of a node that became a replica because it has lost its last slot. */
+const IS_REPLICA_NOW = /^(?:ERR Please use SETSLOT only with masters|LOADING)/;
 
 export interface MoveOptions {
   /** Moves only keys. The owner of the slot does not change. */
@@ -74,7 +74,7 @@ async function announceOwner(
   for (const node of [source, ...others]) {
     const reply = await manager.tryCall(node, ...args);
     if (reply === undefined) return false;
-    if (reply.type === "error" && !reply.text.startsWith(IS_REPLICA_NOW)) {
+    if (reply.type === "error" && !IS_REPLICA_NOW.test(reply.text)) {
       manager.printReplyError(node, reply.text);
       return false;
     }

@@ -8,7 +8,6 @@ import { copyLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlot } from "./move-slot.ts";
 import { type ManagedNode, slotsText } from "./node.ts";
-import { ProgressBar } from "./progress-bar.ts";
 
 export interface SlotMove {
   readonly source: ManagedNode;
@@ -22,10 +21,7 @@ export async function moveSlots(
   target: ManagedNode,
   isShown: boolean,
 ): Promise<boolean> {
-  const { output } = manager;
-  manager.progress = output.isTerminal
-    ? new ProgressBar(output, `Moving slots to ${target.address}`, moves.length, "slots")
-    : undefined;
+  manager.beginProgress(`Moving slots to ${target.address}`, moves.length, "slots");
   try {
     for (const [source, own] of Map.groupBy(moves, (move) => move.source)) {
       const slots = own.map(({ slot }) => slot);
@@ -47,6 +43,7 @@ async function moveAll(
   isShown: boolean,
 ): Promise<boolean> {
   const { clusterOptions, output, progress } = manager;
+  if (isStopped(manager)) return false;
   const isForced = clusterOptions.has("use-atomic-slot-migration");
   const family = (await commonFamily(manager, source, target)) ?? (isForced ? "valkey" : undefined);
   const hasLines = isShown && progress === undefined;
@@ -81,6 +78,7 @@ async function moveAll(
   const hasOneLine = hasLines && !manager.listsEachOf(slots.length);
   if (hasOneLine) announce();
   for (const slot of slots) {
+    if (isStopped(manager)) return false;
     const options = { isShown: hasLines && !hasOneLine, hasLibraries: true };
     if (!(await moveSlot(manager, source, target, slot, options))) return false;
     if (hasMarks) output.print("#");
@@ -88,5 +86,11 @@ async function moveAll(
     output.flush();
   }
   if (hasOneLine) output.print("OK\n");
+  return true;
+}
+
+function isStopped(manager: ClusterManager): boolean {
+  if (!manager.progressLines?.isStopping) return false;
+  manager.log("error", "*** Stopped before all slots were moved.\n");
   return true;
 }

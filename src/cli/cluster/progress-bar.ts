@@ -6,6 +6,8 @@ import { StatusLine } from "../shared/status-line.ts";
 const WIDTH = 24;
 const REDRAW_MS = 100;
 
+export type Progress = Pick<ProgressBar, "advance" | "showPart" | "finish" | "clear">;
+
 export class ProgressBar {
   private readonly line: StatusLine;
   private readonly startedAt = performance.now();

@@ -18,7 +18,6 @@ import { checkCluster } from "./check.ts";
 import { forEachDatabase } from "./databases.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
-import { ProgressBar } from "./progress-bar.ts";
 import { sendKeys, whyNoRestore } from "./restore-keys.ts";
 
 const REPLICAS_WITHIN_MS = 10_000;
@@ -144,10 +143,7 @@ async function replace(
     for (const slot of target.node.slots) owners[slot] = target;
     if (!(await prepare(manager, target, parts))) return undefined;
   }
-  if (manager.output.isTerminal) {
-    const total = sum(parts.map(({ keys }) => keys));
-    manager.progress = new ProgressBar(manager.output, "Restoring", total, "keys");
-  }
+  manager.beginProgress("Restoring", sum(parts.map(({ keys }) => keys)), "keys");
   const valkeys = new Set(targets.filter(({ info }) => info.includes("\nvalkey_version:")));
   let count = 0;
   for (const { file, slots } of parts) {

@@ -27,6 +27,9 @@ export function clusterArguments(words: readonly string[]): string[] {
     } else if (name === "call" && takesValue(word) && at + 1 < others.length) {
       // The value is not the address.
       args.unshift(word === "--password" ? "--pass" : word, others[++at]!);
+    } else if (word === "--user" && at + 1 < others.length) {
+      // The name may look like an option.
+      args.push(word, others[++at]!);
     } else if (option === "weight") {
       while (others[at + 1]?.includes("=")) weights.push(others[++at]!);
     } else if (Object.hasOwn(clusterOptions, option)) {

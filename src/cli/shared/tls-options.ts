@@ -5,6 +5,7 @@ export const tlsUsage = `  --tls              Use TLS. With it:
     --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
     --cert <file>, --key <file>                the client's certificate and its key; asks for the key's password
     --sni <host>                               the server name to ask for
+    --peer-name <names>                        accept only a certificate for one of these, separated by spaces
     --insecure                                 accept any certificate
     --tls-ciphers <list>, --tls-ciphersuites <list>   for TLS 1.2 and for TLS 1.3`;
 
@@ -14,6 +15,7 @@ const settingOfOption = [
   ["--cert", "certFile"],
   ["--key", "keyFile"],
   ["--sni", "serverName"],
+  ["--peer-name", "peerNames"],
   ["--tls-ciphers", "ciphers"],
   ["--tls-ciphersuites", "ciphersuites"],
 ] as const;
@@ -27,7 +29,7 @@ export const tlsOptionNames: readonly string[] = [
 export class TlsOptions {
   isOn = false;
   private isInsecure = false;
-  private readonly settings: TlsSettings & { serverName?: string } = {};
+  private readonly settings: TlsSettings & { serverName?: string; peerNames?: string } = {};
   private context: TlsContext | undefined;
 
   /** Separates the TLS options from all other words. */
@@ -73,6 +75,11 @@ export class TlsOptions {
     });
     const context = this.context;
     const peerCheck = this.isInsecure ? "no" : "yes";
-    return (events) => context.open({ side: "client", peerCheck, serverName }, events);
+    const open: OpenSession = (events) =>
+      context.open({ side: "client", peerCheck, serverName }, events);
+    const names = this.settings.peerNames?.match(/[^ ]+/g);
+    if (!names) return open;
+    const peers: typeof import("../../tls/peer-names.ts") = require("../../tls/peer-names.ts");
+    return peers.expectingNames(open, names);
   }
 }

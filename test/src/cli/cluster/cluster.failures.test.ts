@@ -68,6 +68,17 @@ test("a source that is named twice counts once", async () => {
   expect(output.match(/Moving slot \d+/g)).toEqual(["Moving slot 0", "Moving slot 1"]);
 });
 
+test("a move is complete although another primary has become a replica, and is loading", () =>
+  withManager(async (manager) => {
+    const [source, target, other] = [0, 1, 2].map((at) => manager.nodeById(cluster.member(at).id)!);
+    const tryCall = manager.tryCall.bind(manager);
+    manager.tryCall = async (node, ...args) =>
+      node === other && args[1] === "SETSLOT"
+        ? { type: "error", text: "LOADING Redis is loading the dataset in memory", items: [] }
+        : tryCall(node, ...args);
+    expect(await moveSlot(manager, source!, target!, 5000)).toBe(true);
+  }));
+
 test("a lost connection is reported once, and ends the wait for the nodes", () =>
   withManager(async (manager, output) => {
     const node = manager.nodes[1]!;
