@@ -23,6 +23,8 @@ export interface Calls {
   readonly "start-job": Call<Action, Job>;
   /** The running or last job of this node; null if there is none, or if the user could not have started it. */
   readonly job: Call<null, Job | null>;
+  /** Takes the job's `id`. */
+  readonly "stop-job": Call<number, null>;
 }
 
 interface Call<Input, Output> {
@@ -81,9 +83,12 @@ export interface Failure {
   readonly text: string;
 }
 
+/** `force` does without the primary; `takeover` also without the votes of other nodes. */
+export type FailoverMode = "safe" | "force" | "takeover";
+
 /** Nodes are named by their `address`. */
 export type Action =
-  | { readonly kind: "failover"; readonly replica: string; readonly isForced: boolean }
+  | { readonly kind: "failover"; readonly replica: string; readonly mode: FailoverMode }
   | { readonly kind: "sentinel-failover"; readonly group: string }
   | { readonly kind: "add-node"; readonly address: string; readonly primary: string | null }
   | { readonly kind: "remove-node"; readonly node: string }
@@ -94,8 +99,15 @@ export interface Job {
   readonly id: number;
   readonly action: Action;
   readonly user: string;
-  readonly state: "running" | "done" | "failed";
-  readonly progress: { readonly done: number; readonly total: number } | null;
+  readonly state: "running" | "done" | "stopped" | "failed";
+  readonly progress: {
+    readonly done: number;
+    readonly total: number;
+    readonly unit: string;
+  } | null;
+  /** Until its end, or until now. */
+  readonly tookMs: number;
+  readonly endedAgoMs: number;
   /** One sentence: what is happening, what has happened, or why it has failed. */
   readonly summary: string;
   /** The last lines of the tool's output. */

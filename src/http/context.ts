@@ -1,5 +1,6 @@
 /** What the routes of the HTTP port work with. */
 import type { HttpPeer } from "../base/http-peer.ts";
+import type { RunningTool, ToolStart } from "../io/process/own-tool.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import type { EventLog } from "../node/history/event-log.ts";
 import type { AnyNode, Node } from "../node/node.ts";
@@ -12,7 +13,12 @@ export interface HttpModules<Parts = Node> {
   readonly certificateExpiryMs: ReadonlyMap<string, number>;
   /** Opens a connection to another node, with TLS if this node uses it there. */
   readonly connect: Connect<NodeSocket>;
+  /** Not for a sentinel. */
+  readonly startTool?: StartTool;
 }
+
+/** Starts `atoll cluster` with these words. Throws if it cannot. */
+export type StartTool = (start: Omit<ToolStart, "input">) => RunningTool;
 
 export interface NodeSocket extends LinkSocket {
   /** Known once it is open. */

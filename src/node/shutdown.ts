@@ -40,8 +40,10 @@ export type ShutdownStart =
  * `shutdown-timeout` until the replicas have everything, save, close, exit with code 0.
  */
 export class Shutdown {
+  /** Set while a child process works on the cluster. It stops that, and calls `onEnd` within seconds. */
+  endWork: ((onEnd: () => void) => void) | undefined;
   private waiting: Waiting | undefined;
-  /** While a replica takes over: the shutdown that follows. */
+  /** While a replica takes over, or a child process ends: the shutdown that follows. */
   private afterStepDown: ShutdownRequest | undefined;
   /** Asked for by a signal, and not ended by SHUTDOWN ABORT or an error. */
   private signalled: ShutdownRequest | undefined;
@@ -82,8 +84,16 @@ export class Shutdown {
       if (onAborted !== undefined) this.abortListeners.push(onAborted);
       return { kind: "waiting" };
     }
+    if (this.endWork !== undefined && !request.now) {
+      node.log.notice("Stopping the dashboard's action before shutting down.");
+      this.afterStepDown = request;
+      if (onAborted !== undefined) this.abortListeners.push(onAborted);
+      this.endWork(() => this.resume(request, () => this.begin(request)));
+      return { kind: "waiting" };
+    }
     node.log.warning("User requested shutdown...");
-    if (request.failover && this.cluster?.stepDown(() => this.onSteppedDown(request)) === true) {
+    const onSteppedDown = (): void => this.resume(request, () => this.stop(request));
+    if (request.failover && this.cluster?.stepDown(onSteppedDown) === true) {
       this.afterStepDown = request;
       if (onAborted !== undefined) this.abortListeners.push(onAborted);
       return { kind: "waiting" };
@@ -91,10 +101,10 @@ export class Shutdown {
     return this.stop(request, onAborted);
   }
 
-  private onSteppedDown(request: ShutdownRequest): void {
+  private resume(request: ShutdownRequest, next: () => ShutdownStart): void {
     if (this.afterStepDown !== request) return;
     this.afterStepDown = undefined;
-    if (this.stop(request).kind === "failed") this.release();
+    if (next().kind === "failed") this.release();
   }
 
   private stop(request: ShutdownRequest, onAborted?: () => void): ShutdownStart {

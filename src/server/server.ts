@@ -7,6 +7,7 @@ import { remoteWays } from "../node/forwarding/remote-ways.ts";
 import { sections } from "../node/info/sections.ts";
 import { createNode } from "../node/node.ts";
 import { watchIgnoredDirectives } from "../node/unsupported-settings.ts";
+import { clusterTool } from "./cluster-tool.ts";
 import { addCommands } from "./commands.ts";
 import { logCrashes } from "./crash-log.ts";
 import { openDataServices } from "./data-services.ts";
@@ -60,7 +61,12 @@ function start(server: ServerProcess): number | undefined {
   addCommands(node, data.connect);
   plainPort = new PlainPort(node, server, others);
   if (!plainPort.open()) return 1;
-  const routeModules = { node, certificateExpiryMs: tls.expiryMs, connect: data.visit };
+  const routeModules = {
+    node,
+    certificateExpiryMs: tls.expiryMs,
+    connect: data.visit,
+    startTool: clusterTool(node),
+  };
   // Few servers need this code, and a static import would delay every start.
   if (!server.openHttp(async () => (await import("../http/app.ts")).createApp(routeModules)))
     return 1;

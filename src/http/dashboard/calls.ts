@@ -3,14 +3,17 @@ import type { CallName, InputOf, OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules } from "../context.ts";
 import { SiteEvents, sentinelEvents } from "./events.ts";
 import * as inputs from "./inputs.ts";
+import { Jobs } from "./jobs/jobs.ts";
 import { Survey } from "./survey/survey.ts";
 import type { Visit } from "./visit.ts";
 
 export type Handler = (visitor: Visit, body: Uint8Array) => unknown;
 
-export function createCalls({ node, events }: DashboardModules): ReadonlyMap<string, Handler> {
+export function createCalls(modules: DashboardModules): ReadonlyMap<string, Handler> {
+  const { node, events, startTool } = modules;
   const survey = new Survey(node);
   const siteEvents = new SiteEvents(node);
+  const jobs = new Jobs({ node, survey, startTool });
   return new Map([
     call("may", inputs.commands, (visitor, commands) => commands.map((it) => visitor.may(it))),
     call("run", inputs.batches, (visitor, batches) =>
@@ -21,6 +24,13 @@ export function createCalls({ node, events }: DashboardModules): ReadonlyMap<str
       events === undefined
         ? siteEvents.list(visitor, await survey.recentSite(visitor))
         : sentinelEvents(visitor, events),
+    ),
+    call("start-job", inputs.action, (visitor, action) =>
+      jobs.start(visitor, action, visitor.source.peer.remoteIp),
+    ),
+    call("job", inputs.nothing, (visitor) => jobs.job(visitor)),
+    call("stop-job", inputs.jobId, (visitor, id) =>
+      jobs.stop(visitor, id, visitor.source.peer.remoteIp),
     ),
   ]);
 }

@@ -18,6 +18,7 @@ const words = z.custom<Words>((it) => Array.isArray(it) && it.length > 0 && it.e
 
 export const nothing = z.null();
 export const credentials = z.object({ user: byteText, password: byteText });
+export const jobId = z.number();
 export const commands = z.array(words);
 
 /** MessagePack has no `undefined`, so the page sends null for it. */
@@ -40,7 +41,11 @@ export const batches: Schema<Batch[]> = z
   .check(z.maxLength(dashboardBatchesMax));
 
 export const action: Schema<Action> = z.discriminatedUnion("kind", [
-  z.object({ kind: z.literal("failover"), replica: name, isForced: z.boolean() }),
+  z.object({
+    kind: z.literal("failover"),
+    replica: name,
+    mode: z.enum(["safe", "force", "takeover"]),
+  }),
   z.object({ kind: z.literal("sentinel-failover"), group: name }),
   z.object({ kind: z.literal("add-node"), address: name, primary: z.nullable(name) }),
   z.object({ kind: z.literal("remove-node"), node: name }),

@@ -1,0 +1,67 @@
+/** The actions on a cluster. Each returns the sentence that says what has happened. */
+import { isAnswering, typedAddress } from "../../../dashboard/action-plans.ts";
+import { counted } from "../../../dashboard/format.ts";
+import type { FailoverMode } from "../../../dashboard/protocol.ts";
+import { nodeAt, replicasOf, type SiteNode, slotCountOf } from "../../../dashboard/site.ts";
+import { runTool } from "./tool.ts";
+import { JobFailure, type Work } from "./work.ts";
+
+export async function failOverInCluster(
+  work: Work,
+  replica: SiteNode,
+  mode: FailoverMode,
+): Promise<string> {
+  const primary = nodeAt(work.site, replica.primary)!;
+  work.summary = `${replica.label} is taking over from ${primary.label}.`;
+  await runTool(work, "failover", replica.address, ...(mode === "safe" ? [] : [`--${mode}`]));
+  return `${replica.label} is now the primary of ${counted(slotCountOf(primary), "slot")}, in place of ${primary.label}.`;
+}
+
+export async function addNode(work: Work, typed: string, primary?: SiteNode): Promise<string> {
+  const address = typedAddress(typed)!;
+  work.summary = `Adding ${address}.`;
+  // A node without a password would take the tool for a local client, wherever the visitor is.
+  const greeting = await work.visitor.ask(address, [["CLUSTER", "INFO"]]);
+  if (!Array.isArray(greeting) && greeting.code === "denied")
+    throw new JobFailure(`${address} cannot be added. ${greeting.text}`);
+  const role = primary === undefined ? [] : ["--replica", "--primary-id", primary.id];
+  await runTool(work, "add-node", address, entrance(work), ...role);
+  return primary === undefined
+    ? `${address} has joined as a primary without slots. Rebalance to give it its share.`
+    : `${address} has joined as a replica of ${primary.label}.`;
+}
+
+export async function rebalance(work: Work): Promise<string> {
+  work.summary = "Rebalancing the slots.";
+  await runTool(work, "rebalance", entrance(work), "--use-empty-primaries");
+  return `${counted(work.progress?.total ?? 0, "slot")} have moved. Each primary has its share.`;
+}
+
+export async function removeNode(work: Work, node: SiteNode): Promise<string> {
+  const from = entrance(work, node);
+  if (node.slots.length > 0) {
+    work.summary = `Moving the slots of ${node.label} to the other primaries.`;
+    await runTool(work, "rebalance", from, "--use-empty-primaries", "--weight", `${node.id}=0`);
+    // Without slots it may have become a replica. One that is loading would pass for dead, and not be reset.
+    for (const { address } of [node, ...replicasOf(work.site, node)].filter(isAnswering)) {
+      const state = (): Promise<unknown> =>
+        work.tryAsk(address, ["CLUSTER", "NODES"]).then((reply) => reply?.text.split(" ", 1)[0]);
+      await work.until(async () => (await state()) !== "LOADING");
+    }
+  }
+  work.summary = `Removing ${node.label}.`;
+  const warnings = await runTool(work, "del-node", from, node.id);
+  const left = `${node.label} has left the cluster.`;
+  if (warnings.some((text) => text.includes("nodes.conf")))
+    return `${left} It does not know that: delete its nodes.conf before it starts again.`;
+  return node.isSelf
+    ? `${left} It serves this page, so open the dashboard of another node to see the cluster.`
+    : `${left} It is empty, and can be shut down.`;
+}
+
+/** Returns the address of the node at which the tool learns of the others. */
+function entrance({ site, visitor }: Work, leaving?: SiteNode): string {
+  if (!leaving?.isSelf) return visitor.ownAddress;
+  const others = site.nodes.filter((node) => node !== leaving && isAnswering(node));
+  return (others.find(({ slots }) => slots.length > 0) ?? others[0] ?? leaving).address;
+}

@@ -1,0 +1,89 @@
+/** Runs `atoll cluster` as the user, and follows its output. */
+import { messageOf } from "../../../base/attempt.ts";
+import { fromByteText, toByteText } from "../../../base/bytes.ts";
+import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";
+import { printableUnicode } from "../../../base/printable.ts";
+import type { Job } from "../../../dashboard/protocol.ts";
+import { JobFailure, type Work } from "./work.ts";
+
+/** A line of `--progress`: the last one has the result. */
+interface Report {
+  readonly progress?: NonNullable<Job["progress"]>;
+  readonly ok?: boolean;
+  readonly errors?: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+/** Returns the tool's warnings. Throws if it has failed. */
+export async function runTool(work: Work, ...words: string[]): Promise<readonly string[]> {
+  if (work.stopReason !== undefined) throw new JobFailure(work.stopReason);
+  const { user, password } = work.visitor;
+  const hasLogin = password !== "" || user !== "default";
+  let result: Report | undefined;
+  const onReport = (line: string): void => {
+    const report = parseReport(line);
+    if (report.ok !== undefined) result = report;
+    if (!report.progress?.total) return;
+    const { done, total, unit } = report.progress;
+    work.advance({ done, total, unit });
+  };
+  const onLine = (line: string): void => {
+    if (line.trim() !== "") work.note(printableUnicode(line.trimEnd()));
+  };
+  const start = {
+    words: [...words, "--progress", ...(hasLogin ? ["--user", asText(user)] : [])],
+    variables: hasLogin ? { REDISCLI_AUTH: asText(password) } : {},
+    onOutput: byLines(jobResultBytesMax, onReport),
+    onErrorOutput: byLines(jobLineLengthMax, onLine),
+  };
+  try {
+    work.tool = work.modules.startTool!(start);
+  } catch (reason) {
+    throw new JobFailure(`"atoll cluster" cannot be started: ${messageOf(reason)}.`);
+  }
+  await work.tool.ended;
+  work.tool = undefined;
+  if (result?.ok) return result.warnings ?? [];
+  throw new JobFailure(work.stopReason ?? causeOf(result?.errors ?? []));
+}
+
+/** The runtime passes only Unicode to another program. */
+function asText(bytes: string): string {
+  const text = fromByteText(bytes);
+  if (toByteText(text) === bytes && !text.includes("\0")) return text;
+  throw new JobFailure("This action needs a user whose name and password are text in UTF-8.");
+}
+
+function parseReport(line: string): Report {
+  try {
+    return JSON.parse(fromByteText(line)) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+/** Lines that are too long lose their ends. */
+function byLines(lengthMax: number, use: (line: string) => void): (text: string) => void {
+  let open = "";
+  return (text) => {
+    const lines = (open + text).split("\n").map((line) => line.slice(0, lengthMax));
+    open = lines.pop()!;
+    lines.forEach(use);
+  };
+}
+
+/** These follow the error that names the cause. */
+const afterwords = /^(?:\*\*\* Please fix your cluster|\[ERR\] Sorry, can't connect)/;
+
+/** Makes one sentence of the tool's errors. The earlier ones may be about dead nodes that it can do without. */
+export function causeOf(errors: readonly string[]): string {
+  const cause = errors.findLast((text) => !afterwords.test(text));
+  if (cause === undefined) return '"atoll cluster" has ended without a result.';
+  const text = printableUnicode(toByteText(cause.replace(/\s+/g, " ")).slice(0, jobLineLengthMax))
+    .replace(/^(?:\[ERR\]|\[WARNING\]|\*\*\*|>>>) /, "")
+    .replace(/^Could not connect to Redis at/, "Cannot connect to")
+    .replace(/is not empty\. Either .*/, "is not empty: it has keys, or knows other nodes")
+    .replace(/is not configured as a cluster node/, 'runs without "cluster-enabled yes"')
+    .replace(/^(The following slots are open.*)\.$/, '$1. "atoll cluster fix" repairs that');
+  return /[.!]$/.test(text) ? text : `${text}.`;
+}

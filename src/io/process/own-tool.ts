@@ -1,0 +1,48 @@
+/** Runs a tool of this executable as a child process. */
+import { existsSync } from "node:fs";
+import { latin1, latin1Text } from "../../base/bytes.ts";
+
+/** Still leads to the running program after an upgrade has replaced its file. */
+const runningProgram = "/proc/self/exe";
+/** What the loader, TLS and the runtime need to work as they do in this process. */
+const keptVariables = /^(?:LD_LIBRARY_PATH|SSL_CERT_(?:FILE|DIR)|OPENSSL_\w+|BUN_JSC_\w+)$/;
+
+export interface ToolStart {
+  readonly words: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
+  /** This and the output have one character for each byte. */
+  readonly input: string;
+  onOutput(text: string): void;
+  onErrorOutput(text: string): void;
+}
+
+export interface RunningTool {
+  /** Resolves when the process has ended and all its output was read. */
+  readonly ended: Promise<unknown>;
+  signal(name: "SIGTERM" | "SIGKILL"): void;
+}
+
+/** Uses no shell. Throws the system's error. */
+export function startOwnTool(start: ToolStart): RunningTool {
+  const program = existsSync(runningProgram) ? runningProgram : process.execPath;
+  const script = Bun.main.startsWith("/$bunfs/") ? [] : [Bun.main];
+  const kept = Object.entries(process.env).filter(([name]) => keptVariables.test(name));
+  const child = Bun.spawn([program, ...script, ...start.words], {
+    // Under a name such as `redis-server` the program is a server.
+    argv0: "atoll",
+    cwd: "/",
+    env: { ...Object.fromEntries(kept), ...start.variables },
+    stdio: [latin1(start.input), "pipe", "pipe"],
+  });
+  const read = async (stream: ReadableStream<Uint8Array>, use: (text: string) => void) => {
+    for await (const bytes of stream) use(latin1Text(bytes));
+  };
+  return {
+    ended: Promise.allSettled([
+      child.exited,
+      read(child.stdout, start.onOutput),
+      read(child.stderr, start.onErrorOutput),
+    ]),
+    signal: (name) => child.kill(name),
+  };
+}

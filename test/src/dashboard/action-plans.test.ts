@@ -1,0 +1,101 @@
+import { expect, test } from "bun:test";
+import {
+  failoverModeFor,
+  obstacleTo,
+  slotChanges,
+  typedAddress,
+} from "../../../src/dashboard/action-plans.ts";
+import type { Action, FailoverMode } from "../../../src/dashboard/protocol.ts";
+import type { Site } from "../../../src/dashboard/site.ts";
+import { changed, failedNode, type NodeChange, sampleSite } from "../../support/sample-sites.ts";
+
+const six = sampleSite();
+const at = (index: number) => six.nodes[index]!.address;
+const failover = (index: number, mode: FailoverMode = "safe"): Action => ({
+  kind: "failover",
+  replica: at(index),
+  mode,
+});
+const remove = (index: number): Action => ({ kind: "remove-node", node: at(index) });
+const add = (address: string, primary: string | null = null): Action => ({
+  kind: "add-node",
+  address,
+  primary,
+});
+const rebalance: Action = { kind: "rebalance" };
+const empty: NodeChange = { role: "primary", primary: null, facts: { keys: [], link: null } };
+const witness: NodeChange = { ...empty, isWitness: true };
+const denied: NodeChange = { facts: null, problem: { code: "denied", text: "" } };
+
+const cases: [Action, Record<number, NodeChange>, string | undefined][] = [
+  [failover(3), {}, undefined],
+  [failover(0), {}, "7000 is a primary already."],
+  [failover(3), { 0: failedNode }, "7000 does not answer."],
+  [failover(3), { 3: { facts: { link: { state: "down", lagBytes: 0 } } } }, "7003 is not in sync"],
+  [failover(3, "force"), {}, "7000 answers, so no force is needed."],
+  [failover(3, "force"), { 0: failedNode }, undefined],
+  [failover(3, "takeover"), { 0: denied }, "7000 does not accept this user."],
+  [remove(0), {}, undefined],
+  [remove(3), { 3: failedNode }, undefined],
+  [remove(3), { 5: denied }, "7005 does not accept this user."],
+  [remove(0), { 0: failedNode }, "7000 does not answer. It still has slots"],
+  [remove(0), { 1: failedNode }, "7001 does not answer. Slots move only"],
+  [
+    remove(0),
+    { 2: { facts: { memoryBytes: 900 * 2 ** 20 } } },
+    "7002 would get about 200 MiB, but has room for 124 MiB.",
+  ],
+  [{ kind: "remove-node", node: "10.9.9.9:1" }, {}, "This is not a node of the site"],
+  [rebalance, {}, "Each primary has its share"],
+  [rebalance, { 5: witness }, "Each primary has its share"],
+  [rebalance, { 5: empty }, undefined],
+  [rebalance, { 5: empty, 1: { migrating: [[6000, at(0)]] } }, "7001 is moving a slot."],
+  [add("10.0.0.9:7000", at(0)), {}, undefined],
+  [add(at(1)), {}, `${at(1)} is in the cluster already.`],
+  [add("10.0.0.9:7000", at(5)), { 5: witness }, "7005 cannot have replicas."],
+  [{ kind: "save", nodes: [] }, {}, "No node answers."],
+];
+
+test.each(cases)("the obstacle to %j with %j", (action, changes, expected) => {
+  const obstacle = obstacleTo(action, changed(six, changes));
+  expect(obstacle?.slice(0, expected?.length)).toBe(expected);
+});
+
+test("the last primary is removed only if an empty one can have its slots", () => {
+  const site = sampleSite({ primaries: 1, replicas: 2 });
+  expect(obstacleTo(remove(0), site)).toStartWith("7000 is the last primary.");
+  expect(obstacleTo(remove(0), changed(site, { 2: witness }))).toStartWith("7000 is the last");
+  const replaced = changed(site, { 2: empty });
+  expect(obstacleTo(remove(0), replaced)).toBeUndefined();
+  expect(slotChanges(replaced, replaced.nodes[0]).map(({ after }) => after)).toEqual([0, 16_384]);
+});
+
+test("a takeover is proposed only where an election cannot be won", () => {
+  const modeIn = (site: Site, index: number) => failoverModeFor(site, site.nodes[index]!);
+  expect(modeIn(six, 3)).toBe("safe");
+  expect(modeIn(changed(six, { 0: failedNode }), 3)).toBe("force");
+  expect(modeIn(changed(six, { 0: failedNode, 1: failedNode }), 3)).toBe("takeover");
+  const two = changed(sampleSite({ primaries: 2 }), { 0: failedNode });
+  expect(modeIn(two, 2)).toBe("takeover");
+  expect(modeIn(changed(two, { 3: witness }), 2)).toBe("force");
+  expect(modeIn(changed(sampleSite({ kind: "servers" }), { 0: failedNode }), 1)).toBe("force");
+});
+
+test("a typed address is a host and a port, and never an option", () => {
+  const good = [" 10.0.0.7:7000 ", "Node-3.example:1", "[::1]:65535"];
+  expect(good.map(typedAddress)).toEqual(["10.0.0.7:7000", "node-3.example:1", "[::1]:65535"]);
+  const bad = [
+    "",
+    "host",
+    ":1",
+    "-h:1",
+    "a b:1",
+    "a=0:1",
+    "h:0",
+    "h:65536",
+    "::1:1",
+    "h:1\n-a",
+    "h:1@2",
+  ];
+  expect(bad.filter(typedAddress)).toEqual([]);
+});

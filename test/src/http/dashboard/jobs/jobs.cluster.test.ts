@@ -1,0 +1,296 @@
+/** The actions on real clusters, over HTTP. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { actionCommands, rightName } from "../../../../../src/dashboard/action-rights.ts";
+import type { Action } from "../../../../../src/dashboard/protocol.ts";
+import { nodeAt, slotCountOf } from "../../../../../src/dashboard/site.ts";
+import { TestCluster, useExecutable } from "../../../../support/cluster/cluster.ts";
+import {
+  DashboardClient,
+  DashboardCluster,
+  dashboardArgs,
+  startDashboard,
+} from "../../../../support/dashboard.ts";
+import { outcomeOf, untilJob, untilSurveyed } from "../../../../support/jobs.ts";
+import { describeWithRedis } from "../../../../support/oracle.ts";
+import { freePorts } from "../../../../support/ports.ts";
+import { startServer, until } from "../../../../support/server.ts";
+import { TestAuthority } from "../../../../support/tls.ts";
+
+const password = "pass w\xc3\xb6rd";
+const keys = Array.from({ length: 2000 }, (_, index) => `key:${index}`);
+
+/** Has the rights of the table and no others, so that the tests show that these are enough. */
+async function addOperator(cluster: TestCluster, user: string): Promise<void> {
+  const names = Object.values(actionCommands.cluster).flat().map(rightName);
+  for (const member of cluster.members) {
+    const known = names.filter(
+      (name) => member.kind === "atoll" || !/slotmig|migrat.../.test(name.split(" ")[0]!),
+    );
+    const rights = known.map((name) => `+${name.split(" ")[0]}`);
+    const secret = Buffer.from(`>${password}`, "latin1");
+    await member.must("ACL", "SETUSER", user, "on", secret, "~*", ...rights);
+  }
+}
+
+async function fill(cluster: TestCluster): Promise<void> {
+  for (const key of keys) await cluster.callCluster("SET", key, key);
+}
+
+async function expectAllKeys(cluster: TestCluster): Promise<void> {
+  const values = [];
+  for (const key of keys) values.push(await cluster.callCluster("GET", key));
+  expect(values).toEqual(keys);
+}
+
+describe("six nodes under load", () => {
+  let site: DashboardCluster;
+  let spare: TestCluster;
+  let client: DashboardClient;
+  const address = (index: number) => site.member(index).address;
+  const port = (index: number) => site.member(index).port;
+  const run = async (action: Action, silentCount = 0) => {
+    await untilSurveyed(client, silentCount);
+    return outcomeOf(client, action);
+  };
+  const seen = async (at: string) => nodeAt(await client.call("site", null), at);
+
+  beforeAll(async () => {
+    site = await DashboardCluster.start();
+    spare = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 3000 });
+    // Its name looks like an option of the tool.
+    for (const cluster of [site.cluster, spare]) await addOperator(cluster, "--force");
+    await site.onAll(
+      "ACL",
+      "SETUSER",
+      "reader",
+      "on",
+      ">r",
+      "~*",
+      "+@read",
+      "+info",
+      "+cluster|nodes",
+    );
+    await site.onAll("ACL", "SETUSER", "shop", "on", ">s", "~shop:*", "+@all");
+    await fill(site.cluster);
+    client = await site.client().logIn("--force", password);
+  });
+  afterAll(() => Promise.all([site.stop(), spare.stop()]));
+
+  test("a failover, which is logged, and hidden from a user who may only read", async () => {
+    const action: Action = { kind: "failover", replica: address(4), mode: "safe" };
+    const reader = await site.client().logIn("reader", "r");
+    await expect(reader.call("start-job", action)).rejects.toThrow(
+      "403 This user may not run cluster|failover.",
+    );
+    expect(await run(action)).toBe(
+      `done: ${port(4)} is now the primary of 5,462 slots, in place of ${port(1)}.`,
+    );
+    expect((await seen(address(4)))?.role).toBe("primary");
+    expect(await reader.call("job", null)).toBeNull();
+    await site.member(0).running.untilLogged("Dashboard: failover done");
+    expect(site.member(0).log).toContain(`user '--force' at 127.0.0.1 starts {"kind":"failover"`);
+    expect(site.member(0).log).not.toContain("pass w");
+  });
+
+  test("a user who has only some keys may not move slots", async () => {
+    const shop = await site.client().logIn("shop", "s");
+    await expect(shop.call("start-job", { kind: "rebalance" })).rejects.toThrow(
+      "403 This user may not run migrate for all keys, restore-asking for all keys.",
+    );
+  });
+
+  test("a node that cannot be added is named with the cause", async () => {
+    const add = (typed: string) => run({ kind: "add-node", address: typed, primary: null });
+    await expect(add("--cluster-yes")).rejects.toThrow("409 Give the address as host:port");
+    const unused = `127.0.0.1:${freePorts(1)}`;
+    expect(await add(unused)).toBe(`failed: Cannot connect to ${unused}: Connection refused.`);
+    expect((await untilJob(client)).lines.join("\n")).toContain(`>>> Adding node ${unused}`);
+    const single = await startServer();
+    try {
+      const at = `127.0.0.1:${single.port}`;
+      expect(await add(at)).toStartWith(`failed: ${at} cannot be added. The node does not accept`);
+      expect(await outcomeOf(site.client(), { kind: "add-node", address: at, primary: null })).toBe(
+        `failed: Node ${at} runs without "cluster-enabled yes".`,
+      );
+    } finally {
+      await single.stop();
+    }
+  });
+
+  test("a primary and its replica are added, get their share, and are removed again", async () => {
+    const [primary, replica] = [spare.member(0), spare.member(1)];
+    expect(await run({ kind: "add-node", address: primary.address, primary: null })).toStartWith(
+      `done: ${primary.address} has joined as a primary without slots.`,
+    );
+    expect(
+      await run({ kind: "add-node", address: replica.address, primary: primary.address }),
+    ).toBe(`done: ${replica.address} has joined as a replica of ${primary.port}.`);
+    await untilSurveyed(client);
+    await client.call("start-job", { kind: "rebalance" });
+    await expect(client.call("start-job", { kind: "save", nodes: [address(0)] })).rejects.toThrow(
+      "409 Another action is running.",
+    );
+    expect(await untilJob(client)).toMatchObject({
+      summary: "4,096 slots have moved. Each primary has its share.",
+      progress: { done: 4096, total: 4096, unit: "slots" },
+    });
+    expect(slotCountOf((await seen(primary.address))!)).toBe(4096);
+    await expect(run({ kind: "rebalance" })).rejects.toThrow("Nothing needs to move.");
+
+    expect(await run({ kind: "remove-node", node: primary.address })).toBe(
+      `done: ${primary.port} has left the cluster. It is empty, and can be shut down.`,
+    );
+    expect(await primary.clusterNodes()).toHaveLength(1);
+    expect(await primary.must("DBSIZE")).toBe(0);
+    await until(async () => (await seen(replica.address))?.primary != null, 20_000);
+    await expectAllKeys(site.cluster);
+  });
+
+  test("a silent node is removed", async () => {
+    const dead = spare.member(1);
+    process.kill(dead.pid, "SIGSTOP");
+    await until(async () => (await seen(dead.address))?.standing === "failed", 20_000);
+    expect(await run({ kind: "remove-node", node: dead.address }, 1)).toContain(
+      "has left the cluster. It does not know that: delete its nodes.conf",
+    );
+    expect(await seen(dead.address)).toBeUndefined();
+  });
+
+  test("all nodes save", async () => {
+    const nodes = site.cluster.members.map((member) => member.address);
+    expect(await run({ kind: "save", nodes })).toBe("done: 6 nodes have saved their data.");
+    for (const { directory } of site.cluster.members)
+      expect(readFileSync(join(directory, "dump.rdb"), "latin1")).toContain("key:");
+  });
+
+  test("the node that serves the page is removed", async () => {
+    expect(await run({ kind: "remove-node", node: address(0) })).toContain(
+      `done: ${port(0)} has left the cluster. It serves this page`,
+    );
+    expect((await client.call("site", null)).nodes).toHaveLength(1);
+    const rest = await site.member(2).clusterNodes();
+    expect([rest.length, rest.filter(({ slots }) => slots.length > 0).length]).toEqual([5, 2]);
+  });
+});
+
+describeWithRedis("slots that move one by one", () => {
+  let site: DashboardCluster;
+  beforeAll(async () => {
+    const kinds = ["atoll", "redis"] as const;
+    site = await DashboardCluster.start({
+      kinds,
+      primaries: 2,
+      hasLoad: false,
+      nodeTimeoutMs: 15_000,
+    });
+    await addOperator(site.cluster, "operator");
+    await fill(site.cluster);
+  });
+  afterAll(() => site.stop());
+
+  async function begin(): Promise<{ client: DashboardClient; id: number; toolPid: string }> {
+    await site.cluster.untilOk();
+    await site.cluster.untilAgreed();
+    const client = await site.client().logIn("operator", password);
+    await untilSurveyed(client);
+    await client.call("start-job", { kind: "remove-node", node: site.member(1).address });
+    const { id } = await untilJob(client, ({ progress }) => (progress?.done ?? 0) > 20);
+    const { pid } = site.member(0);
+    return {
+      client,
+      id,
+      toolPid: readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1").trim(),
+    };
+  }
+
+  async function expectNoOpenSlot(): Promise<void> {
+    for (const member of site.cluster.members)
+      expect((await member.viewOf(member))?.openSlots).toEqual([]);
+  }
+
+  test("the password is not in the tool's command line; a user stops it", async () => {
+    const { client, id, toolPid } = await begin();
+    expect(readFileSync(`/proc/${toolPid}/cmdline`, "latin1")).toMatch(/rebalance(?!.*pass w)/s);
+    expect(readFileSync(`/proc/${toolPid}/environ`, "latin1")).not.toMatch(
+      /(?:^|\0)(?:PATH|HOME)=/,
+    );
+    await client.call("stop-job", id);
+    expect((await untilJob(client)).state).toBe("stopped");
+    await expectNoOpenSlot();
+    await expectAllKeys(site.cluster);
+  });
+
+  test("a shutdown first ends the tool, between two slots", async () => {
+    const { toolPid } = await begin();
+    expect(await site.member(0).running.signal("SIGTERM")).toBe(0);
+    expect(() => process.kill(Number(toolPid), 0)).toThrow();
+    expect(site.member(0).log).toContain("Stopping the dashboard's action before shutting down.");
+    await site.member(0).start();
+    await expectNoOpenSlot();
+  });
+});
+
+test("with TLS the tool uses the node's certificate, and checks the names of peers", async () => {
+  const authority = new TestAuthority();
+  authority.issue("stranger", { hosts: ["stranger.test"] });
+  const httpPort = freePorts(1);
+  const stranger = ["cert", "key"].flatMap((kind) => [
+    `--tls-${kind}-file`,
+    authority.path(`stranger.${kind === "cert" ? "crt" : "key"}`),
+  ]);
+  const cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll", "atoll"],
+    places: Array(3).fill({ host: "127.0.0.1", tls: authority.clientOptions }),
+    args: [...authority.serverArguments, "--tls-cluster", "yes", "--tls-replication", "yes"],
+    ownArgs: { 0: [...dashboardArgs(httpPort), "--tls-expected-peer-name", "127.0.0.1"] },
+  });
+  try {
+    await cluster.member(0).must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+    const client = new DashboardClient(httpPort);
+    const add = (index: number) =>
+      outcomeOf(client, {
+        kind: "add-node",
+        address: cluster.member(index).address,
+        primary: null,
+      });
+    expect(await add(1)).toStartWith("done: ");
+    await cluster.member(2).must("CONFIG", "SET", ...stranger.map((it) => it.replace(/^--/, "")));
+    expect(await add(2)).toMatch(/^failed: .*tls-expected-peer-name/);
+  } finally {
+    await cluster.stop();
+    authority.remove();
+  }
+});
+
+test.each(["from source", "as redis-server, after an upgrade"])(
+  "the tool starts %s",
+  async (way) => {
+    const directory = mkdtempSync(join(tmpdir(), "atoll-jobs-"));
+    const program = join(directory, "redis-server");
+    const isCopy = way !== "from source";
+    if (isCopy) copyFileSync(await useExecutable(), program);
+    const [port, httpPort] = [freePorts(1), freePorts(1)];
+    const command = [
+      ...(isCopy
+        ? [program]
+        : [process.execPath, join(import.meta.dir, "../../../../../src/main.ts")]),
+      ...["--port", `${port}`, "--dir", directory, "--cluster-enabled", "yes"],
+      ...dashboardArgs(httpPort),
+    ];
+    const { server, client } = await startDashboard({ command, port, httpPort, directory });
+    try {
+      rmSync(program, { force: true });
+      writeFileSync(program, "another program", { mode: 0o755 });
+      const address = `127.0.0.1:${freePorts(1)}`;
+      expect(await outcomeOf(client, { kind: "add-node", address, primary: null })).toBe(
+        "failed: Not all 16384 slots are covered by nodes.",
+      );
+    } finally {
+      await server.stop();
+      rmSync(directory, { recursive: true });
+    }
+  },
+);
