@@ -1,13 +1,71 @@
 /** The buttons of actions. Each is shown only where it makes sense, and only to a user who may press it. */
 import type { JSX } from "preact";
-import type { SiteNode } from "../../site.ts";
+import { useContext } from "preact/hooks";
+import { failoverModeFor, isAnswering } from "../../action-plans.ts";
+import type { Action } from "../../protocol.ts";
+import type { Site, SiteNode } from "../../site.ts";
+import { useSurroundings } from "../data/hooks.ts";
+import { OfferContext } from "./context.ts";
+
+/** `name` is for screen readers, which do not see the row. */
+type Button = readonly [text: string, action: Action, name?: string];
 
 /** Add a node, rebalance, save all. */
-export function SiteActions(): JSX.Element | null {
-  return null;
+export function SiteActions(): JSX.Element {
+  const { nodes } = useSurroundings().site;
+  const saving = nodes.filter(canSave).map(({ address }) => address);
+  const buttons: Button[] = [
+    ["Add node", { kind: "add-node", address: "", primary: null }],
+    ["Rebalance", { kind: "rebalance" }],
+    [nodes.length > 1 ? "Save all" : "Save", { kind: "save", nodes: saving }],
+  ];
+  return <Buttons buttons={buttons} isQuiet={false} />;
 }
 
 /** Fail over, save, remove. `isInRow`: quiet buttons for a table, where 100 of these may be. */
-export function NodeActions(_props: { node: SiteNode; isInRow?: boolean }): JSX.Element | null {
-  return null;
+export function NodeActions(props: { node: SiteNode; isInRow?: boolean }): JSX.Element {
+  const { site } = useSurroundings();
+  return <Buttons buttons={buttonsOf(site, props.node)} isQuiet={props.isInRow ?? false} />;
+}
+
+function canSave(node: SiteNode): boolean {
+  return isAnswering(node) && !node.isWitness;
+}
+
+function buttonsOf(site: Site, node: SiteNode): Button[] {
+  const { address, label } = node;
+  const buttons: Button[] = [];
+  const group = site.groups.find(({ primary }) => primary === address)?.name;
+  if (group !== undefined)
+    buttons.push(["Fail over", { kind: "sentinel-failover", group }, `Fail over ${group}`]);
+  if (node.role === "replica" && isAnswering(node)) {
+    const mode = failoverModeFor(site, node);
+    const action: Action = { kind: "failover", replica: address, mode };
+    buttons.push(["Fail over", action, `Fail over to ${label}`]);
+  }
+  if (canSave(node)) buttons.push(["Save", { kind: "save", nodes: [address] }, `Save ${label}`]);
+  if (site.nodes.length > 1)
+    buttons.push(["Remove", { kind: "remove-node", node: address }, `Remove ${label}`]);
+  return buttons;
+}
+
+function Buttons(props: { buttons: readonly Button[]; isQuiet: boolean }): JSX.Element {
+  const { kinds, ask } = useContext(OfferContext);
+  const offered = props.buttons.filter(([, { kind }]) => kinds.includes(kind));
+  return (
+    <>
+      {offered.map(([text, action, name]) => (
+        <button
+          key={action.kind}
+          type="button"
+          class={props.isQuiet ? "quiet" : undefined}
+          aria-label={name}
+          aria-haspopup="dialog"
+          onClick={() => ask(action)}
+        >
+          {text}
+        </button>
+      ))}
+    </>
+  );
 }

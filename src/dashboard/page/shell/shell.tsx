@@ -2,7 +2,7 @@
 import type { ComponentType, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import type { Session } from "../../protocol.ts";
-import { JobBar } from "../actions/job-bar.tsx";
+import { WithActions } from "../actions/actions.tsx";
 import { CommandsView } from "../commands/commands.tsx";
 import { ConsoleView } from "../console/console.tsx";
 import { call, pollMsMax } from "../data/api.ts";
@@ -90,8 +90,9 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
           error === undefined && <Loading />
         ) : (
           <SurroundingsContext.Provider value={{ session, site, reloadSite }}>
-            <JobBar />
-            <Guarded key={route.view} Component={view?.Component ?? NotFound} />
+            <WithActions>
+              <Guarded key={route.view} Component={view?.Component ?? NotFound} />
+            </WithActions>
           </SurroundingsContext.Provider>
         )}
       </main>

@@ -1,0 +1,60 @@
+/**
+ * Holds what all buttons of actions share: the user's rights, the open question, and the job. A question is not part of
+ * its button, because that may vanish while it is open.
+ */
+import type { ComponentChildren, JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { sentinelCount } from "../../action-plans.ts";
+import { actionCommands } from "../../action-rights.ts";
+import type { Action } from "../../protocol.ts";
+import type { Site } from "../../site.ts";
+import { call, command } from "../data/api.ts";
+import { useLoaded, useSurroundings } from "../data/hooks.ts";
+import { ActionQuestion } from "./action-question.tsx";
+import { OfferContext } from "./context.ts";
+import { JobBar } from "./job-bar.tsx";
+import { useJob } from "./use-job.ts";
+import "./actions.css";
+
+const rightsEveryMs = 30_000;
+
+export function WithActions({ children }: { children: ComponentChildren }): JSX.Element {
+  const { site } = useSurroundings();
+  const { value: kinds = [] } = useLoaded(site.kind, () => allowedKinds(site), rightsEveryMs);
+  const [asked, ask] = useState<Action>();
+  const offer = useMemo(() => ({ kinds, ask }), [kinds.join()]);
+  const { job, start, stop, dismiss } = useJob(kinds.length > 0);
+  return (
+    <OfferContext.Provider value={offer}>
+      {job && <JobBar job={job} onStop={stop} onDismiss={dismiss} />}
+      {children}
+      {asked && (
+        <ActionQuestion
+          action={asked}
+          isBusy={job?.state === "running"}
+          onStart={start}
+          onClose={() => ask(undefined)}
+        />
+      )}
+    </OfferContext.Provider>
+  );
+}
+
+async function allowedKinds(site: Site): Promise<Action["kind"][]> {
+  const table = Object.entries(actionCommands[site.kind]);
+  const commands = [...new Set([sentinelCount, ...table.flatMap(([, words]) => words)])];
+  const answers = await call("may", commands);
+  const allowed = new Set(commands.filter((_, at) => answers[at]));
+  const isMonitored =
+    site.kind === "servers" && allowed.has(sentinelCount) && (await hasSentinels(site));
+  return table
+    .filter(([, needed]) => needed.every((words) => allowed.has(words)))
+    .map(([kind]) => kind as Action["kind"])
+    .filter((kind) => kind !== "failover" || !isMonitored);
+}
+
+async function hasSentinels({ nodes }: Site): Promise<boolean> {
+  const target = nodes.find(({ isSelf }) => isSelf)?.address ?? "";
+  const reply = await command({ target }, sentinelCount).catch(() => undefined);
+  return Number(reply?.items[1]?.text) > 0;
+}

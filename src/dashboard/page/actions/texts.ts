@@ -1,0 +1,199 @@
+/** What the question before an action says. It follows the site, which may change while the question is open. */
+import {
+  isAnswering,
+  movedBytes,
+  movedSlots,
+  nodesIn,
+  ownersOf,
+  type SlotChange,
+  slotChanges,
+} from "../../action-plans.ts";
+import { bytesText, counted, countText, durationText } from "../../format.ts";
+import type { Action, FailoverMode, Job } from "../../protocol.ts";
+import { nodeAt, replicasOf, type Site, type SiteNode, slotCountOf } from "../../site.ts";
+
+export interface Heading {
+  readonly title: string;
+  readonly answer: string;
+  readonly isDangerous: boolean;
+}
+
+export interface Forecast {
+  readonly sentences: readonly string[];
+  /** What may be lost, or get worse. */
+  readonly warnings: readonly string[];
+  readonly changes?: readonly SlotChange[];
+}
+
+export function headingOf(action: Action, site: Site): Heading {
+  const addresses = nodesIn(action);
+  const label = nodeAt(site, addresses[0] ?? null)?.label ?? addresses[0];
+  const calm = (title: string, answer: string): Heading => ({ title, answer, isDangerous: false });
+  switch (action.kind) {
+    case "failover":
+      return action.mode === "safe"
+        ? calm(`Fail over to ${label}?`, "Fail over")
+        : { title: `Force a failover to ${label}?`, answer: "Force failover", isDangerous: true };
+    case "sentinel-failover":
+      return calm(`Fail over ${action.group}?`, "Fail over");
+    case "add-node":
+      return calm("Add a node", "Add node");
+    case "remove-node":
+      return { title: `Remove ${label} from the cluster?`, answer: "Remove", isDangerous: true };
+    case "rebalance":
+      return calm("Rebalance the slots?", "Rebalance");
+    case "save":
+      return calm(`Save ${addresses.length === 1 ? label : `${addresses.length} nodes`}?`, "Save");
+  }
+}
+
+/** Only for an action without an obstacle, or one that adds a node. */
+export function forecastOf(action: Action, site: Site): Forecast {
+  const nodes = nodesIn(action).flatMap((address) => nodeAt(site, address) ?? []);
+  switch (action.kind) {
+    case "failover":
+      return ofFailover(site, nodes[0]!, action.mode);
+    case "sentinel-failover":
+      return ofGroup(site, action.group);
+    case "add-node":
+      return ofAddition(nodes[0]);
+    case "remove-node":
+      return ofRemoval(site, nodes[0]!);
+    case "rebalance":
+      return ofMove(site, slotChanges(site));
+    case "save":
+      return ofSave(site, nodes);
+  }
+}
+
+function names(nodes: readonly SiteNode[]): string {
+  const labels = nodes.map(({ label }) => label);
+  if (labels.length > 4) return `${labels.slice(0, 3).join(", ")} and ${labels.length - 3} more`;
+  return new Intl.ListFormat("en-GB").format(labels);
+}
+
+function ofFailover(site: Site, replica: SiteNode, mode: FailoverMode): Forecast {
+  const primary = nodeAt(site, replica.primary)!;
+  const [now, former] = [replica.label, primary.label];
+  const isCluster = site.kind === "cluster";
+  const others = replicasOf(site, primary).filter((node) => node !== replica);
+  const sentences = [
+    `${now} becomes the primary${isCluster ? ` of ${counted(slotCountOf(primary), "slot")}` : ""}.`,
+  ];
+  const warnings: string[] = [];
+  if (mode === "safe") sentences.push(`${former} becomes its replica.`);
+  else if (isCluster) sentences.push(`If ${former} returns, it becomes a replica.`);
+  if (others.length > 0) sentences.push(`${names(others)} will follow ${now}.`);
+  if (mode === "safe")
+    sentences.push(`Writes${isCluster ? " to these slots" : ""} pause for a moment; none is lost.`);
+  else warnings.push(`${former} does not answer. Writes that have not reached ${now} are lost.`);
+  if (mode === "takeover")
+    warnings.push(
+      `Too few nodes are left for an election, so ${now} takes over without one. Do this only if the missing nodes are really down. If they are only cut off, both sides may accept writes, and one side loses them.`,
+    );
+  if (!isCluster && mode !== "safe") warnings.push(`If ${former} returns, it is a second primary.`);
+  if (!isCluster)
+    warnings.push(
+      `Clients must write to ${replica.address} from then on. Configuration files keep the old roles until you change them.`,
+    );
+  return { sentences, warnings };
+}
+
+function ofGroup(site: Site, name: string): Forecast {
+  const { primary } = site.groups.find((group) => group.name === name)!;
+  const former = nodeAt(site, primary)?.label ?? primary;
+  const replicas = site.nodes.filter(({ group, role }) => group === name && role === "replica");
+  const choice = replicas.length > 1 ? `the best of ${names(replicas)}` : names(replicas);
+  return {
+    sentences: [
+      `The sentinel makes ${choice || "a replica"} the primary, without asking the other sentinels.`,
+      `${former} becomes its replica.`,
+    ],
+    warnings: [`Writes that ${former} accepts during the change may be lost.`],
+  };
+}
+
+function ofAddition(primary: SiteNode | undefined): Forecast {
+  const size = primary?.facts ? ` (${bytesText(primary.facts.memoryBytes)})` : "";
+  const sentence =
+    primary === undefined
+      ? "It joins without slots. Rebalance afterwards to give it its share."
+      : `It copies the data of ${primary.label}${size}, and can then take its place.`;
+  return { sentences: [sentence], warnings: [] };
+}
+
+function ofMove(site: Site, changes: readonly SlotChange[], leaving?: SiteNode): Forecast {
+  const givers = changes.filter(({ before, after }) => after < before).map(({ node }) => node);
+  const takers = changes.map(({ node }) => node).filter((node) => !givers.includes(node));
+  const bytes = movedBytes(changes);
+  const size = bytes > 0 ? `, with about ${bytesText(bytes)} of data` : "";
+  const bare = takers.filter((node) => node.slots.length === 0 && !replicasOf(site, node).length);
+  const warnings = bare.length === 0 ? [] : [`${names(bare)} will have slots, but no replica.`];
+  const remaining = new Set([...ownersOf(site), ...takers].filter((node) => node !== leaving));
+  if (ownersOf(site).length === 1 && remaining.size > 1)
+    warnings.push(
+      "One primary has all slots now. Afterwards, transactions and scripts with keys of several slots fail on the plain ports, too. Job queues such as Sidekiq need them.",
+    );
+  const sentences = [
+    `${counted(movedSlots(changes), "slot")} move from ${names(givers)} to ${names(takers)}${size}.`,
+    "Clients keep working meanwhile.",
+  ];
+  return { sentences, warnings, changes };
+}
+
+function ofRemoval(site: Site, node: SiteNode): Forecast {
+  const { label } = node;
+  const move = node.slots.length > 0 ? ofMove(site, slotChanges(site, node), node) : undefined;
+  const sentences = [...(move?.sentences ?? [])];
+  const warnings = [...(move?.warnings ?? [])];
+  const then = move === undefined ? "The" : "Then the";
+  sentences.push(
+    isAnswering(node)
+      ? `${then} other nodes forget ${label}. It keeps running, alone and without data.`
+      : `The other nodes forget ${label}. Delete its nodes.conf before it starts again.`,
+  );
+  const replicas = replicasOf(site, node);
+  if (replicas.length > 0)
+    sentences.push(`${names(replicas)} will copy and follow another primary.`);
+  const primary = nodeAt(site, node.primary);
+  const spare = primary && replicasOf(site, primary).find((it) => it !== node && isAnswering(it));
+  if (primary !== undefined && primary.slots.length > 0 && spare === undefined)
+    warnings.push(
+      isAnswering(primary)
+        ? `${primary.label} is left without a replica. If it fails, its slots stop.`
+        : `${primary.label} does not answer, and this may be the last copy of its data. Fail over first.`,
+    );
+  const count = ownersOf(site).length - (move?.changes?.filter((it) => it.after === 0).length ?? 0);
+  const gained = move?.changes?.filter(({ before }) => before === 0).length ?? 0;
+  if (move && count + gained === 2 && !site.nodes.some(({ isWitness }) => isWitness))
+    warnings.push(
+      "Two primaries are left. They do not fail over by themselves: one is no majority.",
+    );
+  if (node.isWitness) warnings.push("Without its vote, the cluster may not fail over by itself.");
+  if (node.isSelf) warnings.push(`${label} serves this page, which will then show only this node.`);
+  return { ...move, sentences, warnings };
+}
+
+function ofSave(site: Site, nodes: readonly SiteNode[]): Forecast {
+  const [{ label, facts }] = nodes as [SiteNode];
+  const sentences =
+    nodes.length === 1
+      ? [`${label} writes a snapshot of its data to its disk, in place of the last one.`]
+      : [
+          "Each node writes a snapshot of its data to its disk, in place of the last one.",
+          "The nodes of one machine take turns.",
+        ];
+  if (nodes.length === 1 && facts !== null)
+    sentences.push(`It has had ${counted(facts.save.changes, "change")} since then.`);
+  sentences.push("Clients keep working meanwhile.");
+  const absent = nodes.length === 1 ? [] : site.nodes.filter((node) => !isAnswering(node));
+  return { sentences, warnings: absent.length === 0 ? [] : [`Not reached: ${names(absent)}.`] };
+}
+
+/** `1,200 of 4,096 slots · about 12 s left`. The first seconds say too little about the speed. */
+export function progressText(progress: NonNullable<Job["progress"]>, tookMs: number): string {
+  const { done, total, unit } = progress;
+  const counts = `${countText(done)} of ${countText(total)} ${unit}`;
+  if (done === 0 || done === total || tookMs < 2000) return counts;
+  return `${counts} · about ${durationText(Math.ceil(((tookMs / done) * (total - done)) / 1000))} left`;
+}

@@ -1,0 +1,161 @@
+/** The buttons, questions and progress of actions, on six nodes under load. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
+import { TestCluster } from "../../../../support/cluster/cluster.ts";
+import { DashboardCluster } from "../../../../support/dashboard.ts";
+import { freePorts } from "../../../../support/ports.ts";
+
+describeWithBrowser("actions", () => {
+  let site: DashboardCluster;
+  let spare: TestCluster;
+  let browser: TestBrowser;
+  let tab: Tab;
+  const port = (index: number) => site.member(index).port;
+  const users = ["admin on >a ~* &* +@all", "reader on >r ~* +@read +info +cluster|nodes"];
+
+  beforeAll(async () => {
+    [site, spare, browser] = await Promise.all([
+      DashboardCluster.start({ args: ["--cluster-replica-no-failover", "yes"] }),
+      TestCluster.start({ kinds: ["atoll"], nodeTimeoutMs: 3000 }),
+      TestBrowser.start(),
+    ]);
+    for (const member of [...site.cluster.members, ...spare.members])
+      for (const rules of users) await member.must("ACL", "SETUSER", ...rules.split(" "));
+    tab = await open("admin", "a");
+  });
+  afterAll(() => Promise.all([browser.stop(), site.stop(), spare.stop()]));
+
+  /** A local visitor needs no login, so the page would not ask for one. */
+  async function open(user: string, password: string, options = {}): Promise<Tab> {
+    const opened = await browser.open(site.httpPort(), options);
+    const [name, value] = (await site.client().logIn(user, password)).cookie.split("=");
+    await opened.page.context().addCookies([{ name: name!, value: value!, url: opened.url }]);
+    await opened.page.reload();
+    return opened;
+  }
+
+  const bar = () => tab.page.getByRole("region", { name: "Action", exact: true });
+
+  test("all buttons together ask once for the user's rights", async () => {
+    const calls: string[] = [];
+    tab.page.on("request", (request) => {
+      if (request.postDataBuffer()?.includes("BGSAVE")) calls.push(request.url());
+    });
+    await tab.page.reload();
+    await tab.page.getByRole("button", { name: `Remove ${port(5)}` }).waitFor();
+    expect(calls).toHaveLength(1);
+    await tab.expectSound("actions-buttons");
+  });
+
+  test("a failover, by the keyboard", async () => {
+    const { keyboard } = tab.page;
+    const button = tab.page.getByRole("button", { name: `Fail over to ${port(3)}` });
+    await button.press("Enter");
+    await tab.untilText(`${port(3)} becomes the primary of 5,461 slots. ${port(0)} becomes its`);
+    await tab.expectSound("actions-failover");
+    await keyboard.press("Escape");
+    await tab.page.getByRole("dialog", { includeHidden: true }).waitFor({ state: "detached" });
+    await keyboard.press("Enter");
+    await tab.page.getByRole("dialog").waitFor();
+    await keyboard.press("Tab");
+    await keyboard.press("Enter");
+    await tab.untilText(`${port(3)} is now the primary of 5,461 slots`);
+    await tab.page.getByRole("button", { name: `Fail over to ${port(0)}` }).waitFor();
+    expect((await site.member(3).fields("replication")).get("role")).toBe("master");
+  });
+
+  test("an open question stays when its node changes its role", async () => {
+    await tab.press(`Fail over to ${port(4)}`);
+    await site.member(4).must("CLUSTER", "FAILOVER");
+    await tab.untilText(`${port(4)} is a primary already.`);
+    expect(await tab.page.getByRole("dialog").locator("[type=submit]").isDisabled()).toBe(true);
+    await tab.press("Cancel");
+  });
+
+  test("a wrong address stays in the question; a failure names its cause", async () => {
+    await tab.press("Add node");
+    await tab.page.getByLabel("Address").fill("--force");
+    await tab.press("Add node");
+    await tab.untilText("Give the address as host:port");
+    await tab.expectSound("actions-add");
+    const unused = `127.0.0.1:${freePorts(1)}`;
+    await tab.page.getByLabel("Address").fill(unused);
+    await tab.press("Add node");
+    await tab.untilText(`Cannot connect to ${unused}: Connection refused.`);
+    await bar().getByText("Details").click();
+    await tab.untilText(">>> Adding node");
+    await tab.expectSound("actions-failed");
+  });
+
+  test("a node is added and gets its slots; the progress is found again after a reload", async () => {
+    const added = spare.member(0);
+    await tab.press("Add node");
+    await tab.page.getByLabel("Address").fill(added.address);
+    await tab.press("Add node");
+    await tab.untilText("has joined as a primary without slots");
+    await tab.press("Rebalance now");
+    await tab.untilText(new RegExp(`^4,096 slots move from .* to ${added.port}`));
+    await tab.expectSound("actions-rebalance");
+    // The move from this primary waits, so the page can be seen in the middle.
+    await site.member(2).must("CLIENT", "PAUSE", 60_000, "WRITE");
+    await tab.press("Rebalance");
+    await tab.untilText(/[\d,]+ of 4,096 slots/);
+    await tab.page.reload();
+    await tab.untilText(/[1-9][\d,]* of 4,096 slots/);
+    await tab.expectSound("actions-progress");
+    await site.member(2).must("CLIENT", "UNPAUSE");
+    await tab.untilText("4,096 slots have moved.");
+  });
+
+  test("the node is removed, on a dark phone", async () => {
+    const { address, port: label } = spare.member(0);
+    await tab.page.emulateMedia({ colorScheme: "dark" });
+    await tab.press(`Remove ${label}`);
+    await tab.untilText(`4,096 slots move from ${label} to`);
+    await tab.expectSound("actions-remove-dark");
+    await tab.page.setViewportSize(phone);
+    await tab.expectSound("actions-remove-phone");
+    await tab.press("Remove");
+    await tab.untilText(`${label} has left the cluster.`);
+    await tab.expectSound("actions-done-phone");
+    expect(String(await site.member(0).must("CLUSTER", "NODES"))).not.toContain(address);
+    await tab.page.setViewportSize({ width: 1280, height: 800 });
+  });
+
+  test("all nodes save; a result that was dismissed does not return", async () => {
+    await tab.page
+      .getByRole("button", { name: `Remove ${spare.member(0).port}` })
+      .waitFor({ state: "detached" });
+    await tab.press("Save all");
+    await tab.press("Save");
+    await tab.untilText("6 nodes have saved their data.");
+    await tab.press("Dismiss");
+    await Promise.all([tab.page.waitForResponse(/api\/job$/), tab.page.reload()]);
+    await tab.press("Rebalance");
+    await tab.untilText("Nothing needs to move.");
+    expect(await bar().count()).toBe(0);
+    await tab.press("Cancel");
+  });
+
+  test("a dead primary is replaced by force, after a warning", async () => {
+    await site.member(2).kill();
+    await tab.page.getByRole("button", { name: `Save ${port(2)}` }).waitFor({ state: "detached" });
+    await tab.press(`Fail over to ${port(5)}`);
+    await tab.untilText(`Writes that have not reached ${port(5)} are lost.`);
+    await tab.expectSound("actions-force-dark");
+    await tab.press("Force failover");
+    await tab.untilText(`${port(5)} is now the primary`);
+    await tab.close();
+  });
+
+  test("a user who may only read sees no button and no job, and his call is refused", async () => {
+    const reader = await open("reader", "r");
+    await Promise.all([reader.page.waitForResponse(/api\/may$/), reader.page.reload()]);
+    await reader.untilText(String(port(5)));
+    await reader.expectSound("actions-reader");
+    expect(await reader.page.locator("[aria-haspopup=dialog], .job").count()).toBe(0);
+    const client = await site.client().logIn("reader", "r");
+    const save = client.call("start-job", { kind: "save", nodes: [site.member(0).address] });
+    await expect(save).rejects.toThrow("403 This user may not run bgsave.");
+  });
+});
