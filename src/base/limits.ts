@@ -185,7 +185,7 @@ export const wholeValueBytesMax = 1024 * 1024;
 export const elementScansMax = 50;
 export const elementScanCountMax = 1000;
 /** Attempts at a transaction whose key others keep changing. */
-export const editAttemptsMax = 5;
+export const editAttemptsMax = 10;
 
 /** Bytes of published messages that wait to be sent; and the same bytes counted once per subscriber. */
 export const outboxBytesMax = 256 * 1024;

@@ -50,7 +50,8 @@ const notAscii =
  */
 export function shown(bytes: string, lengthMax = 200): string {
   const text = bytes.slice(0, lengthMax).replace(notAscii, (found) => {
-    const character = unicodeOf(found);
+    // Each failure of the decoder is an exception, which is too slow for a large binary value.
+    const character = found.length === 1 ? undefined : unicodeOf(found);
     return character === undefined || /[\p{C}\p{Z}]/u.test(character) ? escaped(found) : character;
   });
   return bytes.length > lengthMax ? `${text}…` : text;

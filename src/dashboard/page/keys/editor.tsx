@@ -12,9 +12,9 @@ export interface Form {
   readonly answer: string;
   readonly isDangerous?: boolean;
   readonly text?: ComponentChildren;
-  /** A function lets the inputs depend on the texts of the first ones. */
-  readonly inputs?: readonly Input[] | ((texts: Drafts) => readonly Input[]);
-  /** Default: the presets. */
+  /** A function lets some inputs depend on others. */
+  readonly inputs?: readonly Input[] | ((drafts: Drafts) => readonly Input[]);
+  /** Default: the presets. The last one gets the focus. */
   readonly values?: Words;
   save(values: Words): Promise<void>;
 }
@@ -51,7 +51,7 @@ export function Editor({ form, onClose }: { form: Form; onClose: () => void }): 
         <Field
           key={input.label}
           input={input}
-          isFirst={at === 0}
+          hasFocus={at === (form.values?.length ?? 1) - 1}
           draft={draftAt(input, at)}
           onChange={(draft) => setDrafts((old) => ({ ...old, [input.label]: draft }))}
         />
@@ -74,7 +74,7 @@ export function Editor({ form, onClose }: { form: Form; onClose: () => void }): 
 
 function Field(props: {
   input: Input;
-  isFirst: boolean;
+  hasFocus: boolean;
   draft: Draft;
   onChange: (draft: Draft) => void;
 }): JSX.Element {
@@ -96,7 +96,7 @@ function Field(props: {
   const shared = {
     id,
     value: draft.text,
-    autofocus: props.isFirst,
+    autofocus: props.hasFocus,
     "aria-describedby": hint && `${id}-hint`,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
       onChange({ ...draft, text: currentTarget.value }),
@@ -112,7 +112,10 @@ function Field(props: {
           ))}
         </select>
       ) : input.form === "value" ? (
-        <textarea {...typed} rows={Math.min(14, 3 + (draft.text.length >> 6))} />
+        <textarea
+          {...typed}
+          rows={Math.min(14, 2 + draft.text.split("\n", 14).length + (draft.text.length >> 6))}
+        />
       ) : (
         <input {...typed} autocomplete="off" />
       )}

@@ -63,6 +63,7 @@ export function KeyList(props: { desk: Desk; keyCount: number | undefined }): JS
       )}
       {foundCount > 0 && (
         <Pager
+          key={search}
           label="Pages of keys"
           onPrevious={page > 0 && (() => setTurned({ search, page: page - 1 }))}
           onNext={foundCount >= wantedCount && (() => setTurned({ search, page: page + 1 }))}

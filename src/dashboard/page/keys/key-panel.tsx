@@ -69,7 +69,7 @@ function Buttons({ desk, name, summary }: PanelProps & { summary: Summary }): JS
     <>
       {rights.allow(expiry) && (
         <button type="button" onClick={askExpiry}>
-          Set expiry
+          Expiry
         </button>
       )}
       {rights.allow(rename) && (

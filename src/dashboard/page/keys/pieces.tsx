@@ -25,6 +25,8 @@ export function Pager(props: {
   onNext: (() => void) | false;
   children: ComponentChildren;
 }): JSX.Element {
+  const hasPages = useRef(false);
+  hasPages.current ||= Boolean(props.onPrevious || props.onNext);
   const button = (text: string, onClick: (() => void) | false): JSX.Element => (
     <button type="button" aria-disabled={!onClick} onClick={onClick || undefined}>
       {text}
@@ -33,8 +35,8 @@ export function Pager(props: {
   return (
     <nav class="keys-pager" aria-label={props.label}>
       <span class="muted">{props.children}</span>
-      {button("Previous", props.onPrevious)}
-      {button("Next", props.onNext)}
+      {hasPages.current && button("Previous", props.onPrevious)}
+      {hasPages.current && button("Next", props.onNext)}
     </nav>
   );
 }

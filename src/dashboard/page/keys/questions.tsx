@@ -5,7 +5,7 @@ import { type Input, kinds } from "./kinds.ts";
 import { Bytes } from "./pieces.tsx";
 import type { Search } from "./search.ts";
 import type { Change, Store } from "./store.ts";
-import { createKey, expire, renameKey, ttlMsOf } from "./whole-key.ts";
+import { createKey, exactTtlText, expire, renameKey, ttlMsOf } from "./whole-key.ts";
 
 /** What the parts of the view work with. */
 export interface Desk {
@@ -67,6 +67,7 @@ export function expiryForm(
   field: string | undefined,
   ttlMs: number | undefined,
 ): Form {
+  const old = ttlMs === undefined ? "" : exactTtlText(ttlMs);
   return {
     title: `Expiry of the ${field === undefined ? "key" : "field"}`,
     answer: "Save",
@@ -76,11 +77,9 @@ export function expiryForm(
       </>
     ),
     inputs: [ttl],
-    values: [ttlMs === undefined ? "" : `${Math.max(1, Math.round(ttlMs / 1000))} s`],
+    values: [old],
     save: async ([time]) => {
-      const wantedMs = ttlMsOf(time!);
-      if (wantedMs !== undefined || ttlMs !== undefined)
-        await store.apply(expire(key, field, wantedMs));
+      if (time!.trim() !== old) await store.apply(expire(key, field, ttlMsOf(time!)));
     },
   };
 }

@@ -40,7 +40,7 @@ function titlesOf({ inputs }: Kind): string[] {
 export function Rows(props: RowsProps & { items: readonly Item[] }): JSX.Element {
   const { kind, elements, items } = props;
   return (
-    <div class={`keys-elements keys-of-${props.summary.type}`}>
+    <div class="keys-elements">
       <Table label={kind.title}>
         <thead>
           <tr>
@@ -73,7 +73,9 @@ function Row(props: RowsProps & { item: Item }): JSX.Element {
   const hasPairs = kind.inputs.some(({ repeats }) => repeats);
   const isCut =
     values.length > 2 * rowPairsMax ||
-    values.some((each) => each.length > cellBytesMax || /^[{[]|[^ -~]/.test(each));
+    values.some(
+      (each) => each.length > cellBytesMax || /^[{[]/.test(each) || shown(each).includes("\\"),
+    );
   const isWhole =
     missingBytes === undefined && values.every((it) => it.length <= wholeValueBytesMax);
   const ttlMs = item.ttlMs !== undefined && item.ttlMs >= 0 ? item.ttlMs : undefined;
@@ -115,12 +117,14 @@ function Row(props: RowsProps & { item: Item }): JSX.Element {
       <tr>
         {elements.idTitle && <td class="keys-id mono muted">{id}</td>}
         {titles.map((title, at) => (
-          <td key={title}>
+          <td key={title} class="keys-part">
             {hasPairs ? <Pairs values={values} countMax={rowPairsMax} /> : cell(values[at])}
           </td>
         ))}
         {props.hasTtls && (
-          <td class="number muted">{ttlMs === undefined ? "–" : ttlText(ttlMs)}</td>
+          <td class={`number muted ${ttlMs === undefined ? "wide-only" : "keys-ttl"}`}>
+            {ttlMs === undefined ? "–" : ttlText(ttlMs)}
+          </td>
         )}
         <td class="keys-deeds">
           {isCut && button(isUnfolded ? "Hide" : "Show", () => setUnfolded(!isUnfolded))}

@@ -55,7 +55,7 @@ export function Value({ label, bytes, rest, tools }: ValueProps): JSX.Element {
           <Finder
             label="Start at byte"
             value=""
-            onFind={(text) => setOffset(Number(text.replace(/\D/g, "")))}
+            onFind={(text) => setOffset(Math.floor(Number(text.replaceAll(",", ""))) || 0)}
           />
         )}
         <div class="tools">{tools}</div>

@@ -136,3 +136,14 @@ export function ttlMsOf(typed: string): number | undefined {
     "A time to live is more than zero, and looks like 90 s, 15 min, 2 h or 1 d 12 h.",
   );
 }
+
+/** `1 d 2 h 5 s`, as `ttlMsOf` takes it. */
+export function exactTtlText(ttlMs: number): string {
+  let restMs = Math.max(1000, Math.round(ttlMs / 1000) * 1000);
+  const parts = ["d", "h", "min", "s"].flatMap((unit) => {
+    const amount = Math.floor(restMs / unitMs[unit]!);
+    restMs %= unitMs[unit]!;
+    return amount === 0 ? [] : [`${amount} ${unit}`];
+  });
+  return parts.join(" ");
+}

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
+import { testWithLater } from "../../../../support/later-servers.ts";
 import type { Argument } from "../../../../support/resp-client.ts";
 import { startServer, until } from "../../../../support/server.ts";
 
@@ -164,7 +165,7 @@ describeWithBrowser("the view of keys", () => {
     await answer("Create");
     expect(await call("TTL", "{n}a")).toBeGreaterThan(0);
     await panel().getByRole("heading", { name: "{n}a" }).waitFor();
-    await tab.press("Set expiry");
+    await panel().getByRole("button", { name: "Expiry" }).first().click();
     await answer("Save", { "Time to live": "" });
     await tab.untilText("Never expires");
     await tab.press("Rename");
@@ -276,6 +277,21 @@ describeWithBrowser("the view of keys", () => {
       }
     } finally {
       await Promise.all([primary.stop(), ...fronts.map(({ server }) => server.stop())]);
+    }
+  });
+
+  testWithLater(["redis8"], "names a type that it cannot show", async () => {
+    const redis = await startServer({ real: "redis8", args: ["--save", ""] });
+    const config = `sentinel monitor shop 127.0.0.1 ${redis.port} 1\n`;
+    const { server, httpPort } = await startDashboard({ args: ["--sentinel"], config });
+    try {
+      await (await redis.connect()).must("VADD", "vectors", "VALUES", 2, 1, 2, "a");
+      const own = await browser.open(httpPort, { at: "#/keys?key=vectors" });
+      await own.untilText("cannot show the type vectorset");
+      await own.expectSound("keys-module");
+      await own.close();
+    } finally {
+      await Promise.all([redis.stop(), server.stop()]);
     }
   });
 

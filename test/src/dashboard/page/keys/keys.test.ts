@@ -13,6 +13,7 @@ import { Search } from "../../../../../src/dashboard/page/keys/search.ts";
 import { type Calls, Store } from "../../../../../src/dashboard/page/keys/store.ts";
 import {
   createKey,
+  exactTtlText,
   expire,
   readString,
   renameKey,
@@ -346,6 +347,7 @@ test("a time to live has units, and never deletes at once", () => {
     129_600_000,
     5,
   ]);
+  expect([93_605_200, 3].map(exactTtlText)).toEqual(["1 d 2 h 5 s", "1 s"]);
   for (const text of ["0", "-1", "1 month", "1e30", "9".repeat(20)])
     expect(() => ttlMsOf(text)).toThrow("more than zero");
 });
