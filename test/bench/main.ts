@@ -61,10 +61,13 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel,
-                     forwarding (beside nutcracker)
-  --only PATTERN     for cost, items and commands: the rows whose names match this regular expression
+                     forwarding (beside nutcracker), dashboard (needs chromium)
+  --only PATTERN     for cost, items and commands: the rows whose names match this regular expression;
+                     for dashboard such names as "open: overview", "nodes: slots" and "keys: node"
   --pipelines LIST   depths of the pipeline (default 1,16,100)
-  --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000)
+  --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
+                     keys for dashboard (default 10000000)
+  --nodes N          nodes for dashboard (default 100)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
   --release PATH     the executable of the last release, for forwarding
 `;
@@ -86,6 +89,7 @@ interface Plan {
   readonly nodeTimeoutsMs: readonly number[];
   readonly release: string | undefined;
   readonly keys: number;
+  readonly site: { readonly nodes: number; readonly keys: number };
   /** Factor for the number of requests. */
   readonly scale: number;
 }
@@ -106,6 +110,11 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["migration", measureMigration],
   ["sentinel", measureSentinel],
   ["forwarding", measureForwarding],
+  // It loads the driver of the browser, which the others do not need.
+  [
+    "dashboard",
+    async (...given) => (await import("./dashboard/dashboard.ts")).measureDashboard(...given),
+  ],
 ]);
 
 const SLICE_REQUESTS = 12_000;
@@ -290,6 +299,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       only: { type: "string", default: "" },
       pipelines: { type: "string", default: "1,16,100" },
       keys: { type: "string" },
+      nodes: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
       release: { type: "string" },
       help: { type: "boolean", short: "h" },
@@ -336,6 +346,10 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       .map((text) => count("--node-timeouts", text)),
     release: values.release,
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
+    site: {
+      nodes: count("--nodes", values.nodes ?? (values.quick ? "10" : "100")),
+      keys: count("--keys", values.keys ?? (values.quick ? "500000" : "10000000")),
+    },
     scale: values.quick ? 0.3 : 1,
   };
 }

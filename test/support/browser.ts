@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { source as axeSource } from "axe-core";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, chromium, type Page, type Request } from "playwright-core";
 import { toolsAreRequired } from "./oracle.ts";
 
 const program = Bun.which("chromium");
@@ -22,6 +22,9 @@ export interface TabOptions {
   readonly login?: readonly [user: string, password: string];
   readonly viewport?: { width: number; height: number };
   readonly colorScheme?: "light" | "dark";
+  /** Runs in the page before its own code. */
+  readonly initScript?: string;
+  readonly onRequest?: (request: Request) => void;
 }
 
 export class TestBrowser {
@@ -38,6 +41,8 @@ export class TestBrowser {
     const page = await this.browser.newPage({ viewport, colorScheme: colorScheme ?? "light" });
     page.setDefaultTimeout(30_000);
     const tab = new Tab(page, `http://127.0.0.1:${httpPort}/`);
+    if (options.initScript !== undefined) await page.addInitScript(options.initScript);
+    if (options.onRequest !== undefined) page.on("request", options.onRequest);
     await page.goto(tab.url + at);
     if (login !== undefined) await tab.logIn(...login);
     return tab;

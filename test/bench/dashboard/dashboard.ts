@@ -1,0 +1,45 @@
+/** The dashboard: what an open page costs, and how soon each view appears with many nodes and with many keys. */
+import { KEYSPACE } from "../load.ts";
+import { type Programs, progress, say } from "../pair.ts";
+import { firstSightTable } from "./first-sight.ts";
+import { openPageTable } from "./open-page.ts";
+import { BenchSite, VIEWS } from "./site.ts";
+
+interface Plan {
+  readonly rounds: number;
+  readonly scale: number;
+  /** Matches such names as "open: overview", "nodes: keys" and "keys: slots by owner". */
+  readonly only: RegExp;
+  readonly site: { readonly nodes: number; readonly keys: number };
+}
+
+const RECORDED_MS_PER_ROUND = 6000;
+
+export async function measureDashboard(plan: Plan, programs: Programs): Promise<void> {
+  if (Bun.which("chromium") === null) throw new Error("chromium is not installed");
+  const viewsOf = (part: string) => VIEWS.filter(({ name }) => plan.only.test(`${part}: ${name}`));
+  const report = (title: string, text: string): void => {
+    progress("");
+    say(`\n${title}\n${text}`);
+  };
+  if (viewsOf("open").length > 0) {
+    const lengthMs = RECORDED_MS_PER_ROUND * plan.rounds * plan.scale;
+    await using site = await BenchSite.start(programs, 6, KEYSPACE);
+    report(
+      `A view that is opened and stays open for ${(lengthMs / 1000).toFixed(0)} s, with six nodes\n` +
+        "(+-: two standard errors of the loss; node, others: added processor time, of one core, without load)",
+      await openPageTable(site, viewsOf("open"), lengthMs, programs),
+    );
+  }
+  for (const [part, nodes, keys] of [
+    ["nodes", plan.site.nodes, KEYSPACE],
+    ["keys", 6, plan.site.keys],
+  ] as const) {
+    if (viewsOf(part).length === 0) continue;
+    await using site = await BenchSite.start(programs, nodes, keys);
+    report(
+      `Until Chromium shows a view, without a cache, with ${nodes} nodes and ${keys} keys`,
+      await firstSightTable(site, viewsOf(part), plan.rounds),
+    );
+  }
+}
