@@ -82,8 +82,8 @@ export class HttpPort {
   }
 
   /**
-   * Opens the port that `atoll up` has asked for, if any. The node also runs without it. It costs nothing before the
-   * first visit.
+   * Opens the port that `atoll up` has asked for, if any. The node also runs without it. The first visit loads
+   * the code.
    */
   openForDashboard(): void {
     const { log } = this.modules;

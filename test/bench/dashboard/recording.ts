@@ -2,6 +2,7 @@
  * The calls of an open page, recorded in Chromium and repeated at the same pace. A running Chromium would take a core
  * from the load generator, and users have it on another machine.
  */
+import type { Locator } from "playwright-core";
 import { apiPath } from "../../../src/dashboard/protocol.ts";
 import { TestBrowser } from "../../support/browser.ts";
 import { DashboardClient } from "../../support/dashboard.ts";
@@ -24,6 +25,7 @@ export async function record(
 ): Promise<Recording[]> {
   const browser = await TestBrowser.start();
   const found = views.map((): Call[] => []);
+  const contents: Locator[] = [];
   try {
     for (const [index, view] of views.entries()) {
       let startMs: number | undefined;
@@ -37,9 +39,10 @@ export async function record(
           if (atMs < lengthMs) found[index].push({ atMs, name, body: request.postDataBuffer()! });
         },
       });
-      await page.locator(view.content).first().waitFor();
+      contents.push(page.locator(view.content).first());
     }
     await elapse(lengthMs);
+    for (const content of contents) await content.waitFor();
   } finally {
     await browser.stop();
   }
