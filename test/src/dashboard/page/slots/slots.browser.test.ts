@@ -49,10 +49,11 @@ function views(): void {
     const keys = Array.from({ length: 60_000 }, (_, at) => `user:${at}`);
     for (const [at, tag] of tags.entries())
       for (let count = 0; count < 400 / 2 ** at; count++) keys.push(`${tag}:${count}`);
-    const firsts = keys.filter((key) => hashSlot(key) > 0);
+    // The first slot stays empty, and that of the markup has so few keys that all are listed.
+    const stored = keys.filter((key) => ![0, hashSlot(markup)].includes(hashSlot(key)));
     for (let index = 0; index < 4; index++) {
       const client = await site.member(index).running.connect();
-      const own = firsts.filter((key) => Math.floor(hashSlot(key) / 4096) === index);
+      const own = stored.filter((key) => Math.floor(hashSlot(key) / 4096) === index);
       await client.pipeline(own.map((key) => ["SET", key, "1"]));
       client.close();
     }
