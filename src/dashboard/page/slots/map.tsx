@@ -1,6 +1,7 @@
 /** The map of all slots, on which pointer, finger and keyboard select one. */
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { isSilent } from "../commands/inquiry.ts";
 import { centreOf, type Grid, gridOf, labelsOn, slotAfter, slotAt } from "./grid.ts";
 import { slotCount } from "./owners.ts";
 import { outliersOf, type Picture, paint } from "./paint.ts";
@@ -51,7 +52,19 @@ export function SlotMap({ picture, selected, onSelect }: MapProps): JSX.Element 
   const grid = useGrid(frame);
   const [hovered, setHovered] = useState<number>();
   const { ownership, scale, only } = picture;
-  useEffect(() => grid && paint(canvas.current!, grid, picture), [grid, ownership, scale, only]);
+  // Each survey brings a new site, but mostly the same picture.
+  const layout = useMemo(
+    () =>
+      JSON.stringify([
+        ownership.owners.map(({ node }) => [node.slots, isSilent(node)]),
+        [...ownership.moves],
+      ]),
+    [ownership],
+  );
+  useEffect(
+    () => grid && paint(canvas.current!, grid, picture),
+    [grid, layout, scale, only?.node.address],
+  );
   const labels = useMemo(
     () => (grid && !scale ? labelsOn(grid, only ? [only] : ownership.owners) : []),
     [grid, ownership, scale, only],

@@ -1,6 +1,7 @@
 /** The view of a cluster's slots. Its address has `by` (keys or traffic), `slot` and `owner`. */
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { SiteNode } from "../../site.ts";
 import { LeftOut, useInquiry, usePolled } from "../commands/asking.tsx";
 import { type Inquiry, isSilent, labelsOf } from "../commands/inquiry.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
@@ -12,11 +13,17 @@ import { SlotMap } from "./map.tsx";
 import { type Ownership, ownershipOf, slotOf } from "./owners.ts";
 import { scaleOf } from "./scale.ts";
 import { TrafficState } from "./traffic.tsx";
-import { countEveryMs, statsCommand, statsDirective, type Usage, UsageReader } from "./usage.ts";
+import {
+  countEveryMs,
+  everyMsOf,
+  type Measure,
+  statsCommand,
+  statsDirective,
+  type Usage,
+  UsageReader,
+} from "./usage.ts";
 import "./slots.css";
 
-/** Reading all slots costs their owners some tens of milliseconds together. */
-const everyMs = 15_000;
 /** A rate needs two readings. */
 const secondReadingMs = 1500;
 /** Browsers ignore an address that changes as often as a held key repeats. */
@@ -53,7 +60,7 @@ export function SlotsView(): JSX.Element {
 function useUsage(inquiry: Inquiry, { owners }: Ownership): Loaded<Usage> & { isWaiting: boolean } {
   const reader = useMemo(() => new UsageReader(inquiry, () => performance.now()), [inquiry]);
   const nodes = owners.map(({ node }) => node);
-  const loaded = usePolled(nodes, () => reader.read(nodes), everyMs);
+  const loaded = usePolled(nodes, () => reader.read(nodes), everyMsOf(nodes));
   const slots = loaded.value?.slots;
   // A few slots lack a rate all the time while slots are moved.
   const isWaiting = useMemo(() => {
@@ -81,6 +88,14 @@ function useSelection(
     return () => clearTimeout(timer);
   }, [ahead, inAddress, address]);
   return [ahead ?? inAddress, setAhead];
+}
+
+function paceText(inquiry: Inquiry, owners: readonly SiteNode[], by: Measure): string {
+  const everyMs = everyMsOf(owners);
+  const usual = `read every ${everyMs / 1000} s`;
+  const seldom = owners.filter((node) => !isSilent(node) && inquiry.obstacle(node, statsCommand));
+  if (by === "traffic" || seldom.length === 0) return usual;
+  return `${usual}; ${labelsOf(seldom)} at most every ${countEveryMs / 1000} s`;
 }
 
 function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
@@ -120,14 +135,15 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
           Show all owners
         </button>
       )}
+      {by && (
+        <button type="button" class="quiet" onClick={reload}>
+          Read now
+        </button>
+      )}
       {colours}
     </>
   );
   const owners = ownership.owners.map(({ node }) => node);
-  const seldom = owners.filter(
-    (node) => by === "keys" && !isSilent(node) && inquiry.obstacle(node, statsCommand),
-  );
-  const pace = `read every ${everyMs / 1000} s${seldom.length > 0 ? `; ${labelsOf(seldom)} every ${countEveryMs / 1000} s` : ""}`;
   return (
     <>
       <ViewTitle
@@ -136,7 +152,11 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
       />
       {error !== undefined && <Notice>{error}</Notice>}
       <LeftOut gaps={usage?.gaps ?? []} />
-      <Card title="Map" note={by && <span class="wide-only">{pace}</span>} tools={tools}>
+      <Card
+        title="Map"
+        note={by && <span class="wide-only">{paceText(inquiry, owners, by)}</span>}
+        tools={tools}
+      >
         {by === "traffic" && usage && (
           <TrafficState inquiry={inquiry} owners={owners} usage={usage} onChanged={reload} />
         )}

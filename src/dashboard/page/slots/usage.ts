@@ -1,7 +1,7 @@
 /** Reads the keys and the traffic of all slots from their owners. */
 import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
-import type { SiteNode } from "../../site.ts";
+import { type SiteNode, slotCountOf } from "../../site.ts";
 import { type Gap, type Gaps, type Inquiry, isGap } from "../commands/inquiry.ts";
 import type { Change } from "../commands/setting.ts";
 import { fieldsOf } from "../data/replies.ts";
@@ -10,12 +10,18 @@ import { slotCount } from "./owners.ts";
 export const statsDirective = "cluster-slot-stats-enabled";
 export const statsCommand = "CLUSTER SLOT-STATS";
 
-/** Of one node in one call. Its clients wait meanwhile, and all slots at once would appear in its slow log. */
-export const pieceSlotsMax = 1024;
+/** Of one node in one call, for which its clients wait; and in one command, which shall stay out of its slow log. */
+const pieceSlotsMax = 1024;
+const commandSlotsMax = 256;
 /** A node without SLOT-STATS gets a command for each slot, which shows in its statistics. */
 export const countEveryMs = 60_000;
 /** A rate over a shorter time would be mostly noise. */
 const spanMsMin = 500;
+
+/** A reading costs an owner some microseconds for each slot, so those with many slots are read less often. */
+export function everyMsOf(owners: readonly SiteNode[]): number {
+  return 15_000 * Math.ceil(Math.max(1, ...owners.map(slotCountOf)) / 3000);
+}
 
 export interface Traffic {
   readonly bytesIn: number;
@@ -49,8 +55,12 @@ function piecesOf({ slots }: SiteNode): number[][] {
   const all = slots
     .toSorted(([left], [right]) => left - right)
     .flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, at) => first + at));
-  return Array.from({ length: Math.ceil(all.length / pieceSlotsMax) }, (_, at) =>
-    all.slice(at * pieceSlotsMax, (at + 1) * pieceSlotsMax),
+  return split(all, pieceSlotsMax);
+}
+
+function split(slots: readonly number[], lengthMax: number): number[][] {
+  return Array.from({ length: Math.ceil(slots.length / lengthMax) }, (_, at) =>
+    slots.slice(at * lengthMax, (at + 1) * lengthMax),
   );
 }
 
@@ -124,7 +134,7 @@ export class UsageReader {
             slots[slot] = { owner, atMs, keys: Number(outcome[index]?.text) };
           return;
         }
-        for (const { items } of outcome[0]?.items ?? []) {
+        for (const { items } of outcome.flatMap((reply) => reply.items)) {
           const slot = Number(items[0]?.text);
           slots[slot] = useOf(owner, atMs, items[1]!, last[slot]);
         }
@@ -137,7 +147,13 @@ export class UsageReader {
 
 function commandsOf(piece: readonly number[], byStats: boolean): Words[] {
   if (!byStats) return piece.map((slot) => ["CLUSTER", "COUNTKEYSINSLOT", `${slot}`]);
-  return [["CLUSTER", "SLOT-STATS", "SLOTSRANGE", `${piece[0]}`, `${piece.at(-1)}`]];
+  return split(piece, commandSlotsMax).map((some) => [
+    "CLUSTER",
+    "SLOT-STATS",
+    "SLOTSRANGE",
+    `${some[0]}`,
+    `${some.at(-1)}`,
+  ]);
 }
 
 // In later versions of Redis `yes` includes `mem`, which only a start can turn on. So it is neither added nor removed.

@@ -84,10 +84,11 @@ function views(): void {
     await tab.press("Find");
     await untilSlot(hashSlot(markup));
     const link = card("Selected slot").getByRole("link", { name: markup });
-    const href = await link.getAttribute("href");
-    expect(new URLSearchParams(href.replace("#/keys?", "")).get("key")).toBe(markup);
+    await link.waitFor();
     await untilIn("Fullest slots", `${hashSlot(tags[0])}`);
     await tab.expectSound("slots-owner");
+    await link.click();
+    await tab.page.getByRole("heading", { name: markup }).waitFor();
   });
 
   test("keys, also those of Redis 7.0; in the dark", async () => {
@@ -99,6 +100,10 @@ function views(): void {
     await untilIn("Selected slot", /^40\d$/);
     await untilFirstCell("--slots-step-0");
     await tab.expectSound("slots-keys-dark");
+    // This key is in the first slot.
+    await site.cluster.callCluster("SET", "{06S}", "1");
+    await tab.press("Read now");
+    await untilFirstCell("--slots-step-1");
   });
 
   test("a user who may only read gets no button, and no node logs a refusal", async () => {

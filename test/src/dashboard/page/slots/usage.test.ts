@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import {
   countEveryMs,
+  everyMsOf,
   statsOff,
   statsOn,
   UsageReader,
@@ -13,17 +14,26 @@ test("slots are read in bounded pieces, however they are spread", async () => {
   const { inquiry, sent } = pretendedInquiry((_, [, , , first]) => [
     [Number(first), ["key-count", 3]],
   ]);
-  const scattered = Array.from({ length: 1500 }, (_, at) => [4000 + 2 * at, 4000 + 2 * at]);
-  const nodes = [owner(1, [[0, 2100]]), owner(2, scattered)];
+  const scattered = Array.from({ length: 300 }, (_, at) => [4000 + 2 * at, 4000 + 2 * at]);
+  const nodes = [owner(1, [[0, 1100]]), owner(2, scattered)];
   const { slots } = await new UsageReader(inquiry, () => 0).read(nodes);
   expect(sent.map((line) => line.replace(" CLUSTER SLOT-STATS SLOTSRANGE", ":"))).toEqual([
-    "1: 0 1023",
-    "2: 4000 6046",
-    "1: 1024 2047",
-    "2: 6048 6998",
-    "1: 2048 2100",
+    "1: 0 255",
+    "1: 256 511",
+    "1: 512 767",
+    "1: 768 1023",
+    "2: 4000 4510",
+    "2: 4512 4598",
+    "1: 1024 1100",
   ]);
-  expect(slots[6048]).toEqual({ owner: "h:2", atMs: 0, keys: 3 });
+  expect(slots[4512]).toEqual({ owner: "h:2", atMs: 0, keys: 3 });
+});
+
+test("the more slots an owner has, the less often they are read", () => {
+  const everyMs = (count) => everyMsOf([owner(1, [[1, count]]), owner(2, [[0, 0]])]);
+  expect([everyMsOf([]), ...[328, 5462, 16_383].map(everyMs)]).toEqual([
+    15_000, 15_000, 30_000, 90_000,
+  ]);
 });
 
 test("traffic is a rate between two readings of the same owner", async () => {
@@ -65,13 +75,14 @@ test("without SLOT-STATS the keys are counted slot by slot, and seldom", async (
   expect(await read()).toBe(4);
 });
 
-test("a silent node is asked once, and the others are read", async () => {
+test("a silent node is asked only for its first piece, and the others are read", async () => {
   const { inquiry, sent } = pretendedInquiry((port) =>
     port === 1 ? { code: "silent", text: "" } : [[9000, ["key-count", 1]]],
   );
   const nodes = [owner(1, [[0, 8999]]), owner(2, [[9000, 9000]])];
   const { slots, gaps } = await new UsageReader(inquiry, () => 0).read(nodes);
-  expect([slots[0], slots[9000].keys, sent.length]).toEqual([undefined, 1, 2]);
+  expect([slots[0], slots[9000].keys]).toEqual([undefined, 1]);
+  expect(sent.findLast((line) => line.startsWith("1 "))).toEndWith(" 1023");
   expect(gaps).toEqual([[nodes[0], { code: "silent", text: "no answer" }]]);
 });
 
