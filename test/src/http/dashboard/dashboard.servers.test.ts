@@ -1,4 +1,4 @@
-/** The dashboard's connections to other processes. */
+/** The dashboard's server in clusters, beside a primary, and on a sentinel. */
 import { afterAll, afterEach, expect, test } from "bun:test";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import {
@@ -87,4 +87,16 @@ test("a replica reaches its primary with TLS", async () => {
   });
   running.push(server);
   expect(await problemsOf(client)).toEqual([port, port + 1].map((it) => [`127.0.0.1:${it}`, null]));
+});
+
+test("a sentinel serves it, and has no data", async () => {
+  const config = "requirepass secret\n";
+  const { server, client, address } = await startDashboard({ config, args: ["--sentinel"] });
+  running.push(server);
+  expect(await (await fetch(client.origin)).text()).toContain("<title>Atoll");
+  await client.logIn("default", "secret");
+  expect(await client.call("session", null)).toMatchObject({ mode: "sentinel" });
+  expect(await client.run(address, "SENTINEL MASTERS")).toBe("*0\r\n");
+  expect(await client.run("*", "PING")).toBe("refused: A sentinel has no data.");
+  expect(await client.call("may", [["GET", "a"], ["INFO"]])).toEqual([false, true]);
 });

@@ -1,4 +1,4 @@
-/** The dashboard's server in real processes. */
+/** The dashboard's server in a real process. */
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,21 +30,6 @@ test("its code is loaded only when it is on and visited, and the log says where 
     await server.untilLogged(/modules:[1-9]/);
     await admin.must("CONFIG", "SET", "http-port", 0);
     await server.untilLogged("http-dashboard has no effect without http-port.");
-  } finally {
-    await server.stop();
-  }
-});
-
-test("a sentinel serves it, and has no data", async () => {
-  const config = "requirepass secret\n";
-  const { server, client, address } = await startDashboard({ config, args: ["--sentinel"] });
-  try {
-    expect(await (await fetch(client.origin)).text()).toContain("<title>Atoll");
-    await client.logIn("default", "secret");
-    expect(await client.call("session", null)).toMatchObject({ mode: "sentinel" });
-    expect(await client.run(address, "SENTINEL MASTERS")).toBe("*0\r\n");
-    expect(await client.run("*", "PING")).toBe("refused: A sentinel has no data.");
-    expect(await client.call("may", [["GET", "a"], ["INFO"]])).toEqual([false, true]);
   } finally {
     await server.stop();
   }
