@@ -33,6 +33,10 @@ interface Task extends RunOptions {
   state: "waiting" | "sent" | "dropped";
 }
 
+/** About this many bytes are allocated for a batch, and this many for each byte of its replies. */
+const youngBytesPerBatch = 8000;
+const copiesOfReplies = 3;
+
 const lostLine = silent("The connection was lost, with its database and its transaction.");
 const loggedOut: Failure = { code: "denied", text: "The session has ended." };
 
@@ -86,12 +90,27 @@ export class Runner {
       task.state = "dropped";
       resolve(timedOut);
     };
-    if (options.withinMs !== undefined) node.system.after(options.withinMs, giveUp);
+    if (options.withinMs !== undefined) this.unlessSettled(promise, options.withinMs, giveUp);
     if (!lane.isLine && queuedMs - (this.silentMs.get(route.target) ?? 0) < dashboardFailureKeptMs)
-      node.system.after(dashboardRetryMsMax, () => task.state === "waiting" && giveUp());
+      this.unlessSettled(promise, dashboardRetryMsMax, () => task.state === "waiting" && giveUp());
     lane.enqueue(() => this.perform(lane, task)).then(resolve, reject);
     const outcome = await promise;
+    const bytes = "code" in outcome ? 0 : outcome.length;
+    node.system.garbage?.add(youngBytesPerBatch + copiesOfReplies * bytes, bytes);
     return "code" in outcome ? { failure: outcome } : { replies: outcome };
+  }
+
+  /** Timers cannot be cancelled, and one that kept `action` would keep the replies. */
+  private unlessSettled(
+    promise: Promise<unknown>,
+    milliseconds: number,
+    action: (() => void) | undefined,
+  ): void {
+    const forget = (): void => {
+      action = undefined;
+    };
+    promise.then(forget, forget);
+    this.modules.node.system.after(milliseconds, () => action?.());
   }
 
   private async perform(lane: Lane, task: Task): Promise<Uint8Array | Failure> {

@@ -213,6 +213,14 @@ test("the replies to a batch and to a call are bounded", async () => {
   expect(await run(own, "PING")).toBe("+PONG\r\n");
 });
 
+test("the garbage of replies is reported, because the runtime would let it grow", async () => {
+  const rig = new Rig();
+  const reported: number[] = [];
+  rig.node.system.garbage!.add = (bytes) => void reported.push(bytes);
+  await rig.visitor().visit.ask(own, [["ECHO", "x".repeat(100_000)]]);
+  expect(reported[0]).toBeGreaterThan(100_000);
+});
+
 test("the own node keeps to maxclients, and replies only when the write is safe", async () => {
   const rig = new Rig("maxclients 1");
   const { run } = rig.visitor();

@@ -106,7 +106,7 @@ describeWithBrowser("the shell", () => {
     await tab.logIn(...ann);
     await tab.untilText(node.address);
     await restart([]);
-    await tab.page.getByText("does not answer").waitFor({ state: "hidden" });
+    await tab.page.getByText("out of date").waitFor({ state: "hidden" });
     await tab.page.getByRole("button", { name: "Log out" }).waitFor({ state: "hidden" });
   });
 });
