@@ -98,7 +98,7 @@ export function replication(site: Site): Finding[] {
       "Wait until that has finished. If it happens often, raise `repl-backlog-size`.",
     ]),
     ...about(behind, "warning", "lag", ({ names, first, pick }) => [
-      `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failover now would lose those writes.`,
+      `${names} ${pick("is", "are up to")} ${bytesText(first.facts?.link?.lagBytes ?? 0)} behind: a failure of the primary would lose those writes.`,
       "Check the network, and the load on the replica's machine.",
     ]),
   ];

@@ -1,5 +1,6 @@
 /** The first view: is all well, the site in figures, its machines and nodes, and what has happened lately. */
 import type { JSX } from "preact";
+import { machinesOf } from "../../findings/finding.ts";
 import { findingsOf } from "../../health.ts";
 import type { Site } from "../../site.ts";
 import { SiteActions } from "../actions/buttons.tsx";
@@ -22,7 +23,7 @@ export function OverviewView(): JSX.Element {
   const isLong = site.nodes.length > nodesAtAGlanceMax;
   const pair = (
     <div class="columns overview-pair">
-      {site.nodes.length > 1 && <Machines />}
+      {machinesOf(site.nodes).length > 1 && <Machines />}
       <Events />
     </div>
   );

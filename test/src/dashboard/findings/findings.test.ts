@@ -143,7 +143,7 @@ const cases: Record<string, [Site, string, string?]> = {
   "large lags": [
     changed(six, { 3: link("up", 2 ** 24), 4: link("up", 2 ** 25) }),
     "lag",
-    "warning: 7004 and 7003 are up to 32 MiB behind: a failover now would lose those writes.",
+    "warning: 7004 and 7003 are up to 32 MiB behind: a failure of the primary would lose those writes.",
   ],
   "high memory": [
     changed(six, { 0: memory(93), 3: memory(93) }),

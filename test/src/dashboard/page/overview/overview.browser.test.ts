@@ -159,6 +159,12 @@ describeWithBrowser("the overview", () => {
     site = changed(site, { 79: failedNode });
     await untilSentence(tab, "7079 has failed");
     expect(await tab.page.getByRole("rowheader").count()).toBe(100);
+    const machineList = tab.page.getByRole("region", { name: "Machines" }).getByRole("listitem");
+    expect(await machineList.first().innerText()).toStartWith("10.0.0.20");
+    await tab.page.getByRole("link", { name: "Show all 20" }).click();
+    await machineList.nth(19).waitFor();
+    await tab.page.getByRole("link", { name: "Show fewer" }).click();
+    await machineList.nth(19).waitFor({ state: "detached" });
     await tab.press("Need attention (3)");
     await rowOf(tab, 7000).waitFor({ state: "detached" });
     expect(await tab.page.getByRole("rowheader").getByRole("link").allInnerTexts()).toEqual([
