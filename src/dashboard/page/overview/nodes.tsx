@@ -178,7 +178,7 @@ function Memory({ facts }: { facts: NodeFacts }): JSX.Element {
     <div>
       <span>
         {bytesText(facts.memoryBytes)}
-        {part > 0 && <span class="muted"> of {bytesText(facts.ceilingBytes)}</span>}
+        {part > 0 && <span class="muted wide-only"> of {bytesText(facts.ceilingBytes)}</span>}
       </span>
       {part > 0 && (
         <Meter part={part} tone={part >= memoryPartHigh && !facts.evicts ? "warning" : "accent"} />
