@@ -75,7 +75,7 @@ function optionsOf(props: () => ChartProps, width: number): uPlot.Options {
   return {
     width,
     height,
-    padding: [10, 16, 0, 0],
+    padding: [10, 24, 0, 0],
     legend: { show: false },
     cursor: {
       y: false,

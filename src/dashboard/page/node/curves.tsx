@@ -16,8 +16,8 @@ import type { Point, Watched } from "./readings.ts";
 export type Span = "hour" | "day";
 
 const spans = {
-  hour: { everyMs: 10_000, secondsMin: 120, note: "One point every 10 seconds" },
-  day: { everyMs: 60_000, secondsMin: 3600, note: "One point every 5 minutes" },
+  hour: { everyMs: 10_000, secondsMin: 10, note: "One point every 10 seconds" },
+  day: { everyMs: 60_000, secondsMin: 300, note: "One point every 5 minutes" },
 } as const;
 
 interface CurvesProps {
@@ -87,7 +87,7 @@ export function CurvesCard(props: CurvesProps): JSX.Element {
         <Plots
           points={points}
           hasData={node.role !== "sentinel"}
-          secondsMin={lack === undefined ? spans[span].secondsMin : 60}
+          secondsMin={lack === undefined ? spans[span].secondsMin : 10}
         />
       )}
     </Card>

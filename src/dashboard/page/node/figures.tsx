@@ -62,7 +62,7 @@ export function Figures({ watched, hasData }: { watched: Watched; hasData: boole
         >
           in the last 24 hours
           <br />
-          {orDash(number(...diskFields), bytesText)} since the start
+          {orDash(number(...diskFields), bytesText)} in all
         </Figure>
       )}
     </dl>

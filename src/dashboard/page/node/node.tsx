@@ -17,7 +17,7 @@ import { NodeTitle, Picker } from "./title.tsx";
 import "./node.css";
 
 export function NodeView(): JSX.Element {
-  const { site } = useSurroundings();
+  const { site, session } = useSurroundings();
   const { query } = useRoute();
   const address = query.get("address");
   const node = address === null ? site.nodes.find(({ isSelf }) => isSelf) : nodeAt(site, address);
@@ -36,6 +36,8 @@ export function NodeView(): JSX.Element {
       </>
     );
   }
+  // A sentinel has no HISTORY, and so no rule for it. Its servers decide.
+  const isSentinel = session.mode === "sentinel";
   const span = query.get("span") === "day" ? "day" : "hour";
   return (
     <>
@@ -43,7 +45,11 @@ export function NodeView(): JSX.Element {
       <WhenLoaded loaded={rights}>
         {([mayRead, mayAsk = false, mayList = false]) =>
           mayRead ? (
-            <NodeContent key={node.address} {...{ node, span, mayAsk, mayList }} />
+            <NodeContent
+              key={node.address}
+              {...{ node, span, mayList }}
+              mayAsk={mayAsk || isSentinel}
+            />
           ) : (
             <Lack title="This user may not run INFO.">The figures of a node need that right.</Lack>
           )

@@ -34,8 +34,8 @@ export interface Plot {
   readonly title: string;
   readonly unit: Unit;
   readonly lines: readonly Line[];
-  /** `data`: not for a sentinel. `values`: only if one is above 0. */
-  readonly needs?: "data" | "values";
+  /** `data`: not for a sentinel. `field`: only if the node measures it. `values`: only if one is above 0. */
+  readonly needs?: "data" | "field" | "values";
 }
 
 const only = (pick: Line["pick"]): Line[] => [{ label: "", pick }];
@@ -67,7 +67,7 @@ const plots: readonly Plot[] = [
   {
     title: "Written to flash",
     unit: units.byteRate,
-    needs: "values",
+    needs: "field",
     lines: only((it) => it.diskBytes),
   },
   { title: "Evicted keys", unit: units.rate, needs: "values", lines: only((it) => it.evictions) },
@@ -88,13 +88,18 @@ export interface FilledPlot extends Plot {
 
 export function plotsOf(points: readonly Point[], hasData: boolean): FilledPlot[] {
   return plots
-    .map((plot) => ({
-      ...plot,
-      columns: plot.lines.map(({ pick }) => points.map(({ values }) => pick(values) ?? null)),
-    }))
-    .filter(({ needs, columns }) =>
-      needs === "values" ? columns.flat().some(Boolean) : hasData || needs === undefined,
-    );
+    .map((plot) => ({ ...plot, columns: plot.lines.map((line) => columnOf(line, points)) }))
+    .filter(({ needs, columns }) => {
+      if (needs === "values") return columns.flat().some(Boolean);
+      if (needs === "field") return columns.flatMap(measured).length > 0;
+      return hasData || needs === undefined;
+    });
+}
+
+/** The first point has no rates. Those of the second are the means since then, so a young node gets a line. */
+function columnOf({ pick }: Line, points: readonly Point[]): Column {
+  const column = points.map(({ values }) => pick(values) ?? null);
+  return column.length > 1 && column[0] === null ? column.with(0, column[1] ?? null) : column;
 }
 
 /** Returns the node's curves by the browser's clock, which shows `nowMs`. The node's date may be wrong. */

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { describeWithBrowser, phone, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
 import { toolsAreRequired } from "../../../../support/oracle.ts";
-import { until } from "../../../../support/server.ts";
+import { startServer, until } from "../../../../support/server.ts";
 
 const hostileName = "<img/src=x/onerror=alert(1)>";
 const hasRedis = toolsAreRequired() || Bun.which("redis-server") !== null;
@@ -70,9 +70,13 @@ describeWithBrowser("the view of a node", () => {
     await tab.close();
   }, 120_000);
 
-  test("the curves follow the theme and the width", async () => {
+  test("the curves follow the theme and the width, also where the language is no valid tag", async () => {
     const tab = await browser.open(site.httpPort(), { at: at(1) });
     const { page } = tab;
+    await page.addInitScript(
+      `Object.defineProperty(Navigator.prototype, "language", { value: "en-US@posix" })`,
+    );
+    await page.reload();
     await tab.untilText("resident");
     const hasColour = (rgb: string) => () =>
       page.evaluate(`{ const canvas = document.querySelector("canvas");
@@ -118,7 +122,6 @@ describeWithBrowser("the view of a node", () => {
         "+cluster|info",
       );
     const tab = await browser.open(site.httpPort(), { at: "#/node" });
-    await tab.untilText("serves this page");
     const client = await site.client().logIn("watcher", "secret");
     const [name, value] = client.cookie.split("=");
     await tab.page.context().addCookies([{ name, value, url: tab.url }]);
@@ -150,9 +153,14 @@ describeWithBrowser("the view of a node", () => {
     await tab.close();
   }, 120_000);
 
-  test("a sentinel has the curves that apply to it, and the events of its groups", async () => {
+  test("a sentinel shows its own curves, those of its servers, and the events of its groups", async () => {
     const primary = await startDashboard();
-    const config = `sentinel monitor g 127.0.0.1 ${primary.server.port} 2\nsentinel down-after-milliseconds g 1000`;
+    const old = await startServer({ args: ["--save", "", "--rename-command", "history", ""] });
+    const config = [
+      `sentinel monitor g 127.0.0.1 ${primary.server.port} 2`,
+      "sentinel down-after-milliseconds g 3000",
+      `sentinel monitor old 127.0.0.1 ${old.port} 2`,
+    ].join("\n");
     const sentinel = await startDashboard({ config, args: ["--sentinel"] });
     try {
       const tab = await browser.open(sentinel.httpPort, { at: "#/node" });
@@ -164,12 +172,17 @@ describeWithBrowser("the view of a node", () => {
         "Network",
       ]);
       await tab.expectSound("node-sentinel");
+      await tab.go(`#/node?address=127.0.0.1:${old.port}`);
+      await tab.untilText("This version keeps no history.");
+      await tab.go(`#/node?address=${primary.address}`);
+      await tab.untilText("One point every 10 seconds");
+      await tab.untilText("resident");
       await primary.server.stop();
       await tab.go("#/");
       await tab.untilText(`${primary.server.port} failed.`);
       await tab.close();
     } finally {
-      await Promise.all([sentinel.server.stop(), primary.server.stop()]);
+      await Promise.all([old.stop(), sentinel.server.stop(), primary.server.stop()]);
     }
   }, 120_000);
 });

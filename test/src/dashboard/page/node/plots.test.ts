@@ -31,3 +31,8 @@ test("the curves of a node with a wrong date end now", () => {
     { atMs: 995_000, values: { commands: 4 } },
   ]);
 });
+
+test("the first rate reaches back to the first point, but other gaps stay", () => {
+  const points = [null, 4, null, 6].map((commands, atMs) => ({ atMs, values: { commands } }));
+  expect(plotsOf(points, false)[0].columns).toEqual([[4, 4, null, 6]]);
+});
