@@ -12,7 +12,7 @@ function stopwatch({ content }: View): string {
     if (!document.querySelector(${JSON.stringify(content)}) || document.querySelector(".loading")) return;
     observer.disconnect();
     // A task after the next frame runs when that has been painted.
-    requestAnimationFrame(() => setTimeout(() => (window.shownMs = performance.now())));
+    requestAnimationFrame(() => scheduler.postTask(() => (window.shownMs = performance.now())));
   }).observe(document, { childList: true, subtree: true });`;
 }
 

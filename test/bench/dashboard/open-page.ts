@@ -10,6 +10,8 @@ import type { BenchSite, View } from "./site.ts";
 const LOSS_PERCENT_MAX = 2;
 /** Short, because the speed of a shared machine changes within seconds. */
 const SLICE_MS = 500;
+/** The nodes compile and collect garbage after the recording. That must not count as the cost of a closed page. */
+const SETTLE_MS = 10_000;
 /** Its tag has slot 3300, which the first of three primaries serves. */
 const PREFIX = "{b}:";
 
@@ -28,6 +30,7 @@ export async function openPageTable(
   // The second closed page shows how much two equal measurements differ.
   const recordings = [closed(), closed(), ...(await record(site.httpPorts[0], views, lengthMs))];
   const names = ["closed", "closed again", ...views.map(({ name }) => name)];
+  await elapse(SETTLE_MS);
   const shares: number[][] = [];
   for (const [at, recording] of recordings.entries()) {
     progress(`processor time: ${names[at]}`);
@@ -39,7 +42,9 @@ export async function openPageTable(
     // Means, because a median would hide the slices that have a call.
     const loss = (1 - mean(times[0]) / mean(times[at])) * 100;
     const error = standardError(times[at].map((time, turn) => time - times[0][turn]));
-    const [own, others] = shares[at].map((share, which) => share - shares[0][which]);
+    const [own, others] = shares[at].map(
+      (share, which) => share - Math.min(shares[0][which], shares[1][which]),
+    );
     return [
       names[at],
       ((calls.length * 1000) / lengthMs).toFixed(1),
