@@ -88,7 +88,7 @@ function optionsOf(props: () => ChartProps, width: number): uPlot.Options {
       {
         ...axis,
         size: 26,
-        space: 60,
+        space: 70,
         grid: { show: false },
         values: (_, splits, _axis, _space, step) => splits.map((at) => clockText(at, step < 60)),
       },
