@@ -71,6 +71,7 @@ export function restoredClock(frequency: i32, idleSeconds: i64): u32 {
   if (idleSeconds < 0) return freshClock();
   const clock = (now / 1000) & LRU_CLOCK_MAX;
   const used = clock - idleSeconds;
-  // The last use was before the clock began: use the longest idle time that the clock can represent.
-  return <u32>(used >= 0 ? used : (clock + LRU_CLOCK_MAX / 2) % LRU_CLOCK_MAX) & 0xffffff;
+  // The clock wraps every 194 days, and so do longer idle times. Where both have wrapped, Redis counts a second more.
+  const extraSecond = used < 0 && ((used - 1) & LRU_CLOCK_MAX) <= clock;
+  return <u32>((used - <i64>extraSecond) & LRU_CLOCK_MAX);
 }

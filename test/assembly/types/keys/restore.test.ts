@@ -35,6 +35,20 @@ for (const instance of await startEngines()) {
       session.call("DEL", "k");
     });
 
+    test("idle times from before the clock's last wrap are those of Redis 7.0", () => {
+      const early = new Session(instance, { nowMs: (100 * 2 ** 24 + 5000) * 1000 });
+      early.call("SET", "k", "v");
+      const payload = Buffer.from(early.call("DUMP", "k") as string, "latin1");
+      const shown = (idle: number): unknown => {
+        early.call("RESTORE", "k", 0, payload, "REPLACE", "IDLETIME", idle);
+        return early.call("OBJECT", "IDLETIME", "k");
+      };
+      const exact = [0, 5000, 5001, 86_400, 2 ** 24 - 2];
+      expect(exact.map(shown)).toEqual(exact);
+      expect([20_000_000, 2 ** 32, 2 ** 32 + 77].map(shown)).toEqual([3_222_784, 1, 78]);
+      early.call("DEL", "k");
+    });
+
     test("checksums can be ignored, and an element of a list that has its own node is not empty", () => {
       const restore = (payload: Buffer): unknown => session.call("RESTORE", "n", 0, payload);
       const wrongChecksum = Buffer.from("000568656c6c6f0a000000000000000000", "hex");
