@@ -291,6 +291,9 @@ export const exportPauseMsMax = 10_000;
 export const importTakeOverMsMax = exportPauseMsMax / 2;
 /** After this many node timeouts, a silent target counts as failed, other nodes reach it, or the source is in a minority. */
 export const exportSilenceNodeTimeouts = 3;
+/** A migration waits so long for a cluster that is down: enough for a failover, or for a node that has just started. */
+export const migrationDownNodeTimeouts = 3;
+export const migrationDownMsMin = 10_000;
 /**
  * Migration of slots key by key: keys of one MIGRATE (redis-server stops meanwhile, so it gets few), milliseconds that a
  * node may take for a reply, and for how long and how often a slot is tried again after an error.

@@ -1,5 +1,10 @@
 import { isNodeId } from "../../base/identifiers.ts";
-import { exportRetryMs, requestRepeatMs } from "../../base/limits.ts";
+import {
+  exportRetryMs,
+  migrationDownMsMin,
+  migrationDownNodeTimeouts,
+  requestRepeatMs,
+} from "../../base/limits.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { SlotStateRange } from "../../cluster/effects.ts";
 import type { ReplicationFacts } from "../../cluster/events.ts";
@@ -45,6 +50,8 @@ export class SlotMigrations {
   private readonly queue: SlotJob[] = [];
   /** The first job in the queue waits until this node serves clients. */
   private waits = false;
+  /** When the cluster was last up or a job was added, on the monotonic clock. */
+  private waitingSinceMs = 0;
   private imports: SlotImport[] = [];
   /** Imports from nodes that know only MIGRATE. */
   private readonly keyImports = new Set<KeyByKeyMigration>();
@@ -209,6 +216,7 @@ export class SlotMigrations {
     const times = { createdMs: nowMs, updatedMs: nowMs, pausedMs: 0 };
     const job: SlotJob = { ...facts, ...times, state: "connecting", message: "" };
     this.jobs.unshift(job);
+    this.waitingSinceMs = this.cluster.node.clock.monotonicMs();
     for (let at = this.jobs.length - 1; at >= jobsMax; at--) {
       if (hasEnded(this.jobs[at] as SlotJob)) this.jobs.splice(at, 1);
     }
@@ -337,8 +345,21 @@ export class SlotMigrations {
       else if (!isSourceOwner(each.job, cluster.core.queries)) each.fail(ownerHasChanged);
       else each.checkMemory();
     }
+    this.failIfLongDown();
     this.copies.cron(replication);
     this.primaryMoves.cron();
+  }
+
+  /** No export begins and no import ends while the cluster is down. */
+  private failIfLongDown(): void {
+    const { core, node } = this.cluster;
+    const nowMs = node.clock.monotonicMs();
+    if (core.queries.state === "ok") this.waitingSinceMs = nowMs;
+    const timeoutsMs = node.configuration.get("cluster-node-timeout") * migrationDownNodeTimeouts;
+    if (nowMs - this.waitingSinceMs < Math.max(timeoutsMs, migrationDownMsMin)) return;
+    const reason = "The cluster is down";
+    for (const job of this.queue.splice(0)) if (!hasEnded(job)) this.note(job, "failed", reason);
+    for (const each of this.imports) if (!hasEnded(each.job)) each.fail(reason);
   }
 
   importOf(client: Client): SlotImport | undefined {
