@@ -1,6 +1,6 @@
 /** Atoll replicas of Redis 8.8 and Valkey 9.1, while these move slots in their own way. */
 import { expect, test } from "bun:test";
-import { cpSync, mkdtempSync } from "node:fs";
+import { cpSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { FieldWriter, tagsBelow } from "../../../support/cluster/field-writer.ts";
@@ -69,6 +69,9 @@ async function expectEqual(replica: ClusterMember, primary: ClusterMember): Prom
 async function keysOfFiles(member: ClusterMember, mode: "cluster" | "single"): Promise<string[]> {
   const directory = mkdtempSync(join(member.directory, "..", "copy-"));
   cpSync(member.directory, directory, { recursive: true });
+  // The copy has the member's ID. If it reached the other nodes, they would take its port for the member's.
+  const alone = member.nodesConf.replace(/^(\w+) \S+ (master|slave) /gm, "$1 :0@0 $2,noaddr ");
+  writeFileSync(join(directory, "nodes.conf"), alone);
   const server = await startServer({
     directory,
     cluster: mode === "cluster",
@@ -168,6 +171,7 @@ async function run(kind: LaterServer): Promise<void> {
     expect(
       await Promise.all([keysOfFiles(source, "single"), keysOfFiles(target, "cluster")]),
     ).toEqual([await keysOf(source), await keysOf(target)]);
+    expect(source.log).not.toContain("Address updated");
 
     // The target's replica takes over in the middle.
     const keys = await keysOf(target);
