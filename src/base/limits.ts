@@ -168,7 +168,7 @@ export const waitRoundMs = 100;
 export const scanRangesMax = 64;
 
 /** The dashboard's search for keys: COUNT of one SCAN, the nodes that are asked at once, and the pause after that. */
-export const keySearchCountMax = 4000;
+export const keySearchCountMax = 2000;
 export const keySearchNodesMax = 8;
 export const keySearchPauseMs = 5;
 /** It stops after it has looked at so many keys, until the user asks for more. */
@@ -181,6 +181,8 @@ export const keyListedNameBytesMax = 1024;
 export const keyOpenedNameBytesMax = 64 * 1024;
 /** The dashboard loads and edits a value up to this size as a whole. A page of elements aims at the same size. */
 export const wholeValueBytesMax = 1024 * 1024;
+/** The same for editing with escapes, which make the text up to four times as long. */
+export const escapedValueBytesMax = 128 * 1024;
 /** Calls of HSCAN and the like for one page of elements, and their COUNT with a pattern. */
 export const elementScansMax = 50;
 export const elementScanCountMax = 1000;

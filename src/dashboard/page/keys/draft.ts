@@ -1,4 +1,5 @@
 /** What a field of a form holds while it is edited. */
+import { escapedValueBytesMax, wholeValueBytesMax } from "../../../base/limits.ts";
 import { fromTyped } from "../data/text.ts";
 import { escapedText, plainText, unescaped } from "./escapes.ts";
 import type { Input } from "./kinds.ts";
@@ -21,4 +22,10 @@ export function bytesIn({ label }: Input, { text, isEscaped }: Draft): string {
   throw new Error(
     `${label}: a backslash must begin one of \\\\, \\n, \\r, \\t, or a byte such as \\xff.`,
   );
+}
+
+/** A browser needs seconds to lay out a field with megabytes of text. */
+export function isEditable(bytes: string): boolean {
+  if (bytes.length <= escapedValueBytesMax) return true;
+  return bytes.length <= wholeValueBytesMax && plainText(bytes, true) !== undefined;
 }

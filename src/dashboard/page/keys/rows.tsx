@@ -1,10 +1,10 @@
 /** One page of elements as a table, with the buttons of each. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { wholeValueBytesMax } from "../../../base/limits.ts";
 import { bytesText, counted } from "../../format.ts";
 import { shown } from "../data/text.ts";
 import { Table } from "../parts/parts.tsx";
+import { isEditable } from "./draft.ts";
 import type { Elements, Kind } from "./kinds.ts";
 import type { Item } from "./pages.ts";
 import { Bytes, ttlText } from "./pieces.tsx";
@@ -76,8 +76,7 @@ function Row(props: RowsProps & { item: Item }): JSX.Element {
     values.some(
       (each) => each.length > cellBytesMax || /^[{[]/.test(each) || shown(each).includes("\\"),
     );
-  const isWhole =
-    missingBytes === undefined && values.every((it) => it.length <= wholeValueBytesMax);
+  const isWhole = missingBytes === undefined && values.every(isEditable);
   const ttlMs = item.ttlMs !== undefined && item.ttlMs >= 0 ? item.ttlMs : undefined;
   const edit = (): void =>
     desk.open({

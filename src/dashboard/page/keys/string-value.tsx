@@ -1,7 +1,7 @@
+/** The value of an open string. */
 import type { JSX } from "preact";
-import { wholeValueBytesMax } from "../../../base/limits.ts";
-import { bytesText } from "../../format.ts";
 import { WhenLoaded } from "../parts/parts.tsx";
+import { isEditable } from "./draft.ts";
 import { changeString, kinds } from "./kinds.ts";
 import { Lacking, useFresh, useRights } from "./pieces.tsx";
 import type { Desk } from "./questions.tsx";
@@ -23,36 +23,30 @@ export function StringValue({ desk, name }: { desk: Desk; name: string }): JSX.E
     });
   return (
     <WhenLoaded loaded={loaded}>
-      {({ bytes, length }) => (
-        <>
-          {bytes.length === length ? (
-            <Value
-              label="Value"
-              bytes={bytes}
-              tools={
-                rights.allow(sample) && (
-                  <button type="button" onClick={() => edit(bytes)}>
-                    Edit
-                  </button>
-                )
-              }
-            />
+      {({ bytes, length }) => {
+        const isWhole = bytes.length === length;
+        const read = (first: number, last: number): Promise<string> =>
+          readRange(store, name, first, last);
+        const tools =
+          isWhole && isEditable(bytes) ? (
+            <button type="button" onClick={() => edit(bytes)}>
+              Edit
+            </button>
           ) : (
+            <span class="muted">Too large to edit here</span>
+          );
+        return (
+          <>
             <Value
-              key={desk.revision}
               label="Value"
               bytes={bytes}
-              rest={{ length, read: (first, last) => readRange(store, name, first, last) }}
-              tools={
-                <span class="muted">
-                  Over {bytesText(wholeValueBytesMax)}: cannot be edited here
-                </span>
-              }
+              rest={isWhole ? undefined : { length, revision: desk.revision, read }}
+              tools={rights.allow(sample) && tools}
             />
-          )}
-          <Lacking rights={rights} />
-        </>
-      )}
+            <Lacking rights={rights} />
+          </>
+        );
+      }}
     </WhenLoaded>
   );
 }

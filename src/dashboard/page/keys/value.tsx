@@ -12,11 +12,18 @@ type ValueForm = "text" | "json" | "hex";
 
 const windowBytes: Readonly<Record<ValueForm, number>> = { text: 32_768, json: 32_768, hex: 4096 };
 
+interface Rest {
+  readonly length: number;
+  /** The window is read again when this changes. */
+  readonly revision: number;
+  read(first: number, last: number): Promise<string>;
+}
+
 interface ValueProps {
   readonly label: string;
   /** The whole value, or without that its beginning, and `read` for the rest. */
   readonly bytes: string;
-  readonly rest?: { readonly length: number; read(first: number, last: number): Promise<string> };
+  readonly rest?: Rest | undefined;
   readonly tools?: ComponentChildren;
 }
 
@@ -32,7 +39,10 @@ export function Value({ label, bytes, rest, tools }: ValueProps): JSX.Element {
   const size = windowBytes[form];
   const offset = Math.max(0, Math.min(wantedOffset, length - 1));
   const end = Math.min(length, offset + size);
-  const fetched = useLoaded(`${offset} ${end}`, async () => rest?.read(offset, end - 1) ?? "");
+  const fetched = useLoaded(
+    `${offset} ${end} ${rest?.revision}`,
+    async () => rest?.read(offset, end - 1) ?? "",
+  );
   const loaded = rest ? fetched : { ...fetched, value: source.slice(offset, end) };
   const forms: [ValueForm, string][] = [
     ["text", "Text"],

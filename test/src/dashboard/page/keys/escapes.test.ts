@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { addressOf, hrefTo } from "../../../../../src/dashboard/page/keys/address.ts";
-import { bytesIn, draftOf } from "../../../../../src/dashboard/page/keys/draft.ts";
+import { bytesIn, draftOf, isEditable } from "../../../../../src/dashboard/page/keys/draft.ts";
 import { patternOf } from "../../../../../src/dashboard/page/keys/escapes.ts";
 import { forAll, noise, textOf } from "../../../../support/property.ts";
 
@@ -45,4 +45,9 @@ test.each([
   ["a:[1]", "a:[1]", undefined, ["a:[1]"]],
 ])("the pattern %j", (typed, glob, exact, names) => {
   expect(patternOf(typed)).toEqual({ glob, exact, names });
+});
+
+test("a large value can be edited only as plain text, and a huge one not at all", () => {
+  const values = ["\xff".repeat(100_000), "\xff".repeat(200_000), "a".repeat(1e6), "a".repeat(2e6)];
+  expect(values.map(isEditable)).toEqual([true, false, true, false]);
 });

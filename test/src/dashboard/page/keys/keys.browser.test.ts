@@ -204,7 +204,7 @@ describeWithBrowser("the view of keys", () => {
   test("shows huge values in parts", async () => {
     await call("SETRANGE", "huge:string", 20_000_000, "the end");
     await open("huge:string", "huge:*");
-    await tab.untilText("cannot be edited here");
+    await tab.untilText("Too large to edit here");
     await tab.page.getByLabel("Start at byte").fill("19999904");
     await tab.page.keyboard.press("Enter");
     await tab.untilText("the end");
