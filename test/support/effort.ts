@@ -27,6 +27,7 @@ export const longTests: readonly string[] = isFull
       "test/src/dashboard/page/**/*.browser.test.ts",
       "test/src/http/dashboard/dashboard.servers.test.ts",
       "test/src/http/dashboard/jobs/jobs.{cluster,servers}.test.ts",
+      "test/src/node/migration/slot-export.standstill.test.ts",
       "test/src/node/{cluster,replication}/options.test.ts",
       "test/src/node/forwarding/spread/spread.{compat,servers}.test.ts",
       "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",

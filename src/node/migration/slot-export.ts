@@ -262,20 +262,19 @@ export class SlotExport {
    * It is too late for the target to take the slots, but it may have done so without our knowledge. Any later message from
    * it would have shown that. If it is silent, the job waits until the majority finds that it has failed.
    */
-  private giveUpOffer(offeredMs: number): void {
+  private giveUpOffer(offeredMs: number, wasOverdue = false): void {
     const { cluster } = this.modules;
     const { configuration, clock, system } = this.node;
     const { queries } = cluster.core;
     if (this.endIfMoved()) return;
     const target = queries.node(this.job.targetId);
     const isSilent = target !== null && target.dataReceivedMs < offeredMs + importTakeOverMsMax;
-    const waitedMs = clock.steadyMs() - offeredMs;
+    const waitMsMax = configuration.get("cluster-node-timeout") * exportSilenceNodeTimeouts;
     if (isSilent && target.isFailed) cluster.admin({ kind: "keepSlots" });
-    else if (
-      isSilent &&
-      waitedMs < configuration.get("cluster-node-timeout") * exportSilenceNodeTimeouts
-    ) {
-      system.after(exportRetryMs, () => this.giveUpOffer(offeredMs));
+    else if (isSilent && !wasOverdue) {
+      // If this process stood still, the target's news waits in a socket. It is read before the last look.
+      const isOverdue = clock.steadyMs() - offeredMs >= waitMsMax;
+      system.after(exportRetryMs, () => this.giveUpOffer(offeredMs, isOverdue));
       return;
     }
     this.end("failed", notInTime);

@@ -1,66 +1,29 @@
 /** The last message of an atomic migration arrives late. No write of that time may be lost. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
-import { type AddressInfo, connect, createServer } from "node:net";
 import { importTakeOverMsMax } from "../../../../src/base/limits.ts";
-import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import type { ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { HandOver, type Held } from "../../../support/cluster/hand-over.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
 import { until } from "../../../support/server.ts";
 import { elapse } from "../../../support/time.ts";
 
-/** The message that lets the target take over, while the proxy holds it back. */
-interface Held {
-  readonly deliver: () => void;
-  readonly cutSource: () => void;
-}
-
+let handOver: HandOver;
 let cluster: TestCluster;
 let source: ClusterMember;
 let target: ClusterMember;
-let onHeld: (held: Held) => void;
-
-const proxy = createServer((near) => {
-  const far = connect(target.port, "127.0.0.1");
-  for (const socket of [near, far]) socket.on("error", () => undefined);
-  far.pipe(near);
-  near.on("data", (bytes) => {
-    if (!bytes.includes("PAUSED")) far.write(bytes);
-    else onHeld({ deliver: () => far.write(bytes), cutSource: () => near.destroy() });
-  });
-});
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => proxy.listen(0, "127.0.0.1", resolve));
-  const { port } = proxy.address() as AddressInfo;
-  cluster = await TestCluster.start({
-    kinds: Array(4).fill("atoll"),
-    nodeTimeoutMs: 3000,
-    args: ["--cluster-require-full-coverage", "no"],
-    ownArgs: { 1: ["--cluster-announce-port", String(port)] },
-  });
-  [source, target] = [cluster.member(0), cluster.member(1)];
-  await cluster.form(3);
-  await until(async () => (await source.viewOf(target))?.port === port, 30_000);
+  handOver = await HandOver.start(4, 3, 3000);
+  ({ cluster, source, target } = handOver);
 }, 60_000);
 
-afterAll(async () => {
-  proxy.close();
-  await cluster.stop();
-});
-
-async function offerSlotOf(key: string): Promise<Held> {
-  const slot = hashSlot(key);
-  const holding = new Promise<Held>((resolve) => {
-    onHeld = resolve;
-  });
-  await source.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.id);
-  return holding;
-}
+afterAll(() => handOver.stop());
 
 /** Moves the slot of a key. After `disturb`, a client writes to the source. Returns its reply. */
 async function writeDuringHandOver(key: string, disturb: (held: Held) => unknown): Promise<string> {
   const writer = await source.running.connect();
-  const held = await offerSlotOf(key);
+  const held = await handOver.offerSlotOf(key);
   await disturb(held);
   await writer.must("PING");
   const reply = writer.call("SET", key, "late");
@@ -98,7 +61,7 @@ test("the target refuses the slots when the pause of the source may be over", as
 });
 
 test("a target that took the slot and crashed before telling anybody does not get it later", async () => {
-  await offerSlotOf("n");
+  await handOver.offerSlotOf("n");
   const path = `${target.running.directory}/nodes.conf`;
   const epoch = Number((await target.fields("cluster")).get("cluster_current_epoch")) + 1;
   await target.kill();

@@ -1,0 +1,26 @@
+import { expect, test } from "bun:test";
+import { exportPauseMsMax } from "../../../../src/base/limits.ts";
+import { untilBlocked } from "../../../support/barriers.ts";
+import { HandOver } from "../../../support/cluster/hand-over.ts";
+import { until } from "../../../support/server.ts";
+import { elapse } from "../../../support/time.ts";
+
+test("a source that wakes up after the hand-over redirects the write that has waited", async () => {
+  // As the only primary with slots, the source is never in a minority.
+  const handOver = await HandOver.start(2, 1, 3000);
+  const { source, target } = handOver;
+  try {
+    const writer = await source.running.connect();
+    const held = await handOver.offerSlotOf("b");
+    const reply = writer.call("SET", "b", "late");
+    await untilBlocked(source, 1);
+    source.pause();
+    held.deliver();
+    await until(async () => (await target.call("GET", "b")) === null);
+    await elapse(exportPauseMsMax + 500);
+    source.resume();
+    expect(String(await reply.finally(() => writer.close()))).toContain("MOVED");
+  } finally {
+    await handOver.stop();
+  }
+}, 120_000);
