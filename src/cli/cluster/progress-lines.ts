@@ -1,6 +1,6 @@
 /**
  * `--progress`: lines of JSON for a program that follows a command. That program ends the command by SIGINT or SIGTERM,
- * or by its own end; the slot that is moving is then completed first. A second signal ends it at once.
+ * or by its own end; the slot that is moving is then completed first. A second SIGINT ends it at once.
  */
 import { toolStopMsMax } from "../../base/limits.ts";
 import { writeAll } from "../client/output.ts";
@@ -18,7 +18,9 @@ export class ProgressLines implements Progress {
   private readonly timer = setInterval(() => this.report(), REPEAT_MS);
 
   constructor() {
-    for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => this.stop());
+    process.once("SIGINT", () => this.stop());
+    // It may come twice: from the program, and from a supervisor that ends all processes of a service.
+    process.on("SIGTERM", () => this.stop());
   }
 
   /** Announces the units of all steps together. */

@@ -31,6 +31,8 @@ export function startOwnTool(start: ToolStart): RunningTool {
     // Under a name such as `redis-server` the program is a server.
     argv0: "atoll",
     cwd: "/",
+    // With our terminal it would ask there for the password of a key.
+    detached: true,
     env: { ...Object.fromEntries(kept), ...start.variables },
     stdio: [latin1(start.input), "pipe", "pipe"],
   });

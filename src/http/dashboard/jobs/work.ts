@@ -56,7 +56,6 @@ export class Work {
   }
 
   stop(reason: string): void {
-    // A second signal would end the tool in the middle of a slot.
     if (this.stopReason === undefined) this.tool?.signal("SIGTERM");
     this.stopReason ??= reason;
   }

@@ -47,9 +47,9 @@ describeWithRedis("--progress", () => {
     const child = Bun.spawn(way === "a signal" ? words : piped, { stderr: "pipe" });
     let output = "";
     for await (const bytes of child.stdout) {
-      const hadBegun = /"done":[1-9]/.test(output);
       output += Buffer.from(bytes).toString();
-      if (way === "a signal" && !hadBegun && /"done":[1-9]/.test(output)) child.kill("SIGTERM");
+      // Each further line causes another signal.
+      if (way === "a signal" && /"done":[1-9]/.test(output)) child.kill("SIGTERM");
     }
     expect(await new Response(child.stderr).text()).toContain(
       "Stopped before all slots were moved",
