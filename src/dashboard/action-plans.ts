@@ -2,7 +2,14 @@
 import { sharesOf } from "../base/slot-shares.ts";
 import { bytesText } from "./format.ts";
 import type { Action, FailoverMode, Words } from "./protocol.ts";
-import { keyCountOf, nodeAt, type Site, type SiteNode, slotCountOf } from "./site.ts";
+import {
+  keyCountOf,
+  type NodeFacts,
+  nodeAt,
+  type Site,
+  type SiteNode,
+  slotCountOf,
+} from "./site.ts";
 
 /** Sentinels listen on this channel of each server that they manage. The second element of the reply counts them. */
 export const sentinelCount: Words = ["PUBSUB", "NUMSUB", "__sentinel__:hello"];
@@ -168,7 +175,34 @@ function moveObstacle(site: Site, changes: readonly SlotChange[]): string | unde
     return `${busy.label} is moving a slot. If that was interrupted, run "atoll cluster fix" first.`;
   return changes.length === 0
     ? "Each primary has its share of the slots. Nothing needs to move."
-    : lackOfRoom(changes);
+    : (foreignFormat(changes) ?? lackOfRoom(changes));
+}
+
+/** The move would fail at its first key, and leave that slot open. Atoll exchanges keys with all others. */
+function foreignFormat(changes: readonly SlotChange[]): string | undefined {
+  const others = changes.filter(({ node }) => node.facts?.product !== "Atoll");
+  const name = ({ label, facts }: SiteNode): string =>
+    `${label} (${facts?.product} ${facts?.version})`;
+  for (const { node, before, after } of others) {
+    if (after > before || keyCountOf(node) === 0) continue;
+    const target = others.find((it) => it.after > it.before && !reads(it.node.facts!, node.facts!));
+    if (target !== undefined)
+      return `${name(target.node)} cannot read the keys of ${name(node)}. Choose the targets yourself, with "atoll cluster reshard".`;
+  }
+  return undefined;
+}
+
+/** A server reads its own format and older ones. Redis and Valkey have parted after the format 11. */
+function reads(target: NodeFacts, source: NodeFacts): boolean {
+  const format = formatOf(source);
+  return format <= formatOf(target) && (format <= 11 || source.product === target.product);
+}
+
+/** The version of RDB. Those of Redis after 12 are not told apart. */
+function formatOf({ product, version }: NodeFacts): number {
+  const release = Number.parseFloat(version);
+  if (product === "Valkey") return release >= 9 ? 80 : 11;
+  return 9 + [7, 7.2, 7.4].filter((first) => release >= first).length;
 }
 
 /** Assumes that the slots of a node are of equal size. */

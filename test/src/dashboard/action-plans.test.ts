@@ -70,6 +70,24 @@ test("the last primary is removed only if an empty one can have its slots", () =
   expect(slotChanges(replaced, replaced.nodes[0]).map(({ after }) => after)).toEqual([0, 16_384]);
 });
 
+test.each([
+  ["Valkey 9.1.0", "Redis 8.8.0", false],
+  ["Redis 7.4.1", "Valkey 9.1.0", false],
+  ["Redis 7.2.4", "Redis 7.0.15", false],
+  ["Redis 7.2.4", "Valkey 8.1.0", true],
+  ["Redis 7.0.15", "Redis 8.8.0", true],
+  ["Valkey 9.1.0", "Atoll 1.0.0", true],
+  ["Atoll 1.0.0", "Redis 7.0.15", true],
+])("keys move from %s to %s: %p", (source, target, isPossible) => {
+  const running = (text: string): NodeChange => {
+    const [product, version] = text.split(" ") as ["Atoll", string];
+    return { facts: { product, version } };
+  };
+  const obstacle = obstacleTo(remove(0), changed(six, { 0: running(source), 1: running(target) }));
+  if (isPossible) expect(obstacle).toBeUndefined();
+  else expect(obstacle).toStartWith(`7001 (${target}) cannot read the keys of 7000 (${source}).`);
+});
+
 test("a takeover is proposed only where an election cannot be won", () => {
   const modeIn = (site: Site, index: number) => failoverModeFor(site, site.nodes[index]!);
   expect(modeIn(six, 3)).toBe("safe");

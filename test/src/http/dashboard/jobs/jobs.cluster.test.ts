@@ -1,5 +1,6 @@
 /** The actions on real clusters, over HTTP. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { createPrivateKey } from "node:crypto";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,6 +15,7 @@ import {
   startDashboard,
 } from "../../../../support/dashboard.ts";
 import { outcomeOf, untilJob, untilSurveyed } from "../../../../support/jobs.ts";
+import { describeWithLater } from "../../../../support/later-servers.ts";
 import { describeWithRedis } from "../../../../support/oracle.ts";
 import { freePorts } from "../../../../support/ports.ts";
 import { startServer, until } from "../../../../support/server.ts";
@@ -233,9 +235,52 @@ describeWithRedis("slots that move one by one", () => {
   });
 });
 
+describeWithLater(["redis8", "valkey9"], "beside Redis 8 and Valkey", () => {
+  test("Redis takes over from Atoll and saves; the keys of Valkey are not sent to it", async () => {
+    const kinds = ["atoll", "valkey9", "valkey9", "redis8"] as const;
+    const site = await DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 10_000 });
+    try {
+      await fill(site.cluster);
+      const [client, valkey, redis] = [site.client(), site.member(1), site.member(3)];
+      const run = (action: Action) => untilSurveyed(client).then(() => outcomeOf(client, action));
+      const failOverTo = async ({ address }: { address: string }) => {
+        await site.cluster.untilInSync();
+        return run({ kind: "failover", replica: address, mode: "safe" });
+      };
+      const removal: Action = { kind: "remove-node", node: valkey.address };
+      const save: Action = { kind: "save", nodes: [redis.address, valkey.address] };
+      expect(await failOverTo(redis)).toStartWith("done: ");
+      expect(await run(save)).toStartWith("done: ");
+      await expect(run(removal)).rejects.toThrow(/^409 .*Redis.* cannot read the keys of .*Valkey/);
+      expect(await failOverTo(site.member(0))).toStartWith("done: ");
+    } finally {
+      await site.stop();
+    }
+  });
+});
+
 test("with TLS the tool uses the node's certificate, and checks the names of peers", async () => {
   const authority = new TestAuthority();
   authority.issue("stranger", { hosts: ["stranger.test"] });
+  const locked = {
+    type: "pkcs8",
+    format: "pem",
+    cipher: "aes-256-cbc",
+    passphrase: "open",
+  } as const;
+  writeFileSync(
+    authority.path("locked.key"),
+    createPrivateKey(authority.client.key).export(locked),
+  );
+  const identity = [
+    ...["--tls-client-cert-file", authority.path("client.crt")],
+    ...[
+      "--tls-client-key-file",
+      authority.path("locked.key"),
+      "--tls-client-key-file-pass",
+      "open",
+    ],
+  ];
   const httpPort = freePorts(1);
   const stranger = ["cert", "key"].flatMap((kind) => [
     `--tls-${kind}-file`,
@@ -245,7 +290,9 @@ test("with TLS the tool uses the node's certificate, and checks the names of pee
     kinds: ["atoll", "atoll", "atoll"],
     places: Array(3).fill({ host: "127.0.0.1", tls: authority.clientOptions }),
     args: [...authority.serverArguments, "--tls-cluster", "yes", "--tls-replication", "yes"],
-    ownArgs: { 0: [...dashboardArgs(httpPort), "--tls-expected-peer-name", "127.0.0.1"] },
+    ownArgs: {
+      0: [...dashboardArgs(httpPort), ...identity, "--tls-expected-peer-name", "127.0.0.1"],
+    },
   });
   try {
     await cluster.member(0).must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
