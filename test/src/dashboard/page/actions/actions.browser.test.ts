@@ -37,12 +37,14 @@ describeWithBrowser("actions", () => {
   const bar = () => tab.page.getByRole("region", { name: "Action", exact: true });
 
   test("all buttons together ask once for the user's rights", async () => {
+    const button = tab.page.getByRole("button", { name: `Remove ${port(5)}` });
+    await button.waitFor();
     const calls: string[] = [];
     tab.page.on("request", (request) => {
       if (request.postDataBuffer()?.includes("BGSAVE")) calls.push(request.url());
     });
     await tab.page.reload();
-    await tab.page.getByRole("button", { name: `Remove ${port(5)}` }).waitFor();
+    await button.waitFor();
     expect(calls).toHaveLength(1);
     await tab.expectSound("actions-buttons");
   });
