@@ -98,14 +98,17 @@ describeWithBrowser("actions", () => {
     await tab.press("Rebalance now");
     await tab.untilText(new RegExp(`^4,096 slots move from .* to ${added.port}`));
     await tab.expectSound("actions-rebalance");
-    // The move from this primary waits, so the page can be seen in the middle.
-    await site.member(2).must("CLIENT", "PAUSE", 60_000, "WRITE");
+    // The tool must copy this library to the paused node, so the page can be seen in the middle.
+    const library = "#!lua name=held\nredis.register_function('held', function() end)";
+    await site.member(2).must("FUNCTION", "LOAD", library);
+    await added.must("CLIENT", "PAUSE", 120_000, "WRITE");
     await tab.press("Rebalance");
     await tab.untilText(/[\d,]+ of 4,096 slots/);
     await tab.page.reload();
-    await tab.untilText(/[1-9][\d,]* of 4,096 slots/);
+    await tab.untilText(/[\d,]+ of 4,096 slots/);
     await tab.expectSound("actions-progress");
-    await site.member(2).must("CLIENT", "UNPAUSE");
+    expect(await bar().innerText()).toStartWith("Running");
+    await added.must("CLIENT", "UNPAUSE");
     await tab.untilText("4,096 slots have moved.");
   });
 
