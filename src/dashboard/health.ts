@@ -3,7 +3,7 @@ import { oddities, replication, storage } from "./findings/conditions.ts";
 import { failingOver, lostOthers, lostPrimaries, unprotected } from "./findings/failures.ts";
 import { allSlotCount, type Finding, linkStateOf, ownersOf } from "./findings/finding.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
-import { lostMajority, weakVotes } from "./findings/votes.ts";
+import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
 import { counted, countText } from "./format.ts";
 import type { Site } from "./site.ts";
 
@@ -15,6 +15,7 @@ const rules = [
   lostPrimaries,
   weakVotes,
   lostOthers,
+  crowdedVoters,
   storage,
   replication,
   unprotected,

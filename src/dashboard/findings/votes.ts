@@ -59,8 +59,7 @@ export function weakVotes(site: Site): Finding[] {
   if (site.kind === "sentinel") return weakSentinels(site);
   if (site.kind === "servers") return [];
   const voters = votersOf(site);
-  if (voters.length > 2)
-    return crowded(site, [{ voters, needed: majorityOf(voters.length) }], "voters");
+  if (voters.length > 2) return [];
   const owners = ownersOf(site);
   // Without CLUSTER INFO, witnesses and voting replicas are unknown.
   if (site.cluster === undefined || !site.nodes.some(({ role }) => role === "replica")) return [];
@@ -75,6 +74,13 @@ export function weakVotes(site: Site): Finding[] {
       "Add a witness or a third shard.",
     ),
   ]);
+}
+
+/** A failover often causes this, so it is a rule of its own that comes after the failure. */
+export function crowdedVoters(site: Site): Finding[] {
+  const voters = site.kind === "cluster" ? votersOf(site) : [];
+  if (voters.length <= 2) return [];
+  return crowded(site, [{ voters, needed: majorityOf(voters.length) }], "voters");
 }
 
 function weakSentinels(site: Site): Finding[] {

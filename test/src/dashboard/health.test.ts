@@ -14,6 +14,15 @@ test("the worst comes first, and 100 nodes give few lines", () => {
   ]);
 });
 
+test("a failure comes before the crowding of voters", () => {
+  const site = changed(sampleSite({ machines: [1, 1, 2, 2, 2, 1] }), { 5: failedNode });
+  expect(findingsOf(site).map(({ kind }) => kind)).toEqual([
+    "failed",
+    "crowded-votes",
+    "no-replica",
+  ]);
+});
+
 test("a site that the user cannot see is not judged", () => {
   const site = sampleSite();
   expect(findingsOf({ ...site, nodes: site.nodes.slice(0, 1), missingRight: "INFO" })).toEqual([]);
