@@ -47,3 +47,10 @@ export function durationText(seconds: number): string {
   if (hours < 24) return pair(`${hours} h`, minutes % 60, "min");
   return pair(`${countText(Math.floor(hours / 24))} d`, hours % 24, "h");
 }
+
+/** `250 µs`, `12.5 ms`, `3 s`. */
+export function microsecondsText(amount: number): string {
+  if (amount < 1000) return `${amount} µs`;
+  if (amount < 999_500) return `${Number((amount / 1000).toFixed(amount < 100_000 ? 1 : 0))} ms`;
+  return amount < 60e6 ? `${Number((amount / 1e6).toFixed(1))} s` : durationText(amount / 1e6);
+}

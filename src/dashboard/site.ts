@@ -101,3 +101,11 @@ export function replicasOf({ nodes }: Site, { address }: SiteNode): SiteNode[] {
 export function nodeAt({ nodes }: Site, address: string | null): SiteNode | undefined {
   return nodes.find((node) => node.address === address);
 }
+
+/** `0–5460, 6000`, or the first ranges and the number of the others. */
+export function rangesText({ slots }: SiteNode, countMax = 2): string {
+  const texts = slots
+    .slice(0, countMax)
+    .map(([first, last]) => (first === last ? first : `${first}–${last}`));
+  return texts.join(", ") + (slots.length > countMax ? ` +${slots.length - countMax}` : "");
+}

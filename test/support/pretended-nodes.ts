@@ -1,5 +1,5 @@
 /** Nodes of a site that a function plays, for the parts of the dashboard's page that ask many nodes. */
-import { Inquiry } from "../../src/dashboard/page/commands/inquiry.ts";
+import { Inquiry } from "../../src/dashboard/page/data/inquiry.ts";
 import type { SiteNode } from "../../src/dashboard/site.ts";
 
 /** `build` is such as `Redis 7.0.15`. The label is the port. */

@@ -44,7 +44,7 @@ export function listed(words: readonly string[]): string {
 }
 
 export function namesOf(nodes: readonly SiteNode[]): string {
-  return listed(nodes.map(({ label }) => label));
+  return listed([...new Set(nodes.map(({ label }) => label))]);
 }
 
 export const allSlotCount = 16_384;

@@ -1,4 +1,5 @@
 /** What the question before an action says. It follows the site, which may change while the question is open. */
+
 import {
   isAnswering,
   movedBytes,
@@ -8,6 +9,7 @@ import {
   type SlotChange,
   slotChanges,
 } from "../../action-plans.ts";
+import { namesOf } from "../../findings/finding.ts";
 import { bytesText, counted, countText, durationText } from "../../format.ts";
 import type { Action, FailoverMode, Job } from "../../protocol.ts";
 import { nodeAt, replicasOf, type Site, type SiteNode, slotCountOf } from "../../site.ts";
@@ -66,12 +68,6 @@ export function forecastOf(action: Action, site: Site): Forecast {
   }
 }
 
-function names(nodes: readonly SiteNode[]): string {
-  const labels = nodes.map(({ label }) => label);
-  if (labels.length > 4) return `${labels.slice(0, 3).join(", ")} and ${labels.length - 3} more`;
-  return new Intl.ListFormat("en-GB").format(labels);
-}
-
 function ofFailover(site: Site, replica: SiteNode, mode: FailoverMode): Forecast {
   const primary = nodeAt(site, replica.primary)!;
   const [now, former] = [replica.label, primary.label];
@@ -83,7 +79,7 @@ function ofFailover(site: Site, replica: SiteNode, mode: FailoverMode): Forecast
   const warnings: string[] = [];
   if (mode === "safe") sentences.push(`${former} becomes its replica.`);
   else if (isCluster) sentences.push(`If ${former} returns, it becomes a replica.`);
-  if (others.length > 0) sentences.push(`${names(others)} will follow ${now}.`);
+  if (others.length > 0) sentences.push(`${namesOf(others)} will follow ${now}.`);
   if (mode === "safe")
     sentences.push(`Writes${isCluster ? " to these slots" : ""} pause for a moment; none is lost.`);
   else warnings.push(`${former} does not answer. Writes that have not reached ${now} are lost.`);
@@ -103,7 +99,7 @@ function ofGroup(site: Site, name: string): Forecast {
   const { primary } = site.groups.find((group) => group.name === name)!;
   const former = nodeAt(site, primary)?.label ?? primary;
   const replicas = site.nodes.filter(({ group, role }) => group === name && role === "replica");
-  const choice = replicas.length > 1 ? `the best of ${names(replicas)}` : names(replicas);
+  const choice = replicas.length > 1 ? `the best of ${namesOf(replicas)}` : namesOf(replicas);
   return {
     sentences: [
       `The sentinel makes ${choice || "a replica"} the primary, without asking the other sentinels.`,
@@ -128,14 +124,14 @@ function ofMove(site: Site, changes: readonly SlotChange[], leaving?: SiteNode):
   const bytes = movedBytes(changes);
   const size = bytes > 0 ? `, with about ${bytesText(bytes)} of data` : "";
   const bare = takers.filter((node) => node.slots.length === 0 && !replicasOf(site, node).length);
-  const warnings = bare.length === 0 ? [] : [`${names(bare)} will have slots, but no replica.`];
+  const warnings = bare.length === 0 ? [] : [`${namesOf(bare)} will have slots, but no replica.`];
   const remaining = new Set([...ownersOf(site), ...takers].filter((node) => node !== leaving));
   if (ownersOf(site).length === 1 && remaining.size > 1)
     warnings.push(
       "One primary has all slots now. Afterwards, transactions and scripts with keys of several slots fail on the plain ports, too. Job queues such as Sidekiq need them.",
     );
   const sentences = [
-    `${counted(movedSlots(changes), "slot")} move from ${names(givers)} to ${names(takers)}${size}.`,
+    `${counted(movedSlots(changes), "slot")} move from ${namesOf(givers)} to ${namesOf(takers)}${size}.`,
     "Clients keep working meanwhile.",
   ];
   return { sentences, warnings, changes };
@@ -154,7 +150,7 @@ function ofRemoval(site: Site, node: SiteNode): Forecast {
   );
   const replicas = replicasOf(site, node);
   if (replicas.length > 0)
-    sentences.push(`${names(replicas)} will copy and follow another primary.`);
+    sentences.push(`${namesOf(replicas)} will copy and follow another primary.`);
   const primary = nodeAt(site, node.primary);
   const spare = primary && replicasOf(site, primary).find((it) => it !== node && isAnswering(it));
   if (primary !== undefined && primary.slots.length > 0 && spare === undefined)
@@ -187,7 +183,7 @@ function ofSave(site: Site, nodes: readonly SiteNode[]): Forecast {
     sentences.push(`It has had ${counted(facts.save.changes, "change")} since then.`);
   sentences.push("Clients keep working meanwhile.");
   const absent = nodes.length === 1 ? [] : site.nodes.filter((node) => !isAnswering(node));
-  return { sentences, warnings: absent.length === 0 ? [] : [`Not reached: ${names(absent)}.`] };
+  return { sentences, warnings: absent.length === 0 ? [] : [`Not reached: ${namesOf(absent)}.`] };
 }
 
 /** `1,200 of 4,096 slots · about 12 s left`. The first seconds say too little about the speed. */

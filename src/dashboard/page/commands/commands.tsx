@@ -1,17 +1,19 @@
 /** The view of hot keys, and of slow and large commands. Its address has `node`, `kind` and `sort`. */
+
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { SiteNode } from "../../site.ts";
 import { useSurroundings } from "../data/hooks.ts";
-import { hrefOf, useRoute } from "../data/route.ts";
-import { Card, Empty, Loading, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
-import { LeftOut, MayNot, useInquiry, usePolled } from "./asking.tsx";
+import { type Inquiry, isSilent } from "../data/inquiry.ts";
+import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
+import { readSettings } from "../data/setting.ts";
+import { LeftOut, useInquiry, usePolled } from "../parts/asking.tsx";
+import { NodeSelect } from "../parts/nodes.tsx";
+import { Card, Empty, Loading, MayNot, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
 import { hotKeysDirective, readHotKeys } from "./hot-keys.ts";
 import { HotList } from "./hot-list.tsx";
-import { type Inquiry, isSilent } from "./inquiry.ts";
 import { LogList } from "./log-list.tsx";
 import { kinds, LogReader, orders, thresholdNames } from "./logs.ts";
-import { readSettings } from "./setting.ts";
 import "./commands.css";
 
 /** The node that serves the page passes on all replies, so a larger site is read less often. */
@@ -27,10 +29,6 @@ const rights = [
   ["CONFIG", "SET", hotKeysDirective, "0"],
 ];
 
-function change(query: URLSearchParams, changes: Record<string, string | undefined>): void {
-  location.hash = hrefOf("commands", { ...Object.fromEntries(query), ...changes });
-}
-
 export function CommandsView(): JSX.Element {
   const { query } = useRoute();
   const inquiry = useInquiry(rights);
@@ -38,18 +36,13 @@ export function CommandsView(): JSX.Element {
   const chosen = query.get("node") ?? "";
   const nodes = servers.filter(({ address }) => chosen === "" || address === chosen);
   const tools = (servers.length > 1 || chosen !== "") && (
-    <select
-      aria-label="Node"
+    <NodeSelect
+      label="Node"
       value={chosen}
-      onChange={(event) => change(query, { node: event.currentTarget.value || undefined })}
-    >
-      <option value="">All nodes</option>
-      {servers.map(({ address, label, role }) => (
-        <option key={address} value={address}>
-          {label} ({role})
-        </option>
-      ))}
-    </select>
+      nodes={servers}
+      others={[["", "All nodes"]]}
+      onChange={(node) => location.assign(hrefWith({ node: node || undefined }))}
+    />
   );
   return (
     <>
@@ -118,7 +111,7 @@ function Lists({ inquiry, nodes, query }: ListsProps): JSX.Element {
               settings={values}
               kind={kinds.find((kind) => kind === query.get("kind")) ?? "all"}
               order={orders.find((order) => order === query.get("sort")) ?? "time"}
-              onChange={(changes) => change(query, changes)}
+              onChange={(changes) => location.assign(hrefWith(changes))}
             />
           ) : (
             <Card title="Slow and large commands">

@@ -1,14 +1,17 @@
 /** The card with the hot keys. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { namesOf } from "../../findings/finding.ts";
 import { countText } from "../../format.ts";
 import type { SiteNode } from "../../site.ts";
-import { Card, Empty, Meter, NodeLink, Table } from "../parts/parts.tsx";
+import type { Inquiry } from "../data/inquiry.ts";
+import type { Change, Settings } from "../data/setting.ts";
+import { KeyLink } from "../parts/key-link.tsx";
+import { NodeLink } from "../parts/nodes.tsx";
+import { Card, Empty, Meter, ShowAll, Table } from "../parts/parts.tsx";
+import { Switch } from "../parts/switch.tsx";
 import { type HotKey, type HotKeys, hotKeysDirective } from "./hot-keys.ts";
-import { type Inquiry, labelsOf } from "./inquiry.ts";
-import { KeyLink } from "./key-link.tsx";
-import type { Change, Settings } from "./setting.ts";
-import { Switch } from "./switch.tsx";
 
 /** What the button sets the directive to. */
 const keysPerNode = 16;
@@ -48,15 +51,15 @@ export function HotList({ inquiry, nodes, hot, settings, onChanged }: HotListPro
     />
   );
   const remarks = [
-    isOn && off.length > 0 && `Turned off at ${labelsOf(off)}.`,
-    able.length > 0 && hot.unable.length > 0 && `Not counted at ${labelsOf(hot.unable)}. ${needs}`,
+    isOn && off.length > 0 && `Turned off at ${namesOf(off)}.`,
+    able.length > 0 && hot.unable.length > 0 && `Not counted at ${namesOf(hot.unable)}. ${needs}`,
   ].filter(Boolean);
   return (
     <Card title="Hot keys" note={hot.keys.length > 0 && "estimated from a sample"} tools={tools}>
       {hot.keys.length > 0 ? (
         <Rows keys={hot.keys} />
       ) : able.length === 0 ? (
-        <Empty title={`Hot keys are not counted at ${labelsOf(nodes)}.`}>{needs}</Empty>
+        <Empty title={`Hot keys are not counted at ${namesOf(nodes)}.`}>{needs}</Empty>
       ) : isOn ? (
         <Empty title="No key is hot.">
           With little traffic, raise <code>hotkeys-sampling-percentage</code>.
@@ -66,7 +69,7 @@ export function HotList({ inquiry, nodes, hot, settings, onChanged }: HotListPro
           Nodes count their most used keys while <code>{hotKeysDirective}</code> is above 0.
         </Empty>
       )}
-      {remarks.length > 0 && <p class="commands-foot">{remarks.join(" ")}</p>}
+      {remarks.length > 0 && <p class="foot">{remarks.join(" ")}</p>}
     </Card>
   );
 }
@@ -104,11 +107,7 @@ function Rows({ keys }: { keys: readonly HotKey[] }): JSX.Element {
         </tbody>
       </Table>
       {keys.length > firstRowCount && (
-        <div class="commands-foot">
-          <button type="button" onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? "Show fewer" : `Show ${keys.length} keys`}
-          </button>
-        </div>
+        <ShowAll count={keys.length} showsAll={showsAll} onChange={setShowsAll} />
       )}
     </>
   );

@@ -1,12 +1,15 @@
 /** The card with the slow and large commands. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { namesOf } from "../../findings/finding.ts";
 import { counted, countText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
 import type { SiteNode } from "../../site.ts";
+import type { Settings } from "../data/setting.ts";
 import { shown } from "../data/text.ts";
-import { Ago, Badge, Card, Choice, Empty, NodeLink, Table } from "../parts/parts.tsx";
-import { labelsOf } from "./inquiry.ts";
+import { NodeLink } from "../parts/nodes.tsx";
+import { Ago, Badge, Card, Choice, Empty, Table } from "../parts/parts.tsx";
 import {
   amountText,
   type Entry,
@@ -18,7 +21,6 @@ import {
   thresholdNames,
   thresholdText,
 } from "./logs.ts";
-import type { Settings } from "./setting.ts";
 
 const rowsPerPage = 50;
 /** Of a command that is not expanded. */
@@ -75,8 +77,8 @@ export function LogList({ logs, settings, kind, order, onChange }: LogListProps)
         <Rows entries={entries.slice(0, rowCount)} />
       )}
       {entries.length > rowCount && (
-        <div class="commands-foot">
-          <button type="button" onClick={() => setRowCount(rowCount + rowsPerPage)}>
+        <div class="foot">
+          <button type="button" class="quiet" onClick={() => setRowCount(rowCount + rowsPerPage)}>
             Show more
           </button>
           {countText(rowCount)} of {countText(entries.length)}
@@ -91,10 +93,10 @@ function Remarks(props: { cutAt: number | undefined; onlySlow: readonly SiteNode
   const { cutAt, onlySlow } = props;
   if (cutAt === undefined && onlySlow.length === 0) return null;
   return (
-    <p class="commands-foot">
+    <p class="foot">
       {cutAt !== undefined && `Only the newest ${cutAt} entries of each node's log are read. `}
       {onlySlow.length > 0 &&
-        `Only slow commands of ${labelsOf(onlySlow)}: COMMANDLOG is missing there, or not allowed.`}
+        `Only slow commands of ${namesOf(onlySlow)}: COMMANDLOG is missing there, or not allowed.`}
     </p>
   );
 }

@@ -1,10 +1,10 @@
 /** The slow and large commands of many nodes as one list. */
 import type { Reply } from "../../../resp/reply.ts";
-import { bytesText, durationText } from "../../format.ts";
+import { bytesText, microsecondsText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
 import type { SiteNode } from "../../site.ts";
-import { type Gap, type Gaps, type Inquiry, isGap, type Outcome } from "./inquiry.ts";
-import type { Settings } from "./setting.ts";
+import { type Gap, type Gaps, type Inquiry, isGap, type Outcome } from "../data/inquiry.ts";
+import type { Settings } from "../data/setting.ts";
 
 export const kinds = ["slow", "large-request", "large-reply"] as const;
 export type Kind = (typeof kinds)[number];
@@ -134,10 +134,7 @@ export function sorted(entries: readonly Entry[], order: Order): Entry[] {
 }
 
 export function amountText(kind: Kind, amount: number): string {
-  if (kind !== "slow") return bytesText(amount);
-  if (amount < 1000) return `${amount} µs`;
-  if (amount < 999_500) return `${Number((amount / 1000).toFixed(amount < 100_000 ? 1 : 0))} ms`;
-  return amount < 60e6 ? `${Number((amount / 1e6).toFixed(1))} s` : durationText(amount / 1e6);
+  return kind === "slow" ? microsecondsText(amount) : bytesText(amount);
 }
 
 /** `from 10 ms`, with each value that a node has; undefined if none has told it. */

@@ -1,4 +1,5 @@
 /** The console: commands for the whole cluster, for one node, or for each node. */
+
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CommandHelp, helpOfDocs } from "../../../commands/help.ts";
@@ -9,7 +10,8 @@ import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { hrefOf, useRoute } from "../data/route.ts";
 import { fromTyped } from "../data/text.ts";
-import { Empty, NodeLink, ViewTitle } from "../parts/parts.tsx";
+import { NodeLink, NodeSelect } from "../parts/nodes.tsx";
+import { Empty, type Option, ViewTitle } from "../parts/parts.tsx";
 import { Question } from "../parts/question.tsx";
 import { Dialogue, type Exchange, type Result } from "./dialogue.ts";
 import { Prompt } from "./prompt.tsx";
@@ -22,58 +24,52 @@ const dialogues = new WeakMap<Session, Dialogue>();
 interface Place {
   /** In the view's address. */
   readonly key: string;
-  readonly name: string;
   readonly label: string;
   readonly targets: string | readonly string[];
   readonly note?: string;
 }
 
-function placesOf({ kind, nodes }: Site): Place[] {
-  const selfFirst = nodes.toSorted((left, right) => Number(right.isSelf) - Number(left.isSelf));
-  const places: Place[] = (kind === "cluster" ? nodes : selfFirst).map(
-    ({ address, label, role }) => ({
-      key: address,
-      name: `${label} (${role})`,
-      label,
-      targets: address,
-    }),
-  );
-  const targets = nodes.map(({ address }) => address);
-  const each: Place = { key: "each", name: "Each node", label: "each node", targets };
-  const cluster: Place = {
-    key: "cluster",
-    name: "The cluster",
-    label: "cluster",
-    targets: wholeSite,
-    note: "Each command goes to the node that has its keys. For CLUSTER, CONFIG and INFO choose a node.",
-  };
-  if (kind === "cluster") return [cluster, each, ...places];
-  return nodes.length > 1 ? [...places, each] : places;
+const cluster: Place = {
+  key: "cluster",
+  label: "cluster",
+  targets: wholeSite,
+  note: "Each command goes to the node that has its keys. For CLUSTER, CONFIG and INFO choose a node.",
+};
+
+/** The targets besides single nodes. */
+function groupsOf({ kind, nodes }: Site): Option[] {
+  const each: Option[] = nodes.length > 1 || kind === "cluster" ? [["each", "Each node"]] : [];
+  return kind === "cluster" ? [[cluster.key, "The cluster"], ...each] : each;
+}
+
+function placeOf(site: Site, key: string): Place | undefined {
+  const { kind, nodes } = site;
+  if (key === cluster.key && kind === "cluster") return cluster;
+  if (key === "each") return { key, label: "each node", targets: nodes.map((it) => it.address) };
+  const node = nodeAt(site, key);
+  return node && { key, label: node.label, targets: key };
 }
 
 export function ConsoleView(): JSX.Element {
   const { session, site } = useSurroundings();
   const dialogue = dialogues.get(session) ?? new Dialogue();
   dialogues.set(session, dialogue);
-  const places = placesOf(site);
-  const wanted = useRoute().query.get("node");
-  const place = wanted === null ? places[0] : places.find(({ key }) => key === wanted);
+  const self = site.nodes.find(({ isSelf }) => isSelf)?.address ?? "";
+  const key = useRoute().query.get("node") ?? (site.kind === "cluster" ? cluster.key : self);
+  const place = placeOf(site, key);
   const choice = (
-    <label class="tools">
-      <span class="muted">Send to</span>
-      <select
-        value={place?.key ?? ""}
-        onChange={({ currentTarget }) =>
-          location.assign(hrefOf("console", { node: currentTarget.value }))
-        }
-      >
-        {places.map(({ key, name }) => (
-          <option key={key} value={key}>
-            {name}
-          </option>
-        ))}
-      </select>
-    </label>
+    <>
+      <span class="muted" aria-hidden="true">
+        Send to
+      </span>
+      <NodeSelect
+        label="Send to"
+        value={key}
+        nodes={site.nodes}
+        others={groupsOf(site)}
+        onChange={(node) => location.assign(hrefOf("console", { node }))}
+      />
+    </>
   );
   return (
     <>

@@ -1,9 +1,8 @@
-/** How components get data: the session, the site, the user's rights, and anything that is loaded again and again. */
+/** How components get data: the session, the site, and anything that is loaded again and again. */
 import { createContext } from "preact";
 import { useContext, useEffect, useRef, useState } from "preact/hooks";
-import type { Session, Words } from "../../protocol.ts";
+import type { Session } from "../../protocol.ts";
 import type { Site } from "../../site.ts";
-import { call } from "./api.ts";
 
 export interface Loaded<Value> {
   /** Undefined until the first load has succeeded. It stays when a later one fails. */
@@ -57,6 +56,13 @@ export function useLoaded<Value>(
   return { value: current?.value, error: current?.error, reload: () => setRound((it) => it + 1) };
 }
 
+/** Returns the last value that was not undefined, so that what is shown stays while its successor loads. */
+export function useKept<Value>(value: Value | undefined): Value | undefined {
+  const kept = useRef(value);
+  kept.current = value ?? kept.current;
+  return kept.current;
+}
+
 export interface Surroundings {
   readonly session: Session;
   /** At most a few seconds old, unless the shell says that the node does not answer. */
@@ -69,10 +75,4 @@ export const SurroundingsContext = createContext<Surroundings | undefined>(undef
 /** For everything inside of the shell, which shows a view only when it has both. */
 export function useSurroundings(): Surroundings {
   return useContext(SurroundingsContext)!;
-}
-
-/** Returns for each command whether the user may run it; false until that is known. */
-export function useMay(commands: readonly Words[]): readonly boolean[] {
-  const { value } = useLoaded(JSON.stringify(commands), () => call("may", commands));
-  return value ?? commands.map(() => false);
 }

@@ -17,6 +17,12 @@ export function hrefOf(view: ViewName, query: Record<string, string | undefined>
   return `#/${view === "overview" ? "" : view}${search === "" ? "" : `?${search}`}`;
 }
 
+/** The current address with other parameters. */
+export function hrefWith(changes: Record<string, string | undefined>): string {
+  const { view, query } = currentRoute();
+  return hrefOf(view as ViewName, { ...Object.fromEntries(query), ...changes });
+}
+
 function currentRoute(): Route {
   const [, view, search] = /^#?\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
   return { view: view || "overview", query: new URLSearchParams(search) };

@@ -1,8 +1,10 @@
 /** The keys that a search has found, in pages, and how far it has come. */
+
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { keyListedNameBytesMax, keyOpenedNameBytesMax } from "../../../base/limits.ts";
 import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
+import { useKept } from "../data/hooks.ts";
 import { Empty, Loading, Meter, Notice, Table } from "../parts/parts.tsx";
 import { hrefTo, hrefToKey } from "./address.ts";
 import { patternOf } from "./escapes.ts";
@@ -57,9 +59,9 @@ export function KeyList(props: { desk: Desk; keyCount: number | undefined }): JS
       ) : (
         state !== "stopped" && <Loading />
       )}
-      {search.hasSkipped && <p class="keys-note">Some keys have names too long to list.</p>}
+      {search.hasSkipped && <p class="foot">Some keys have names too long to list.</p>}
       {state === "full" && (
-        <p class="keys-note">The list is full. Use a narrower pattern to find other keys.</p>
+        <p class="foot">The list is full. Use a narrower pattern to find other keys.</p>
       )}
       {foundCount > 0 && (
         <Pager
@@ -106,14 +108,13 @@ function moveFocus(event: KeyboardEvent): void {
 
 function KeyRows({ desk, names }: { desk: Desk; names: readonly string[] }): JSX.Element {
   const { address, store } = desk;
-  // While a search adds names, the rows that are there keep their details.
-  const known = useRef<Awaited<ReturnType<typeof summarizeAll>>>(new Map());
   const loaded = useFresh(
     desk,
     JSON.stringify(names.map((name) => name.slice(0, keyListedNameBytesMax + 1))),
     () => summarizeAll(store, names),
   );
-  known.current = loaded.value ?? known.current;
+  // While a search adds names, the rows that are there keep their details.
+  const known = useKept(loaded.value);
   return (
     <div class="keys-names">
       {loaded.error !== undefined && <Notice>{loaded.error}</Notice>}
@@ -146,7 +147,7 @@ function KeyRows({ desk, names }: { desk: Desk; names: readonly string[] }): JSX
                 summary={
                   name.length > keyOpenedNameBytesMax
                     ? `name of ${bytesText(name.length)}: too long to open`
-                    : known.current.get(name)
+                    : known?.get(name)
                 }
               />
             </tr>

@@ -1,13 +1,15 @@
 /** The view of keys: the search at the left, and the open key at the right. */
+
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { keyListedNameBytesMax, keySearchPauseMs } from "../../../base/limits.ts";
+import { namesOf } from "../../findings/finding.ts";
 import { counted } from "../../format.ts";
 import { call, runAll } from "../data/api.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";
 import { fromTyped } from "../data/text.ts";
-import { Empty, Notice, ViewTitle } from "../parts/parts.tsx";
+import { Empty, Notice, Select, ViewTitle } from "../parts/parts.tsx";
 import { type Address, addressOf, hrefTo } from "./address.ts";
 import { Editor, type Form } from "./editor.tsx";
 import { patternOf } from "./escapes.ts";
@@ -118,7 +120,7 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
       )}
       {missing.length > 0 && (
         <Notice tone="warning">
-          The keys of {missing.map(({ label }) => label).join(", ")} are missing here:{" "}
+          The keys of {namesOf(missing)} are missing here:{" "}
           {missing.every(({ problem }) => problem?.code === "denied")
             ? "this user cannot log in there."
             : `${missing.length === 1 ? "it does" : "they do"} not answer.`}
@@ -188,26 +190,5 @@ function Groups({ address }: { address: Address }): JSX.Element | null {
       options={groups.map(({ name }) => [name, name])}
       onChange={(group) => go({ ...address, group, key: undefined })}
     />
-  );
-}
-
-function Select(props: {
-  label: string;
-  value: string;
-  options: readonly (readonly [value: string, text: string])[];
-  onChange: (value: string) => void;
-}): JSX.Element {
-  return (
-    <select
-      aria-label={props.label}
-      value={props.value}
-      onChange={({ currentTarget }) => props.onChange(currentTarget.value)}
-    >
-      {props.options.map(([value, text]) => (
-        <option key={value} value={value}>
-          {text}
-        </option>
-      ))}
-    </select>
   );
 }

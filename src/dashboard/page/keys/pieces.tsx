@@ -92,7 +92,7 @@ export function useRights(store: Store, changes: readonly (Change | undefined)[]
 
 export function Lacking({ rights: { lacking } }: { rights: Rights }): JSX.Element | null {
   if (lacking.length === 0) return null;
-  return <p class="keys-note">To edit this safely, the user also needs {lacking.join(", ")}.</p>;
+  return <p class="foot">To edit this safely, the user also needs {lacking.join(", ")}.</p>;
 }
 
 /** Loads anew at each revision and after a failover. The old value stays until then, and with it the focus. */

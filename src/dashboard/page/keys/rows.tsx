@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { bytesText, counted } from "../../format.ts";
 import { shown } from "../data/text.ts";
-import { Table } from "../parts/parts.tsx";
+import { Select, Table } from "../parts/parts.tsx";
 import { isEditable } from "./draft.ts";
 import type { Elements, Kind } from "./kinds.ts";
 import type { Item } from "./pages.ts";
@@ -177,17 +177,12 @@ function Unfolded(props: { values: Item["values"]; titles: string[] | undefined 
     <>
       <span class="muted">{bytesText(bytes.length)}</span>
       {parts.length > 1 && (
-        <select
-          aria-label="Part"
-          value={chosen}
-          onChange={({ currentTarget }) => setChosen(Number(currentTarget.value))}
-        >
-          {parts.map((part, at) => (
-            <option key={at} value={at}>
-              {part.title}
-            </option>
-          ))}
-        </select>
+        <Select
+          label="Part"
+          value={`${chosen}`}
+          options={parts.map((part, at) => [`${at}`, part.title])}
+          onChange={(at) => setChosen(Number(at))}
+        />
       )}
     </>
   );

@@ -1,11 +1,11 @@
 /** The connections of a node. */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { bytesText, counted, countText, durationText } from "../../format.ts";
+import { bytesText, countText, durationText } from "../../format.ts";
 import { command } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { fromTyped, shown } from "../data/text.ts";
-import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
+import { Badge, Card, Empty, MayNot, ShowAll, Table, WhenLoaded } from "../parts/parts.tsx";
 
 /** CLIENT LIST holds the node up for a time that grows with their number. */
 const listedMax = 1000;
@@ -43,7 +43,7 @@ export function ClientsCard(props: {
           The list would delay the node. In the console, CLIENT LIST TYPE shows a part.
         </Empty>
       ) : (
-        <Empty title="This user may not run CLIENT LIST." />
+        <MayNot see="the connections" command="CLIENT LIST" />
       )}
     </Card>
   );
@@ -90,12 +90,8 @@ function ClientList({ address }: { address: string }): JSX.Element {
           )
         }
       </WhenLoaded>
-      {!showsAll && found.length > rowsMax && (
-        <p class="node-more">
-          <button type="button" class="quiet" onClick={() => setShowsAll(true)}>
-            Show all {counted(found.length, "connection")}
-          </button>
-        </p>
+      {found.length > rowsMax && (
+        <ShowAll count={found.length} showsAll={showsAll} onChange={setShowsAll} />
       )}
     </Card>
   );

@@ -1,12 +1,12 @@
 /** The card of curves: from the node's history, or else from what the page has seen. */
 import { decode } from "@msgpack/msgpack";
 import type { JSX } from "preact";
-import { useMemo, useRef, useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import type { Curves } from "../../history.ts";
 import type { SiteNode } from "../../site.ts";
 import { run } from "../data/api.ts";
-import { useLoaded } from "../data/hooks.ts";
-import { hrefOf } from "../data/route.ts";
+import { useKept, useLoaded } from "../data/hooks.ts";
+import { hrefWith } from "../data/route.ts";
 import { bytesOf, shown } from "../data/text.ts";
 import { Card, Choice, Loading, Table } from "../parts/parts.tsx";
 import { Chart, clockText } from "./chart.tsx";
@@ -59,9 +59,8 @@ export function CurvesCard(props: CurvesProps): JSX.Element {
   const key = `${span} ${lack} ${watched.reading.fields.get("run_id")}`;
   const history = useLoaded(key, load, spans[span].everyMs);
   // The old curves stay until the new ones are here, so that the page does not jump.
-  const kept = useRef(history.value);
-  kept.current = history.value ?? kept.current;
-  const points = lack === undefined ? kept.current : watched.points;
+  const kept = useKept(history.value);
+  const points = lack === undefined ? kept : watched.points;
   const choice = (
     <Choice<Span>
       label="Time of the curves"
@@ -70,9 +69,7 @@ export function CurvesCard(props: CurvesProps): JSX.Element {
         ["hour", "Last hour"],
         ["day", "Last day"],
       ]}
-      onChange={(next) =>
-        location.assign(hrefOf("node", { address, span: next === "day" ? next : undefined }))
-      }
+      onChange={(next) => location.assign(hrefWith({ span: next === "day" ? next : undefined }))}
     />
   );
   const note =

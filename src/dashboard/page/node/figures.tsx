@@ -1,5 +1,7 @@
 /** The node's numbers at this moment. */
+
 import type { JSX } from "preact";
+import { memoryPartHigh } from "../../findings/conditions.ts";
 import {
   bytesText,
   counted,
@@ -45,7 +47,7 @@ export function Figures({ watched, hasData }: { watched: Watched; hasData: boole
           {allHits === null ? "no key was read yet" : `${percentText(allHits)} of all reads`}
         </Figure>
       )}
-      <Figure label="Clients" value={orDash(values.clients, countText)}>
+      <Figure label="Connections" value={orDash(values.clients, countText)}>
         {orDash(number("blocked_clients"), countText)} blocked
       </Figure>
       <Figure label="Processor" value={orDash(values.processorSeconds, percentText)}>
@@ -75,7 +77,7 @@ function Memory({ reading, values }: { reading: Reading; values: Values }): JSX.
   // A cache is meant to be full.
   const evicts =
     numberOf(reading, "maxmemory") !== 0 && reading.fields.get("maxmemory_policy") !== "noeviction";
-  const tone = evicts || part < 0.8 ? "accent" : part < 0.95 ? "warning" : "bad";
+  const tone = evicts || part < memoryPartHigh ? "accent" : "warning";
   return (
     <Figure label="Memory" value={orDash(memoryBytes, bytesText)}>
       {ceilingBytes && (

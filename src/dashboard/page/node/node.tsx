@@ -7,7 +7,7 @@ import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";
 import { fromTyped, shown } from "../data/text.ts";
-import { Empty, Loading, Notice, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
+import { Empty, Loading, MayNot, Notice, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
 import { ClientsCard } from "./clients.tsx";
 import { CurvesCard, type Span } from "./curves.tsx";
 import { Figures } from "./figures.tsx";
@@ -51,7 +51,9 @@ export function NodeView(): JSX.Element {
               mayAsk={mayAsk || isSentinel}
             />
           ) : (
-            <Lack title="This user may not run INFO.">The figures of a node need that right.</Lack>
+            <div class="card">
+              <MayNot see="the figures of a node" command="INFO" />
+            </div>
           )
         }
       </WhenLoaded>

@@ -53,7 +53,7 @@ const plots: readonly Plot[] = [
   },
   { title: "Commands", unit: units.rate, lines: only((it) => it.commands) },
   { title: "Hit rate", unit: units.share, needs: "data", lines: only(hitRateOf) },
-  { title: "Clients", unit: units.count, lines: only((it) => it.clients) },
+  { title: "Connections", unit: units.count, lines: only((it) => it.clients) },
   { title: "Processor", unit: units.load, lines: only((it) => it.processorSeconds) },
   {
     title: "Network",

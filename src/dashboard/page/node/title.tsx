@@ -1,16 +1,21 @@
 /** Which node this is, its place in the site, and the way to the other nodes. */
+
 import { Fragment, type JSX } from "preact";
 import { bytesText, counted, durationText } from "../../format.ts";
 import { replicasOf, type SiteNode, slotCountOf } from "../../site.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
-import { hrefOf, useRoute } from "../data/route.ts";
-import { Badge, NodeLink, type Tone, ViewTitle } from "../parts/parts.tsx";
+import { hrefWith } from "../data/route.ts";
+import { roleOf, shardsOf } from "../data/shards.ts";
+import { Mark, NodeLink, NodeSelect, StateBadge } from "../parts/nodes.tsx";
+import { ViewTitle } from "../parts/parts.tsx";
 
 export function NodeTitle({ node }: { node: SiteNode }): JSX.Element {
   const { site } = useSurroundings();
   const { facts, primary } = node;
-  const [tone, state] = stateOf(node);
+  const colour = shardsOf(site)
+    .flat()
+    .find((row) => row.node === node)?.colour;
   const replicas = replicasOf(site, node);
   const lagBytes = facts?.link?.lagBytes;
   const parts = [
@@ -42,7 +47,7 @@ export function NodeTitle({ node }: { node: SiteNode }): JSX.Element {
         title={node.address}
         note={
           <>
-            <Badge>{node.role}</Badge> <Badge tone={tone}>{state}</Badge>
+            <Mark node={node} colour={colour} /> {roleOf(node)} <StateBadge node={node} />
           </>
         }
         tools={
@@ -57,47 +62,13 @@ export function NodeTitle({ node }: { node: SiteNode }): JSX.Element {
   );
 }
 
-function stateOf({ standing, facts, problem }: SiteNode): readonly [Tone, string] {
-  if (standing === "failed") return ["bad", "failed"];
-  if (standing === "joining") return ["neutral", "joining"];
-  if (problem?.code === "silent") return ["bad", "does not answer"];
-  if (standing === "suspected") return ["warning", "suspected"];
-  if (facts === null) return ["neutral", "no access"];
-  if (facts.isLoading) return ["warning", "loading"];
-  if (facts.link?.state === "down") return ["bad", "link down"];
-  return facts.link?.state === "synchronizing" ? ["warning", "synchronizing"] : ["good", "up"];
-}
-
-/** The browser's own list: it scrolls, finds what is typed, and suits a phone. */
 export function Picker({ address }: { address: string }): JSX.Element {
-  const { nodes } = useSurroundings().site;
-  const span = useRoute().query.get("span") ?? undefined;
-  const hosts = [...new Set(nodes.map(({ host }) => host))];
-  const optionOf = (node: SiteNode): JSX.Element => {
-    const [tone, state] = stateOf(node);
-    return (
-      <option key={node.address} value={node.address}>
-        {`${node.label} · ${node.role}${tone === "good" ? "" : `, ${state}`}`}
-      </option>
-    );
-  };
-  const isGrouped = hosts.length > 1 && hosts.length < nodes.length;
   return (
-    <select
-      aria-label="Node"
+    <NodeSelect
+      label="Node"
       value={address}
-      onChange={(event) =>
-        location.assign(hrefOf("node", { address: event.currentTarget.value, span }))
-      }
-    >
-      {address === "" && <option value="">Choose a node</option>}
-      {isGrouped
-        ? hosts.map((host) => (
-            <optgroup key={host} label={host || "No address"}>
-              {nodes.filter((node) => node.host === host).map(optionOf)}
-            </optgroup>
-          ))
-        : nodes.map(optionOf)}
-    </select>
+      nodes={useSurroundings().site.nodes}
+      onChange={(chosen) => location.assign(hrefWith({ address: chosen }))}
+    />
   );
 }

@@ -1,11 +1,13 @@
 /** What has happened lately, as sentences. */
+
 import type { JSX } from "preact";
 import { counted } from "../../format.ts";
 import type { SiteEvent } from "../../history.ts";
 import { call, pollMsMax } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
-import { hrefOf, useRoute } from "../data/route.ts";
-import { Ago, Card, Empty, Loading, NodeLink, type Tone } from "../parts/parts.tsx";
+import { hrefWith, useRoute } from "../data/route.ts";
+import { NodeLink } from "../parts/nodes.tsx";
+import { Ago, Card, Empty, Loading, type Tone } from "../parts/parts.tsx";
 
 const eventsEveryMs = 5000;
 const eventsShownMax = 6;
@@ -19,10 +21,7 @@ export function Events(): JSX.Element {
   const { query } = useRoute();
   const events = value ?? [];
   const isCut = query.get("events") !== "all";
-  const href = hrefOf("overview", {
-    ...Object.fromEntries(query),
-    events: isCut ? "all" : undefined,
-  });
+  const href = hrefWith({ events: isCut ? "all" : undefined });
   const more = events.length > eventsShownMax && (
     <a href={href}>{isCut ? `Show all ${events.length}` : "Show fewer"}</a>
   );

@@ -1,12 +1,14 @@
 /** Which nodes share a machine. Nodes of one shard have one colour, so that a bad placement can be seen. */
+
 import type { JSX } from "preact";
 import { isDown, machinesOf } from "../../findings/finding.ts";
 import { bytesText, counted } from "../../format.ts";
 import type { SiteNode } from "../../site.ts";
 import { useSurroundings } from "../data/hooks.ts";
-import { hrefOf, useRoute } from "../data/route.ts";
+import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
+import { roleOf, shardsOf } from "../data/shards.ts";
+import { Mark } from "../parts/nodes.tsx";
 import { Card } from "../parts/parts.tsx";
-import { roleOf, shardsOf } from "./shards.ts";
 
 const machinesShownMax = 4;
 
@@ -22,10 +24,7 @@ export function Machines(): JSX.Element {
   const isCut = all.length > machinesShownMax && query.get("machines") !== "all";
   const troubled = machinesOf(site.nodes.filter(isDown));
   const hosts = isCut ? [...new Set([...troubled, ...all])].slice(0, machinesShownMax) : all;
-  const href = hrefOf("overview", {
-    ...Object.fromEntries(query),
-    machines: isCut ? "all" : undefined,
-  });
+  const href = hrefWith({ machines: isCut ? "all" : undefined });
   const tools = (
     <>
       <span class="overview-legend muted" aria-hidden="true">
@@ -33,7 +32,7 @@ export function Machines(): JSX.Element {
           .filter((role) => site.nodes.some((node) => roleOf(node) === role))
           .map((role) => (
             <span key={role}>
-              <i class={`overview-mark ${role}`} /> {role}
+              <i class={`node-mark ${role}`} /> {role}
             </span>
           ))}
       </span>
@@ -90,14 +89,4 @@ export function Chip(props: {
       <span class="unseen"> {about}</span>
     </a>
   );
-}
-
-export function Mark({
-  node,
-  colour,
-}: {
-  node: SiteNode;
-  colour: string | undefined;
-}): JSX.Element {
-  return <i class={`overview-mark ${roleOf(node)}`} style={{ color: colour }} />;
 }

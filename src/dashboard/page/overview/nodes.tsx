@@ -1,15 +1,17 @@
 /** The primaries, each with its replicas beneath it. */
+
 import type { JSX } from "preact";
 import { memoryPartHigh, memoryPartOf } from "../../findings/conditions.ts";
 import type { Finding } from "../../findings/finding.ts";
 import { bytesText, counted, countText } from "../../format.ts";
-import { keyCountOf, type NodeFacts, nodeAt, type SiteNode, slotCountOf } from "../../site.ts";
+import { keyCountOf, type NodeFacts, nodeAt, rangesText, slotCountOf } from "../../site.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
-import { hrefOf, useRoute } from "../data/route.ts";
-import { Badge, Card, Choice, Empty, Meter, NodeLink, Table } from "../parts/parts.tsx";
-import { Chip, Mark } from "./machines.tsx";
-import { type Row, roleOf, shardsOf, stateOf } from "./shards.ts";
+import { hrefWith, useRoute } from "../data/route.ts";
+import { type Row, roleOf, shardsOf } from "../data/shards.ts";
+import { Mark, NodeLink, StateBadge } from "../parts/nodes.tsx";
+import { Badge, Card, Choice, Empty, Meter, Table } from "../parts/parts.tsx";
+import { Chip } from "./machines.tsx";
 import { amountText } from "./totals.tsx";
 
 /** With more nodes, the list can be narrowed to those that have a finding. */
@@ -25,7 +27,7 @@ export function Nodes({ findings }: { findings: readonly Finding[] }): JSX.Eleme
   );
   const choose = (value: string): void => {
     const nodes = value === "all" ? undefined : value;
-    location.hash = hrefOf("overview", { ...Object.fromEntries(query), nodes });
+    location.hash = hrefWith({ nodes });
   };
   const options = [
     ["all", "All"],
@@ -125,7 +127,6 @@ function Shards(props: { label: string; shards: readonly (readonly Row[])[] }): 
 function NodeRow(props: Row & Record<"hasMachine" | "hasSlots" | "hasLag", boolean>): JSX.Element {
   const { node, depth } = props;
   const { facts } = node;
-  const [tone, state] = stateOf(node);
   const lagBytes = facts?.link?.lagBytes ?? null;
   return (
     <tr class={depth > 0 ? "overview-replica" : undefined}>
@@ -137,18 +138,16 @@ function NodeRow(props: Row & Record<"hasMachine" | "hasSlots" | "hasLag", boole
         </div>
       </th>
       <td title={node.problem?.text}>
-        <Badge tone={tone}>{state}</Badge>
+        <StateBadge node={node} />
       </td>
       {props.hasMachine && <td class="wide-only">{node.host || "–"}</td>}
       {props.hasSlots && (
-        <td class="number wide-only" title={rangesText(node)}>
+        <td class="number wide-only" title={rangesText(node, 8)}>
           {node.role === "primary" && !node.isWitness && countText(slotCountOf(node))}
         </td>
       )}
       <td class="number wide-only">{facts ? amountText(keyCountOf(node)) : "–"}</td>
-      <td class="overview-memory">
-        {facts ? <Memory facts={facts} /> : node.problem?.code === "denied" ? "No access" : "–"}
-      </td>
+      <td class="overview-memory">{facts ? <Memory facts={facts} /> : "–"}</td>
       <td class="number wide-only">{facts ? amountText(facts.commandsPerSecond) : "–"}</td>
       {props.hasLag && (
         <td class="number wide-only">
@@ -163,13 +162,6 @@ function NodeRow(props: Row & Record<"hasMachine" | "hasSlots" | "hasLag", boole
       </td>
     </tr>
   );
-}
-
-function rangesText({ slots }: SiteNode): string {
-  const texts = slots
-    .slice(0, 8)
-    .map(([first, last]) => (first === last ? first : `${first}–${last}`));
-  return texts.join(", ") + (slots.length > 8 ? ", …" : "");
 }
 
 function Memory({ facts }: { facts: NodeFacts }): JSX.Element {

@@ -6,8 +6,7 @@ import type { Site } from "../../site.ts";
 import { SiteActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
-import { shown } from "../data/text.ts";
-import { Empty, ViewTitle } from "../parts/parts.tsx";
+import { MayNot, ViewTitle } from "../parts/parts.tsx";
 import { Events } from "./events.tsx";
 import { Machines } from "./machines.tsx";
 import { Groups, Nodes, nodesAtAGlanceMax } from "./nodes.tsx";
@@ -45,22 +44,17 @@ function kindText({ kind, nodes }: Site): string {
 }
 
 function Forbidden({ right }: { right: string }): JSX.Element {
-  const { user, mode } = useSurroundings().session;
-  const rule = `+${right.toLowerCase().replace(" ", "|")}`;
+  const { mode } = useSurroundings().session;
   return (
     <>
       <ViewTitle title="Overview" />
       <div class="card">
-        <Empty title="This user may not see the nodes.">
-          <p>
-            The overview needs the right to run <code>{right}</code>. An administrator can grant it
-            with <code>{`ACL SETUSER ${shown(user, 40)} ${rule}`}</code>.
-          </p>
+        <MayNot see="the nodes" command={right}>
           <p class="overview-ways">
             {mode !== "sentinel" && <a href={hrefOf("keys")}>Browse the keys</a>}
             <a href={hrefOf("console")}>Open the console</a>
           </p>
-        </Empty>
+        </MayNot>
       </div>
     </>
   );

@@ -1,10 +1,10 @@
 /** The small pieces that all views are made of. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";
-import { durationText } from "../../format.ts";
-import { nodeAt } from "../../site.ts";
+import { countText, durationText } from "../../format.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
-import { hrefOf } from "../data/route.ts";
+import { shown } from "../data/text.ts";
 import "./parts.css";
 
 export type Tone = "good" | "warning" | "bad" | "neutral" | "accent";
@@ -82,6 +82,22 @@ export function Empty(props: { title: string; children?: ComponentChildren }): J
   );
 }
 
+/** Names the right that is missing, and how to grant it. */
+export function MayNot(props: {
+  see: string;
+  command: string;
+  children?: ComponentChildren;
+}): JSX.Element {
+  const user = shown(useSurroundings().session.user, 40);
+  const rule = `+${props.command.toLowerCase().replace(" ", "|")}`;
+  return (
+    <Empty title={`This user may not see ${props.see}.`}>
+      An administrator can allow it with <code>{`ACL SETUSER ${user} ${rule}`}</code>.
+      {props.children}
+    </Empty>
+  );
+}
+
 export function Loading(): JSX.Element {
   return (
     <div class="empty loading" role="status">
@@ -136,6 +152,47 @@ export function Choice<Value extends string>(props: {
   );
 }
 
+export type Option = readonly [value: string, text: string];
+
+/** A value that is not among the options is never shown as one of them. */
+export function Select(props: {
+  label: string;
+  value: string;
+  options: readonly Option[];
+  onChange: (value: string) => void;
+}): JSX.Element {
+  const { value, options } = props;
+  return (
+    <select
+      aria-label={props.label}
+      value={value}
+      onChange={({ currentTarget }) => props.onChange(currentTarget.value)}
+    >
+      {options.every(([each]) => each !== value) && <option value={value}>Choose one</option>}
+      {options.map(([each, text]) => (
+        <option key={each} value={each}>
+          {text}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+/** The last line of a card that has only its first rows at first. */
+export function ShowAll(props: {
+  count: number;
+  showsAll: boolean;
+  onChange: (showsAll: boolean) => void;
+}): JSX.Element {
+  return (
+    <p class="foot">
+      <button type="button" class="quiet" onClick={() => props.onChange(!props.showsAll)}>
+        {props.showsAll ? "Show fewer" : `Show all ${countText(props.count)}`}
+      </button>
+    </p>
+  );
+}
+
 /** A table that scrolls sideways where it does not fit, also by the keyboard. */
 export function Table(props: { label: string; children: ComponentChildren }): JSX.Element {
   return (
@@ -143,17 +200,6 @@ export function Table(props: { label: string; children: ComponentChildren }): JS
     <section class="scrolling" aria-label={`Table: ${props.label}`} tabIndex={0}>
       <table>{props.children}</table>
     </section>
-  );
-}
-
-/** A node that has left the site is only named. */
-export function NodeLink({ address }: { address: string }): JSX.Element {
-  const node = nodeAt(useSurroundings().site, address);
-  if (node === undefined) return <span class="node-name">{address}</span>;
-  return (
-    <a class="node-name" href={hrefOf("node", { address })} title={address}>
-      {node.label}
-    </a>
   );
 }
 

@@ -1,17 +1,19 @@
 /** The panel beside the map: the search for a key's slot, and all about the selected slot. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Reply } from "../../../resp/reply.ts";
+import { allSlotCount } from "../../findings/finding.ts";
+import { microsecondsText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
 import type { SiteNode } from "../../site.ts";
-import { gapsText, type Inquiry, isGap, isSilent } from "../commands/inquiry.ts";
-import { KeyLink } from "../commands/key-link.tsx";
-import { amountText } from "../commands/logs.ts";
 import { messageOf, useLoaded, useSurroundings } from "../data/hooks.ts";
+import { gapsText, type Inquiry, isGap, isSilent } from "../data/inquiry.ts";
 import { fromTyped } from "../data/text.ts";
-import { NodeLink } from "../parts/parts.tsx";
+import { KeyLink } from "../parts/key-link.tsx";
+import { NodeLink } from "../parts/nodes.tsx";
 import { OwnerName } from "./legend.tsx";
-import { type Ownership, slotCount } from "./owners.ts";
+import type { Ownership } from "./owners.ts";
 import { measureText } from "./scale.ts";
 import type { SlotUse } from "./usage.ts";
 
@@ -72,7 +74,7 @@ export function Details(props: DetailsProps): JSX.Element {
     <button
       type="button"
       aria-label={name}
-      onClick={() => props.onSelect((slot + by + slotCount) % slotCount)}
+      onClick={() => props.onSelect((slot + by + allSlotCount) % allSlotCount)}
     >
       {sign}
     </button>
@@ -84,7 +86,7 @@ export function Details(props: DetailsProps): JSX.Element {
     ["Traffic", !rate && (use?.total ? "measuring…" : "not measured")],
     ["Requests", rate && measureText("traffic", rate.bytesIn)],
     ["Replies", rate && measureText("traffic", rate.bytesOut)],
-    ["Processor time", rate && `${amountText("slow", Math.round(rate.microseconds))}/s`],
+    ["Processor time", rate && `${microsecondsText(Math.round(rate.microseconds))}/s`],
   ] as const;
   return (
     <section class="slots-details" aria-label="Selected slot">

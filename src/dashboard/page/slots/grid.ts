@@ -1,5 +1,6 @@
 /** Where each slot lies on the map. Lengths are whole pixels of the device, so that all cells are equal and sharp. */
-import { type Owner, slotCount } from "./owners.ts";
+import { allSlotCount } from "../../findings/finding.ts";
+import type { Owner } from "./owners.ts";
 
 export interface Grid {
   /** Pixels of the device for one of CSS. */
@@ -15,10 +16,10 @@ export interface Grid {
 const usualHeight = 400;
 
 export function gridOf(cssWidth: number, ratio: number): Grid {
-  const cell = Math.max(1, Math.round(Math.sqrt((cssWidth * usualHeight) / slotCount) * ratio));
+  const cell = Math.max(1, Math.round(Math.sqrt((cssWidth * usualHeight) / allSlotCount) * ratio));
   const columns = Math.max(1, Math.floor((cssWidth * ratio) / cell));
   const gap = cell < 5 ? 0 : Math.round(cell / 7);
-  return { ratio, cell, gap, columns, rows: Math.ceil(slotCount / columns) };
+  return { ratio, cell, gap, columns, rows: Math.ceil(allSlotCount / columns) };
 }
 
 /** In pixels of CSS. */
@@ -46,7 +47,7 @@ export function slotAt(
     Math.min(count - 1, Math.max(0, Math.floor((at * grid.ratio) / grid.cell)));
   return (
     near.sort((left, right) => distanceTo(left) - distanceTo(right))[0] ??
-    Math.min(slotCount - 1, index(y, grid.rows) * grid.columns + index(x, grid.columns))
+    Math.min(allSlotCount - 1, index(y, grid.rows) * grid.columns + index(x, grid.columns))
   );
 }
 
@@ -60,12 +61,12 @@ export function slotAfter({ columns }: Grid, slot: number | undefined, key: stri
     PageUp: -10 * columns,
     PageDown: 10 * columns,
   };
-  if (key === "End") return slotCount - 1;
+  if (key === "End") return allSlotCount - 1;
   if (key === "Home") return 0;
   const step = steps[key];
   if (step === undefined) return undefined;
   if (slot === undefined) return 0;
-  return slot + step >= 0 && slot + step < slotCount ? slot + step : slot;
+  return slot + step >= 0 && slot + step < allSlotCount ? slot + step : slot;
 }
 
 export interface Label {

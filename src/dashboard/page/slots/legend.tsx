@@ -1,10 +1,13 @@
 /** What explains the map: its marks and colours, the table of owners, and the table of the top slots. */
+
 import type { JSX } from "preact";
+import { allSlotCount } from "../../findings/finding.ts";
 import { counted, countText, percentText } from "../../format.ts";
-import { keyCountOf, slotCountOf } from "../../site.ts";
-import { isSilent } from "../commands/inquiry.ts";
-import { Badge, Card, Empty, Loading, Meter, NodeLink, Table } from "../parts/parts.tsx";
-import { type Owner, type Ownership, rangesText, slotCount } from "./owners.ts";
+import { keyCountOf, rangesText, slotCountOf } from "../../site.ts";
+import { isSilent } from "../data/inquiry.ts";
+import { Mark, NodeLink, StateBadge } from "../parts/nodes.tsx";
+import { Badge, Card, Empty, Loading, Meter, Table } from "../parts/parts.tsx";
+import type { Owner, Ownership } from "./owners.ts";
 import { outliersOf, type Picture } from "./paint.ts";
 import { measureText, type Scale } from "./scale.ts";
 
@@ -35,7 +38,9 @@ export function Marks({ picture }: { picture: Picture }): JSX.Element {
   };
   return (
     <ul class="slots-marks" aria-label="Legend">
-      {scale === undefined && <li>One cell for each slot, row by row from 0 to {slotCount - 1}</li>}
+      {scale === undefined && (
+        <li>One cell for each slot, row by row from 0 to {allSlotCount - 1}</li>
+      )}
       {scale?.amounts.some((amount) => amount !== undefined) &&
         Array.from({ length: scale.bounds.length + 2 }, (_, step) => (
           <li key={step}>
@@ -56,15 +61,13 @@ export function Marks({ picture }: { picture: Picture }): JSX.Element {
 }
 
 export function OwnerName({ owner }: { owner: Owner | undefined }): JSX.Element {
-  if (owner === undefined) return <Badge tone="bad">no owner</Badge>;
+  if (owner === undefined) return <Badge tone="bad">No owner</Badge>;
   const { node, colour } = owner;
   return (
     <span class="slots-owner">
-      <Swatch colour={colour} />
+      <Mark node={node} colour={colour} />
       <NodeLink address={node.address} />
-      {isSilent(node) && (
-        <Badge tone="bad">{node.standing === "failed" ? "failed" : "no answer"}</Badge>
-      )}
+      {isSilent(node) && <StateBadge node={node} />}
     </span>
   );
 }
@@ -95,7 +98,7 @@ export function Owners({ picture, onOnly }: OwnersProps): JSX.Element {
     if (amount !== undefined) sums.set(owner, (sums.get(owner) ?? 0) + amount);
   });
   const shareOf = (owner: Owner): number | undefined => {
-    if (scale === undefined) return slotCountOf(owner.node) / slotCount;
+    if (scale === undefined) return slotCountOf(owner.node) / allSlotCount;
     return sums.has(owner) ? sums.get(owner)! / (scale.sum || 1) : undefined;
   };
   const most = Math.max(...ownership.owners.map((owner) => shareOf(owner) ?? 0));

@@ -1,9 +1,10 @@
 /** The map of all slots, on which pointer, finger and keyboard select one. */
+
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { isSilent } from "../commands/inquiry.ts";
+import { allSlotCount } from "../../findings/finding.ts";
+import { isSilent } from "../data/inquiry.ts";
 import { centreOf, type Grid, gridOf, labelsOn, slotAfter, slotAt } from "./grid.ts";
-import { slotCount } from "./owners.ts";
 import { outliersOf, type Picture, paint } from "./paint.ts";
 import { measureText } from "./scale.ts";
 
@@ -94,7 +95,7 @@ export function SlotMap({ picture, selected, onSelect }: MapProps): JSX.Element 
       tabIndex={0}
       aria-label="Slot"
       aria-valuemin={0}
-      aria-valuemax={slotCount - 1}
+      aria-valuemax={allSlotCount - 1}
       aria-valuenow={selected ?? 0}
       aria-valuetext={selected === undefined ? "None selected" : describe(picture, selected)}
       onKeyDown={press}

@@ -1,7 +1,8 @@
 /** Draws the map. */
-import { isSilent } from "../commands/inquiry.ts";
+import { allSlotCount } from "../../findings/finding.ts";
+import { isSilent } from "../data/inquiry.ts";
 import { centreOf, type Grid } from "./grid.ts";
-import { type Owner, type Ownership, slotCount } from "./owners.ts";
+import type { Owner, Ownership } from "./owners.ts";
 import { outlierStep, type Scale, stepOf } from "./scale.ts";
 
 export interface Picture {
@@ -37,7 +38,7 @@ export function paint(canvas: HTMLCanvasElement, grid: Grid, picture: Picture): 
   if (context === null) return;
   const style = getComputedStyle(canvas);
   const cells = new Map<string, number[]>();
-  for (let slot = 0; slot < slotCount; slot++) {
+  for (let slot = 0; slot < allSlotCount; slot++) {
     const colour = colourOf(picture, slot, slot % columns, Math.floor(slot / columns));
     (cells.get(colour) ?? cells.set(colour, []).get(colour)!).push(slot);
   }
@@ -59,7 +60,7 @@ export function paint(canvas: HTMLCanvasElement, grid: Grid, picture: Picture): 
   const line = Math.max(1, gap);
   context.globalAlpha = 0.4;
   context.fillStyle = style.getPropertyValue("--text");
-  for (let slot = 1; slot < slotCount; slot++) {
+  for (let slot = 1; slot < allSlotCount; slot++) {
     if (slot >= columns && bySlot[slot] !== bySlot[slot - columns])
       fill(slot, 0, -line, cell, line);
     if (bySlot[slot] !== bySlot[slot - 1]) fill(slot, -line, 0, line, cell);

@@ -1,12 +1,14 @@
 /** The view of a cluster's slots. Its address has `by` (keys or traffic), `slot` and `owner`. */
+
 import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { namesOf } from "../../findings/finding.ts";
 import type { SiteNode } from "../../site.ts";
-import { LeftOut, useInquiry, usePolled } from "../commands/asking.tsx";
-import { type Inquiry, isSilent, labelsOf } from "../commands/inquiry.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
-import { hrefOf, useRoute } from "../data/route.ts";
-import { Card, Choice, Empty, Notice, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
+import { type Inquiry, isSilent } from "../data/inquiry.ts";
+import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
+import { LeftOut, useInquiry, usePolled } from "../parts/asking.tsx";
+import { Card, Choice, MayNot, Notice, ViewTitle, WhenLoaded } from "../parts/parts.tsx";
 import { Details, Finder } from "./details.tsx";
 import { Marks, Owners, TopSlots } from "./legend.tsx";
 import { SlotMap } from "./map.tsx";
@@ -49,9 +51,9 @@ export function SlotsView(): JSX.Element {
       {missingRight === null ? (
         <WhenLoaded loaded={inquiry}>{() => null}</WhenLoaded>
       ) : (
-        <Empty title="This user may not see the slots.">
-          That needs the right to run <code>{missingRight}</code>.
-        </Empty>
+        <div class="card">
+          <MayNot see="the slots" command={missingRight} />
+        </div>
       )}
     </>
   );
@@ -95,19 +97,15 @@ function paceText(inquiry: Inquiry, owners: readonly SiteNode[], by: Measure): s
   const usual = `read every ${everyMs / 1000} s`;
   const seldom = owners.filter((node) => !isSilent(node) && inquiry.obstacle(node, statsCommand));
   if (by === "traffic" || seldom.length === 0) return usual;
-  return `${usual}; ${labelsOf(seldom)} at most every ${countEveryMs / 1000} s`;
+  return `${usual}; ${namesOf(seldom)} at most every ${countEveryMs / 1000} s`;
 }
 
 function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
   const { site } = useSurroundings();
   const { query } = useRoute();
-  const addressWith = (changes: Record<string, string | undefined>): string =>
-    hrefOf("slots", { ...Object.fromEntries(query), ...changes });
   const by = (["keys", "traffic"] as const).find((name) => name === query.get("by"));
   const settled = slotOf(query.get("slot"));
-  const [selected, select] = useSelection(settled, (slot) =>
-    addressWith({ slot: slot?.toString() }),
-  );
+  const [selected, select] = useSelection(settled, (slot) => hrefWith({ slot: slot?.toString() }));
   const panel = useRef<HTMLDivElement>(null);
 
   const ownership = useMemo(() => ownershipOf(site), [site]);
@@ -115,7 +113,7 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
   const scale = useMemo(() => scaleOf(usage?.slots ?? [], by ?? "keys"), [usage, by]);
   const only = ownership.owners.find(({ node }) => node.address === query.get("owner"));
   const picture = { ownership, scale: by && scale, only };
-  const showOnly = (owner: string | undefined): void => location.assign(addressWith({ owner }));
+  const showOnly = (owner: string | undefined): void => location.assign(hrefWith({ owner }));
   const colours = (
     <Choice
       label="Colour by"
@@ -125,7 +123,7 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
         ["keys", "Keys"],
         ["traffic", "Traffic"],
       ]}
-      onChange={(name) => location.assign(addressWith({ by: name === "owner" ? undefined : name }))}
+      onChange={(name) => location.assign(hrefWith({ by: name === "owner" ? undefined : name }))}
     />
   );
   const tools = (

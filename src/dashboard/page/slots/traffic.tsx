@@ -1,9 +1,11 @@
 /** Says which nodes do not measure the traffic of slots, and offers to change that. */
+
 import type { JSX } from "preact";
+import { namesOf } from "../../findings/finding.ts";
 import type { SiteNode } from "../../site.ts";
-import { type Inquiry, isSilent, labelsOf } from "../commands/inquiry.ts";
-import { Switch } from "../commands/switch.tsx";
 import { useSurroundings } from "../data/hooks.ts";
+import { type Inquiry, isSilent } from "../data/inquiry.ts";
+import { Switch } from "../parts/switch.tsx";
 import { statsCommand, statsDirective, statsOff, statsOn, type Usage } from "./usage.ts";
 
 const texts = {
@@ -37,15 +39,15 @@ export function TrafficState({ inquiry, owners, usage, onChanged }: TrafficProps
         {isOn && "Bytes of requests and replies per second, at the primaries. "}
         {off.length > 0 && (
           <>
-            <strong>Traffic is not measured{isOn && ` at ${labelsOf(off)}`}</strong>, because{" "}
+            <strong>Traffic is not measured{isOn && ` at ${namesOf(off)}`}</strong>, because{" "}
             <code>{statsDirective}</code> is off.{" "}
           </>
         )}
         {unable.length > 0 &&
-          `${labelsOf(unable)} cannot measure it: that needs Atoll, Redis 8.2 or Valkey 8. `}
+          `${namesOf(unable)} cannot measure it: that needs Atoll, Redis 8.2 or Valkey 8. `}
         {denied.length > 0 && (
           <>
-            This user may not see the traffic of {labelsOf(denied)}. That needs the right{" "}
+            This user may not see the traffic of {namesOf(denied)}. That needs the right{" "}
             <code>+cluster|slot-stats</code>.
           </>
         )}

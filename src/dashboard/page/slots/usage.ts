@@ -1,11 +1,12 @@
 /** Reads the keys and the traffic of all slots from their owners. */
+
 import type { Reply } from "../../../resp/reply.ts";
+import { allSlotCount } from "../../findings/finding.ts";
 import type { Words } from "../../protocol.ts";
 import { type SiteNode, slotCountOf } from "../../site.ts";
-import { type Gap, type Gaps, type Inquiry, isGap } from "../commands/inquiry.ts";
-import type { Change } from "../commands/setting.ts";
+import { type Gap, type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
 import { fieldsOf } from "../data/replies.ts";
-import { slotCount } from "./owners.ts";
+import type { Change } from "../data/setting.ts";
 
 export const statsDirective = "cluster-slot-stats-enabled";
 export const statsCommand = "CLUSTER SLOT-STATS";
@@ -99,7 +100,7 @@ export class UsageReader {
 
   async read(owners: readonly SiteNode[]): Promise<Usage> {
     const { inquiry, last } = this;
-    const slots = new Array<SlotUse | undefined>(slotCount).fill(undefined);
+    const slots = new Array<SlotUse | undefined>(allSlotCount).fill(undefined);
     const gaps = new Map<SiteNode, Gap>();
     const hasStats = (node: SiteNode): boolean => !inquiry.obstacle(node, statsCommand);
     const isCounted = (node: SiteNode, slot: number): boolean =>

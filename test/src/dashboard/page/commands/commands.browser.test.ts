@@ -53,7 +53,7 @@ function views(): void {
     await tab.untilText("from 1 MiB");
     await tab.untilText("Hot keys are turned off.");
     await tab.expectSound("commands-empty");
-    await tab.press("Turn on hot keys…");
+    await tab.press("Turn on hot keys");
     await tab.untilText("Turn on hot keys at 4 nodes?");
     await tab.press("Turn on");
     const tagged = `{${keyOfPart(0, 3)}}${markup}`;
@@ -62,9 +62,9 @@ function views(): void {
       await pace(20);
       return (await tab.page.getByRole("link", { name: tagged }).count()) > 0;
     }, 30_000);
-    await tab.untilText(`Not counted at ${[label(2), label(3)].sort().join(", ")}`);
+    await tab.untilText(`Not counted at ${[label(2), label(3)].sort().join(" and ")}`);
     await tab.expectSound("commands-hot");
-    await tab.press("Turn off hot keys…");
+    await tab.press("Turn off hot keys");
     await tab.press("Turn off");
     await tab.untilText("Hot keys are turned off.");
     for (const index of [2, 3])
@@ -85,7 +85,7 @@ function views(): void {
       .filter({ hasText: label(3) })
       .waitFor();
     await tab.untilText(`Only slow commands of ${label(3)}`);
-    await tab.press("Turn on everywhere…");
+    await tab.press("Turn on everywhere");
     await tab.press("Turn on");
     await tab.page.getByText("Turned off at").waitFor({ state: "detached" });
     await tab.untilText("Uses/s");
@@ -138,7 +138,7 @@ function views(): void {
     try {
       await logSlow(0, "ECHO", "while a node hangs");
       await tab.untilText("while a node hangs");
-      await tab.untilText(`${label(4)}, ${label(5)}: no answer.`);
+      await tab.untilText(`${label(4)} and ${label(5)}: no answer.`);
     } finally {
       site.member(4).resume();
     }
@@ -156,7 +156,7 @@ function views(): void {
         .filter({ hasText: `${server.port}` })
         .first()
         .waitFor();
-      await tab.press("Turn on hot keys…");
+      await tab.press("Turn on hot keys");
       await tab.untilText("Turn on hot keys at 1 node?");
       await tab.press("Turn on");
       await tab.untilText("No key is hot.");

@@ -38,7 +38,7 @@ describeWithBrowser("the view of a node", () => {
     await tab.untilText(hostileName);
     await untilMatches(page.locator(".figure", { hasText: "Processor" }), /\d %/);
     await untilMatches(plotOf(page, "Commands"), /[1-9][\d.]*\/s/);
-    await plotOf(page, "Clients").getByRole("img").hover();
+    await plotOf(page, "Connections").getByRole("img").hover();
     await untilMatches(plotOf(page, "Memory"), /\d\d:\d\d:\d\d/);
     expect(await page.locator(".u-cursor-x:not(.u-off)").count()).toBe(
       await page.locator("canvas").count(),
@@ -127,14 +127,14 @@ describeWithBrowser("the view of a node", () => {
     await tab.page.context().addCookies([{ name, value, url: tab.url }]);
     await tab.page.reload();
     await tab.untilText("This user may not run HISTORY.");
-    await tab.untilText("This user may not run CLIENT LIST.");
+    await tab.untilText("ACL SETUSER watcher +client|list");
     await tab.go(at(1));
     await tab.untilText("does not let this user in.");
     await tab.expectSound("node-denied");
     await site.member(0).must("ACL", "SETUSER", "watcher", "-info");
     await tab.go("#/node");
     await tab.page.reload();
-    await tab.untilText("This user may not run INFO.");
+    await tab.untilText("ACL SETUSER watcher +info");
     await tab.close();
   }, 120_000);
 
@@ -167,7 +167,7 @@ describeWithBrowser("the view of a node", () => {
       await tab.untilText("A sentinel keeps no history.");
       expect(await tab.page.locator(".node-plot h3").allInnerTexts()).toEqual([
         "Commands",
-        "Clients",
+        "Connections",
         "Processor",
         "Network",
       ]);

@@ -11,7 +11,7 @@ test.each([
   ],
   ["Memory", { memoryBytes: 5 << 20, ceilingBytes: 2 ** 32 }, "0 B, 2 MiB, 4 MiB, 6 MiB"],
   ["Commands", { commands: 12_345 }, "0/s, 5 k/s, 10 k/s, 15 k/s"],
-  ["Clients", { clients: 9 }, "0, 5, 10"],
+  ["Connections", { clients: 9 }, "0, 5, 10"],
   ["Hit rate", { hits: 0, misses: 0 }, "0 %, 25 %, 50 %, 75 %, 100 %"],
   ["Processor", { processorSeconds: 0.001 }, "0 %, 1 %, 2 %, 3 %, 4 %"],
 ])("the axis of %s with %j has round values", (title, values, expected) => {

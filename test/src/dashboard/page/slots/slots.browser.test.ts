@@ -123,7 +123,7 @@ function views(): void {
     await tab.press("Traffic");
     await tab.untilText(`${label(2)} cannot measure it`);
     await tab.expectSound("slots-traffic-off");
-    await tab.press("Turn on statistics…");
+    await tab.press("Turn on statistics");
     await tab.untilText("This lasts until a node restarts.");
     await tab.expectSound("slots-question");
     await tab.press("Turn on");
@@ -134,7 +134,7 @@ function views(): void {
     await busiest.click();
     await untilIn("Selected slot", "load:0");
     await tab.expectSound("slots-traffic");
-    await tab.press("Turn off statistics…");
+    await tab.press("Turn off statistics");
     await tab.press("Turn off");
     await tab.untilText("Traffic is not measured");
     await until(async () => (await settings()).every((value = "no") => value === "no"), 30_000);
@@ -198,7 +198,7 @@ function views(): void {
     await site.member(2).kill();
     await tab.untilText("4,096 slots of an owner that does not answer");
     await tab.untilText(`${label(2)}: no answer.`);
-    await untilIn("Selected slot", /no answer|failed/);
+    await untilIn("Selected slot", /No answer|Failed/);
     await tab.expectSound("slots-killed");
   });
 }

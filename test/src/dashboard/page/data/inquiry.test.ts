@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { gapsText, labelsOf } from "../../../../../src/dashboard/page/commands/inquiry.ts";
+import { namesOf } from "../../../../../src/dashboard/findings/finding.ts";
+import { gapsText } from "../../../../../src/dashboard/page/data/inquiry.ts";
 import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
 
 const hotKeysAt = (nodes) => nodes.map((node) => [node, [["HOTKEYS", "GET"]]]);
@@ -18,7 +19,7 @@ test("a refusal is not asked for again, but a passing fault is", async () => {
   const nodes = [1, 2, 3, 4, 5, 6, 7].map((port) => pretendedNode(port));
   const first = await inquiry.ask(hotKeysAt(nodes));
   expect(gapsText(nodes.slice(0, 6).map((node, at) => [node, first[at]]))).toBe(
-    "1: this user may not run HOTKEYS GET. 2, 3: no such command (HOTKEYS GET). " +
+    "1: this user may not run HOTKEYS GET. 2 and 3: no such command (HOTKEYS GET). " +
       "4: this user cannot log in there. 5: BUSY with a script. 6: no answer.",
   );
   sent.length = 0;
@@ -57,5 +58,5 @@ test.each([
 
 test("of many nodes only the first are named", () => {
   const nodes = Array.from({ length: 100 }, (_, at) => pretendedNode(at));
-  expect(labelsOf([...nodes, ...nodes])).toBe("0, 1, 2, 3, 4, 5 and 94 more");
+  expect(namesOf([...nodes, ...nodes])).toBe("0, 1 and 98 more");
 });

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { changeSetting } from "../../../../../src/dashboard/page/commands/setting.ts";
+import { changeSetting } from "../../../../../src/dashboard/page/data/setting.ts";
 import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
 
 test("a change tries its values in order, skips nodes without the directive, and names those that fail", async () => {

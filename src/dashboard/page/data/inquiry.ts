@@ -1,9 +1,11 @@
 /** Sends commands to many nodes again and again, but not to those that are silent, or that have refused them before. */
+
 import type { Reply } from "../../../resp/reply.ts";
+import { namesOf } from "../../findings/finding.ts";
 import type { Batch, Words } from "../../protocol.ts";
 import type { NodeFacts, SiteNode } from "../../site.ts";
-import { type Answer, isFailure } from "../data/api.ts";
-import { shown } from "../data/text.ts";
+import { type Answer, isFailure } from "./api.ts";
+import { shown } from "./text.ts";
 
 /** Why a node is left out. `text` continues a sentence that begins with the node's name. */
 export interface Gap {
@@ -101,19 +103,10 @@ function outcomeOf(answer: Answer, name: string): Outcome {
 
 export type Gaps = readonly (readonly [node: SiteNode, gap: Gap])[];
 
-/** Of the nodes that one sentence names. */
-const labelsMax = 6;
-
-export function labelsOf(nodes: readonly SiteNode[]): string {
-  const labels = [...new Set(nodes.map(({ label }) => label))];
-  const rest = labels.length - labelsMax;
-  return labels.slice(0, labelsMax).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
-}
-
-/** Returns one sentence for each reason, such as `7001, 7002: no answer.` */
+/** Returns one sentence for each reason, such as `7001 and 7002: no answer.` */
 export function gapsText(gaps: Gaps): string {
   const reasons = [...new Set(gaps.map(([, { text }]) => text))];
   const nodesOf = (reason: string): SiteNode[] =>
     gaps.filter(([, { text }]) => text === reason).map(([node]) => node);
-  return reasons.map((reason) => `${labelsOf(nodesOf(reason))}: ${reason}.`).join(" ");
+  return reasons.map((reason) => `${namesOf(nodesOf(reason))}: ${reason}.`).join(" ");
 }

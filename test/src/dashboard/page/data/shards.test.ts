@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { shardsOf, stateOf } from "../../../../../src/dashboard/page/overview/shards.ts";
+import { shardsOf, stateOf } from "../../../../../src/dashboard/page/data/shards.ts";
 import { changed, failedNode, sampleSite, silentNode } from "../../../../support/sample-sites.ts";
 
 const six = sampleSite();
@@ -27,6 +27,7 @@ test.each([
   [{}, "In sync"],
   [failedNode, "Failed"],
   [silentNode, "No answer"],
+  [{ facts: null, problem: { code: "denied" } }, "No access"],
   [{ ...silentNode, standing: "joining" }, "Joining"],
   [{ facts: { link: { state: "down" } } }, "No link"],
   [{ facts: { link: { state: "synchronizing" }, isLoading: true } }, "Copying"],

@@ -1,11 +1,13 @@
 /** A button that turns a measurement on or off at all nodes, after a question. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { namesOf } from "../../findings/finding.ts";
 import { counted } from "../../format.ts";
 import type { SiteNode } from "../../site.ts";
-import { Question } from "../parts/question.tsx";
-import { type Inquiry, isSilent, labelsOf } from "./inquiry.ts";
-import { type Change, changeSetting } from "./setting.ts";
+import { type Inquiry, isSilent } from "../data/inquiry.ts";
+import { type Change, changeSetting } from "../data/setting.ts";
+import { Question } from "./question.tsx";
 
 type Direction = "on" | "off";
 
@@ -43,12 +45,12 @@ export function Switch(props: SwitchProps): JSX.Element {
     <>
       {may && state.on && state.off && (
         <button type="button" onClick={() => setAsked("on")}>
-          Turn on everywhere…
+          Turn on everywhere
         </button>
       )}
       {may && (state.on || state.off) && (
         <button type="button" class={state.on ? "" : "main"} onClick={() => setAsked(to)}>
-          Turn {to} {subject}…
+          Turn {to} {subject}
         </button>
       )}
       {asked !== undefined && (
@@ -63,7 +65,7 @@ export function Switch(props: SwitchProps): JSX.Element {
             This lasts until a node restarts. To keep it, set <code>{directive}</code> in the
             configuration files.
           </p>
-          {silent.length > 0 && <p>This leaves out {labelsOf(silent)}: no answer.</p>}
+          {silent.length > 0 && <p>This leaves out {namesOf(silent)}: no answer.</p>}
         </Question>
       )}
     </>

@@ -1,14 +1,17 @@
-/** How the overview orders, names and colours nodes. */
+/** How all views order, name and colour nodes. */
 import { lagBytesHigh } from "../../findings/conditions.ts";
 import { isDown, linkStateOf } from "../../findings/finding.ts";
 import { replicasOf, type Site, type SiteNode } from "../../site.ts";
 import type { Tone } from "../parts/parts.tsx";
 
+/** Of `--series-0` and the following colours. */
+const seriesCount = 8;
+
 export interface Row {
   readonly node: SiteNode;
   /** 0 for a primary, 1 for its replicas, 2 for theirs. */
   readonly depth: number;
-  /** The same for all nodes of a shard. */
+  /** The name of a CSS variable; the same for all nodes of a shard. */
   readonly colour: string;
 }
 
@@ -29,7 +32,7 @@ export function shardsOf(site: Site): Row[][] {
     .sort((left, right) => rankOf(left) - rankOf(right))
     .map((node, index) => {
       const hasData = site.kind !== "cluster" || node.slots.length > 0;
-      return rowsOf(node, 0, hasData ? `var(--series-${index % 8})` : "var(--muted)");
+      return rowsOf(node, 0, hasData ? `--series-${index % seriesCount}` : "--muted");
     })
     .filter((rows) => rows.length > 0);
 }
@@ -48,5 +51,6 @@ export function stateOf(node: SiteNode): readonly [Tone, string] {
   if (link === "down") return ["warning", "No link"];
   if (facts?.save.hasFailed) return ["warning", "Save failed"];
   if ((facts?.link?.lagBytes ?? 0) >= lagBytesHigh) return ["warning", "Behind"];
+  if (node.problem?.code === "denied") return ["neutral", "No access"];
   return ["good", link === "up" ? "In sync" : "Up"];
 }

@@ -10,7 +10,7 @@ export function KeyLink(props: { name: string; database: number; node: string })
   const group = nodeAt(useSurroundings().site, props.node)?.group ?? undefined;
   const href = hrefTo({ group, database, pattern: "", type: "", key: name, find: "" });
   return (
-    <a class="mono commands-key" href={href}>
+    <a class="mono key-link" href={href}>
       {shown(name, 100) || '""'}
     </a>
   );

@@ -1,12 +1,12 @@
-/** What the views of slots and of commands share: the user's rights, polling, and the notice of missing nodes. */
+/** For the views that ask many nodes: the user's rights, polling, and the notice of missing nodes. */
 import type { JSX } from "preact";
-import { useMemo, useRef } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import type { Words } from "../../protocol.ts";
 import type { Site, SiteNode } from "../../site.ts";
 import { call, command, runAll } from "../data/api.ts";
-import { type Loaded, useLoaded, useSurroundings } from "../data/hooks.ts";
-import { Empty, Notice } from "../parts/parts.tsx";
-import { type Gaps, gapsText, Inquiry, isSilent, nameOf } from "./inquiry.ts";
+import { type Loaded, useKept, useLoaded, useSurroundings } from "../data/hooks.ts";
+import { type Gaps, gapsText, Inquiry, isSilent, nameOf } from "../data/inquiry.ts";
+import { Notice } from "./parts.tsx";
 
 /**
  * The rules of a sentinel say nothing about those of its servers. So commands that read are tried there, and a server is
@@ -51,20 +51,10 @@ export function usePolled<Value>(
 ): Loaded<Value> {
   const key = nodes.map((node) => `${node.address} ${isSilent(node)}`).join();
   const loaded = useLoaded(key, load, everyMs);
-  const last = useRef<Value | undefined>(undefined);
-  last.current = loaded.value ?? last.current;
-  return { ...loaded, value: last.current };
+  return { ...loaded, value: useKept(loaded.value) };
 }
 
 export function LeftOut({ gaps }: { gaps: Gaps }): JSX.Element | null {
   if (gaps.length === 0) return null;
   return <Notice tone="warning">Some nodes are left out. {gapsText(gaps)}</Notice>;
-}
-
-export function MayNot({ see, command }: { see: string; command: string }): JSX.Element {
-  return (
-    <Empty title={`This user may not see ${see}.`}>
-      That needs the right <code>+{command.toLowerCase().replace(" ", "|")}</code>.
-    </Empty>
-  );
 }
