@@ -28,7 +28,8 @@ export interface Result {
 
 interface ConnectionState {
   database: string;
-  isInTransaction: boolean;
+  /** In a transaction: for each command, the database that it selects, if any. */
+  queued?: (string | undefined)[] | undefined;
 }
 
 export class Dialogue {
@@ -43,8 +44,8 @@ export class Dialogue {
   private readonly queues = new Map<string, Promise<unknown>>();
 
   promptOf(target: string, label: string): string {
-    const { database = "0", isInTransaction } = this.states.get(target) ?? {};
-    return `${label}${database === "0" ? "" : `[${database}]`}${isInTransaction ? "(TX)" : ""}>`;
+    const { database = "0", queued } = this.states.get(target) ?? {};
+    return `${label}${database === "0" ? "" : `[${database}]`}${queued ? "(TX)" : ""}>`;
   }
 
   /** Adds a line that was typed. */
@@ -85,12 +86,18 @@ export class Dialogue {
       if (answer.code !== "refused") this.states.delete(target);
       return;
     }
-    const state = this.states.get(target) ?? { database: "0", isInTransaction: false };
+    const state = this.states.get(target) ?? { database: "0" };
     this.states.set(target, state);
-    const isOk = answer[0]?.text === "OK";
-    if (/^select$/i.test(name) && isOk) state.database = argument;
-    if (/^multi$/i.test(name) && isOk) state.isInTransaction = true;
-    if (/^(?:exec|discard)$/i.test(name)) state.isInTransaction = false;
+    const { type, text, items = [] } = answer[0] ?? {};
+    const selected = /^select$/i.test(name) ? argument : undefined;
+    if (state.queued === undefined) {
+      if (text === "OK") state.database = selected ?? state.database;
+      if (text === "OK" && /^multi$/i.test(name)) state.queued = [];
+    } else if (/^(?:exec|discard)$/i.test(name)) {
+      const last = state.queued.findLast((each, at) => each && items[at]?.text === "OK");
+      state.database = last ?? state.database;
+      state.queued = undefined;
+    } else if (type === "status") state.queued.push(selected);
   }
 }
 

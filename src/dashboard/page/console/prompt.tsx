@@ -1,6 +1,6 @@
 /** The console's input, with completion, the syntax of the command, and the earlier lines. */
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CommandHelp, completionsOf, findCommand } from "../../../commands/help.ts";
 
 const offersMax = 8;
@@ -19,7 +19,7 @@ export function Prompt({ prompt, commands, typedLines, onLine }: PromptProps): J
   const [chosen, setChosen] = useState(-1);
   /** How many lines back the arrow keys are, and what was typed before that. */
   const past = useRef({ steps: 0, draft: "" });
-  useEffect(() => input.current?.focus({ preventScroll: true }), []);
+  useLayoutEffect(() => input.current?.focus({ preventScroll: true }), []);
 
   const offers = isOffering && line.trim() !== "" ? offersFor(line, commands) : [];
   const show = (text: string, offering: boolean): void => {

@@ -20,14 +20,20 @@ export const loggedOutEvent = "atoll-logged-out";
 /** For calls that are repeated anyway. A node that is cut off keeps its connection, but never answers. */
 export const pollMsMax = 8000;
 
+/** Longer than the node waits for any reply. */
+const callMsMax = 90_000;
+
+/** The node has not handled the call, or its answer was lost. Another attempt may succeed. */
+export class NoAnswer extends Error {}
+
 /** Throws an error whose message is meant for the user. */
 export async function call<Name extends CallName>(
   name: Name,
   input: InputOf<Name>,
-  withinMs?: number,
+  withinMs = callMsMax,
 ): Promise<OutputOf<Name>> {
   const { response, body } = await post(name, input, withinMs).catch(() => {
-    throw new Error("The node that serves this page does not answer.");
+    throw new NoAnswer("The node that serves this page does not answer.");
   });
   if (response.status === 401 && name !== "login") dispatchEvent(new Event(loggedOutEvent));
   // A proxy, or a node that is busy with a script, answers in another form.
@@ -35,7 +41,7 @@ export async function call<Name extends CallName>(
     const isText = response.headers.get("content-type")?.startsWith("text/plain");
     const start = new TextDecoder().decode(body.slice(0, 300)).trim();
     const text = isText ? start : /^\{"error":"ERR (.*)"\}$/.exec(start)?.[1];
-    throw new Error(text || `The node has answered with the status ${response.status}.`);
+    throw new NoAnswer(text || `The node has answered with the status ${response.status}.`);
   }
   const output = decode(body);
   if (!response.ok) throw new Error((output as CallError).error);
@@ -45,14 +51,14 @@ export async function call<Name extends CallName>(
 async function post(
   name: CallName,
   input: unknown,
-  withinMs: number | undefined,
+  withinMs: number,
 ): Promise<{ response: Response; body: ArrayBuffer }> {
   // Relative, so that the page also works below a path of a proxy.
   const response = await fetch(`.${apiPath}${name}`, {
     method: "POST",
     headers: { "Content-Type": apiType },
     body: encode(input).slice(),
-    signal: withinMs === undefined ? null : AbortSignal.timeout(withinMs),
+    signal: AbortSignal.timeout(withinMs),
   });
   return { response, body: await response.arrayBuffer() };
 }

@@ -1,8 +1,12 @@
 /** How components get data: the session, the site, and anything that is loaded again and again. */
+
 import { createContext } from "preact";
-import { useContext, useEffect, useRef, useState } from "preact/hooks";
+import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Session } from "../../protocol.ts";
 import type { Site } from "../../site.ts";
+import { NoAnswer } from "./api.ts";
+
+const retryMs = 2000;
 
 export interface Loaded<Value> {
   /** Undefined until the first load has succeeded. It stays when a later one fails. */
@@ -17,7 +21,7 @@ export function messageOf(error: unknown): string {
 
 /**
  * Loads a value, and anew when `key` changes. With `everyMs` it repeats that long after each load, while the page is
- * visible.
+ * visible. A load that gets no answer is repeated in any case.
  */
 export function useLoaded<Value>(
   key: string,
@@ -28,7 +32,7 @@ export function useLoaded<Value>(
   const [round, setRound] = useState(0);
   const latest = useRef(load);
   latest.current = load;
-  useEffect(() => {
+  useLayoutEffect(() => {
     const ended = new AbortController();
     const { signal } = ended;
     let timer: number | undefined;
@@ -37,14 +41,16 @@ export function useLoaded<Value>(
       else document.addEventListener("visibilitychange", repeat, { once: true, signal });
     };
     const once = async (): Promise<void> => {
+      let nextMs = everyMs;
       try {
         const value = await latest.current();
         if (!signal.aborted) setState({ key, value });
       } catch (reason) {
         const error = messageOf(reason);
+        if (reason instanceof NoAnswer) nextMs = retryMs;
         if (!signal.aborted) setState((old) => ({ ...(old.key === key && old), key, error }));
       }
-      if (!signal.aborted && everyMs !== undefined) timer = window.setTimeout(repeat, everyMs);
+      if (!signal.aborted && nextMs !== undefined) timer = window.setTimeout(repeat, nextMs);
     };
     void once();
     return () => {

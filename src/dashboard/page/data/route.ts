@@ -1,5 +1,5 @@
 /** The address of a view, such as `#/node?address=10.0.0.1:7000`. It is in the fragment, so the node never sees it. */
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 
 export type ViewName = "overview" | "node" | "slots" | "commands" | "keys" | "console";
 
@@ -30,7 +30,7 @@ function currentRoute(): Route {
 
 export function useRoute(): Route {
   const [route, setRoute] = useState(currentRoute);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const update = (): void => setRoute(currentRoute());
     addEventListener("hashchange", update);
     // The address may have changed since the first rendering.

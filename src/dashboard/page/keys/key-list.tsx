@@ -1,7 +1,7 @@
 /** The keys that a search has found, in pages, and how far it has come. */
 
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { keyListedNameBytesMax, keyOpenedNameBytesMax } from "../../../base/limits.ts";
 import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
 import { useKept } from "../data/hooks.ts";
@@ -25,7 +25,7 @@ export function KeyList(props: { desk: Desk; keyCount: number | undefined }): JS
   const first = page * pageKeyCount;
   // One more shows whether there is a next page.
   const wantedCount = first + pageKeyCount + 1;
-  useEffect(() => void search.fill(wantedCount), [search, wantedCount]);
+  useLayoutEffect(() => void search.fill(wantedCount), [search, wantedCount]);
   const names = search.names.slice(first, first + pageKeyCount).sort(inNaturalOrder);
   const { state, examinedCount } = search;
   const isUnfinished = state === "running" || state === "stopped";

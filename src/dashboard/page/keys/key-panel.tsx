@@ -1,6 +1,6 @@
 /** The open key. */
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { bytesText, counted } from "../../format.ts";
 import { fieldsOf } from "../data/replies.ts";
 import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
@@ -23,7 +23,7 @@ export function KeyPanel({ desk, name }: PanelProps): JSX.Element {
   const loaded = useFresh(desk, "", () => summarize(desk.store, name));
   const back = useRef<HTMLAnchorElement>(null);
   // The link is only there where the key takes the place of the list.
-  useEffect(() => back.current?.focus(), []);
+  useLayoutEffect(() => back.current?.focus(), []);
   const { value: summary } = loaded;
   const exists = summary !== undefined && summary.type !== "none";
   return (

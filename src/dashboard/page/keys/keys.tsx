@@ -74,7 +74,8 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
   const { database, key } = address;
   const { target, isReadOnly, missing } = place;
   const calls = site.kind === "sentinel" ? sentinelCalls : usualCalls;
-  const store = useMemo(() => new Store(calls, target, database), [calls, target, database]);
+  const store = useMemo(() => new Store(calls, target, database), [calls, database]);
+  store.target = target;
   const [round, setRound] = useState(0);
   const [revision, setRevision] = useState(0);
   const [form, open] = useState<Form>();

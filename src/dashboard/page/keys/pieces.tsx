@@ -1,16 +1,22 @@
 /** What the parts of the view share. */
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { durationText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
 import { type Loaded, useLoaded } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
 import { type Change, commandsOf, type Store } from "./store.ts";
 
+/** A backslash that could be taken for the start of an escape. */
+const misleading = /\\(?=[\\nrt]|x[\da-f]{2}|[^!-~])/g;
+
 /** Bytes in one line. Spaces at the ends are marked, since they are part of the name. */
-export function Bytes({ of, lengthMax }: { of: string; lengthMax?: number }): JSX.Element {
+export function Bytes({ of, lengthMax = 200 }: { of: string; lengthMax?: number }): JSX.Element {
   if (of === "") return <em class="muted">empty</em>;
-  const text = shown(of, lengthMax).replace(/^ | $/g, "\\x20");
+  const text = shown(of.slice(0, lengthMax + 1).replace(misleading, "\\\\"), lengthMax).replace(
+    /^ | $/g,
+    "\\x20",
+  );
   return <span class="mono keys-bytes">{text}</span>;
 }
 
@@ -48,7 +54,7 @@ export function Finder(props: {
   onFind: (text: string) => void;
 }): JSX.Element {
   const [text, setText] = useState(props.value);
-  useEffect(() => setText(props.value), [props.value]);
+  useLayoutEffect(() => setText(props.value), [props.value]);
   return (
     <input
       type="search"

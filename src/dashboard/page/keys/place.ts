@@ -23,6 +23,14 @@ function single(target: string, node: SiteNode | undefined, isReadOnly = false):
   return { target, isReadOnly, sources: [target], missing: [], holders: node ? [node] : [] };
 }
 
+/** Follows the chain of replication upwards. After a forced failover, a site can have a second primary. */
+function originOf(site: Site, replica: SiteNode): SiteNode | undefined {
+  let node: SiteNode | undefined = replica;
+  for (let steps = site.nodes.length; steps > 0 && node?.role === "replica"; steps--)
+    node = nodeAt(site, node.primary);
+  return node;
+}
+
 /** Returns undefined if a sentinel has no such group. */
 export function placeOf(site: Site, group: string | undefined): Place | undefined {
   if (site.kind === "sentinel") {
@@ -32,8 +40,9 @@ export function placeOf(site: Site, group: string | undefined): Place | undefine
   if (site.kind === "servers") {
     const self = site.nodes.find(({ isSelf }) => isSelf);
     if (self?.role !== "replica") return single(wholeSite, self);
-    const primary = site.nodes.find((node) => node.role === "primary" && !isLost(node));
-    return primary ? single(primary.address, primary) : single(wholeSite, self, true);
+    const primary = originOf(site, self);
+    const isUp = primary?.role === "primary" && !isLost(primary);
+    return isUp ? single(primary.address, primary) : single(wholeSite, self, true);
   }
   const primaries = site.missingRight === null ? site.nodes.filter(({ slots }) => slots[0]) : [];
   const missing = primaries.filter(isLost);

@@ -91,7 +91,8 @@ let lastTransaction: Promise<unknown> = Promise.resolve();
 export class Store {
   constructor(
     private readonly calls: Calls,
-    readonly target: string,
+    /** It follows a failover, also for a form that is open. */
+    public target: string,
     readonly database: number,
   ) {}
 

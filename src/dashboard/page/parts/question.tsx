@@ -12,7 +12,7 @@ interface QuestionProps {
   /** True while something forbids the deed; the content says what. */
   readonly isBlocked?: boolean;
   readonly onConfirm: () => Promise<unknown>;
-  /** Called after Cancel or Escape, and when `onConfirm` has succeeded. */
+  /** Called after Cancel, Escape or a change of the address, and when `onConfirm` has succeeded. */
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
@@ -22,28 +22,41 @@ export function Question(props: QuestionProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<string>();
-  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const close = (): void => dialog.current?.close();
+  useLayoutEffect(() => {
+    dialog.current?.showModal();
+    // The browser's Back button works behind it, and leads to another key or node.
+    addEventListener("hashchange", close);
+    return () => removeEventListener("hashchange", close);
+  }, []);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (isBusy || props.isBlocked) return;
     setBusy(true);
+    setError(undefined);
     try {
       await props.onConfirm();
       // The browser then returns the focus to the button that has opened it.
-      dialog.current?.close();
+      close();
     } catch (reason) {
       setError(messageOf(reason));
       setBusy(false);
     }
   };
   return (
-    <dialog ref={dialog} aria-labelledby={id} onClose={props.onClose}>
+    <dialog
+      ref={dialog}
+      aria-labelledby={id}
+      onClose={props.onClose}
+      onCancel={(event) => isBusy && event.preventDefault()}
+    >
       <form onSubmit={submit}>
         <h2 id={id}>{props.title}</h2>
         {props.children}
         {error !== undefined && <Notice>{error}</Notice>}
         <div class="tools answers">
-          <button type="button" onClick={() => dialog.current?.close()}>
+          {/* What is on its way cannot be called back. */}
+          <button type="button" disabled={isBusy} onClick={close}>
             Cancel
           </button>
           <button

@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { call } from "../data/api.ts";
 import { messageOf } from "../data/hooks.ts";
 import { fromTyped } from "../data/text.ts";
@@ -10,7 +10,7 @@ export function Login({ onLogin }: { onLogin: () => void }): JSX.Element {
   const user = useRef<HTMLInputElement>(null);
   const password = useRef<HTMLInputElement>(null);
   const [error, setError] = useState<string>();
-  useEffect(() => {
+  useLayoutEffect(() => {
     document.title = "Log in · Atoll";
     password.current?.focus();
   }, []);

@@ -1,12 +1,12 @@
 /** What is around every view: the navigation, the user, and the site, which it keeps up to date. */
-import type { ComponentType, JSX } from "preact";
+import type { ComponentChildren, ComponentType, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import type { Session } from "../../protocol.ts";
 import { WithActions } from "../actions/actions.tsx";
 import { CommandsView } from "../commands/commands.tsx";
 import { ConsoleView } from "../console/console.tsx";
 import { call, pollMsMax } from "../data/api.ts";
-import { messageOf, SurroundingsContext, useLoaded } from "../data/hooks.ts";
+import { messageOf, SurroundingsContext, useLoaded, useSurroundings } from "../data/hooks.ts";
 import { hrefOf, useRoute, type ViewName } from "../data/route.ts";
 import { shown } from "../data/text.ts";
 import { KeysView } from "../keys/keys.tsx";
@@ -42,6 +42,7 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
   const { value: site, error, reload: reloadSite } = loaded;
   const offered = views.filter(({ modes }) => modes?.includes(session.mode) ?? true);
   const view = offered.find(({ name }) => name === route.view);
+  const Content = view?.Component ?? NotFound;
   const main = useRef<HTMLElement>(null);
   useEffect(() => {
     document.title = `${view?.title ?? "Not found"} · Atoll`;
@@ -90,9 +91,13 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
           error === undefined && <Loading />
         ) : (
           <SurroundingsContext.Provider value={{ session, site, reloadSite }}>
-            <WithActions>
-              <Guarded key={route.view} Component={view?.Component ?? NotFound} />
-            </WithActions>
+            <Guarded>
+              <WithActions>
+                <Guarded key={route.view}>
+                  <Content />
+                </Guarded>
+              </WithActions>
+            </Guarded>
           </SurroundingsContext.Provider>
         )}
       </main>
@@ -100,10 +105,17 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
   );
 }
 
-/** A reply that a view cannot handle must not take the navigation with it. */
-function Guarded({ Component }: { Component: ComponentType }): JSX.Element {
-  const [error] = useErrorBoundary();
-  return error ? <Notice>This view has failed: {messageOf(error)}</Notice> : <Component />;
+/** A reply that cannot be shown must not take the navigation with it. Each new site brings another attempt. */
+function Guarded({ children }: { children: ComponentChildren }): JSX.Element {
+  const [error, retry] = useErrorBoundary();
+  const { site } = useSurroundings();
+  const failedWith = useRef(site);
+  if (!error) failedWith.current = site;
+  useEffect(() => {
+    if (failedWith.current !== site) retry();
+  }, [site]);
+  if (!error) return <>{children}</>;
+  return <Notice>This view has failed: {messageOf(error)}. Trying again…</Notice>;
 }
 
 function NotFound(): JSX.Element {

@@ -1,7 +1,7 @@
 /** The map of all slots, on which pointer, finger and keyboard select one. */
 
 import type { JSX } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { allSlotCount } from "../../findings/finding.ts";
 import { isSilent } from "../data/inquiry.ts";
 import { centreOf, type Grid, gridOf, labelsOn, slotAfter, slotAt } from "./grid.ts";
@@ -62,7 +62,7 @@ export function SlotMap({ picture, selected, onSelect }: MapProps): JSX.Element 
       ]),
     [ownership],
   );
-  useEffect(
+  useLayoutEffect(
     () => grid && paint(canvas.current!, grid, picture),
     [grid, layout, scale, only?.node.address],
   );

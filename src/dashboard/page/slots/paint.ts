@@ -37,25 +37,33 @@ export function paint(canvas: HTMLCanvasElement, grid: Grid, picture: Picture): 
   const context = canvas.getContext("2d");
   if (context === null) return;
   const style = getComputedStyle(canvas);
-  const cells = new Map<string, number[]>();
-  for (let slot = 0; slot < allSlotCount; slot++) {
-    const colour = colourOf(picture, slot, slot % columns, Math.floor(slot / columns));
-    (cells.get(colour) ?? cells.set(colour, []).get(colour)!).push(slot);
-  }
   const fill = (slot: number, left: number, top: number, width: number, height: number): void => {
     const [x, y] = [(slot % columns) * cell, Math.floor(slot / columns) * cell];
     context.fillRect(x + left, y + top, width, height);
   };
-  for (const [colour, slots] of cells) {
+  // Neighbours of one colour and owner are drawn as one bar, and the gaps are cut afterwards.
+  const bars = new Map<string, { first: number; count: number }[]>();
+  let last = { colour: "", bar: { first: 0, count: 0 } };
+  for (let slot = 0; slot < allSlotCount; slot++) {
+    const x = slot % columns;
+    const colour = colourOf(picture, slot, x, Math.floor(slot / columns));
+    if (x === 0 || colour !== last.colour || bySlot[slot] !== bySlot[slot - 1]) {
+      last = { colour, bar: { first: slot, count: 0 } };
+      (bars.get(colour) ?? bars.set(colour, []).get(colour)!).push(last.bar);
+    }
+    last.bar.count++;
+  }
+  for (const [colour, some] of bars) {
     context.fillStyle = style.getPropertyValue(colour);
     // The colours of curves are too loud for large areas.
     const alpha = colour.startsWith("--series") ? 0.6 : 1;
-    for (const slot of slots) {
+    for (const { first, count } of some) {
       context.globalAlpha =
-        picture.only === undefined ? alpha : picture.only === bySlot[slot] ? 1 : 0.15;
-      fill(slot, 0, 0, cell - gap, cell - gap);
+        picture.only === undefined ? alpha : picture.only === bySlot[first] ? 1 : 0.15;
+      fill(first, 0, 0, count * cell, cell - gap);
     }
   }
+  for (let x = 1; x <= columns; x++) context.clearRect(x * cell - gap, 0, gap, canvas.height);
 
   const line = Math.max(1, gap);
   context.globalAlpha = 0.4;

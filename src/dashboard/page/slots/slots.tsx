@@ -1,7 +1,7 @@
 /** The view of a cluster's slots. Its address has `by` (keys or traffic), `slot` and `owner`. */
 
 import type { JSX } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { namesOf } from "../../findings/finding.ts";
 import type { SiteNode } from "../../site.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
@@ -18,7 +18,9 @@ import { TrafficState } from "./traffic.tsx";
 import {
   countEveryMs,
   everyMsOf,
+  lacksRates,
   type Measure,
+  nextReadingMs,
   statsCommand,
   statsDirective,
   type Usage,
@@ -26,8 +28,6 @@ import {
 } from "./usage.ts";
 import "./slots.css";
 
-/** A rate needs two readings. */
-const secondReadingMs = 1500;
 /** Browsers ignore an address that changes as often as a held key repeats. */
 const settleMs = 150;
 
@@ -59,21 +59,17 @@ export function SlotsView(): JSX.Element {
   );
 }
 
-function useUsage(inquiry: Inquiry, { owners }: Ownership): Loaded<Usage> & { isWaiting: boolean } {
+function useUsage(inquiry: Inquiry, { owners }: Ownership, showsRates: boolean): Loaded<Usage> {
   const reader = useMemo(() => new UsageReader(inquiry, () => performance.now()), [inquiry]);
   const nodes = owners.map(({ node }) => node);
   const loaded = usePolled(nodes, () => reader.read(nodes), everyMsOf(nodes));
   const slots = loaded.value?.slots;
-  // A few slots lack a rate all the time while slots are moved.
-  const isWaiting = useMemo(() => {
-    const measured = slots?.filter((use) => use?.total) ?? [];
-    return measured.filter((use) => !use?.rate).length > measured.length / 4;
-  }, [slots]);
-  useEffect(() => {
-    const timer = isWaiting ? setTimeout(loaded.reload, secondReadingMs) : undefined;
+  useLayoutEffect(() => {
+    const nextMs = showsRates && slots !== undefined ? nextReadingMs(slots) : undefined;
+    const timer = nextMs === undefined ? undefined : setTimeout(loaded.reload, nextMs);
     return () => clearTimeout(timer);
-  }, [slots]);
-  return { ...loaded, isWaiting };
+  }, [slots, showsRates]);
+  return loaded;
 }
 
 /** The selected slot, which the address follows after a moment. */
@@ -109,7 +105,8 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
   const panel = useRef<HTMLDivElement>(null);
 
   const ownership = useMemo(() => ownershipOf(site), [site]);
-  const { value: usage, error, reload, isWaiting } = useUsage(inquiry, ownership);
+  const showsRates = by === "traffic" || settled !== undefined;
+  const { value: usage, error, reload } = useUsage(inquiry, ownership, showsRates);
   const scale = useMemo(() => scaleOf(usage?.slots ?? [], by ?? "keys"), [usage, by]);
   const only = ownership.owners.find(({ node }) => node.address === query.get("owner"));
   const picture = { ownership, scale: by && scale, only };
@@ -183,7 +180,7 @@ function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
         <Owners picture={picture} onOnly={showOnly} />
         <TopSlots
           {...{ ownership, scale, selected }}
-          isWaiting={usage === undefined || (by === "traffic" && isWaiting)}
+          isWaiting={usage === undefined || (by === "traffic" && lacksRates(usage.slots))}
           onSelect={(slot) => {
             select(slot);
             panel.current?.scrollIntoView({ block: "nearest" });

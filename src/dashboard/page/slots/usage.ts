@@ -16,7 +16,10 @@ const pieceSlotsMax = 1024;
 const commandSlotsMax = 256;
 /** A node without SLOT-STATS gets a command for each slot, which shows in its statistics. */
 export const countEveryMs = 60_000;
-/** A rate over a shorter time would be mostly noise. */
+/** The first rate comes at once. It is rough, so a better one follows soon. */
+const firstSpanMs = 100;
+const secondSpanMs = 2000;
+/** A rate over a shorter time replaces no other. */
 const spanMsMin = 500;
 
 /** A reading costs an owner some microseconds for each slot, so those with many slots are read less often. */
@@ -38,6 +41,7 @@ export interface SlotUse {
   readonly total?: Traffic | undefined;
   /** Per second; undefined until there are two totals. */
   readonly rate?: Traffic | undefined;
+  readonly isRough?: boolean;
 }
 
 export interface Usage {
@@ -77,9 +81,9 @@ function useOf(owner: string, atMs: number, stats: Reply, old: SlotUse | undefin
   };
   const before = old?.owner === owner ? old.total : undefined;
   if (old === undefined || before === undefined) return { owner, atMs, keys, total };
-  if (atMs - old.atMs < spanMsMin) return { ...old, keys };
-  const perSecond = (name: keyof Traffic): number =>
-    ((total[name] - before[name]) * 1000) / (atMs - old.atMs);
+  const spanMs = atMs - old.atMs;
+  if (spanMs < (old.rate ? spanMsMin : firstSpanMs)) return { ...old, keys };
+  const perSecond = (name: keyof Traffic): number => ((total[name] - before[name]) * 1000) / spanMs;
   const rate = {
     bytesIn: perSecond("bytesIn"),
     bytesOut: perSecond("bytesOut"),
@@ -87,7 +91,30 @@ function useOf(owner: string, atMs: number, stats: Reply, old: SlotUse | undefin
   };
   // Totals start again after a restart and after CONFIG RESETSTAT.
   const isReset = Object.values(rate).some((value) => value < 0);
-  return { owner, atMs, keys, total, rate: isReset ? undefined : rate };
+  return {
+    owner,
+    atMs,
+    keys,
+    total,
+    rate: isReset ? undefined : rate,
+    isRough: spanMs < secondSpanMs,
+  };
+}
+
+/** Returns true for over a quarter of the measured slots. A few lack a rate all the time while slots are moved. */
+function holdsWidely(slots: Usage["slots"], test: (use: SlotUse) => boolean | undefined): boolean {
+  const measured = slots.filter((use): use is SlotUse => use?.total !== undefined);
+  return measured.filter(test).length > measured.length / 4;
+}
+
+export function lacksRates(slots: Usage["slots"]): boolean {
+  return holdsWidely(slots, ({ rate }) => rate === undefined);
+}
+
+/** Returns when to read again for the sake of the rates; undefined if they are good. */
+export function nextReadingMs(slots: Usage["slots"]): number | undefined {
+  if (lacksRates(slots)) return firstSpanMs;
+  return holdsWidely(slots, ({ isRough }) => isRough) ? secondSpanMs : undefined;
 }
 
 export class UsageReader {

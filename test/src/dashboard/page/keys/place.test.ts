@@ -45,7 +45,7 @@ test("a cluster is scanned as a whole, and primary by primary while one is down"
 });
 
 test("a replica leads to its primary, or is read-only", () => {
-  const self = node("r", { role: "replica", isSelf: true });
+  const self = node("r", { role: "replica", isSelf: true, primary: "p" });
   expect(placeOf(siteOf("servers", [self, node("p")]))).toMatchObject({
     target: "p",
     isReadOnly: false,
@@ -54,6 +54,14 @@ test("a replica leads to its primary, or is read-only", () => {
     target: "*",
     isReadOnly: true,
   });
+});
+
+test("a replica leads along its own chain, and never to another primary", () => {
+  const self = node("r", { role: "replica", isSelf: true, primary: "m" });
+  const between = (primary) => node("m", { role: "replica", primary });
+  const targetIn = (...nodes) => placeOf(siteOf("servers", [node("stray"), self, ...nodes])).target;
+  expect(targetIn(between("p"), node("p"))).toBe("p");
+  expect([targetIn(between("p"), node("p", silent)), targetIn(between("r"))]).toEqual(["*", "*"]);
 });
 
 test("a sentinel leads to the primary of the group", () => {

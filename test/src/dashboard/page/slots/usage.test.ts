@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import {
   countEveryMs,
   everyMsOf,
+  nextReadingMs,
   statsOff,
   statsOn,
   UsageReader,
@@ -56,6 +57,20 @@ test("traffic is a rate between two readings of the same owner", async () => {
   expect(await rateAt(6000, 5)).toBeUndefined();
   expect(await rateAt(8000, 105)).toEqual(rate);
   expect(await rateAt(10_000, 9000, 2)).toBeUndefined();
+});
+
+test("a first rate needs little time, and is known to be rough", async () => {
+  let nowMs = 0;
+  const { inquiry } = pretendedInquiry(() => [[7, ["network-bytes-in", nowMs]]]);
+  const reader = new UsageReader(inquiry, () => nowMs);
+  const useAt = async (atMs) => {
+    nowMs = atMs;
+    const { slots } = await reader.read([owner(1, [[7, 7]])]);
+    return [slots[7].rate?.bytesIn, nextReadingMs(slots)];
+  };
+  expect(await useAt(0)).toEqual([undefined, 100]);
+  expect(await useAt(100)).toEqual([1000, 2000]);
+  expect(await useAt(2100)).toEqual([1000, undefined]);
 });
 
 test("without SLOT-STATS the keys are counted slot by slot, and seldom", async () => {
