@@ -14,12 +14,26 @@ export function describeWithBrowser(name: string, body: () => void): void {
   else describe.skip(`${name} (no chromium here)`, body);
 }
 
+/** The list replaces that of Playwright. */
+const unwanted = [
+  // Chromium would render its own toolbars for each tab, which costs nearly as much as the tab.
+  "InitialWebUI,PreloadTopChromeWebUI,SpareRendererForSitePerProcess",
+  "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup",
+  // These reach for the network.
+  "AimEnabled,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable,LensOverlay,MediaRouter",
+  "NetworkTimeServiceQuerying,OptimizationHints,PreconnectToSearch,Translate",
+  // These disturb automation.
+  "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,PaintHolding",
+];
+
 export const phone = { width: 375, height: 740 };
 
 export interface TabOptions {
   /** The view's address, such as `#/keys`. */
   readonly at?: string;
   readonly login?: readonly [user: string, password: string];
+  /** `name=value` of a session. A local visitor needs no login, so the page would not ask for one. */
+  readonly cookie?: string;
   readonly viewport?: { width: number; height: number };
   readonly colorScheme?: "light" | "dark";
   /** Runs in the page before its own code. */
@@ -31,11 +45,11 @@ export class TestBrowser {
   private constructor(private readonly browser: Browser) {}
 
   static async start(): Promise<TestBrowser> {
-    const args = ["--disable-gpu", "--no-proxy-server"];
+    const args = ["--disable-gpu", "--no-proxy-server", `--disable-features=${unwanted.join()}`];
     return new TestBrowser(await chromium.launch({ executablePath: program!, args }));
   }
 
-  /** Opens the dashboard of an HTTP port on 127.0.0.1, with no cookies. */
+  /** Opens the dashboard of an HTTP port on 127.0.0.1, with no cookies of other tabs. */
   async open(httpPort: number, options: TabOptions = {}): Promise<Tab> {
     const { at = "", login, viewport = { width: 1280, height: 800 }, colorScheme } = options;
     const page = await this.browser.newPage({ viewport, colorScheme: colorScheme ?? "light" });
@@ -43,6 +57,10 @@ export class TestBrowser {
     const tab = new Tab(page, `http://127.0.0.1:${httpPort}/`);
     if (options.initScript !== undefined) await page.addInitScript(options.initScript);
     if (options.onRequest !== undefined) page.on("request", options.onRequest);
+    if (options.cookie !== undefined) {
+      const [name = "", value = ""] = options.cookie.split("=");
+      await page.context().addCookies([{ name, value, url: tab.url }]);
+    }
     await page.goto(tab.url + at);
     if (login !== undefined) await tab.logIn(...login);
     return tab;
@@ -87,9 +105,9 @@ export class Tab {
 
   /** Presses the button of this name; that of the question, if one is open. */
   async press(name: string | RegExp): Promise<void> {
-    const question = this.page.getByRole("dialog");
-    const scope = (await question.count()) > 0 ? question : this.page;
-    await scope.getByRole("button", { name, exact: true }).click();
+    // The question may open or close while the click waits.
+    const reachable = this.page.locator("dialog[open] *, body:not(:has(dialog)) *");
+    await this.page.getByRole("button", { name, exact: true }).and(reachable).click();
   }
 
   async untilText(text: string | RegExp): Promise<void> {

@@ -56,18 +56,20 @@ describeWithBrowser("the page", () => {
     expect((await asked).method()).toBe("POST");
   });
 
-  test.each([
-    ["#/node", "resident"],
-    ["#/commands", "Slow and large commands"],
-    ["#/keys?key=k", "Delete key"],
-  ])("%s recovers from a call that was lost", async (at, text) => {
+  test("the views recover from a call that was lost", async () => {
     tab = await browser.open(node.httpPort, { at: "#/console" });
     await tab.untilText("Type a command");
-    await tab.page.route("**/api/may", (route) => route.abort());
-    await tab.go(at);
-    await tab.untilText("does not answer");
-    await tab.page.unrouteAll({ behavior: "wait" });
-    await tab.untilText(text);
+    for (const [at, text] of [
+      ["#/node", "resident"],
+      ["#/commands", "Slow and large commands"],
+      ["#/keys?key=k", "Delete key"],
+    ]) {
+      await tab.page.route("**/api/may", (route) => route.abort());
+      await tab.go(at);
+      await tab.untilText("does not answer");
+      await tab.page.unrouteAll({ behavior: "wait" });
+      await tab.untilText(text);
+    }
   });
 
   test("a view that has failed comes back with the next site", async () => {

@@ -25,13 +25,9 @@ describeWithBrowser("actions", () => {
   });
   afterAll(() => Promise.all([browser.stop(), site.stop(), spare.stop()]));
 
-  /** A local visitor needs no login, so the page would not ask for one. */
-  async function open(user: string, password: string, options = {}): Promise<Tab> {
-    const opened = await browser.open(site.httpPort(), options);
-    const [name, value] = (await site.client().logIn(user, password)).cookie.split("=");
-    await opened.page.context().addCookies([{ name: name!, value: value!, url: opened.url }]);
-    await opened.page.reload();
-    return opened;
+  async function open(user: string, password: string): Promise<Tab> {
+    const { cookie } = await site.client().logIn(user, password);
+    return browser.open(site.httpPort(), { cookie });
   }
 
   const bar = () => tab.page.getByRole("region", { name: "Action", exact: true });

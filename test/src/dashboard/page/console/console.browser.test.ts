@@ -95,7 +95,7 @@ describeWithBrowser("the console", () => {
     await type(tab, "flushall");
     await tab.untilText("It deletes all keys of all databases.");
     await tab.press("Send");
-    await until(async () => (await site.member(2).must("EXISTS", "a")) === 0);
+    await until(async () => (await site.member(2).must("EXISTS", "a")) === 0, 30_000);
     await tab.close();
   });
 

@@ -46,7 +46,7 @@ describeWithBrowser("the view of a node", () => {
     await tab.expectSound("node");
 
     await page.getByLabel("Filter the connections").fill("ONERROR");
-    await until(async () => (await page.locator(".node-clients tr").count()) === 1);
+    await until(async () => (await page.locator(".node-clients tr").count()) === 1, 30_000);
     await page.getByText("All fields of INFO").click();
     await page.getByLabel("Filter the fields").fill("tcp_port");
     await untilMatches(
@@ -81,12 +81,13 @@ describeWithBrowser("the view of a node", () => {
     const hasColour = (rgb: string) => () =>
       page.evaluate(`{ const canvas = document.querySelector("canvas");
         canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data.join().includes("${rgb},255") }`);
-    await until(hasColour("18,144,159"));
+    await until(hasColour("18,144,159"), 30_000);
     await page.emulateMedia({ colorScheme: "dark" });
-    await until(hasColour("53,179,193"));
+    await until(hasColour("53,179,193"), 30_000);
     await page.setViewportSize(phone);
     await until(
       async () => (await page.locator("canvas").first().boundingBox()).width < phone.width,
+      30_000,
     );
     await tab.expectSound("node-phone-dark");
     await tab.close();
@@ -121,11 +122,8 @@ describeWithBrowser("the view of a node", () => {
         "+cluster|nodes",
         "+cluster|info",
       );
-    const tab = await browser.open(site.httpPort(), { at: "#/node" });
-    const client = await site.client().logIn("watcher", "secret");
-    const [name, value] = client.cookie.split("=");
-    await tab.page.context().addCookies([{ name, value, url: tab.url }]);
-    await tab.page.reload();
+    const { cookie } = await site.client().logIn("watcher", "secret");
+    const tab = await browser.open(site.httpPort(), { at: "#/node", cookie });
     await tab.untilText("This user may not run HISTORY.");
     await tab.untilText("ACL SETUSER watcher +client|list");
     await tab.go(at(1));

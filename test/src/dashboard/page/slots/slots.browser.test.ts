@@ -129,9 +129,9 @@ function views(): void {
     await tab.press("Turn on");
     await untilIn("Busiest slots", /B\/s/);
     expect(await settings()).toEqual(["yes", "cpu net", undefined, "yes", "yes", "yes"]);
+    // The first rates are rough.
     const busiest = card("Busiest slots").getByRole("button").first();
-    expect(await busiest.innerText()).toBe(`${hashSlot("load:0")}`);
-    await busiest.click();
+    await busiest.filter({ hasText: new RegExp(`^${hashSlot("load:0")}$`) }).click();
     await untilIn("Selected slot", "load:0");
     await tab.expectSound("slots-traffic");
     await tab.press("Turn off statistics");
