@@ -268,7 +268,8 @@ export class SystemCalls {
   private at(memory: Uint8Array, offset: number): Pointer {
     if (memory !== this.heldMemory) {
       this.heldMemory = memory.length > movableBytesMax ? memory : undefined;
-      this.heldPtr = ptr(memory);
+      // An empty array has no address, and none is needed.
+      this.heldPtr = memory.length === 0 ? this.eventPtr : ptr(memory);
     }
     return (this.heldPtr + offset) as Pointer;
   }

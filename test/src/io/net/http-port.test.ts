@@ -119,3 +119,13 @@ test("few descriptors are shared between clients and HTTP, and a peer may close 
   socket.end("GET /healthz HTTP/1.0\r\n\r\n");
   expect(await text(socket)).toEndWith("ok\n");
 });
+
+test("after a long response, the connection serves the next request", async () => {
+  const { client, httpPort } = await start(["--http-rest", "yes"]);
+  await client.must("SETRANGE", "long", 40_000, "x");
+  const requests = `GET /get/long HTTP/1.1\r\nHost: localhost\r\n\r\n${probe}`;
+  const socket = connect({ host: "127.0.0.1", port: httpPort });
+  socket.write(requests);
+  const statuses = (responses: string) => responses.match(/HTTP\/1\.1 \d+/g)?.join();
+  expect(statuses(await text(socket))).toBe("HTTP/1.1 200,HTTP/1.1 200");
+});
