@@ -394,6 +394,8 @@ export const dashboardAttemptsOfAll = { count: 100, everyMs: 1000 } as const;
 /** Batches of one call, and the elements of all lists and maps in its body. */
 export const dashboardBatchesMax = 2048;
 export const dashboardElementsMax = 256 * 1024;
+/** A reply of another node that this node decodes itself, which can take many times its size. */
+export const dashboardDecodedBytesMax = 1024 * 1024;
 /** Replies to one batch, to one call, and to all calls that are not answered yet. */
 export const dashboardBatchBytesMax = 16 * 1024 * 1024;
 export const dashboardCallBytesMax = 32 * 1024 * 1024;

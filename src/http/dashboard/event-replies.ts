@@ -5,16 +5,19 @@ import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { eventListBytesMax, historyEventsMax } from "../../base/limits.ts";
 import { type EventList, eventKinds, ownName, type SiteEvent } from "../../dashboard/history.ts";
 import type { Reply } from "../../resp/reply.ts";
+import { surveyMessagePack } from "../message-pack.ts";
 
 /** An older event is a mistake, and might not even be a date. */
 const ageMsMax = 100 * 365 * 86_400_000;
-const lengthsMax = { maxArrayLength: 16 * historyEventsMax, maxMapLength: 64 };
+const limits = { depthMax: 8, elementsMax: 256 * historyEventsMax, allowsMaps: true };
 
 /** Returns undefined if it is no list of events. Events of unknown kinds are left out. */
 export function readEventList(reply: Reply | undefined): EventList | undefined {
   if (reply?.type !== "string" || reply.text.length > eventListBytesMax) return undefined;
   try {
-    const { nowMs, events } = decode(latin1(reply.text), lengthsMax) as Record<string, unknown>;
+    const bytes = latin1(reply.text);
+    if (surveyMessagePack(bytes, limits) !== undefined) return undefined;
+    const { nowMs, events } = decode(bytes) as Record<string, unknown>;
     if (typeof nowMs !== "number" || !Array.isArray(events)) return undefined;
     return {
       nowMs,

@@ -1,5 +1,6 @@
 /** A session, as it is used from one address. The calls may keep what they have learnt by this object. */
 import { latin1 } from "../../base/bytes.ts";
+import { dashboardDecodedBytesMax } from "../../base/limits.ts";
 import { memoize } from "../../base/memoize.ts";
 import {
   type Batch,
@@ -59,7 +60,8 @@ export class Visit implements Visitor {
       runner.run(this.routeTo(address), { commands }, { allowance, withinMs }),
     );
     if ("failure" in result) return result.failure;
-    const replies = new ReplyReader().read(result.replies);
+    const limits = address === this.ownAddress ? {} : { bytesMax: dashboardDecodedBytesMax };
+    const replies = new ReplyReader(limits).read(result.replies);
     return replies.length === commands.length ? replies : silent("The node's reply is invalid.");
   }
 

@@ -31,7 +31,7 @@ async function handOver(work: Work, primary: SiteNode, replica: SiteNode): Promi
   const info = async (): Promise<string> => (await work.ask(primary, "INFO", "replication")).text;
   // FAILOVER takes the address by which the primary knows the replica.
   const port = portOf(replica);
-  const lines = (await info()).matchAll(new RegExp(`^slave\\d+:ip=([^,]+),port=${port},`, "gm"));
+  const lines = (await info()).matchAll(new RegExp(`^slave\\d+:ip=([^,\\s]+),port=${port},`, "gm"));
   const hosts = Array.from(lines, ([, host]) => host!);
   const host = hosts.length === 1 ? hosts[0]! : replica.host;
   await work.ask(primary, "FAILOVER", "TO", host, port, "TIMEOUT", String(jobCatchUpMsMax));

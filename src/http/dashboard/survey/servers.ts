@@ -100,7 +100,7 @@ class Walk {
   /** Tools such as `redis-cli --rdb` are listed with the port 0. */
   private replicasOf(primary: Server): Place[] {
     if (!isAnswer(primary.reading) || this.isFull) return [];
-    return [...primary.reading.info.matchAll(/^slave\d+:ip=([^,]+),port=([1-9]\d*)/gm)]
+    return [...primary.reading.info.matchAll(/^slave\d+:ip=([^,\s]+),port=([1-9]\d*)/gm)]
       .slice(0, surveyServersMax)
       .map(([, host = "", port = ""]) => this.seenFrom(primary, host, port));
   }

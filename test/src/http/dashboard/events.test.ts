@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
 import { latin1Text } from "../../../../src/base/bytes.ts";
 import { eventNodesPerCall } from "../../../../src/base/limits.ts";
+import { readEventList } from "../../../../src/http/dashboard/event-replies.ts";
 import { SiteEvents, sentinelEvents } from "../../../../src/http/dashboard/events.ts";
 import { EventLog } from "../../../../src/node/history/event-log.ts";
 import { eventLines, steppedClock } from "../../../support/history.ts";
@@ -124,6 +125,14 @@ test("replies that make no sense are left out, and such nodes are left alone", a
   expect(await lines()).toBe("start a, start b");
   await lines();
   expect(asked.slice(5)).toEqual(["a", "b"]);
+});
+
+test("lists in lists are refused before memory is reserved for them", () => {
+  const events = [{ atMs: 1, kind: "start", node: "", from: null, count: 0 }];
+  const nested = (depth: number) => Array.from({ length: depth }).reduce((inner) => [inner], 0);
+  const read = (depth: number) => readEventList(bulk({ nowMs: 2, events, more: nested(depth) })[0]);
+  expect(read(3)).toEqual({ nowMs: 2, events });
+  expect(read(50)).toBeUndefined();
 });
 
 test("a user who lacks a right is told which", async () => {

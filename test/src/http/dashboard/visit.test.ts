@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { dashboardDecodedBytesMax } from "../../../../src/base/limits.ts";
 import { CallRefusal } from "../../../../src/http/dashboard/visitor.ts";
 import { batchOf, resultText } from "../../../support/dashboard.ts";
 import { own, Rig } from "./support.ts";
@@ -34,6 +35,13 @@ test("if the site is not known, only the batches for other nodes fail", async ()
   const knows = () => Promise.reject(new CallRefusal(503, "No list."));
   const results = await rig.visitor().visit.run(batches, knows);
   expect(results.map(resultText)).toEqual(["silent: No list.", "+PONG\r\n"]);
+});
+
+test("a long reply of another node is passed on, but not decoded", async () => {
+  rig.neighbour.must(`SETRANGE long ${dashboardDecodedBytesMax} x`);
+  const { visit, run } = rig.visitor();
+  expect(await visit.ask("127.0.0.1:7002", [["GET", "long"]])).toMatchObject({ code: "silent" });
+  expect(await run("127.0.0.1:7002", "GET long")).toEndWith("x\r\n");
 });
 
 test("the own address is the announced one, or one that the node listens on", () => {

@@ -250,6 +250,17 @@ describe("servers", () => {
     expect(nodes.map(({ host }) => host)).toEqual(["10.0.0.1", "10.0.0.5", "10.0.0.5"]);
   });
 
+  test("the line of a replica does not continue in the next one", async () => {
+    const cut = info(
+      "run_id:me",
+      "role:master",
+      "slave0:ip=10.0.0.1",
+      listed(["10.0.0.2", 7001], 1),
+    );
+    const { nodes } = await setUp("standalone", { [own]: cut }).site();
+    expect(nodes.map(({ address }) => address)).toEqual(["10.0.0.2:7001", own]);
+  });
+
   test("a ring ends, and so does a long chain", async () => {
     const ring = {
       [own]: replica("me", ["10.0.0.1", 7001]),
