@@ -1,6 +1,5 @@
 /** What REST and the dashboard must know about a command before they send it. */
 import { CommandFlag } from "../../assembly/command-ids.ts";
-import { latin1 } from "../base/bytes.ts";
 import type { CommandRow } from "../commands/row.ts";
 import type { CommandTable } from "../commands/table.ts";
 import type { Words } from "../dashboard/protocol.ts";
@@ -13,7 +12,8 @@ export function looksLikeHttp([name = ""]: Words): boolean {
 export function rowOf(commands: CommandTable, [name = "", second]: Words): CommandRow | undefined {
   const row = name.includes("|") ? undefined : commands.lookup(name);
   if (row === undefined || row.subcommands.length === 0 || second === undefined) return row;
-  return commands.lookupLine([latin1(name), latin1(second)]);
+  const wanted = second.toLowerCase();
+  return row.subcommands.find((child) => child.name === wanted);
 }
 
 export function mayBlock({ flags, name }: CommandRow, words: Words): boolean {

@@ -3,7 +3,11 @@ export interface NodeSystem {
   /** Announces much work, so that the runtime compiles the code for it. */
   expectLoad?(): void;
   /** Is told how many bytes the host has allocated for a short time, and how many of them in large buffers. */
-  readonly garbage?: { add(bytes: number, bufferBytes?: number): void };
+  readonly garbage?: {
+    add(bytes: number, bufferBytes?: number): void;
+    /** For the end of such work: an idle node would keep the garbage. It takes some milliseconds. */
+    collectAll(): void;
+  };
   readonly pid: number;
   readonly executable: string;
   /** Absolute path of the configuration file; empty if there is none. */

@@ -121,6 +121,7 @@ export class Lanes {
 
   private tick(): void {
     this.isTickDue = false;
+    const wasInUse = this.open.size > 0;
     for (const lane of this.open) {
       const { channel, load, isLine } = lane;
       channel?.tick(tickMs);
@@ -130,6 +131,8 @@ export class Lanes {
     }
     for (const groups of this.bySession.values()) forgetUnused(groups);
     if (this.open.size > 0) this.tickLater();
+    // The last page was closed.
+    else if (wasInUse) this.node.system.garbage?.collectAll();
   }
 }
 

@@ -33,8 +33,12 @@ interface Task extends RunOptions {
   state: "waiting" | "sent" | "dropped";
 }
 
-/** About this many bytes are allocated for a batch, and this many for each byte of its replies. */
-const youngBytesPerBatch = 8000;
+/**
+ * The garbage that is reported for a batch, for a command, and for each byte of its replies. The first is about four times the truth:
+ * a page makes few calls, so it can afford to have its garbage collected before that takes much memory.
+ */
+const youngBytesPerBatch = 128 * 1024;
+const youngBytesPerCommand = 2000;
 const copiesOfReplies = 3;
 
 const lostLine = silent("The connection was lost, with its database and its transaction.");
@@ -96,7 +100,8 @@ export class Runner {
     lane.enqueue(() => this.perform(lane, task)).then(resolve, reject);
     const outcome = await promise;
     const bytes = "code" in outcome ? 0 : outcome.length;
-    node.system.garbage?.add(youngBytesPerBatch + copiesOfReplies * bytes, bytes);
+    const youngBytes = youngBytesPerBatch + youngBytesPerCommand * commands.length;
+    node.system.garbage?.add(youngBytes + copiesOfReplies * bytes, bytes);
     return "code" in outcome ? { failure: outcome } : { replies: outcome };
   }
 

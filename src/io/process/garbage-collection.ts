@@ -51,9 +51,11 @@ export class TrafficGarbage {
   private collect(): void {
     this.youngBytes = 0;
     if (this.bufferBytes < bufferBytesMax) this.collectYoung();
-    else {
-      this.bufferBytes = 0;
-      Bun.gc(true);
-    }
+    else this.collectAll();
+  }
+
+  collectAll(): void {
+    this.youngBytes = this.bufferBytes = 0;
+    Bun.gc(true);
   }
 }

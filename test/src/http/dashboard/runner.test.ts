@@ -217,8 +217,23 @@ test("the garbage of replies is reported, because the runtime would let it grow"
   const rig = new Rig();
   const reported: number[] = [];
   rig.node.system.garbage!.add = (bytes) => void reported.push(bytes);
-  await rig.visitor().visit.ask(own, [["ECHO", "x".repeat(100_000)]]);
-  expect(reported[0]).toBeGreaterThan(100_000);
+  const { visit } = rig.visitor();
+  await visit.ask(own, [["PING"]]);
+  await visit.ask(own, [["ECHO", "x".repeat(100_000)]]);
+  await visit.ask(own, Array(200).fill(["PING"]));
+  for (const bytes of reported.slice(1)) expect(bytes - reported[0]!).toBeGreaterThan(100_000);
+  expect(reported).toHaveLength(3);
+});
+
+test("all garbage is collected once, when the last connection has ended", async () => {
+  const rig = new Rig();
+  let count = 0;
+  rig.node.system.garbage!.collectAll = () => void count++;
+  await rig.visitor().run(own, "PING");
+  await rig.pass(dashboardIdleMsMax - tickMs);
+  expect(count).toBe(0);
+  await rig.pass(dashboardIdleMsMax);
+  expect(count).toBe(1);
 });
 
 test("the own node keeps to maxclients, and replies only when the write is safe", async () => {
