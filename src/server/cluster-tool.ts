@@ -37,6 +37,7 @@ function tlsOptions(configuration: Configuration): { words: string[]; input: str
     "--key": path(configuration.get(`${side}-key-file`)),
     "--cacert": path(configuration.get("tls-ca-cert-file")),
     "--cacertdir": path(configuration.get("tls-ca-cert-dir")),
+    "--tls-protocols": configuration.get("tls-protocols"),
     "--tls-ciphers": configuration.get("tls-ciphers"),
     "--tls-ciphersuites": configuration.get("tls-ciphersuites"),
     "--peer-name": configuration.get("tls-expected-peer-name"),

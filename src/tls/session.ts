@@ -34,6 +34,17 @@ export interface TlsSettings {
 
 export const defaultVersions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
+/** Reads a value of `tls-protocols`. Throws if it is invalid. */
+export function parseVersions(text: string): readonly TlsVersion[] {
+  if (text === "") return defaultVersions;
+  const words = new Set(text.toLowerCase().split(" "));
+  const versions = tlsVersions.filter((version) => words.has(version.toLowerCase()));
+  if (versions.length === words.size) return versions;
+  throw new Error(
+    "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.",
+  );
+}
+
 export interface TlsRole {
   readonly side: "server" | "client";
   readonly peerCheck: PeerCheck;

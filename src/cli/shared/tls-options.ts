@@ -1,5 +1,10 @@
 /** The TLS options of redis-cli, which all tools share. */
-import type { OpenSession, TlsContext, TlsSettings } from "../../tls/session.ts";
+import {
+  type OpenSession,
+  parseVersions,
+  type TlsContext,
+  type TlsSettings,
+} from "../../tls/session.ts";
 
 export const tlsUsage = `  --tls              Use TLS. With it:
     --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
@@ -7,6 +12,7 @@ export const tlsUsage = `  --tls              Use TLS. With it:
     --sni <host>                               the server name to ask for
     --peer-name <names>                        accept only a certificate for one of these, separated by spaces
     --insecure                                 accept any certificate
+    --tls-protocols <list>                     such as "TLSv1.2 TLSv1.3", which is the default
     --tls-ciphers <list>, --tls-ciphersuites <list>   for TLS 1.2 and for TLS 1.3`;
 
 const settingOfOption = [
@@ -16,6 +22,7 @@ const settingOfOption = [
   ["--key", "keyFile"],
   ["--sni", "serverName"],
   ["--peer-name", "peerNames"],
+  ["--tls-protocols", "protocols"],
   ["--tls-ciphers", "ciphers"],
   ["--tls-ciphersuites", "ciphersuites"],
 ] as const;
@@ -29,7 +36,9 @@ export const tlsOptionNames: readonly string[] = [
 export class TlsOptions {
   isOn = false;
   private isInsecure = false;
-  private readonly settings: TlsSettings & { serverName?: string; peerNames?: string } = {};
+  private readonly settings: TlsSettings & {
+    [name in "serverName" | "peerNames" | "protocols"]?: string;
+  } = {};
   private context: TlsContext | undefined;
 
   /** Separates the TLS options from all other words. */
@@ -71,6 +80,7 @@ export class TlsOptions {
     if (keyFile) this.settings.keyPassword ??= keyPassword(keyFile);
     this.context ??= createTlsContext({
       ...this.settings,
+      versions: parseVersions(this.settings.protocols ?? ""),
       systemAuthorities: !caFile && !caDirectory,
     });
     const context = this.context;

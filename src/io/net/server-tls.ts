@@ -7,13 +7,11 @@ import { directiveNames } from "../../config/directives.ts";
 import { createTlsContext } from "../../tls/context.ts";
 import { expectingNames } from "../../tls/peer-names.ts";
 import {
-  defaultVersions,
   type OpenSession,
+  parseVersions,
   type TlsContext,
   type TlsRole,
   type TlsSettings,
-  type TlsVersion,
-  tlsVersions,
 } from "../../tls/session.ts";
 import { pathBytes } from "../files/path.ts";
 
@@ -220,14 +218,4 @@ function clientIdentity(configuration: Configuration, log: Logger): TlsSettings 
   if (keyFile !== "")
     log.warning("tls-client-key-file has no effect without tls-client-cert-file.");
   return undefined;
-}
-
-function parseVersions(text: string): readonly TlsVersion[] {
-  if (text === "") return defaultVersions;
-  const words = new Set(text.toLowerCase().split(" "));
-  const versions = tlsVersions.filter((version) => words.has(version.toLowerCase()));
-  if (versions.length === words.size) return versions;
-  throw new Error(
-    "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.",
-  );
 }

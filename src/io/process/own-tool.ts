@@ -1,5 +1,6 @@
 /** Runs a tool of this executable as a child process. */
-import { existsSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
+import { attempt } from "../../base/attempt.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
 
 /** Still leads to the running program after an upgrade has replaced its file. */
@@ -36,6 +37,8 @@ export function startOwnTool(start: ToolStart): RunningTool {
     env: { ...Object.fromEntries(kept), ...start.variables },
     stdio: [latin1(start.input), "pipe", "pipe"],
   });
+  // If memory runs out, the kernel would end the larger process, which has the data.
+  attempt(() => writeFileSync(`/proc/${child.pid}/oom_score_adj`, "1000"));
   const read = async (stream: ReadableStream<Uint8Array>, use: (text: string) => void) => {
     for await (const bytes of stream) use(latin1Text(bytes));
   };

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { actionCommands, rightName } from "../../../../../src/dashboard/action-rights.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
 import { nodeAt, slotCountOf } from "../../../../../src/dashboard/site.ts";
+import { descriptorTargets } from "../../../../../src/io/process/open-files.ts";
 import { TestCluster, useExecutable } from "../../../../support/cluster/cluster.ts";
 import {
   DashboardClient,
@@ -219,6 +220,12 @@ describeWithRedis("slots that move one by one", () => {
     expect(readFileSync(`/proc/${toolPid}/environ`, "latin1")).not.toMatch(
       /(?:^|\0)(?:PATH|HOME)=/,
     );
+    expect(readFileSync(`/proc/${toolPid}/oom_score_adj`, "latin1")).toBe("1000\n");
+    const ofNode = [...descriptorTargets(site.member(0).pid).values()];
+    const shared = [...descriptorTargets(Number(toolPid)).values()].filter(
+      (target) => target.startsWith("socket:") && ofNode.includes(target),
+    );
+    expect(shared).toEqual([]);
     await client.call("stop-job", id);
     expect((await untilJob(client)).state).toBe("stopped");
     await expectNoOpenSlot();
@@ -306,6 +313,45 @@ test("with TLS the tool uses the node's certificate, and checks the names of pee
     expect(await add(1)).toStartWith("done: ");
     await cluster.member(2).must("CONFIG", "SET", ...stranger.map((it) => it.replace(/^--/, "")));
     expect(await add(2)).toMatch(/^failed: .*tls-expected-peer-name/);
+  } finally {
+    await cluster.stop();
+    authority.remove();
+  }
+});
+
+test("with TLS and a password: the survey, a failover and a rebalance; the tool keeps to tls-protocols", async () => {
+  const authority = new TestAuthority();
+  const httpPort = freePorts(1);
+  const cluster = await TestCluster.start({
+    kinds: Array(5).fill("atoll"),
+    places: Array(5).fill({ host: "127.0.0.1", tls: authority.clientOptions }),
+    args: [...authority.serverArguments, "--tls-cluster", "yes", "--tls-replication", "yes"],
+    ownArgs: { 0: dashboardArgs(httpPort) },
+    nodeTimeoutMs: 10_000,
+  });
+  try {
+    await cluster.form(3, (index) => (index === 3 ? 0 : null));
+    await fill(cluster);
+    await addOperator(cluster, "operator");
+    for (const member of cluster.members)
+      await member.must("CONFIG", "SET", "masterauth", "secret", "requirepass", "secret");
+    const client = await new DashboardClient(httpPort).logIn("operator", password);
+    const run = async (action: Action) => {
+      await untilSurveyed(client);
+      return outcomeOf(client, action);
+    };
+    const failover = (index: number) =>
+      run({ kind: "failover", replica: cluster.member(index).address, mode: "safe" });
+    expect(await failover(3)).toStartWith("done: ");
+    await cluster.untilAgreed();
+    expect(await run({ kind: "rebalance" })).toStartWith("done: 4,096 slots");
+    await expectAllKeys(cluster);
+    // The survey still has its connections.
+    await cluster.member(0).must("CONFIG", "SET", "tls-protocols", "TLSv1.3");
+    await cluster.member(3).must("CONFIG", "SET", "tls-protocols", "TLSv1.2");
+    const removal = await run({ kind: "remove-node", node: cluster.member(4).address });
+    expect(removal).toStartWith("failed: ");
+    expect(JSON.stringify(await client.call("job", null))).toContain("protocol version");
   } finally {
     await cluster.stop();
     authority.remove();
