@@ -32,5 +32,5 @@ export const longTests: readonly string[] = isFull
       "test/src/node/forwarding/spread/spread.{compat,servers}.test.ts",
       "test/src/node/forwarding/tunnel/tunnel.servers.test.ts",
       "test/src/node/migration/slot-migrations.down.test.ts",
-      "test/src/node/history/history.cluster.test.ts",
+      "test/src/node/history/history{,.cluster}.test.ts",
     ];
