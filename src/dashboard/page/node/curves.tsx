@@ -69,7 +69,9 @@ export function CurvesCard(props: CurvesProps): JSX.Element {
         ["hour", "Last hour"],
         ["day", "Last day"],
       ]}
-      onChange={(next) => location.assign(hrefWith({ span: next === "day" ? next : undefined }))}
+      onChange={(next) =>
+        location.assign(hrefWith({ address, span: next === "day" ? next : undefined }))
+      }
     />
   );
   const note =

@@ -100,13 +100,13 @@ function Shards(props: { label: string; shards: readonly (readonly Row[])[] }): 
           <tr>
             <th>Node</th>
             <th>State</th>
-            {columns.hasMachine && <th class="wide-only">Machine</th>}
+            {columns.hasMachine && <th class="overview-extra">Machine</th>}
             {columns.hasSlots && <th class="number wide-only">Slots</th>}
             <th class="number wide-only">Keys</th>
             <th class="overview-memory">Memory</th>
-            <th class="number wide-only">Commands/s</th>
+            <th class="number overview-extra">Commands/s</th>
             {columns.hasLag && <th class="number wide-only">Lag</th>}
-            <th class="overview-version wide-only">Version</th>
+            <th class="overview-version overview-extra">Version</th>
             <th class="wide-only">
               <span class="unseen">Actions</span>
             </th>
@@ -140,7 +140,7 @@ function NodeRow(props: Row & Record<"hasMachine" | "hasSlots" | "hasLag", boole
       <td title={node.problem?.text}>
         <StateBadge node={node} />
       </td>
-      {props.hasMachine && <td class="wide-only">{node.host || "–"}</td>}
+      {props.hasMachine && <td class="overview-extra">{node.host || "–"}</td>}
       {props.hasSlots && (
         <td class="number wide-only" title={rangesText(node, 8)}>
           {node.role === "primary" && !node.isWitness && countText(slotCountOf(node))}
@@ -148,13 +148,13 @@ function NodeRow(props: Row & Record<"hasMachine" | "hasSlots" | "hasLag", boole
       )}
       <td class="number wide-only">{facts ? amountText(keyCountOf(node)) : "–"}</td>
       <td class="overview-memory">{facts ? <Memory facts={facts} /> : "–"}</td>
-      <td class="number wide-only">{facts ? amountText(facts.commandsPerSecond) : "–"}</td>
+      <td class="number overview-extra">{facts ? amountText(facts.commandsPerSecond) : "–"}</td>
       {props.hasLag && (
         <td class="number wide-only">
           {node.role === "replica" && (lagBytes === null ? "–" : bytesText(lagBytes))}
         </td>
       )}
-      <td class="overview-version wide-only">
+      <td class="overview-version overview-extra">
         {facts ? `${facts.product} ${facts.version}` : "–"}
       </td>
       <td class="overview-actions number wide-only">
@@ -170,7 +170,7 @@ function Memory({ facts }: { facts: NodeFacts }): JSX.Element {
     <div>
       <span>
         {bytesText(facts.memoryBytes)}
-        {part > 0 && <span class="muted wide-only"> of {bytesText(facts.ceilingBytes)}</span>}
+        {part > 0 && <span class="muted overview-extra"> of {bytesText(facts.ceilingBytes)}</span>}
       </span>
       {part > 0 && (
         <Meter part={part} tone={part >= memoryPartHigh && !facts.evicts ? "warning" : "accent"} />

@@ -63,6 +63,10 @@ describeWithBrowser("the overview", () => {
     await untilRow(tab, victim.port, "In sync");
     await tab.page.emulateMedia({ colorScheme: "dark" });
     await tab.expectSound("overview-dark");
+    await tab.page.setViewportSize({ width: 768, height: 900 });
+    const last = await tab.page.getByRole("button", { name: `Remove ${heir.port}` }).boundingBox();
+    expect(last.x + last.width).toBeLessThan(768);
+    await tab.expectSound("overview-tablet");
     await tab.page.setViewportSize(phone);
     await tab.expectSound("overview-phone");
   }, 180_000);
