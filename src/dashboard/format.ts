@@ -20,9 +20,9 @@ export function roughText(count: number): string {
   return scaled(count, 1000, countUnits);
 }
 
-/** `16,384`. */
+/** `16,384`. `toLocaleString` would take many times as long. */
 export function countText(count: number): string {
-  return Math.round(count).toLocaleString("en-US");
+  return String(Math.round(count)).replace(/\B(?=(?:\d{3})+$)/g, ",");
 }
 
 /** `1 key`, `2 keys`. */

@@ -1,5 +1,6 @@
+import { latin1 } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { array, bulk, error, integer, map } from "../../base/reply.ts";
+import { error } from "../../base/reply.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import type { HostReply } from "../host-command.ts";
 import { type UsageMetric, usageMetrics } from "../stats/slot-usage.ts";
@@ -76,9 +77,19 @@ function measure(
   return node.diagnostics.slotUsage.of(slot, metric);
 }
 
+/** Written as text: a dozen reply values for each of thousands of slots would take several times as long. */
 function reply(cluster: ClusterRuntime, call: HostCall, slots: readonly number[]): HostReply {
   const metrics = metricsOf(call);
-  const statsOf = (slot: number) =>
-    map(metrics.map((metric) => [bulk(metric), integer(measure(cluster, call, slot, metric))]));
-  return array(slots.map((slot) => array([integer(slot), statsOf(slot)])));
+  const { slotDeletions } = cluster;
+  const { slotUsage } = call.node.diagnostics;
+  const mapHead = call.protocol === 3 ? `%${metrics.length}` : `*${2 * metrics.length}`;
+  const [keys, time, input, output] = metrics.map((name) => `\r\n$${name.length}\r\n${name}\r\n:`);
+  let text = `*${slots.length}`;
+  for (const slot of slots) {
+    text += `\r\n*2\r\n:${slot}\r\n${mapHead}${keys}${slotDeletions.countKeys(slot)}`;
+    if (time === undefined) continue;
+    const used = (metric: UsageMetric): number => slotUsage.of(slot, metric);
+    text += `${time}${used("cpu-usec")}${input}${used("network-bytes-in")}${output}${used("network-bytes-out")}`;
+  }
+  return { kind: "encoded", bytes: latin1(`${text}\r\n`) };
 }

@@ -28,7 +28,12 @@ export async function measureDashboard(plan: Plan, programs: Programs): Promise<
     report(
       `A view that is opened and stays open for ${(lengthMs / 1000).toFixed(0)} s, with six nodes\n` +
         "(+-: two standard errors of the loss; node, others: added processor time, of one core, without load)",
-      await openPageTable(site, viewsOf("open"), lengthMs, programs),
+      await openPageTable(
+        site,
+        viewsOf("open").filter(({ isPart }) => !isPart),
+        lengthMs,
+        programs,
+      ),
     );
   }
   for (const [part, nodes, keys] of [

@@ -7,9 +7,10 @@ import type { BenchSite, View } from "./site.ts";
 const SHOWN_MS_MAX = 1000;
 
 /** Runs in the page before its own code. The page's clock begins with the navigation. */
-function stopwatch({ content }: View): string {
+function stopwatch({ content, isPart = false }: View): string {
   return `new MutationObserver((_, observer) => {
-    if (!document.querySelector(${JSON.stringify(content)}) || document.querySelector(".loading")) return;
+    if (!document.querySelector(${JSON.stringify(content)})) return;
+    if (!${isPart} && document.querySelector(".loading")) return;
     observer.disconnect();
     // A task after the next frame runs when that has been painted.
     requestAnimationFrame(() => scheduler.postTask(() => (window.shownMs = performance.now())));

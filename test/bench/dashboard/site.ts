@@ -12,11 +12,14 @@ export interface View {
   readonly at: string;
   /** Selects something that the page has only when it shows the view's data. */
   readonly content: string;
+  /** It counts as shown while other parts still load. */
+  readonly isPart?: boolean;
 }
 
 export const VIEWS: readonly View[] = [
   { name: "overview", at: "#/", content: "main tbody tr" },
   { name: "node", at: "#/node", content: "main canvas" },
+  { name: "slots, the map alone", at: "#/slots", content: "main canvas", isPart: true },
   { name: "slots by owner", at: "#/slots", content: "main canvas" },
   { name: "slots by keys", at: "#/slots?by=keys", content: "main canvas" },
   { name: "slots by traffic", at: "#/slots?by=traffic", content: "main canvas" },

@@ -3,7 +3,12 @@
 /** Of the arguments of one call. */
 const chunkLength = 8192;
 
+const lenientDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
 export function byteText(bytes: Uint8Array): string {
+  // Most replies are ASCII, which the browser decodes many times faster. Its "latin1" would change some other bytes.
+  const ascii = lenientDecoder.decode(bytes);
+  if (ascii.length === bytes.length && !ascii.includes("\ufffd")) return ascii;
   let text = "";
   for (let at = 0; at < bytes.length; at += chunkLength)
     text += String.fromCharCode(...bytes.subarray(at, at + chunkLength));

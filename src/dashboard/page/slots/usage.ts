@@ -5,14 +5,13 @@ import { allSlotCount } from "../../findings/finding.ts";
 import type { Words } from "../../protocol.ts";
 import { type SiteNode, slotCountOf } from "../../site.ts";
 import { type Gap, type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
-import { fieldsOf } from "../data/replies.ts";
 import type { Change } from "../data/setting.ts";
 
 export const statsDirective = "cluster-slot-stats-enabled";
 export const statsCommand = "CLUSTER SLOT-STATS";
 
 /** Of one node in one call, for which its clients wait; and in one command, which shall stay out of its slow log. */
-const pieceSlotsMax = 1024;
+const pieceSlotsMax = 2048;
 const commandSlotsMax = 256;
 /** A node without SLOT-STATS gets a command for each slot, which shows in its statistics. */
 export const countEveryMs = 60_000;
@@ -69,15 +68,21 @@ function split(slots: readonly number[], lengthMax: number): number[][] {
   );
 }
 
+/** Builds no map, because it runs for every slot. */
+function numberIn({ items }: Reply, name: string): number | undefined {
+  for (let at = 0; at < items.length; at += 2)
+    if (items[at]!.text === name) return Number(items[at + 1]?.text);
+  return undefined;
+}
+
 function useOf(owner: string, atMs: number, stats: Reply, old: SlotUse | undefined): SlotUse {
-  const fields = fieldsOf(stats);
-  const number = (name: string): number => Number(fields.get(name)?.text ?? 0);
-  const keys = number("key-count");
-  if (!fields.has("network-bytes-in")) return { owner, atMs, keys };
+  const keys = numberIn(stats, "key-count") ?? 0;
+  const bytesIn = numberIn(stats, "network-bytes-in");
+  if (bytesIn === undefined) return { owner, atMs, keys };
   const total = {
-    bytesIn: number("network-bytes-in"),
-    bytesOut: number("network-bytes-out"),
-    microseconds: number("cpu-usec"),
+    bytesIn,
+    bytesOut: numberIn(stats, "network-bytes-out") ?? 0,
+    microseconds: numberIn(stats, "cpu-usec") ?? 0,
   };
   const before = old?.owner === owner ? old.total : undefined;
   if (old === undefined || before === undefined) return { owner, atMs, keys, total };

@@ -16,16 +16,20 @@ test("slots are read in bounded pieces, however they are spread", async () => {
     [Number(first), ["key-count", 3]],
   ]);
   const scattered = Array.from({ length: 300 }, (_, at) => [4000 + 2 * at, 4000 + 2 * at]);
-  const nodes = [owner(1, [[0, 1100]]), owner(2, scattered)];
+  const nodes = [owner(1, [[0, 2100]]), owner(2, scattered)];
   const { slots } = await new UsageReader(inquiry, () => 0).read(nodes);
   expect(sent.map((line) => line.replace(" CLUSTER SLOT-STATS SLOTSRANGE", ":"))).toEqual([
     "1: 0 255",
     "1: 256 511",
     "1: 512 767",
     "1: 768 1023",
+    "1: 1024 1279",
+    "1: 1280 1535",
+    "1: 1536 1791",
+    "1: 1792 2047",
     "2: 4000 4510",
     "2: 4512 4598",
-    "1: 1024 1100",
+    "1: 2048 2100",
   ]);
   expect(slots[4512]).toEqual({ owner: "h:2", atMs: 0, keys: 3 });
 });
@@ -97,7 +101,7 @@ test("a silent node is asked only for its first piece, and the others are read",
   const nodes = [owner(1, [[0, 8999]]), owner(2, [[9000, 9000]])];
   const { slots, gaps } = await new UsageReader(inquiry, () => 0).read(nodes);
   expect([slots[0], slots[9000].keys]).toEqual([undefined, 1]);
-  expect(sent.findLast((line) => line.startsWith("1 "))).toEndWith(" 1023");
+  expect(sent.findLast((line) => line.startsWith("1 "))).toEndWith(" 2047");
   expect(gaps).toEqual([[nodes[0], { code: "silent", text: "no answer" }]]);
 });
 
