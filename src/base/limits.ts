@@ -440,8 +440,9 @@ export const jobShutdownMsMax = 5000;
 
 // The dashboard's survey of the nodes.
 
-/** A survey waits this long for other nodes. */
+/** A survey waits this long for other nodes; up to so many times, while their answers keep coming. */
 export const surveyWaitMs = 600;
+export const surveyWaitsMax = 5;
 /** A request is given up after this time. Until then the node gets no other. */
 export const surveyReplyMsMax = 5000;
 /** A node that has refused the user is not asked again for this long. */

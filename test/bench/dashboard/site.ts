@@ -41,7 +41,7 @@ export class BenchSite implements AsyncDisposable {
     const site = new BenchSite();
     try {
       progress(`starting ${nodes} nodes`);
-      while (site.servers.length < nodes) await site.add(programs);
+      while (site.servers.length < nodes) await site.add(programs, nodes > 6);
       const addresses = site.servers.map(({ port }) => `127.0.0.1:${port}`);
       const create = [
         "cluster",
@@ -63,10 +63,12 @@ export class BenchSite implements AsyncDisposable {
     }
   }
 
-  private async add({ atoll }: Programs): Promise<void> {
+  private async add({ atoll }: Programs, isLarge: boolean): Promise<void> {
     const httpPort = freePort();
     const directives = ["--cluster-enabled", "yes", "--cluster-slot-stats-enabled", "yes"];
     directives.push(...dashboardArgs(httpPort));
+    // With the usual timeout, the pings of 100 nodes fill two cores. At a real site they do not run beside the browser.
+    if (isLarge) directives.push("--cluster-node-timeout", "600000");
     // In the mode "cluster" it would take all slots.
     const options = { name: "atoll", command: atoll, mode: "standalone", directives } as const;
     this.servers.push(await BenchServer.start(options));

@@ -29,6 +29,8 @@ export function silence(text: string): Problem {
 const noAnswer = silence("Its reply is overdue.");
 
 export class Readings {
+  /** When the last answer came. */
+  answeredMs = Number.NEGATIVE_INFINITY;
   private readonly asking = new Set<string>();
   /** Denials, and readings that came too late for their survey. */
   private readonly kept = new Map<string, { reading: Reading; untilMs: number }>();
@@ -66,7 +68,8 @@ export class Readings {
     if (!Array.isArray(replies)) return problemOf(replies);
     const reply = replies[0]!;
     if (reply.type === "error") return problemOf(reply);
-    return { info: reply.text, askedMs, answeredMs: this.clock.monotonicMs() };
+    this.answeredMs = this.clock.monotonicMs();
+    return { info: reply.text, askedMs, answeredMs: this.answeredMs };
   }
 
   forgetOld(): void {

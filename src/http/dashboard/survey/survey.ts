@@ -8,6 +8,7 @@ import {
   surveyRestMs,
   surveyServersMax,
   surveyWaitMs,
+  surveyWaitsMax,
 } from "../../../base/limits.ts";
 import { memoize } from "../../../base/memoize.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
@@ -153,9 +154,7 @@ class Surveyor {
     readings.forgetOld();
     const ownReading = await readings.ask(own.address);
     if (!isAnswer(ownReading)) throw refusal(ownReading.text);
-    const { system } = this.node;
-    // If this node was stalled, the answers of the others are waiting in its sockets.
-    const deadline = new Promise<void>((end) => system.after(surveyWaitMs, () => system.soon(end)));
+    const deadline = new Promise<void>((end) => this.waitWhileAnswered(surveyWaitsMax, end));
     const askSelf = async (commands: readonly Words[]): Promise<Reply[]> => {
       if (commands.length === 0) return [];
       const replies = await visitor.ask(own.address, commands, surveyReplyMsMax);
@@ -166,6 +165,19 @@ class Surveyor {
       address === own.address ? ownReading : readings.read(address, deadline),
     );
     return { own, ownReading, askSelf, read };
+  }
+
+  /** While answers keep coming, those that are missing may only be last in the queue. */
+  private waitWhileAnswered(waitsLeft: number, end: () => void): void {
+    const { clock, system } = this.node;
+    const middleMs = clock.monotonicMs() + surveyWaitMs / 2;
+    const decide = (): void => {
+      if (waitsLeft > 1 && this.readings.answeredMs > middleMs)
+        this.waitWhileAnswered(waitsLeft - 1, end);
+      else end();
+    };
+    // If this node was stalled, the answers of the others are waiting in its sockets.
+    system.after(surveyWaitMs, () => system.soon(decide));
   }
 }
 

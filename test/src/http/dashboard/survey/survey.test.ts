@@ -54,7 +54,13 @@ function setUp(mode, infos, ownReplies = {}, forbidden = "") {
     return result;
   };
   const timesAsked = (address) => world.asked.filter((each) => each === address).length;
-  return { world, site, timesAsked, knows: (address) => survey.knows(visitor, address) };
+  return {
+    world,
+    site,
+    start: () => survey.site(visitor),
+    timesAsked,
+    knows: (address) => survey.knows(visitor, address),
+  };
 }
 
 const outline = ({ nodes }: Site) =>
@@ -125,6 +131,29 @@ describe("a cluster", () => {
     expect([await knows("x:1"), timesAsked(other)]).toEqual([false, 2]);
     world.nowMs += surveyKnownMs + 1;
     expect([await knows(other), timesAsked(other)]).toEqual([true, 3]);
+  });
+
+  test("waits while answers keep coming, but not for a frozen node", async () => {
+    const addresses = [7001, 7002, 7003].map((port) => `127.0.0.1:${port}`);
+    const answers = addresses.map(() => Promise.withResolvers());
+    const { start, world } = cluster(
+      addresses.map((it) => line(it, it, "master")),
+      Object.fromEntries(addresses.map((it, at) => [it, answers[at].promise])),
+    );
+    const site = start();
+    for (const answer of [answers[0], answers[1], undefined]) {
+      await new Promise(setImmediate);
+      world.nowMs += surveyWaitMs;
+      answer?.resolve(primary("b"));
+      await new Promise(setImmediate);
+      for (const end of world.deadlines.splice(0)) end();
+    }
+    expect((await site).nodes.map(({ facts }) => facts !== null)).toEqual([
+      true,
+      true,
+      true,
+      false,
+    ]);
   });
 
   test("has the state and the witnesses, if the user may see them", async () => {
