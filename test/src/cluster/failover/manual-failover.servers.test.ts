@@ -16,7 +16,10 @@ test("a primary that wakes up after the failover's end redirects the write that 
     // The election waits for this vote.
     voter.pause();
     await replica.must("CLUSTER", "FAILOVER");
-    await until(() => primary.log.includes("Failover auth granted"));
+    // The primary logs its vote before it has saved and sent it.
+    await until(async () =>
+      (await replica.fields("cluster")).has("cluster_stats_messages_auth-ack_received"),
+    );
     const reply = client.rawCall("SET", "b", "1");
     await untilBlocked(primary, 1);
     primary.pause();
