@@ -126,13 +126,16 @@ test("atoll up prints few lines and commands that work, and status says why a no
   const port = freePorts(3);
   const place = `--dir "${directory}/Ann's \\$data"`;
   const env = { REDISCLI_AUTH: "secret" };
+  // The usual ports of the dashboard would be among those that outgoing connections take.
+  const ports = `--port ${port} --dashboard-port ${freePorts(3)}`;
   const { text } = shell(
-    `"$0" up -d --nodes 3 --replicas 0 --port ${port} ${place} -- --requirepass secret`,
+    `"$0" up -d --nodes 3 --replicas 0 ${ports} ${place} -- --requirepass secret`,
   );
   const suggested = (label: string): string =>
     new RegExp(`^${label} +(.*)`, "m").exec(text)?.[1] ?? "false";
   try {
-    expect(text.trim().split("\n")).toHaveLength(8);
+    expect(text.trim().split("\n")).toHaveLength(9);
+    expect(suggested("Dashboard")).toStartWith("http://127.0.0.1:");
     expect(shell(`echo secret | ${suggested("Connect with")} set key value`).text).toBe("OK\n");
     const status = suggested("Show the nodes");
     expect(shell(status, env).code).toBe(0);
