@@ -93,6 +93,8 @@ export function createServer(
     soon: (action) => time.after(0, action),
     after: (milliseconds, action) => time.after(milliseconds, action),
     cancelSlack: () => undefined,
+    residentBytes: () => 0,
+    usage: () => ({ userSeconds: 0, systemSeconds: 0, mainUserSeconds: 0, mainSystemSeconds: 0 }),
   };
   const write = (line: string): void => {
     options.log.push(line.trimEnd());
