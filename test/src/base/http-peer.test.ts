@@ -28,6 +28,7 @@ test("the routes learn both ends of a connection, by one object for all its requ
     remoteAddress: `${socket.localAddress}:${socket.localPort}`,
     localAddress: `127.0.0.2:${port}`,
     usesTls: false,
+    isDashboardOnly: false,
   });
   expect(peers[1]).toBe(peers[0]);
   configuration.set(["http-port", "0"]);

@@ -6,7 +6,7 @@ import * as limits from "../../../src/base/limits.ts";
 
 test("each stated limit is used by the source", () => {
   const cwd = join(import.meta.dir, "../../../src");
-  const words = [...new Bun.Glob("**/*.ts").scanSync({ cwd, absolute: true })].flatMap(
+  const words = [...new Bun.Glob("**/*.{ts,tsx}").scanSync({ cwd, absolute: true })].flatMap(
     (path) => readFileSync(path, "utf8").match(/\w+/g) ?? [],
   );
   const isUnused = (name: string): boolean => words.indexOf(name) === words.lastIndexOf(name);
