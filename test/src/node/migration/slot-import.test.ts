@@ -150,6 +150,8 @@ test("a replica hides the copies, and deletes them as primary although the sourc
   await sendKeys("w", ["SET w 1"]);
   await until(async () => String(await replica.must("KEYS", "w")) === "", WAIT_MS);
   expect(await keysOf(replica, "w")).toBe(1);
+  // TAKEOVER drops what the replica has not got yet, such as the deletions that end the test before.
+  await until(async () => (await keysOf(replica, "s")) === 0, WAIT_MS);
   await replica.must("CLUSTER", "FAILOVER", "TAKEOVER");
   [target, replica] = [replica, target];
   await until(async () => (await keysOf(target, "w")) === 0, WAIT_MS);
