@@ -31,3 +31,10 @@ export function isError(reply: Reply, pattern: RegExp): boolean {
 export function isStatus(reply: Reply, text: string): boolean {
   return reply.type === "status" && reply.text === text;
 }
+
+/** Returns a list in which names and values alternate as a map. */
+export function fieldsOf({ items }: Reply): Map<string, Reply> {
+  const fields = new Map<string, Reply>();
+  for (let at = 0; at + 1 < items.length; at += 2) fields.set(items[at]!.text, items[at + 1]!);
+  return fields;
+}

@@ -93,10 +93,3 @@ export function refusal(command: string, { text }: Reply): Missing {
   const detail = reason === "is refused" ? ` (${fromByteText(text.slice(0, 200))})` : "";
   return { cause: "refused", text: `${command} ${reason}${detail}` };
 }
-
-/** Reads a list in which names and values alternate. */
-export function fieldsOf({ items }: Reply): Map<string, Reply> {
-  const fields = new Map<string, Reply>();
-  for (let at = 0; at + 1 < items.length; at += 2) fields.set(items[at]!.text, items[at + 1]!);
-  return fields;
-}

@@ -1,10 +1,11 @@
 /** Asks a sentinel about one primary, then the sentinels that it knows, and so on. */
+
 import { fromByteText } from "../../base/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import { infoText } from "../../resp/info-fields.ts";
-import { isError, type Reply } from "../../resp/reply.ts";
+import { fieldsOf, isError, type Reply } from "../../resp/reply.ts";
 import type { RespClient } from "../shared/resp-client.ts";
-import { type Access, fieldsOf } from "./access.ts";
+import type { Access } from "./access.ts";
 import {
   distinct,
   type Facts,

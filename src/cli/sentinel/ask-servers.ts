@@ -1,12 +1,13 @@
 /** Asks the servers that the sentinels name what a failover would need of them. No command here changes anything. */
+
 import { fromByteText } from "../../base/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import { infoText } from "../../resp/info-fields.ts";
-import { isError, isStatus, type Reply } from "../../resp/reply.ts";
+import { fieldsOf, isError, isStatus, type Reply } from "../../resp/reply.ts";
 import { parseServerInfo } from "../../sentinel/watch/server-info.ts";
 import { passwordHash } from "../shared/password-hash.ts";
 import type { RespClient } from "../shared/resp-client.ts";
-import { type Access, fieldsOf, refusal } from "./access.ts";
+import { type Access, refusal } from "./access.ts";
 import {
   distinct,
   type Facts,

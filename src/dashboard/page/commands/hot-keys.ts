@@ -1,7 +1,7 @@
 /** The most used keys of many nodes as one list. */
+import { fieldsOf } from "../../../resp/reply.ts";
 import type { SiteNode } from "../../site.ts";
 import { type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
-import { fieldsOf } from "../data/replies.ts";
 
 export const hotKeysDirective = "hotkeys-top-k";
 export const hotKeysMax = 100;

@@ -1,9 +1,9 @@
 /** What the console remembers: the commands with their replies, and the state of its connections. */
+import { messageOf } from "../../../base/attempt.ts";
 import { hasSecret } from "../../../commands/secrets.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Batch, Words } from "../../protocol.ts";
 import { type Answer, isFailure, runAll } from "../data/api.ts";
-import { messageOf } from "../data/hooks.ts";
 import { replyText } from "./lines.ts";
 
 const exchangesMax = 100;

@@ -2,6 +2,7 @@
 
 import { createContext } from "preact";
 import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { messageOf } from "../../../base/attempt.ts";
 import type { Session } from "../../protocol.ts";
 import type { Site } from "../../site.ts";
 import { NoAnswer } from "./api.ts";
@@ -13,10 +14,6 @@ export interface Loaded<Value> {
   readonly value: Value | undefined;
   readonly error: string | undefined;
   reload(): void;
-}
-
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /**

@@ -31,10 +31,3 @@ export function decodeReplies(bytes: Uint8Array): Reply[] {
   while (at < input.length) replies.push(next());
   return replies;
 }
-
-/** Returns a list in which names and values alternate as a map. */
-export function fieldsOf({ items }: Reply): Map<string, Reply> {
-  const fields = new Map<string, Reply>();
-  for (let at = 0; at + 1 < items.length; at += 2) fields.set(items[at]!.text, items[at + 1]!);
-  return fields;
-}

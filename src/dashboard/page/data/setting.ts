@@ -1,7 +1,7 @@
 /** Reads and changes a directive at all nodes that have it. */
+import { fieldsOf } from "../../../resp/reply.ts";
 import type { SiteNode } from "../../site.ts";
 import { type Gap, gapsText, type Inquiry, isGap, type Request } from "./inquiry.ts";
-import { fieldsOf } from "./replies.ts";
 
 /** The values by name, for each node that has answered. */
 export type Settings = ReadonlyMap<string, ReadonlyMap<string, string>>;

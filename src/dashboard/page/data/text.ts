@@ -1,4 +1,5 @@
 /** Keys, values and names are bytes, held as one character for each. These functions lead to Unicode and back. */
+import { escapeByte } from "../../../base/characters.ts";
 
 /** Of the arguments of one call. */
 const chunkLength = 8192;
@@ -40,8 +41,7 @@ export function unicodeOf(bytes: string): string | undefined {
 const shortEscapes: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 function escaped(bytes: string): string {
-  const one = (byte: string): string =>
-    shortEscapes[byte] ?? `\\x${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  const one = (byte: string): string => shortEscapes[byte] ?? escapeByte(byte);
   return [...bytes].map(one).join("");
 }
 

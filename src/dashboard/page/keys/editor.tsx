@@ -1,8 +1,9 @@
 /** The form for every change that needs input. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useId, useRef, useState } from "preact/hooks";
+import { messageOf } from "../../../base/attempt.ts";
 import type { Words } from "../../protocol.ts";
-import { messageOf } from "../data/hooks.ts";
 import { Question } from "../parts/question.tsx";
 import { bytesIn, type Draft, draftOf } from "./draft.ts";
 import type { Input } from "./kinds.ts";

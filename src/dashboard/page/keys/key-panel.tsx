@@ -1,8 +1,9 @@
 /** The open key. */
+
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { fieldsOf } from "../../../resp/reply.ts";
 import { bytesText, counted } from "../../format.ts";
-import { fieldsOf } from "../data/replies.ts";
 import { Badge, Card, Empty, Table, WhenLoaded } from "../parts/parts.tsx";
 import { hrefToKey } from "./address.ts";
 import { Collection } from "./collection.tsx";

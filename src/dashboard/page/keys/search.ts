@@ -1,4 +1,5 @@
 /** A search for keys. It scans in small steps, and only until it has as many names as the list wants to show. */
+import { messageOf } from "../../../base/attempt.ts";
 import {
   keyListBytesMax,
   keyListCountMax,
@@ -8,7 +9,6 @@ import {
 } from "../../../base/limits.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Words } from "../../protocol.ts";
-import { messageOf } from "../data/hooks.ts";
 import type { Pattern } from "./escapes.ts";
 import { scanStep } from "./scan.ts";
 import { accepted, type Store } from "./store.ts";

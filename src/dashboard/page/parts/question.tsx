@@ -1,7 +1,8 @@
 /** The question before each change: it says what will happen, and stays open with the error if that fails. */
+
 import type { ComponentChildren, JSX } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { messageOf } from "../data/hooks.ts";
+import { messageOf } from "../../../base/attempt.ts";
 import { Notice } from "./parts.tsx";
 
 interface QuestionProps {

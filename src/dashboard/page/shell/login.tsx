@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { messageOf } from "../../../base/attempt.ts";
 import { call } from "../data/api.ts";
-import { messageOf } from "../data/hooks.ts";
 import { fromTyped } from "../data/text.ts";
 import { Notice } from "../parts/parts.tsx";
 import { Brand } from "./brand.tsx";

@@ -1,12 +1,14 @@
 /** What is around every view: the navigation, the user, and the site, which it keeps up to date. */
+
 import type { ComponentChildren, ComponentType, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
+import { messageOf } from "../../../base/attempt.ts";
 import type { Session } from "../../protocol.ts";
 import { WithActions } from "../actions/actions.tsx";
 import { CommandsView } from "../commands/commands.tsx";
 import { ConsoleView } from "../console/console.tsx";
 import { call, pollMsMax } from "../data/api.ts";
-import { messageOf, SurroundingsContext, useLoaded, useSurroundings } from "../data/hooks.ts";
+import { SurroundingsContext, useLoaded, useSurroundings } from "../data/hooks.ts";
 import { hrefOf, useRoute, type ViewName } from "../data/route.ts";
 import { shown } from "../data/text.ts";
 import { KeysView } from "../keys/keys.tsx";

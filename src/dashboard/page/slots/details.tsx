@@ -2,12 +2,13 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { messageOf } from "../../../base/attempt.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { allSlotCount } from "../../findings/finding.ts";
 import { microsecondsText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
 import type { SiteNode } from "../../site.ts";
-import { messageOf, useLoaded, useSurroundings } from "../data/hooks.ts";
+import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { gapsText, type Inquiry, isGap, isSilent } from "../data/inquiry.ts";
 import { fromTyped } from "../data/text.ts";
 import { KeyLink } from "../parts/key-link.tsx";
