@@ -11,7 +11,7 @@ const HOST_ORDER: readonly (readonly string[])[] = [
   ["resp"],
   ["config", "commands", "tls", "dashboard"],
   ["acl", "engine", "lua"],
-  ["cluster", "replication", "persistence", "sentinel"],
+  ["cluster", "replication", "persistence", "sentinel", "keeper"],
   ["node"],
   ["io", "http"],
   ["server", "cli"],
@@ -57,7 +57,7 @@ const ENGINE_ORDER: readonly (readonly string[])[] = [
 ];
 
 /** Folders of the same group that must not import from each other. */
-const CORES = ["cluster", "replication", "persistence", "sentinel"];
+const CORES = ["cluster", "replication", "persistence", "sentinel", "keeper"];
 
 /** Patterns in the source that show access to the outside of a core. */
 const FORBIDDEN_IN_CORES: readonly (readonly [name: string, pattern: RegExp])[] = [

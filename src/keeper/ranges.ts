@@ -1,0 +1,34 @@
+/** Sets of slots, as ranges in rising order. */
+import type { SlotRange } from "../resp/node-lines.ts";
+
+export function countOf(ranges: readonly SlotRange[]): number {
+  return ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
+}
+
+/** `removed` may be in any order. */
+export function without(ranges: readonly SlotRange[], removed: readonly SlotRange[]): SlotRange[] {
+  let rest = [...ranges];
+  for (const cut of removed) {
+    rest = rest
+      .flatMap(({ first, last }) => [
+        { first, last: Math.min(last, cut.first - 1) },
+        { first: Math.max(first, cut.last + 1), last },
+      ])
+      .filter(({ first, last }) => first <= last);
+  }
+  return rest;
+}
+
+export function common(left: readonly SlotRange[], right: readonly SlotRange[]): SlotRange[] {
+  return without(left, without(left, right));
+}
+
+/** Returns the last `count` slots. */
+export function lastOf(ranges: readonly SlotRange[], count: number): SlotRange[] {
+  const taken: SlotRange[] = [];
+  for (const { first, last } of ranges.toReversed()) {
+    const missing = count - countOf(taken);
+    if (missing > 0) taken.unshift({ first: Math.max(first, last - missing + 1), last });
+  }
+  return taken;
+}

@@ -1,0 +1,135 @@
+/**
+ * What boxes tell each other, and what a box knows about itself. Boxes of different versions exchange reports during an
+ * upgrade: fields may be added, but not changed.
+ */
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
+import { without } from "./ranges.ts";
+import type { Shape, Site } from "./site.ts";
+
+/** The options of `atoll up --join`. */
+export interface BoxSettings {
+  /** The names of `--join`, as `nameOf` makes them, in lower case. */
+  readonly list: readonly string[];
+  /** The first client port. */
+  readonly port: number;
+  readonly isWitness: boolean;
+  readonly shape: Shape;
+  /** All waiting times of the keeper are multiples of it. */
+  readonly nodeTimeoutMs: number;
+}
+
+/** What a node's INFO says. */
+export interface NodeFigures {
+  readonly port: number;
+  /** `cluster_state` is ok. */
+  readonly isOk: boolean;
+  /** A replica whose link is up, and that has the data of its present primary. */
+  readonly isSynchronized: boolean;
+  readonly hasKeys: boolean;
+  /** A job exports or imports slots. */
+  readonly isMoving: boolean;
+  readonly usedBytes: number;
+  /** `maxmemory`, or else the most that the node can hold. */
+  readonly limitBytes: number;
+  /** At its limit it evicts keys, and does not refuse writes. */
+  readonly evicts: boolean;
+  /** `cluster-keeper-paused`. */
+  readonly isPaused: boolean;
+}
+
+/** A node of this box that answers, with its CLUSTER NODES. */
+export interface OwnNode extends NodeFigures {
+  readonly view: readonly NodeLine[];
+}
+
+export interface NodeReport extends NodeFigures {
+  readonly id: string;
+  readonly primaryId?: string | undefined;
+  readonly slots: readonly SlotRange[];
+  /** It has a slot that moves key by key. */
+  readonly hasOpenSlots: boolean;
+  /** The slots for which it knows no owner. */
+  readonly unowned: readonly SlotRange[];
+  /** Equal for nodes that agree about the owners of all slots. */
+  readonly layout: number;
+}
+
+/** A node that should run, and does not answer. "starting": its process is new, and has not died before. */
+export interface AbsentNode {
+  readonly port: number;
+  readonly reason: "starting" | "loading" | "down";
+}
+
+/** A box's look at itself, with which each round begins. Each of the record's nodes is in one of the two lists. */
+export interface Look {
+  readonly nodes: readonly OwnNode[];
+  readonly absent: readonly AbsentNode[];
+  /** The memory that the box can still give to its nodes. */
+  readonly freeBytes: number;
+  /** Set once, in the first look that began after the step of `begin` had ended. */
+  readonly ended?: { readonly problem?: string | undefined } | undefined;
+}
+
+export interface BoxReport {
+  readonly id: string;
+  /** New with each start of the box's process. */
+  readonly runId: string;
+  /** Undefined until the box has found itself in its list, or has learned its address. */
+  readonly name?: string | undefined;
+  readonly port: number;
+  readonly isWitness: boolean;
+  readonly list: readonly string[];
+  readonly shape: Shape;
+  /** The ID of the site that a box without one is ready to found. */
+  readonly proposal?: string | undefined;
+  readonly site?: Site | undefined;
+  readonly nodes: readonly NodeReport[];
+  readonly absent: readonly AbsentNode[];
+  readonly freeBytes: number;
+  /** `atoll restart` waits for its turn. */
+  readonly wantsRestart: boolean;
+  /** It asks for the turn to take a step, or is taking one. */
+  readonly wantsTurn: boolean;
+  /** The run of the box to which it gives the turn. */
+  readonly backs?: string | undefined;
+  /** The step that it is taking. */
+  readonly doing?: string | undefined;
+  /** Why its last step has failed, until it tries again. */
+  readonly problem?: string | undefined;
+}
+
+/** The result of calling one of the contacts in this round. */
+export type Answer =
+  | {
+      readonly contact: string;
+      readonly report: BoxReport;
+      /** The addresses of the connection: the other box's, and our own. */
+      readonly ip: string;
+      readonly ownIp: string;
+    }
+  | {
+      readonly contact: string;
+      /** Follows the name in a sentence: "refuses the connection", "has another secret". */
+      readonly silence: string;
+    };
+
+export function reportOf({ view, ...figures }: OwnNode): NodeReport {
+  const own = view.find(({ flags }) => flags.includes("myself"));
+  let layout = 0;
+  for (const character of slotSignature(view)) {
+    layout = (Math.imul(layout, 31) + character.charCodeAt(0)) >>> 0;
+  }
+  return {
+    ...figures,
+    id: own?.id ?? "",
+    primaryId: own?.primaryId,
+    slots: own?.slots ?? [],
+    hasOpenSlots: (own?.openSlots.length ?? 0) > 0,
+    unowned: without(
+      [{ first: 0, last: SLOT_COUNT - 1 }],
+      view.flatMap(({ slots }) => slots),
+    ),
+    layout,
+  };
+}

@@ -1,0 +1,91 @@
+/**
+ * A site: the boxes that run one cluster. Each box stores its own copy of this record, and merges those of the others
+ * into it. Merging gives the same result in any order, so the record needs no leader.
+ */
+
+/** `--shards` and `--replicas`. What is undefined follows from the number of boxes (`shape.ts`). */
+export interface Shape {
+  readonly shards?: number | undefined;
+  readonly replicas?: number | undefined;
+}
+
+/** A box of the list that founded the site. */
+export interface Seat {
+  readonly name: string;
+  readonly isWitness: boolean;
+}
+
+export interface Member {
+  /** 32 hexadecimal digits. A box with an empty disk has a new ID. */
+  readonly id: string;
+  /** `host:port`, with the first client port: the box's entry in its own list, or else its address. */
+  readonly name: string;
+  /** The name that it had when it joined. */
+  readonly joinedAs: string;
+  /** Greater than that of all members which it knew when it joined. */
+  readonly generation: number;
+  readonly isWitness: boolean;
+  /** Only the box itself changes its entry, and raises this. But any box may set "gone", which is final. */
+  readonly version: number;
+  readonly state: "member" | "leaving" | "gone";
+}
+
+export interface Site {
+  /** 32 hexadecimal digits. Nodes with different ones refuse each other. */
+  readonly id: string;
+  readonly shape: Shape;
+  readonly seats: readonly Seat[];
+  /** Sorted by ID. */
+  readonly members: readonly Member[];
+  /** The founding is over: all slots were served once, with their replicas. */
+  readonly wasWhole: boolean;
+  /** IDs of lost nodes that may be forgotten although they have slots. */
+  readonly abandoned: readonly string[];
+}
+
+/** What a box stores. It has none until it has founded or joined a site. */
+export interface BoxRecord {
+  readonly id: string;
+  readonly site: Site;
+  /** The box runs this many nodes, on its first ports. */
+  readonly nodeCount: number;
+  /** The box is gone, and another box knows that. It starts no more. */
+  readonly hasEnded: boolean;
+}
+
+export function mergeSites(own: Site, other: Site): Site {
+  return {
+    ...other.members.reduce(withMember, own),
+    wasWhole: own.wasWhole || other.wasWhole,
+    abandoned: [...new Set([...own.abandoned, ...other.abandoned])].sort(),
+  };
+}
+
+/** Adds an entry, unless the site has a later one of that box. */
+export function withMember(site: Site, member: Member): Site {
+  const known = site.members.find(({ id }) => id === member.id);
+  if (known?.state === "gone") return site;
+  if (known !== undefined && member.state !== "gone" && member.version <= known.version)
+    return site;
+  const members = [...site.members.filter((each) => each !== known), member];
+  return { ...site, members: members.sort((left, right) => (left.id < right.id ? -1 : 1)) };
+}
+
+/** Returns true if `next` has come with an empty disk to the place of `old`. */
+export function succeeds(next: Member, old: Member): boolean {
+  const isThere = next.name === old.name && next.joinedAs === old.name;
+  return isThere && next.id !== old.id && next.generation >= old.generation;
+}
+
+/** Splits a name. The host has no brackets. */
+export function splitName(name: string): { host: string; port: number } {
+  const colon = name.lastIndexOf(":");
+  return {
+    host: name.slice(0, colon).replace(/^\[|\]$/g, ""),
+    port: Number(name.slice(colon + 1)),
+  };
+}
+
+export function nameOf(host: string, port: number): string {
+  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
+}
