@@ -345,6 +345,12 @@ export const shortReplyLimits = { bytesMax: 64 * 1024 * 1024, depthMax: 32 };
 export const linkRequestsMax = 100_000;
 export const linkUnsentBytesMax = 256 * 1024 * 1024;
 
+// Links between boxes.
+
+/** Entries of one list in a report, such as the members that a site has ever had; and the characters of one text. */
+export const boxListLengthMax = 4096;
+export const boxTextLengthMax = 500;
+
 // HTTP.
 
 /** The URL and the headers of a request. */
