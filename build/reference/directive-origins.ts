@@ -4,6 +4,7 @@
 export const ownDirectives: ReadonlySet<string> = new Set([
   "cluster-failover-on-shutdown",
   "cluster-internal-networks",
+  "cluster-keeper-paused",
   "cluster-plain-port",
   "cluster-plain-tls-port",
   "cluster-replicas-vote",

@@ -35,6 +35,12 @@ export const historyHour = { stepMs: 10_000, steps: 360 } as const;
 export const historyDay = { stepMs: 300_000, steps: 288 } as const;
 /** Events that a node keeps, and that the dashboard shows. */
 export const historyEventsMax = 200;
+/** Of these, at most so many are the keeper's, so that its steps do not push the failures out. */
+export const keeperEventsMax = 40;
+/** The text of CLUSTER KEEPER is cut to this length. */
+export const keeperTextBytesMax = 512;
+/** A box repeats CLUSTER KEEPER every 3 s. After this time without it, the node calls the keeper absent. */
+export const keeperAbsentMs = 15_000;
 /** Slots that a node gets within this time of the last ones are the same event. */
 export const slotEventsMergeMs = 60_000;
 /** While a node gets to know its cluster, a node that it finds within this time of the last one is no event. */

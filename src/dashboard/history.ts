@@ -1,4 +1,5 @@
 /** What a node remembers of its past. `HISTORY` returns it as MessagePack. Later releases may add fields, series and kinds. */
+import type { KeeperState } from "../resp/keeper-info.ts";
 
 /** Of each step the highest value is kept. `lagBytes` is that of the slowest replica. */
 export const levelNames = [
@@ -55,6 +56,7 @@ export const eventKinds = [
   "slots",
   "join",
   "leave",
+  "keeper",
 ] as const;
 
 export interface SiteEvent {
@@ -69,4 +71,6 @@ export interface SiteEvent {
   readonly from: string | null;
   /** Of slots; else 0. */
   readonly count: number;
+  /** Only for `keeper`: what the box of the node has said from then on. */
+  readonly outlook?: { readonly state: KeeperState; readonly text: string };
 }

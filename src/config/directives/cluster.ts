@@ -36,6 +36,7 @@ export const clusterDirectives = {
   "cluster-allow-replica-migration": yesOrNo(true),
   "cluster-require-full-coverage": yesOrNo(true),
   "cluster-witness": yesOrNo(false, { immutable: true }),
+  "cluster-keeper-paused": yesOrNo(false),
   "cluster-replicas-vote": enumeration("auto", ["auto", "yes", "no"]),
   "cluster-failover-on-shutdown": yesOrNo(false),
   "cluster-replica-no-failover": yesOrNo(false, { alias: "cluster-slave-no-failover" }),

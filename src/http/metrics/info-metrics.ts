@@ -2,6 +2,7 @@
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
+import { keeperStates } from "../../resp/keeper-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf } from "./exposition.ts";
 
@@ -40,6 +41,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
       addPlain(output, field, text);
       continue;
     }
+    if (field.startsWith("cluster_keeper_")) continue;
     const counter = counterNames[field];
     const name =
       counter ??
@@ -61,6 +63,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
     helpOf("latest_fork_usec"),
   )(numberOf(fields.get("latest_fork_usec")) / 1e6);
   addReplicas(output, fields);
+  if (fields.has("cluster_keeper_state")) addKeeper(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
 }
 
@@ -71,6 +74,17 @@ function addPlain(output: Exposition, field: string, text: string): void {
   if (word === "way") output.gauge(name, help)(1, labelsOf({ way: text }));
   else if (plainCounters.includes(word)) output.counter(`${name}_total`, help)(numberOf(text));
   else output.gauge(name, help)(numberOf(text));
+}
+
+/** Each state has its series all the time, so that a graph has no gaps. The text would make ever new series. */
+function addKeeper(output: Exposition, fields: Fields): void {
+  const add = output.gauge("atoll_keeper_state", "1 for the keeper's state, 0 for the others.");
+  for (const state of keeperStates)
+    add(Number(state === fields.get("cluster_keeper_state")), labelsOf({ state }));
+  output.gauge(
+    "atoll_keeper_paused",
+    "1 if this node has cluster-keeper-paused yes.",
+  )(numberOf(fields.get("cluster_keeper_paused")));
 }
 
 function addReplicas(output: Exposition, fields: Fields): void {

@@ -23,6 +23,7 @@ import type {
 } from "../../cluster/commands/queries.ts";
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
+import { toldStates } from "../../resp/keeper-info.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
 import type { HostReply } from "../host-command.ts";
@@ -142,6 +143,12 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
   migration: slotImportTasks,
   bumpepoch: (cluster) => admin(cluster, { kind: "bumpEpoch" }),
   saveconfig: (cluster) => admin(cluster, { kind: "saveConfig" }),
+  keeper: (_cluster, call) => {
+    const state = toldStates.find((each) => each === call.word(2));
+    if (state === undefined) return syntaxError;
+    call.node.history.keeper.tell(state, call.text(3));
+    return simple("OK");
+  },
 };
 
 function isEmpty(cluster: ClusterRuntime): boolean {

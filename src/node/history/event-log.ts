@@ -1,5 +1,7 @@
-import { historyEventsMax, slotEventsMergeMs } from "../../base/limits.ts";
+import { fromByteText } from "../../base/bytes.ts";
+import { historyEventsMax, keeperEventsMax, slotEventsMergeMs } from "../../base/limits.ts";
 import { type EventList, ownName, type SiteEvent } from "../../dashboard/history.ts";
+import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
 
 /** The last events that a node or a sentinel has seen. The first is its own start. */
@@ -12,8 +14,22 @@ export class EventLog {
   }
 
   add(kind: SiteEvent["kind"], node: string, from: string | null = null, count = 0): void {
-    this.events.push({ atMs: this.clock.steadyMs(), kind, node, from, count });
-    if (this.events.length > historyEventsMax) this.events.shift();
+    this.push({ atMs: this.clock.steadyMs(), kind, node, from, count });
+  }
+
+  /** An outlook that differs from the last one only in a count, such as "2 of 3 boxes", updates its event. */
+  addOutlook(state: KeeperState, bytes: string): void {
+    const { events } = this;
+    const outlook = { state, text: fromByteText(bytes) };
+    const earlier = events.filter(({ kind }) => kind === "keeper");
+    const last = earlier.at(-1);
+    if (last?.outlook?.state === state && wordsOf(last.outlook.text) === wordsOf(outlook.text)) {
+      events[events.indexOf(last)] = { ...last, outlook };
+      return;
+    }
+    if (earlier.length >= keeperEventsMax) events.splice(events.indexOf(earlier[0]!), 1);
+    const atMs = this.clock.steadyMs();
+    this.push({ atMs, kind: "keeper", node: ownName, from: null, count: 0, outlook });
   }
 
   /** Slots move one by one, so all that a node gets without a long break are one event. */
@@ -39,4 +55,14 @@ export class EventLog {
       events: this.events.map((event) => ({ ...event, atMs: wallMs(event.atMs) })).reverse(),
     };
   }
+
+  private push(event: SiteEvent): void {
+    this.events.push(event);
+    if (this.events.length > historyEventsMax) this.events.shift();
+  }
+}
+
+/** Leaves out the numbers that stand alone. Those in names and addresses stay. */
+function wordsOf(text: string): string {
+  return text.replace(/(?<!\S)\d+(?:\.\d+)?(?!\S)/g, "");
 }

@@ -3,6 +3,7 @@ import type { DataNode } from "../data-node.ts";
 import { ClusterEvents } from "./cluster-events.ts";
 import { EventLog } from "./event-log.ts";
 import { gaugesOf } from "./gauges.ts";
+import { KeeperNews } from "./keeper-news.ts";
 import { Recorder } from "./recorder.ts";
 import { ReplicationEvents } from "./replication-events.ts";
 
@@ -10,6 +11,7 @@ import { ReplicationEvents } from "./replication-events.ts";
 export interface History {
   readonly recorder: Recorder;
   readonly events: EventLog;
+  readonly keeper: KeeperNews;
 }
 
 export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined): History {
@@ -18,10 +20,12 @@ export function startHistory(node: DataNode, cluster: ClusterRuntime | undefined
   const events = new EventLog(node.clock);
   const ofReplication = new ReplicationEvents(events, node);
   node.replication.performing.add((effect) => ofReplication.onEffect(effect));
+  const keeper = new KeeperNews(node.clock, events);
   if (cluster !== undefined) {
     const ofCluster = new ClusterEvents(events, cluster.core.queries);
     cluster.configChanged.add(() => ofCluster.onChanged());
     node.cron.add(ofCluster);
+    node.cron.add(keeper);
   }
-  return { recorder, events };
+  return { recorder, events, keeper };
 }

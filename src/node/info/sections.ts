@@ -3,6 +3,8 @@ import { Stat } from "../../../assembly/abi.ts";
 import { atollVersion, gitDirty, gitSha } from "../../base/version.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { reportedVersion } from "../../config/reported-version.ts";
+import { escapeSeparators } from "../../resp/keeper-info.ts";
+import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
 import { commandStatistics, errorStatistics, latencyStatistics } from "./commands.ts";
 import { fields, textOf } from "./fields.ts";
@@ -158,7 +160,8 @@ function cpu(node: AnyNode): string {
 
 function cluster(node: Node): string {
   const { configuration, plain } = node;
-  const text = fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n`;
+  const text =
+    fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n` + keeper(node);
   if (!plain.isInUse) return text;
   const counts = plain.countClients();
   return (
@@ -177,6 +180,17 @@ function cluster(node: Node): string {
       cluster_plain_owner_links:${plain.spreadCounts.links}
     `
   );
+}
+
+function keeper({ configuration, history }: Node): string {
+  const isPaused = configuration.get("cluster-keeper-paused");
+  const news = history.keeper.latest ?? (isPaused ? noNews : undefined);
+  if (news === undefined) return "";
+  return fields`
+    cluster_keeper_paused:${Number(isPaused)}
+    cluster_keeper_state:${news.state}
+    cluster_keeper_next:${escapeSeparators(news.text)}
+  `;
 }
 
 function keyspace(node: Node): string {

@@ -212,6 +212,7 @@ export const unmeasured: Readonly<Record<string, string>> = {
     "script|flush function|load function|delete function|flush function|restore",
   "does other work in each server": `debug pfdebug pfselftest lolwut latency|doctor latency|graph memory|doctor
     memory|malloc-stats memory|purge hotkeys|get hotkeys|reset script|debug module|load module|loadex module|unload`,
-  "only Atoll has it": "acl|resttoken history|hour history|day history|events history|help",
+  "only Atoll has it":
+    "acl|resttoken cluster|keeper history|hour history|day history|events history|help",
   "needs a setting or a primary's link": "object|freq client|import-source xidmprecord",
 };

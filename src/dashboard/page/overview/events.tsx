@@ -76,5 +76,7 @@ function describe(event: SiteEvent): readonly [Tone, readonly (JSX.Element | str
       return ["neutral", [node, " became a replica of ", ...from.slice(1), "."]];
     case "leave":
       return ["neutral", [node, " left."]];
+    case "keeper":
+      return ["neutral", ["The keeper has a new outlook."]];
   }
 }

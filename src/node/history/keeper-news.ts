@@ -1,0 +1,40 @@
+import { keeperAbsentMs, keeperTextBytesMax } from "../../base/limits.ts";
+import { printable } from "../../base/printable.ts";
+import type { KeeperState } from "../../resp/keeper-info.ts";
+import type { Clock } from "../clock.ts";
+import type { EventLog } from "./event-log.ts";
+
+export interface News {
+  readonly state: KeeperState;
+  /** Printable, with one character for each byte. */
+  readonly text: string;
+}
+
+export const noNews: News = { state: "absent", text: "" };
+
+/** What the process of this node's box has last said with CLUSTER KEEPER. The node only shows it. */
+export class KeeperNews {
+  /** Undefined on a node that has never been told anything. */
+  latest: News | undefined;
+  private toldMs = 0;
+
+  constructor(
+    private readonly clock: Pick<Clock, "steadyMs">,
+    private readonly log: EventLog,
+  ) {}
+
+  tell(state: KeeperState, text: string): void {
+    this.toldMs = this.clock.steadyMs();
+    this.change({ state, text: printable(text.slice(0, keeperTextBytesMax)) });
+  }
+
+  cron(nowMs: number): void {
+    if (this.latest !== undefined && nowMs - this.toldMs >= keeperAbsentMs) this.change(noNews);
+  }
+
+  private change(news: News): void {
+    if (news.state === this.latest?.state && news.text === this.latest.text) return;
+    this.latest = news;
+    this.log.addOutlook(news.state, news.text);
+  }
+}
