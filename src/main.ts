@@ -19,6 +19,7 @@ const tools: Readonly<Record<(typeof toolNames)[number], Subcommand>> = {
   status: async (words) => (await import("./cli/up/control.ts")).status(words),
   down: async (words) => (await import("./cli/up/control.ts")).down(words),
   ping: async (words) => (await import("./cli/ping.ts")).ping(words),
+  secret: async (words) => (await import("./cli/secret.ts")).secret(words),
   cli: async (words, name) =>
     (await import("./cli/client/client.ts")).cli(words, shown(name, "cli")),
   cluster: async (words, name) => (await import("./cli/cluster/cluster.ts")).cluster(words, name),

@@ -9,7 +9,7 @@ const root = dirname(import.meta.dir);
 const HOST_ORDER: readonly (readonly string[])[] = [
   ["base"],
   ["resp"],
-  ["config", "commands", "tls", "dashboard"],
+  ["config", "commands", "tls", "secret", "dashboard"],
   ["acl", "engine", "lua"],
   ["cluster", "replication", "persistence", "sentinel", "keeper"],
   ["node"],

@@ -469,6 +469,17 @@ export const surveyMissedMs = 10 * 60_000;
 /** Servers that are found by following replication. */
 export const surveyServersMax = 128;
 
+// The secret of a cluster.
+
+/** The old and the new one. The handshake of `sealed.ts` has room for exactly so many. */
+export const secretsMax = 2;
+export const secretLengthMin = 32;
+export const secretFileBytesMax = 64 * 1024;
+/** The least time between two looks at the file. */
+export const secretCheckMs = 1500;
+/** A link ends if the other end has not proved the secret after this time. */
+export const sealHandshakeMsMax = 5000;
+
 // TLS.
 
 /** How much is encrypted at once. If the socket does not accept it, it is kept, and nothing more is encrypted. */

@@ -4,6 +4,7 @@ export const toolNames = [
   "status",
   "down",
   "ping",
+  "secret",
   "cli",
   "cluster",
   "benchmark",

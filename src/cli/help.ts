@@ -19,6 +19,7 @@ Servers and clusters anywhere:
   cli               send commands, as redis-cli does
   cluster           create, check and change a cluster of running nodes
   ping              check whether a server replies
+  secret            print a new secret for a cluster, or the password that follows from one
 
 Files:
   check-rdb         check an RDB file

@@ -1,0 +1,49 @@
+/** `atoll secret`: prints a new secret, or the clients' password that follows from one. */
+import { fchmodSync, fstatSync, writeSync } from "node:fs";
+import { attempt, messageOf } from "../base/attempt.ts";
+import { clientsPassword } from "../secret/derived.ts";
+import { newSecretText, type Secret } from "../secret/secret.ts";
+import { readSecrets } from "../secret/secret-file.ts";
+import { errorText, isBad, readOptions, reportError } from "./shared/own-options.ts";
+
+const HELP = `usage: atoll secret > FILE
+       atoll secret --password FILE
+
+Prints a new secret for 'atoll up --secret-file' or cluster-bus-secret-file. If the output is a file,
+only its owner can read it afterwards. Copy the file to each machine.
+
+  --password FILE   print the clients' password, which follows from the last secret in FILE
+
+To change the secret, add a new one as a second line on each machine. Give the clients the new
+password. Then remove the first line on each machine. Nothing needs a restart.
+`;
+
+/** Returns the exit code. */
+export function secret(argv: readonly string[]): number {
+  const options = { password: { type: "string" }, help: { type: "boolean", short: "h" } } as const;
+  const values = readOptions("secret", argv, options);
+  if (isBad(values)) return reportError("secret", errorText(values));
+  if (values.help) {
+    process.stdout.write(HELP);
+    return 0;
+  }
+  if (values.password === undefined) return printPrivately(newSecretText());
+  const read = readSecrets(values.password);
+  if ("problem" in read) return reportError("secret", read.problem);
+  return printPrivately(clientsPassword(read.secrets.at(-1) as Secret));
+}
+
+function printPrivately(line: string): number {
+  const output = attempt(() => fstatSync(1));
+  // A file with contents has the permissions that somebody chose for it, such as for the group of a service.
+  const isNew = output?.isFile() === true && output.size === 0;
+  if (isNew) attempt(() => fchmodSync(1, output.mode & 0o700));
+  if (output?.isFile() && (fstatSync(1).mode & 0o004) !== 0)
+    reportError("secret", "warning: all users can read the output file. Use 'chmod o-r' on it.");
+  try {
+    writeSync(1, `${line}\n`);
+    return 0;
+  } catch (error) {
+    return reportError("secret", `cannot write the output: ${messageOf(error)}`);
+  }
+}

@@ -1,0 +1,31 @@
+/** The passwords that follow from a secret. None of them leads back to the secret, or opens a sealed link. */
+import { latin1 } from "../base/bytes.ts";
+import { secretsMax } from "../base/limits.ts";
+import { hex, type Secret, type Secrets } from "./secret.ts";
+
+/** The user as which nodes and boxes log in to nodes. */
+export const nodesUser = "atoll-node";
+
+const passwordBytes = 20;
+const separator = ".";
+
+/** Returns the password of the user `default`. Give clients that of the last secret. */
+export function clientsPassword(secret: Secret): string {
+  return hex(secret.derive("password of clients").subarray(0, passwordBytes));
+}
+
+/**
+ * Returns the password of `nodesUser`. It has a part for each secret, and one right part is enough: so a single AUTH
+ * works whichever secret both ends have in common. `site` is the nodes' `cluster-bus-site`, or "".
+ */
+export function nodesPassword(secrets: Secrets, site: string): string {
+  return secrets
+    .map((secret) => secret.derive("password of nodes", latin1(site)))
+    .map((key) => hex(key.subarray(0, passwordBytes)))
+    .join(separator);
+}
+
+/** Splits what `nodesPassword` has returned. One attempt cannot try more guesses than a file has secrets. */
+export function passwordParts(password: string): string[] {
+  return password.split(separator, secretsMax);
+}

@@ -1,0 +1,265 @@
+/**
+ * A sealed link over any byte stream: both ends prove a secret, and then each record has a tag. Nothing is encrypted.
+ * The owner has the socket, and ends links that take longer than `sealHandshakeMsMax` for the handshake.
+ *
+ *     connecting side                                      listening side
+ *     hello: "ATsl", version (1), random (32)        →
+ *                                                    ←     hello: "ATsl", version (1), random (32)
+ *     offer: site (32), two proofs (32 each)         →
+ *                                                    ←     answer: verdict (1), proof (32)
+ *     record: length (4), bytes, tag (32)            ↔
+ *
+ * A hello has this size in all versions. The first names the highest version of its sender, the second the one to use.
+ * A proof is an HMAC of all bytes before it, with a key that follows from a secret, the purpose and the role. The offer
+ * has one for each secret, so any common secret opens the link. A tag is an HMAC of the number of earlier records in
+ * that direction (8), the length and the bytes. Its key follows from the secret, the whole handshake and the sender's
+ * role. Numbers are big-endian.
+ */
+import { assert } from "../base/assert.ts";
+import { ByteSink } from "../base/byte-sink.ts";
+import { concat, latin1 } from "../base/bytes.ts";
+import { secretsMax } from "../base/limits.ts";
+import { KEY_BYTES, randomBytes, type Secret, type Secrets } from "./secret.ts";
+
+export type Role = "connecting" | "listening";
+
+export interface SealOptions {
+  readonly role: Role;
+  readonly secrets: Secrets;
+  /** Such as "bus" or "box". To an end with another purpose, the secret is wrong. */
+  readonly purpose: string;
+  /** Both ends must have the same, or both none. */
+  readonly site?: string | undefined;
+  /** A longer record from the other end is a fault. */
+  readonly recordBytesMax: number;
+}
+
+export type SealFault = "no-secret" | "wrong-secret" | "other-site" | "altered";
+
+/** Each follows the name or address of the other end in a sentence. */
+export const faultTexts: Readonly<Record<SealFault, string>> = {
+  "no-secret": "has no secret",
+  "wrong-secret": "has another secret",
+  "other-site": "belongs to another site",
+  altered: "sent a message that was altered on its way",
+};
+
+export interface Received {
+  /** Bytes of the handshake. Send them first, also if there is a fault. */
+  reply?: Uint8Array;
+  /** The contents of records with a right tag. They are valid until the next `receive`, and as long as its chunk is. */
+  readonly records: Uint8Array[];
+  /** Close the link after `records`. It accepts nothing more. */
+  fault?: SealFault;
+}
+
+const MAGIC = latin1("ATsl");
+const VERSION = 1;
+const HELLO_BYTES = MAGIC.length + 1 + KEY_BYTES;
+const TAG_BYTES = 32;
+const LENGTH_BYTES = 4;
+const COUNTER_BYTES = 8;
+const stepBytes = {
+  hello: HELLO_BYTES,
+  offer: TAG_BYTES * (1 + secretsMax),
+  answer: 1 + TAG_BYTES,
+};
+const Verdict = { accepted: 0, wrongSecret: 1, otherSite: 2 } as const;
+const heldBytesKept = 16 * 1024;
+
+/** Returns true if a stream that starts with these bytes may be a sealed one. One byte tells it from the open bus. */
+export function startsSealed(bytes: Uint8Array): boolean {
+  return MAGIC.every((byte, at) => at >= bytes.length || bytes[at] === byte);
+}
+
+export class SealedLink {
+  /** The secret that both ends have proved. Undefined until then. */
+  secret: Secret | undefined;
+  /** The connecting side sends this when the connection is open. The listening side waits. */
+  readonly hello = concat([MAGIC, Uint8Array.of(VERSION), randomBytes(KEY_BYTES)]);
+  /** The hello of the other end, once it has come. */
+  otherHello: Uint8Array | undefined;
+  private step: keyof typeof stepBytes | "records" | "ended" = "hello";
+  /** The handshake so far. */
+  private transcript: Uint8Array = new Uint8Array(0);
+  /** The first part of a step or a record. */
+  private readonly held = new ByteSink();
+  private sending: Tagger | undefined;
+  private receiving: Tagger | undefined;
+
+  constructor(private readonly options: SealOptions) {}
+
+  get bufferBytes(): number {
+    return this.held.buffer.length;
+  }
+
+  /** Returns the record to send. Only for a link that has its `secret`. */
+  seal(bytes: Uint8Array): Uint8Array {
+    assert(this.sending !== undefined, "a record before the end of the handshake");
+    const end = LENGTH_BYTES + bytes.length;
+    const record = Buffer.allocUnsafe(end + TAG_BYTES);
+    record.writeUInt32BE(bytes.length);
+    record.set(bytes, LENGTH_BYTES);
+    record.set(this.sending.next(record.subarray(0, end)), end);
+    return record;
+  }
+
+  /** Takes the next bytes of the stream, cut anywhere. */
+  receive(chunk: Uint8Array): Received {
+    const received: Received = { records: [] };
+    const { held } = this;
+    for (let at = 0; at < chunk.length && this.step !== "ended"; ) {
+      let rest = chunk.subarray(at);
+      // Most chunks are whole records, which need no copy.
+      if (held.length === 0 && rest.length >= this.neededBytes(rest)) {
+        rest = rest.subarray(0, this.neededBytes(rest));
+        at += rest.length;
+      } else {
+        const missing = this.neededBytes(held.buffer.subarray(0, held.length)) - held.length;
+        held.append(rest.subarray(0, missing));
+        at += missing;
+        rest = held.buffer.subarray(0, held.length);
+      }
+      const fault = this.take(rest, received);
+      if (fault === undefined) continue;
+      received.fault = fault;
+      this.step = "ended";
+    }
+    return received;
+  }
+
+  /** Returns the size of the step or record that starts with `start`, as far as that shows it. */
+  private neededBytes(start: Uint8Array): number {
+    const { step } = this;
+    if (step !== "records" && step !== "ended") return stepBytes[step];
+    if (start.length < LENGTH_BYTES) return LENGTH_BYTES;
+    const length = start[0]! * 2 ** 24 + ((start[1]! << 16) | (start[2]! << 8) | start[3]!);
+    return LENGTH_BYTES + length + TAG_BYTES;
+  }
+
+  /** Looks at the start of a step or record, and handles it if it is whole. */
+  private take(bytes: Uint8Array, received: Received): SealFault | undefined {
+    const { step, held } = this;
+    if (step === "hello" && !startsSealed(bytes)) {
+      // This tells a node without a secret why its link ends.
+      if (this.options.role === "listening") received.reply = this.hello;
+      return "no-secret";
+    }
+    const needed = this.neededBytes(bytes);
+    if (step === "records" && needed > LENGTH_BYTES + this.options.recordBytesMax + TAG_BYTES)
+      return "altered";
+    if (bytes.length < needed) return undefined;
+    const whole = held.length > 0 && needed <= heldBytesKept ? bytes.slice() : bytes;
+    // A buffer that `whole` still shows is given up.
+    if (held.length > 0) held.clear(heldBytesKept);
+    if (step === "records") return this.onRecord(whole, received);
+    if (step === "hello") return this.onHello(whole, received);
+    return step === "offer" ? this.onOffer(whole, received) : this.onAnswer(whole);
+  }
+
+  private onHello(hello: Uint8Array, received: Received): SealFault | undefined {
+    const { role, secrets } = this.options;
+    this.otherHello = Uint8Array.from(hello);
+    const version = hello[MAGIC.length]!;
+    if (role === "listening") {
+      if (version < VERSION) return "altered";
+      this.transcript = concat([hello, this.hello]);
+      this.step = "offer";
+      received.reply = this.hello;
+      return undefined;
+    }
+    if (version !== VERSION) return "altered";
+    const site = this.siteDigest();
+    this.transcript = concat([this.hello, hello, site]);
+    const proofs = Array.from({ length: secretsMax }, (_, index) => {
+      const secret = secrets[index];
+      return secret === undefined ? randomBytes(TAG_BYTES) : this.proof(secret, role);
+    });
+    this.note(...proofs);
+    this.step = "answer";
+    received.reply = concat([site, ...proofs]);
+    return undefined;
+  }
+
+  private onOffer(offer: Uint8Array, received: Received): SealFault | undefined {
+    const [site, ...proofs] = Array.from({ length: 1 + secretsMax }, (_, index) =>
+      offer.subarray(index * TAG_BYTES, (index + 1) * TAG_BYTES),
+    ) as [Uint8Array, ...Uint8Array[]];
+    this.note(site);
+    const secret = this.provenBy(proofs, "connecting");
+    if (secret === undefined) {
+      // A stranger gets nothing to test guesses with.
+      received.reply = concat([Uint8Array.of(Verdict.wrongSecret), new Uint8Array(TAG_BYTES)]);
+      return "wrong-secret";
+    }
+    const isSameSite = crypto.timingSafeEqual(site, this.siteDigest());
+    const verdict = Uint8Array.of(isSameSite ? Verdict.accepted : Verdict.otherSite);
+    this.note(...proofs, verdict);
+    const proof = this.proof(secret, "listening");
+    received.reply = concat([verdict, proof]);
+    return isSameSite ? this.establish(secret, proof) : "other-site";
+  }
+
+  private onAnswer(answer: Uint8Array): SealFault | undefined {
+    const proof = answer.subarray(1);
+    this.note(answer.subarray(0, 1));
+    const secret = this.provenBy([proof], "listening");
+    if (secret === undefined) return "wrong-secret";
+    return answer[0] === Verdict.accepted ? this.establish(secret, proof) : "other-site";
+  }
+
+  private onRecord(record: Uint8Array, received: Received): SealFault | undefined {
+    const end = record.length - TAG_BYTES;
+    const tag = (this.receiving as Tagger).next(record.subarray(0, end));
+    if (!crypto.timingSafeEqual(tag, record.subarray(end))) return "altered";
+    received.records.push(record.subarray(LENGTH_BYTES, end));
+    return undefined;
+  }
+
+  private establish(secret: Secret, lastProof: Uint8Array): undefined {
+    this.note(lastProof);
+    const { role, purpose } = this.options;
+    const taggerOf = (sender: Role): Tagger =>
+      new Tagger(secret.derive(`records ${sender} ${purpose}`, this.transcript));
+    this.sending = taggerOf(role);
+    this.receiving = taggerOf(role === "connecting" ? "listening" : "connecting");
+    this.secret = secret;
+    this.step = "records";
+  }
+
+  /** Returns the newest of our secrets for which one of the proofs is right. */
+  private provenBy(proofs: readonly Uint8Array[], role: Role): Secret | undefined {
+    return this.options.secrets.findLast((secret) => {
+      const right = this.proof(secret, role);
+      return proofs.some((proof) => crypto.timingSafeEqual(proof, right));
+    });
+  }
+
+  private proof(secret: Secret, role: Role): Uint8Array {
+    const key = secret.derive(`proof ${role} ${this.options.purpose}`);
+    return new Bun.CryptoHasher("sha256", key).update(this.transcript).digest();
+  }
+
+  private siteDigest(): Uint8Array {
+    return new Bun.CryptoHasher("sha256", MAGIC).update(latin1(this.options.site ?? "")).digest();
+  }
+
+  private note(...parts: Uint8Array[]): void {
+    this.transcript = concat([this.transcript, ...parts]);
+  }
+}
+
+/** Computes the tags of one direction. */
+class Tagger {
+  private count = 0;
+  private readonly counter = Buffer.alloc(COUNTER_BYTES);
+
+  constructor(private readonly key: Uint8Array) {}
+
+  next(lengthAndBytes: Uint8Array): Uint8Array {
+    const { counter } = this;
+    counter.writeUInt32BE(Math.floor(this.count / 2 ** 32), 0);
+    counter.writeUInt32BE(this.count++ >>> 0, 4);
+    return new Bun.CryptoHasher("sha256", this.key).update(counter).update(lengthAndBytes).digest();
+  }
+}
