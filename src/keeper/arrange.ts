@@ -1,0 +1,126 @@
+/** The steps from the shards as they are to their placement. A copy is given up only when all wanted ones are ready. */
+import { nodesPerBoxMax } from "./limits.ts";
+import type { Placed } from "./placement.ts";
+import type { Box, BoxNode, Survey } from "./survey.ts";
+import type { Task, Verdict } from "./verdict.ts";
+
+export function isFree(survey: Survey, node: BoxNode): boolean {
+  const isEmpty = node.slots.length === 0 && !node.hasKeys && !node.hasOpenSlots;
+  return isEmpty && node.primaryId === undefined && survey.followersOf(node.id).length === 0;
+}
+
+export function release(node: BoxNode): Task {
+  const action = { kind: "release", port: node.port, primaryId: node.primaryId! } as const;
+  return { box: node.box, action, text: `empty the spare replica ${node.shown}` };
+}
+
+export class Arrangement {
+  /** A new shard has the first free node of its box, if there is one. */
+  readonly shards: readonly Placed[];
+  private free: readonly BoxNode[];
+
+  constructor(
+    private readonly survey: Survey,
+    placed: readonly Placed[],
+    private readonly replicas: number,
+  ) {
+    this.free = survey.nodes.filter((node) => isFree(survey, node));
+    this.shards = placed.map((shard) => {
+      const primary = shard.primary === undefined ? this.freeOn(shard.home) : undefined;
+      if (primary === undefined) return shard;
+      this.free = this.free.filter((node) => node !== primary);
+      return { ...shard, primary, copies: new Map([[shard.home, primary]]) };
+    });
+  }
+
+  /** Adds a replica to a shard with slots that has too few. */
+  protect(): Verdict {
+    return this.addCopy(
+      this.shards.filter((shard) => this.lacksReplica(shard) && shard.primary?.slots.length),
+    );
+  }
+
+  /** Returns the reason if a shard lacks a replica for which there is no place. */
+  shortage(): string | undefined {
+    const shard = this.shards.find(({ wanted }) => wanted.length <= this.replicas);
+    return (
+      shard && `no box has the memory for a replica of ${shard.primary?.shown ?? "a new shard"}`
+    );
+  }
+
+  /** Begins with the box that has the fewest primaries, so that none gets more than it must. */
+  spread(): Task | undefined {
+    const primariesOn = (box: Box): number =>
+      this.shards.filter(({ primary }) => primary?.box === box).length;
+    const [shard] = this.shards
+      .filter(
+        ({ copies, home, primary }) => primary?.box !== home && copies.get(home)?.isSynchronized,
+      )
+      .sort((left, right) => primariesOn(left.home) - primariesOn(right.home));
+    if (shard === undefined) return undefined;
+    const { box, port, shown } = shard.copies.get(shard.home)!;
+    const text = `let ${shown} take over from ${shard.primary!.shown}`;
+    return { box, action: { kind: "failover", port }, text };
+  }
+
+  /** Returns what is awaited if a wanted replica is not ready. */
+  synchronization(): string | undefined {
+    for (const { wanted, copies, primary } of this.shards) {
+      const node = wanted
+        .map((box) => copies.get(box))
+        .find((copy) => copy && copy !== primary && !copy.isSynchronized);
+      if (node !== undefined) return `${node.shown} synchronizes with ${primary!.shown}`;
+    }
+    return undefined;
+  }
+
+  /** Call it only while all wanted replicas that exist are synchronized. */
+  relocate(): Verdict {
+    const homeless = this.shards.filter(({ home, copies }) => !copies.has(home));
+    if (homeless.length > 0)
+      return this.addCopy(homeless.map((shard) => ({ ...shard, wanted: [shard.home] })));
+    for (const { primary, wanted, copies } of this.shards) {
+      const kept = wanted.map((box) => copies.get(box));
+      const spare = this.survey.followersOf(primary!.id).find((node) => !kept.includes(node));
+      if (spare !== undefined && !kept.includes(undefined)) return release(spare);
+    }
+    return this.addCopy(this.shards);
+  }
+
+  /** Ends the last node of a box that has more than `usual`, if it has no work. */
+  shrink(usual: number): Task | undefined {
+    const node = this.free.find(
+      ({ port, box: { report } }) =>
+        report.nodes.length > usual && port === report.port + report.nodes.length - 1,
+    );
+    if (node === undefined) return undefined;
+    const action = { kind: "removeNode", port: node.port } as const;
+    return { box: node.box, action, text: `stop the spare node ${node.shown}` };
+  }
+
+  private lacksReplica({ copies }: Placed): boolean {
+    return copies.size <= this.replicas;
+  }
+
+  private freeOn(box: Box): BoxNode | undefined {
+    return this.free.find((node) => node.box === box);
+  }
+
+  /** Prefers a copy for which a node is free: the one that it replaces may then serve for the next. */
+  private addCopy(shards: readonly Placed[]): Verdict {
+    const missing = shards.flatMap(({ primary, wanted, copies }) =>
+      wanted
+        .filter((box) => !copies.has(box))
+        .map((box) => ({ primary, box, node: this.freeOn(box) })),
+    );
+    const [next] = [...missing.filter(({ node }) => node !== undefined), ...missing];
+    if (next === undefined) return undefined;
+    const { primary, box, node } = next;
+    if (node !== undefined && primary !== undefined) {
+      const action = { kind: "replicate", port: node.port, primaryId: primary.id } as const;
+      return { box, action, text: `make ${node.shown} a replica of ${primary.shown}` };
+    }
+    if (box.report.nodes.length >= nodesPerBoxMax) return `${box.shown} can run no more nodes`;
+    return { box, action: { kind: "addNode" }, text: `start another node on ${box.shown}` };
+  }
+}

@@ -1,0 +1,72 @@
+/** What each box does for its own nodes without asking for the turn, because it is harmless at any time. */
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { NodeLine } from "../resp/node-lines.ts";
+import type { KeeperEffect } from "./effects.ts";
+import { common, countOf } from "./ranges.ts";
+import type { OwnNode } from "./report.ts";
+import { sizeOf } from "./shape.ts";
+import type { Survey } from "./survey.ts";
+
+/** Introduces new nodes, and those that have another address now. */
+export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
+  return own.flatMap(({ port, view }) =>
+    survey.nodes.flatMap((other): KeeperEffect[] => {
+      const { ip } = other.box;
+      const line = view.find(({ id }) => id === other.id);
+      const isThere = (each: NodeLine): boolean => each.host === ip && each.port === other.port;
+      const isFound = line !== undefined && (line.isConnected || isThere(line));
+      const isMeeting = view.some((each) => each.flags.includes("handshake") && isThere(each));
+      if (ip === undefined || isFound || isMeeting) return [];
+      return [{ kind: "command", port, words: ["CLUSTER", "MEET", ip, String(other.port)] }];
+    }),
+  );
+}
+
+/** Forgets the nodes that no member runs any more. That is known only while all members answer. */
+export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
+  if (!survey.isComplete) return [];
+  const isForgettable = ({ id, flags, slots, isConnected }: NodeLine): boolean =>
+    !isConnected &&
+    !flags.includes("handshake") &&
+    !survey.nodes.some((node) => node.id === id) &&
+    survey.followersOf(id).length === 0 &&
+    (slots.length === 0 || isAbandoned(survey, id));
+  return own.flatMap(({ port, view }) =>
+    view
+      .filter(isForgettable)
+      .map(({ id }) => ({ kind: "command", port, words: ["CLUSTER", "FORGET", id] })),
+  );
+}
+
+/** Returns true if the slots of this lost node may begin again without keys. */
+export function isAbandoned(survey: Survey, id: string): boolean {
+  const { abandoned, wasWhole } = survey.site;
+  const hasCopy = survey.followersOf(id).some(({ hasKeys }) => hasKeys);
+  return !hasCopy && (abandoned.includes(id) || !wasWhole);
+}
+
+/** Returns true while each founder takes the slots of its seat. After a loss, the keeper gives them out. */
+export function areSeatsClaiming({ site }: Survey): boolean {
+  return !site.wasWhole && site.members.every(({ state }) => state !== "gone");
+}
+
+export function firstSlots(survey: Survey): KeeperEffect[] {
+  if (!survey.isComplete || !areSeatsClaiming(survey)) return [];
+  const { site, own, unowned } = survey;
+  const { shards } = sizeOf(site.shape, site.seats);
+  const hosts = site.seats
+    .filter(({ isWitness }) => !isWitness)
+    .map(({ name }) => name)
+    .sort();
+  const joinedAs = site.members.find(({ id }) => id === own.id)?.joinedAs;
+  const effects: KeeperEffect[] = [];
+  for (let shard = 0; shard < shards; shard++) {
+    const [first, end] = [shard, shard + 1].map((each) => Math.round((each * SLOT_COUNT) / shards));
+    const slots = common([{ first: first!, last: end! - 1 }], unowned);
+    if (hosts[shard % hosts.length] !== joinedAs || countOf(slots) === 0) continue;
+    const bounds = slots.flatMap((range) => [range.first, range.last]).map(String);
+    const port = own.port + Math.floor(shard / hosts.length);
+    effects.push({ kind: "command", port, words: ["CLUSTER", "ADDSLOTSRANGE", ...bounds] });
+  }
+  return effects;
+}

@@ -1,0 +1,50 @@
+/** Whom a box calls, and by which name the others should call it. */
+import { boxesMax, callBackMs } from "./limits.ts";
+import type { Answer, BoxReport, BoxSettings } from "./report.ts";
+import { type Member, nameOf } from "./site.ts";
+
+export class Contacts {
+  /** Members that have called, and that do not answer under their names: the address, and until when, by box ID. */
+  private readonly callers = new Map<string, { readonly name: string; readonly untilMs: number }>();
+  private named: readonly string[] = [];
+  private answeringByName = new Set<string>();
+
+  constructor(private readonly settings: BoxSettings) {}
+
+  /** `others` are the other members. */
+  all(others: readonly Member[]): string[] {
+    this.named = [...this.settings.list, ...others.map(({ name }) => name)];
+    return [...new Set([...this.named, ...Array.from(this.callers.values(), ({ name }) => name)])];
+  }
+
+  onCall({ id, port }: BoxReport, ip: string, nowMs: number): void {
+    const isFull = this.callers.size >= boxesMax && !this.callers.has(id);
+    if (isFull || this.answeringByName.has(id)) return;
+    this.callers.set(id, { name: nameOf(ip, port), untilMs: nowMs + callBackMs });
+  }
+
+  onAnswers(answers: readonly Answer[], nowMs: number): void {
+    this.answeringByName = new Set(
+      answers.flatMap((answer) =>
+        "report" in answer && this.named.includes(answer.contact) ? answer.report.id : [],
+      ),
+    );
+    for (const [id, { untilMs }] of this.callers) {
+      if (nowMs > untilMs || this.answeringByName.has(id)) this.callers.delete(id);
+    }
+  }
+
+  /** Returns this box's entry in its list, or else its address. A name in the list is kept while it cannot be resolved. */
+  ownName({ runId, name }: BoxReport, answers: readonly Answer[]): string | undefined {
+    const { list, port } = this.settings;
+    const reached = answers.flatMap((answer) => ("report" in answer ? answer : []));
+    const entries = reached
+      .filter(({ contact, report }) => report.runId === runId && list.includes(contact))
+      .map(({ contact }) => contact);
+    const isUnresolved =
+      name !== undefined && list.includes(name) && !reached.some(({ contact }) => contact === name);
+    if (entries.length === 0 && isUnresolved) return name;
+    const names = entries.length > 0 ? entries : reached.map(({ ownIp }) => nameOf(ownIp, port));
+    return name !== undefined && names.includes(name) ? name : (names[0] ?? name);
+  }
+}

@@ -1,0 +1,377 @@
+/**
+ * The keeper of one box. All boxes derive the same next step from each other's reports, and the box that it concerns
+ * takes it when it has the turn.
+ *
+ * One round is `look`, calling all `contacts` with the `report`, and `round` with their answers. The next begins after
+ * `pauseMs`. `onCall` and `wish` may come at any time.
+ */
+import { farewells, firstSlots, meetings } from "./chores.ts";
+import { Contacts } from "./contacts.ts";
+import { decide, isWhole, restart } from "./decide.ts";
+import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
+import { searchSite } from "./founding.ts";
+import {
+  absenceTimeouts,
+  busyPauseMs,
+  idlePauseMs,
+  retryDoublingsMax,
+  steadyTimeouts,
+  turnMsMin,
+  turnTimeouts,
+  urgentPauseMs,
+} from "./limits.ts";
+import { changeMember, findDismissed, firstRecord, removalProblem } from "./membership.ts";
+import {
+  type Answer,
+  type BoxReport,
+  type BoxSettings,
+  type Look,
+  type NodeReport,
+  reportOf,
+} from "./report.ts";
+import { type BoxRecord, type Member, mergeSites, type Site } from "./site.ts";
+import { Survey } from "./survey.ts";
+import { Backing } from "./turn.ts";
+import type { Task } from "./verdict.ts";
+
+export class Keeper {
+  outlook: Outlook = { state: "forming", text: "looking for the other boxes" };
+  pauseMs = urgentPauseMs;
+  private readonly book: Contacts;
+  private readonly backing: Backing;
+  private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
+  private nodes: readonly NodeReport[] = [];
+  private survey: Survey | undefined;
+  private name: string | undefined;
+  private proposal: string | undefined;
+  private firstRoundMs: number | undefined;
+  /** The boxes that answer and the nodes that are down, and since when that is so. */
+  private steady = { presence: "", sinceMs: 0 };
+  /** A node that pauses the keeper, by the ID of its box. It still does while that box is silent. */
+  private readonly pausers = new Map<string, string>();
+  private wantsRestart = false;
+  /** The step for which this box asks for the turn. */
+  private asked: string | undefined;
+  private doing: Task | undefined;
+  private failure:
+    | { readonly text: string; readonly count: number; readonly retryMs: number }
+    | undefined;
+
+  constructor(
+    private readonly settings: BoxSettings,
+    private readonly runId: string,
+    public record: BoxRecord | undefined,
+  ) {
+    this.book = new Contacts(settings);
+    this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
+    this.name = this.member?.name;
+  }
+
+  look(look: Look): void {
+    this.seen = look;
+    this.nodes = look.nodes.map(reportOf).sort((left, right) => left.port - right.port);
+  }
+
+  contacts(): string[] {
+    const members = this.record?.site.members ?? [];
+    return this.book.all(
+      members.filter(({ id, state }) => state !== "gone" && id !== this.record?.id),
+    );
+  }
+
+  report(): BoxReport {
+    const { runId, name, proposal, nodes, wantsRestart, doing, record } = this;
+    const { port, isWitness, list, shape } = this.settings;
+    // The record may have nodes that the last look did not know.
+    const absent = Array.from({ length: record?.nodeCount ?? 0 }, (_, index) => port + index)
+      .filter((each) => !nodes.some((node) => node.port === each))
+      .map(
+        (each) =>
+          this.seen.absent.find((node) => node.port === each) ?? {
+            port: each,
+            reason: "starting" as const,
+          },
+      );
+    return {
+      ...{
+        id: record?.id ?? runId,
+        runId,
+        name,
+        port,
+        isWitness,
+        list,
+        shape,
+        proposal,
+        site: record?.site,
+      },
+      ...{ nodes, absent, freeBytes: this.seen.freeBytes, wantsRestart, doing: doing?.text },
+      wantsTurn: (this.asked ?? doing) !== undefined,
+      backs: this.backing.runId,
+      problem: this.failure?.text,
+    };
+  }
+
+  onCall(caller: BoxReport, ip: string, nowMs: number): BoxReport {
+    if (
+      caller.runId !== this.runId &&
+      caller.site !== undefined &&
+      caller.site.id === this.record?.site.id
+    ) {
+      this.book.onCall(caller, ip, nowMs);
+      this.backing.hear(caller, nowMs);
+    }
+    return this.report();
+  }
+
+  round(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
+    this.firstRoundMs ??= nowMs;
+    this.book.onAnswers(answers, nowMs);
+    const before = this.record;
+    const effects = before === undefined ? this.search(answers, nowMs) : this.keep(answers, nowMs);
+    this.backing.hear(this.report(), nowMs);
+    return [...this.saving(before), ...effects];
+  }
+
+  wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
+    const { survey, record: before, member } = this;
+    if (survey === undefined || member === undefined)
+      return { refusal: "this box is in no site yet" };
+    if (member.state === "gone") return { refusal: "this box has left its site" };
+    if (wish.kind === "dismiss") {
+      const box = findDismissed(survey, wish.name, wish.losesData);
+      if (typeof box === "string") return { refusal: box };
+      const lost = this.seen.nodes
+        .flatMap(({ view }) => view)
+        .filter(
+          ({ id, slots }) => slots.length > 0 && !survey.nodes.some((node) => node.id === id),
+        );
+      this.changeMember(box.member.id, { state: "gone" });
+      if (wish.losesData) this.merge({ ...survey.site, abandoned: lost.map(({ id }) => id) });
+    } else if (wish.kind === "leave") {
+      const refusal = removalProblem(survey, member.id);
+      if (refusal !== undefined) return { refusal };
+      this.changeMember(member.id, { state: "leaving" });
+    } else {
+      this.wantsRestart = wish.kind === "restart";
+      if (wish.kind === "stay" && member.state === "leaving")
+        this.changeMember(member.id, { state: "member" });
+    }
+    this.outlook = { state: "working", text: "looking at the site again" };
+    return { effects: this.saving(before) };
+  }
+
+  lines(): BoxLine[] {
+    const { boxes = [], silent = [] } = this.survey ?? {};
+    const lineOf = ({ id, name, isWitness, state }: Member): Omit<BoxLine, "nodes" | "absent"> => ({
+      name,
+      isWitness,
+      isOwn: id === this.record?.id,
+      isLeaving: state === "leaving",
+    });
+    return [
+      ...boxes.map(({ member, report: { nodes, absent } }) => ({
+        ...lineOf(member),
+        nodes,
+        absent,
+      })),
+      ...silent.map(({ member, silence }) => ({
+        ...lineOf(member),
+        silence,
+        nodes: [],
+        absent: [],
+      })),
+    ].sort((left, right) => left.name.localeCompare(right.name, "en", { numeric: true }));
+  }
+
+  private get member(): Member | undefined {
+    return this.record?.site.members.find(({ id }) => id === this.record?.id);
+  }
+
+  private saving(before: BoxRecord | undefined): KeeperEffect[] {
+    const { record } = this;
+    const isSame = record === undefined || JSON.stringify(record) === JSON.stringify(before);
+    return isSame ? [] : [{ kind: "save", record }];
+  }
+
+  private merge(site: Site): void {
+    this.record = { ...this.record!, site: mergeSites(this.record!.site, site) };
+  }
+
+  private changeMember(id: string, change: Partial<Member>): void {
+    this.merge(changeMember(this.record!.site, id, change));
+  }
+
+  private search(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
+    const { list, nodeTimeoutMs } = this.settings;
+    this.name = this.book.ownName(this.report(), answers);
+    const found = searchSite(this.report(), answers);
+    const isAnswered = answers.every((answer) => "report" in answer);
+    this.pauseMs = isAnswered ? urgentPauseMs : busyPauseMs;
+    this.proposal = "waiting" in found ? found.proposal : undefined;
+    if ("waiting" in found) {
+      this.outlook = { state: "forming", text: found.waiting };
+      return [];
+    }
+    // A silent entry may be this box, under a name that cannot be resolved yet.
+    const isNameSure =
+      list.includes(this.name!) || isAnswered || nowMs - this.firstRoundMs! >= nodeTimeoutMs;
+    if (!isNameSure) return [];
+    this.record = firstRecord(this.report(), this.name!, found.site);
+    this.outlook = { state: "forming", text: "the nodes start" };
+    return [
+      { kind: "log", text: `${found.isNew ? "Founded" : "Joined"} the site ${found.site.id}.` },
+    ];
+  }
+
+  private keep(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
+    const { id, site } = this.record!;
+    const copies = answers.flatMap((answer) => {
+      const report = "report" in answer && answer.report.id !== id ? answer.report : undefined;
+      return report?.site?.id === site.id ? report.site : [];
+    });
+    for (const copy of copies) this.merge(copy);
+    if (this.member!.state === "gone") return this.end(copies);
+    this.rename(this.book.ownName(this.report(), answers)!);
+    const effects = this.finishStep(nowMs);
+    const survey = new Survey(this.record!.site, this.report(), answers);
+    this.survey = survey;
+    if (isWhole(survey)) this.merge({ ...site, wasWhole: true });
+    this.observe(survey, nowMs);
+    if (survey.twins === undefined) effects.push(...meetings(survey, this.seen.nodes));
+    if (this.pausers.size === 0 && survey.twins === undefined) {
+      effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
+    }
+    const due = this.judge(survey, nowMs);
+    effects.push(...this.take(due, survey, nowMs));
+    const idleMs = Math.min(idlePauseMs, this.settings.nodeTimeoutMs / 5);
+    const isUrgent = this.asked !== undefined || (!site.wasWhole && survey.awaited.length === 0);
+    const isBusy = this.outlook.state === "working" || this.outlook.state === "forming";
+    this.pauseMs = Math.min(idleMs, isUrgent ? urgentPauseMs : isBusy ? busyPauseMs : idleMs);
+    return effects;
+  }
+
+  /** The box goes on answering until another one knows that it is gone. */
+  private end(copies: readonly Site[]): KeeperEffect[] {
+    const { id, hasEnded } = this.record!;
+    const isKnown = copies.some(({ members }) =>
+      members.some((each) => each.id === id && each.state === "gone"),
+    );
+    this.asked = undefined;
+    this.outlook = { state: "working", text: "telling the other boxes that this one has left" };
+    if (!isKnown && !hasEnded) return [];
+    this.record = { ...this.record!, hasEnded: true };
+    return [{ kind: "end", text: "This box is no member of its site any more." }];
+  }
+
+  private rename(name: string): void {
+    const { id, site } = this.record!;
+    this.name = name;
+    if (name === this.member!.name) return;
+    const isSeat = !site.wasWhole && site.seats.some((seat) => seat.name === name);
+    this.changeMember(id, isSeat ? { name, joinedAs: name } : { name });
+  }
+
+  private finishStep(nowMs: number): KeeperEffect[] {
+    const { doing, seen, failure } = this;
+    if (doing === undefined || seen.ended === undefined) return [];
+    const { problem } = seen.ended;
+    if (doing.action.kind === "restart") this.wantsRestart = false;
+    this.doing = undefined;
+    this.failure = undefined;
+    if (problem === undefined) {
+      if (doing.action.kind === "removeNode")
+        this.record = { ...this.record!, nodeCount: this.record!.nodeCount - 1 };
+      return [];
+    }
+    const count = failure?.count ?? 0;
+    const waitMs = this.record!.site.wasWhole
+      ? this.settings.nodeTimeoutMs * steadyTimeouts
+      : busyPauseMs;
+    const text = `could not ${doing.text}: ${problem}`;
+    this.failure = {
+      text,
+      count: count + 1,
+      retryMs: nowMs + waitMs * 2 ** Math.min(count, retryDoublingsMax),
+    };
+    return [{ kind: "log", text: `The keeper ${text}` }];
+  }
+
+  private observe({ boxes, silent, nodes }: Survey, nowMs: number): void {
+    const presence = boxes
+      .flatMap(({ report }) => [
+        report.runId,
+        ...report.absent.flatMap(({ port, reason }) => (reason === "down" ? port : [])),
+      ])
+      .join();
+    if (presence !== this.steady.presence) this.steady = { presence, sinceMs: nowMs };
+    const isUnknown = (id: string): boolean =>
+      silent.some(({ member }) => member.id === id) ||
+      boxes.some(({ report }) => report.id === id && report.absent.length > 0);
+    for (const id of this.pausers.keys()) if (!isUnknown(id)) this.pausers.delete(id);
+    for (const { isPaused, box, shown } of nodes)
+      if (isPaused) this.pausers.set(box.member.id, shown);
+  }
+
+  /** Sets the outlook. Returns the step that is due. */
+  private judge(survey: Survey, nowMs: number): Task | undefined {
+    const { nodeTimeoutMs } = this.settings;
+    const { wasWhole } = survey.site;
+    const [pauser] = this.pausers.values();
+    const say = (state: Outlook["state"], ...parts: string[]): undefined => {
+      const text = [...survey.absences(), ...parts].join("; ");
+      this.outlook = { state: wasWhole || state === "paused" ? state : "forming", text };
+    };
+    const doing = survey.boxes.find(({ report }) => report.doing !== undefined)?.report.doing;
+    if (doing !== undefined) return say("working", `now: ${doing}`);
+
+    // An operator's restart is no decision of the keeper, so a pause does not hold it up.
+    const verdict = pauser === undefined ? decide(survey) : restart(survey);
+    if (verdict === undefined) {
+      if (pauser !== undefined)
+        return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
+      this.failure = undefined;
+      return survey.isComplete ? say("healthy", "nothing to do") : say("waiting");
+    }
+    if (typeof verdict === "string") return say("waiting", verdict);
+
+    const { box, text, isForAbsence, action } = verdict;
+    const isFounding = !wasWhole && action.kind === "replicate";
+    const waitMs =
+      nodeTimeoutMs * (isForAbsence ? absenceTimeouts : isFounding ? 0 : steadyTimeouts);
+    if (nowMs - this.steady.sinceMs < waitMs) {
+      return say(
+        isForAbsence ? "waiting" : "working",
+        `next, after ${waitMs / 1000} s without a change: ${text}`,
+      );
+    }
+    if (box.report.problem === undefined) say("working", `next: ${text}`);
+    else say("waiting", box.report.problem);
+    return verdict;
+  }
+
+  /** Asks for the turn if the step is this box's, and takes it if the last round has brought the turn. */
+  private take(task: Task | undefined, survey: Survey, nowMs: number): KeeperEffect[] {
+    const { runId, asked } = this;
+    this.asked = undefined;
+    if (task?.box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
+    const { action, text } = task;
+    // The number of slots to move follows the size of the data, and may change from round to round.
+    const key = JSON.stringify({ ...action, slots: undefined });
+    const backers = survey.boxes.filter(({ report }) => report.backs === runId);
+    if (key !== asked || !survey.isMajority(backers.length)) {
+      const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);
+      if (!yields) this.asked = key;
+      return [];
+    }
+    const log = { kind: "log", text: `Keeper: ${text}.` } as const;
+    if (action.kind === "addNode")
+      this.record = { ...this.record!, nodeCount: this.record!.nodeCount + 1 };
+    else if (action.kind === "dismiss") this.changeMember(action.memberId, { state: "gone" });
+    else if (action.kind === "depart") this.changeMember(this.record!.id, { state: "gone" });
+    else {
+      this.doing = task;
+      return [log, { kind: "begin", step: action }];
+    }
+    return [log];
+  }
+}

@@ -1,0 +1,35 @@
+/** The keeper's times and sizes. Times without a unit are in node timeouts. */
+
+/** After a box or a node has come or gone, the cluster gets this long to settle by itself. */
+export const steadyTimeouts = 2;
+/** A missing box may only be restarting. Its replicas are made again elsewhere after this time. */
+export const absenceTimeouts = 12;
+/** The wait after a failed step begins at `steadyTimeouts`, and doubles so many times. */
+export const retryDoublingsMax = 5;
+
+/** A box that has the turn keeps it for this long after its last call. */
+export const turnTimeouts = 2;
+export const turnMsMin = 3000;
+
+/** The pauses between rounds. The last is shorter if the node timeout is less than five times as long. */
+export const urgentPauseMs = 50;
+export const busyPauseMs = 200;
+export const idlePauseMs = 1000;
+
+/** A box that has called from an unknown address is called back there for this long. */
+export const callBackMs = 60_000;
+
+export const boxesMin = 3;
+export const boxesMax = 32;
+/** With those that are gone, which are remembered so that they stay away. */
+export const membersMax = 1024;
+export const nodesPerBoxMax = 64;
+
+/** One step moves about so much data, so that more urgent steps need not wait long. */
+export const moveBytesMax = 256 * 2 ** 20;
+/** In percent of a primary's share. */
+export const slotTolerance = 1;
+
+/** A box takes data only if it has this factor of their size free, and the reserve. */
+export const memoryFactor = 1.2;
+export const memoryReserveBytes = 32 * 2 ** 20;

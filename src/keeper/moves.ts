@@ -1,0 +1,34 @@
+/** The next move of slots, towards equal shares. */
+import { sharesOf, transfersOf } from "../base/slot-shares.ts";
+import { moveBytesMax, slotTolerance } from "./limits.ts";
+import { bytesNeeded, type Shard } from "./placement.ts";
+import { countOf, lastOf } from "./ranges.ts";
+import { megabytes, type Verdict } from "./verdict.ts";
+
+/** All shards have a primary. The last `dissolved` of them get no slots. */
+export function nextMove(shards: readonly Shard[], dissolved = 0): Verdict {
+  const holders = shards.map((node, at) => ({
+    node,
+    slotCount: countOf(node.primary!.slots),
+    weight: at < shards.length - dissolved ? 1 : 0,
+  }));
+  const [transfer] = transfersOf(sharesOf(holders, slotTolerance) ?? []);
+  if (transfer === undefined) return undefined;
+  const [source, target] = [transfer.source.primary!, transfer.target.primary!];
+  const bytesPerSlot = source.usedBytes / countOf(source.slots);
+  const count = Math.max(1, Math.min(transfer.count, Math.floor(moveBytesMax / bytesPerSlot)));
+  const bytes = count * bytesPerSlot;
+  const what = `${count} slots from ${source.shown} to ${target.shown}`;
+  for (const node of transfer.target.copies.values()) {
+    const { shown, report } = node.box;
+    if (report.freeBytes < bytesNeeded(bytes)) {
+      return `${what} need ${megabytes(bytesNeeded(bytes))}, but ${shown} has ${megabytes(report.freeBytes)} free`;
+    }
+    if (!node.evicts && node.usedBytes + bytes > node.limitBytes) {
+      return `${what} need ${megabytes(bytes)}, which is beyond the memory limit of ${node.shown}`;
+    }
+  }
+  const slots = lastOf(source.slots, count);
+  const action = { kind: "move", port: source.port, slots, targetId: target.id } as const;
+  return { box: source.box, action, text: `move ${what}` };
+}

@@ -1,0 +1,107 @@
+/** The shards of a site, and the boxes on which their primaries and replicas should be. */
+import { assign } from "./assignment.ts";
+import { memoryFactor, memoryReserveBytes } from "./limits.ts";
+import type { Box, BoxNode, Survey } from "./survey.ts";
+
+export interface Shard {
+  /** A new shard has no slots yet, and at first no node. */
+  readonly primary: BoxNode | undefined;
+  /** The best node that each box has of it, with the primary. */
+  readonly copies: ReadonlyMap<Box, BoxNode>;
+  /** What a copy needs, or will need. */
+  readonly bytes: number;
+}
+
+export interface Placed extends Shard {
+  /** The box for its primary. */
+  readonly home: Box;
+  /** The boxes for all its nodes, with `home` first. */
+  readonly wanted: readonly Box[];
+}
+
+export interface Rules {
+  readonly hosts: readonly Box[];
+  readonly leaving: readonly Box[];
+  readonly replicas: number;
+  /** False: copies stay where they are, and only missing ones are placed. */
+  readonly movesCopies: boolean;
+}
+
+export function shardOf(survey: Survey, primary: BoxNode, bytes = primary.usedBytes): Shard {
+  const copies = new Map([[primary.box, primary]]);
+  for (const node of survey.followersOf(primary.id)) {
+    const known = copies.get(node.box);
+    const isBetter = known !== primary && node.isSynchronized && !known?.isSynchronized;
+    if (known === undefined || isBetter) copies.set(node.box, node);
+  }
+  return { primary, copies, bytes };
+}
+
+export function bytesNeeded(bytes: number): number {
+  return bytes * memoryFactor + memoryReserveBytes;
+}
+
+/** Returns true if a new node of this box can hold a copy. A full cache is a little above its limit. */
+function hasRoom({ report }: Box, { bytes, primary }: Shard): boolean {
+  const held = Math.min(bytes, primary?.limitBytes ?? 0);
+  const isSound = report.absent.length === 0;
+  return (
+    isSound &&
+    report.freeBytes >= bytesNeeded(bytes) &&
+    report.nodes.every(({ limitBytes }) => limitBytes >= held)
+  );
+}
+
+/** The costs, each far above the sum of all before it. */
+const failoverCost = 1;
+const copyCost = 1e4;
+const unevenCost = 1e7;
+const forbiddenCost = 1e11;
+
+/** Spreads the primaries first, because they are the votes, and then all nodes. It changes as little as possible. */
+export function place(shards: readonly Shard[], rules: Rules): Placed[] {
+  const { hosts, leaving, replicas, movesCopies } = rules;
+  const takes = (box: Box, shard: Shard): boolean => !leaving.includes(box) && hasRoom(box, shard);
+  const crowding = (box: Box, count: number): number =>
+    count * unevenCost + (movesCopies && leaving.includes(box) ? forbiddenCost : 0);
+
+  const homes = assign({
+    items: shards,
+    places: hosts,
+    countEach: 1,
+    crowding,
+    cost: (shard, box) => {
+      const { primary, copies } = shard;
+      if (primary?.box === box) return 0;
+      // A primary without slots cannot be replaced by a failover.
+      if (primary?.slots.length === 0) return undefined;
+      const copy = copies.get(box);
+      if (copy !== undefined) {
+        const isReady = copy.isSynchronized && box.report.absent.length === 0;
+        return movesCopies || isReady ? failoverCost : undefined;
+      }
+      // A shard that lacks a copy needs this one anyway.
+      return movesCopies && takes(box, shard) ? copyCost + copies.size : undefined;
+    },
+  });
+  const housed = shards.flatMap((shard) =>
+    [...homes.get(shard)!].map((home) => ({ ...shard, home })),
+  );
+
+  const others = assign({
+    items: housed,
+    places: hosts,
+    countEach: replicas,
+    crowding: (box, count) =>
+      crowding(box, count + housed.filter(({ home }) => home === box).length),
+    cost: (shard, box) => {
+      if (box === shard.home) return undefined;
+      const copy = shard.copies.get(box);
+      // Nodes on the first ports stay, so that the last one can end.
+      if (copy !== undefined) return copy.port - box.report.port;
+      if (!takes(box, shard)) return undefined;
+      return movesCopies ? copyCost : forbiddenCost;
+    },
+  });
+  return housed.map((shard) => ({ ...shard, wanted: [shard.home, ...others.get(shard)!] }));
+}

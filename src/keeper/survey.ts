@@ -1,0 +1,163 @@
+/** The site as one box sees it after a round of calls. */
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { SlotRange } from "../resp/node-lines.ts";
+import { common, countOf, without } from "./ranges.ts";
+import type { Answer, BoxReport, NodeReport } from "./report.ts";
+import { type Member, nameOf, type Site, splitName, succeeds } from "./site.ts";
+
+/** A member that answers. */
+export interface Box {
+  readonly member: Member;
+  readonly report: BoxReport;
+  /** Its name in messages. */
+  readonly shown: string;
+  /** Where the other boxes reach it. Undefined for this box while it has no connection. */
+  readonly ip: string | undefined;
+}
+
+export interface SilentBox {
+  readonly member: Member;
+  readonly shown: string;
+  readonly silence: string;
+  /** The box that has come with an empty disk to its place. */
+  readonly successor: Box | undefined;
+}
+
+export interface BoxNode extends NodeReport {
+  readonly box: Box;
+  readonly shown: string;
+}
+
+export class Survey {
+  /** Sorted by ID, so that all boxes decide alike. */
+  readonly boxes: Box[] = [];
+  readonly silent: SilentBox[];
+  readonly nodes: BoxNode[];
+  /** The primaries with slots. */
+  readonly owners: BoxNode[];
+  /** Two running boxes that have the same ID. */
+  readonly twins: string | undefined;
+
+  constructor(
+    readonly site: Site,
+    readonly own: BoxReport,
+    answers: readonly Answer[],
+  ) {
+    const others = answers.flatMap((answer) =>
+      "report" in answer && answer.report.site?.id === site.id && answer.report.runId !== own.runId
+        ? answer
+        : [],
+    );
+    const missing: Member[] = [];
+    for (const member of site.members.filter(({ state }) => state !== "gone")) {
+      const shown = shortName(member.name, own.port);
+      const found = others.filter(({ report }) => report.id === member.id);
+      const box = member.id === own.id ? { report: own, ip: others[0]?.ownIp } : found[0];
+      if (box === undefined) missing.push(member);
+      else this.boxes.push({ member, shown, report: box.report, ip: box.ip });
+      const twin = found.find(({ report }) => report.runId !== box?.report.runId);
+      if (twin !== undefined) this.twins = `${twin.ip} and ${box?.ip}`;
+    }
+    this.silent = missing.map((member) => ({
+      member,
+      shown: shortName(member.name, own.port),
+      silence: silenceOf(
+        answers.find(({ contact }) => contact === member.name),
+        site,
+      ),
+      successor: this.boxes.find((box) => succeeds(box.member, member)),
+    }));
+    this.nodes = this.boxes.flatMap((box) =>
+      box.report.nodes.map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
+    );
+    this.owners = this.nodes.filter(({ slots }) => slots.length > 0);
+  }
+
+  /** The silent boxes whose place no other has taken. */
+  get awaited(): SilentBox[] {
+    return this.silent.filter(({ successor }) => successor === undefined);
+  }
+
+  /** The founders that have not stored the site yet. */
+  get emptySeats(): string[] {
+    const { seats, members, wasWhole } = this.site;
+    const names = wasWhole ? [] : seats.map(({ name }) => name);
+    return names.filter((name) => !members.some(({ joinedAs }) => joinedAs === name));
+  }
+
+  isMajority(count = this.boxes.length): boolean {
+    return count * 2 > this.boxes.length + this.awaited.length + this.emptySeats.length;
+  }
+
+  /** Returns true if each node of each member answers. Any other node in the cluster belongs to no box. */
+  get isComplete(): boolean {
+    const lacksNodes = this.boxes.some(({ report }) => report.absent.length > 0);
+    return this.silent.length === 0 && this.emptySeats.length === 0 && !lacksNodes;
+  }
+
+  /** The slots that no answering node has. */
+  get unserved(): SlotRange[] {
+    return without(
+      [{ first: 0, last: SLOT_COUNT - 1 }],
+      this.owners.flatMap(({ slots }) => slots),
+    );
+  }
+
+  /** The slots for which no answering node knows an owner. */
+  get unowned(): SlotRange[] {
+    return this.nodes.map(({ unowned }) => unowned).reduce<SlotRange[]>(common, this.unserved);
+  }
+
+  /** Returns true if exactly one answering node has each slot. */
+  get isServed(): boolean {
+    const claimed = countOf(this.owners.flatMap(({ slots }) => slots));
+    return claimed === SLOT_COUNT && this.unserved.length === 0;
+  }
+
+  /** The replicas of primaries that do not answer. */
+  get orphans(): BoxNode[] {
+    const ids = this.nodes.map(({ id }) => id);
+    return this.nodes.filter(
+      ({ primaryId }) => primaryId !== undefined && !ids.includes(primaryId),
+    );
+  }
+
+  followersOf(id: string): BoxNode[] {
+    return this.nodes.filter(({ primaryId }) => primaryId === id);
+  }
+
+  /** Returns "2 of 3 boxes", and what is the matter with each missing box and node. Empty if none is missing. */
+  absences(): string[] {
+    const boxes = [
+      ...this.awaited.map(({ shown, silence }) => `${shown} ${silence}`),
+      ...this.emptySeats.map((name) => `${shortName(name, this.own.port)} has not joined yet`),
+    ];
+    const nodes = this.boxes.flatMap((box) =>
+      box.report.absent.map(
+        ({ port, reason }) => `node ${nodeName(box, port)} ${absenceTexts[reason]}`,
+      ),
+    );
+    const count = `${this.boxes.length} of ${this.boxes.length + boxes.length} boxes`;
+    return [...(boxes.length > 0 ? [count] : []), ...boxes, ...nodes];
+  }
+}
+
+const absenceTexts = { starting: "starts", loading: "loads its data", down: "is down" };
+
+function silenceOf(answer: Answer | undefined, site: Site): string {
+  if (answer === undefined) return "does not answer";
+  if ("silence" in answer) return answer.silence;
+  const other = answer.report.site;
+  if (other === undefined) return "has come back with an empty disk";
+  return other.id === site.id ? "is now another box" : "belongs to another site";
+}
+
+/** Leaves out the port if it is the one that the list has by default. */
+export function shortName(name: string, ownPort: number): string {
+  const { host, port } = splitName(name);
+  return port === ownPort ? host : name;
+}
+
+function nodeName({ member }: Box, port: number): string {
+  return nameOf(splitName(member.name).host, port);
+}
