@@ -1,0 +1,136 @@
+/** Listens on the box port, and answers the boxes that call. */
+import type { Socket } from "bun";
+import {
+  boxCallersMax,
+  boxRefusalsMax,
+  boxReportBytesMax,
+  boxUnprovenMax,
+} from "../../../../base/limits.ts";
+import { SendQueue } from "../../../../base/send-queue.ts";
+import { type Listening, listenOnAll } from "../../../../io/net/listen.ts";
+import { isDisconnected, throwIfBug } from "../../../../io/net/socket.ts";
+import type { BoxReport } from "../../../../keeper/report.ts";
+import { plainIp } from "./addresses.ts";
+import { Channel } from "./channel.ts";
+import { boxPortOf, type LinkSettings, type Silence, silences } from "./settings.ts";
+
+interface Caller {
+  readonly socket: Socket<Caller | undefined>;
+  readonly ip: string;
+  readonly channel: Channel;
+  readonly unsent: SendQueue;
+  /** Ends the link if the proof, or the next call, does not come. */
+  timer: Timer | undefined;
+  hasCalled: boolean;
+}
+
+export class Callers {
+  private listeners: readonly Listening[] = [];
+  /** In both, the one that has been silent longest comes first. */
+  private readonly unproven = new Set<Caller>();
+  private readonly proven = new Set<Caller>();
+  private readonly refusals = new Set<string>();
+
+  /** `onArrival` follows the first call on each link. */
+  constructor(
+    private readonly settings: LinkSettings,
+    private readonly onArrival: () => void,
+  ) {}
+
+  /** Returns the reason if the port cannot be opened. */
+  listen(): string | undefined {
+    const { bind, port } = this.settings;
+    let problem = "";
+    const listeners = listenOnAll(
+      bind === undefined ? ["*", "-::*"] : [bind],
+      boxPortOf(port),
+      (options) =>
+        Bun.listen<Caller | undefined>({
+          ...options,
+          exclusive: true,
+          socket: {
+            open: (socket) => this.accept(socket),
+            data: ({ data }, chunk) => data?.channel.receive(chunk),
+            drain: (socket) => socket.data?.unsent.flush(socket),
+            close: ({ data }) => data && this.drop(data),
+            error: (_, reason) => throwIfBug(reason),
+          },
+        }),
+      (address, reason) => {
+        problem = `cannot listen for other boxes on ${address} (--port + 9999): ${reason}`;
+      },
+    );
+    this.listeners = listeners ?? [];
+    return this.listeners.length === 0 ? problem : undefined;
+  }
+
+  close(): void {
+    for (const listener of this.listeners) listener.stop();
+    for (const caller of [...this.unproven, ...this.proven]) this.drop(caller);
+  }
+
+  private accept(socket: Socket<Caller | undefined>): void {
+    if (isDisconnected(socket)) return;
+    const { secrets, times } = this.settings;
+    const channel = new Channel("listening", secrets, {
+      write: (bytes) => {
+        caller.unsent.send(socket, bytes);
+        if (caller.unsent.bytes > 2 * boxReportBytesMax) this.drop(caller);
+      },
+      onProven: () => this.keep(caller, this.proven, boxCallersMax, times.idleMs),
+      onReport: (report) => this.answer(caller, report),
+      onFault: (silence) => this.refuse(caller, silence),
+    });
+    const ip = plainIp(socket.remoteAddress);
+    const unsent = new SendQueue();
+    const caller: Caller = { socket, ip, channel, unsent, timer: undefined, hasCalled: false };
+    socket.data = caller;
+    socket.setNoDelay(true);
+    this.keep(caller, this.unproven, boxUnprovenMax, times.proofMs);
+  }
+
+  private answer(caller: Caller, report: BoxReport): void {
+    this.keep(caller, this.proven, boxCallersMax, this.settings.times.idleMs);
+    caller.channel.send(this.settings.onCall(report, caller.ip));
+    if (caller.hasCalled) return;
+    caller.hasCalled = true;
+    this.onArrival();
+  }
+
+  /** Puts the caller last in `group`. If that is full, its first gives way: strangers must not lock the boxes out. */
+  private keep(caller: Caller, group: Set<Caller>, countMax: number, forMs: number): void {
+    this.forget(caller);
+    const [first] = group;
+    if (first !== undefined && group.size >= countMax) this.drop(first);
+    group.add(caller);
+    caller.timer = setTimeout(() => this.drop(caller), forMs);
+  }
+
+  private refuse(caller: Caller, silence: Silence): void {
+    this.drop(caller);
+    const { refusals } = this;
+    const text = `A call from ${caller.ip} is refused: it ${silence}`;
+    if (silence === silences.mute || refusals.has(text)) return;
+    const [oldest = ""] = refusals;
+    if (refusals.size >= boxRefusalsMax) refusals.delete(oldest);
+    refusals.add(text);
+    this.settings.log(text);
+  }
+
+  private drop(caller: Caller): void {
+    const { socket, channel, unsent } = caller;
+    if (socket.data === undefined) return;
+    socket.data = undefined;
+    this.forget(caller);
+    channel.end();
+    unsent.clear();
+    // Not a reset, which could overtake the verdict of the handshake.
+    socket.close();
+  }
+
+  private forget(caller: Caller): void {
+    clearTimeout(caller.timer);
+    this.unproven.delete(caller);
+    this.proven.delete(caller);
+  }
+}
