@@ -232,6 +232,25 @@ groups:
             Their keys are not available. Start their primary, or send CLUSTER FAILOVER FORCE to its replica.
             "atoll cluster fix" assigns slots that have no owner.
 
+      # A box that is switched off, or a pause for maintenance, is no trouble at first. The state may change meanwhile.
+      - alert: AtollKeeperStalled
+        expr: sum without (state) (atoll_keeper_state{state=~"forming|waiting|paused"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The keeper of {{ $labels.instance }} has been waiting or paused for 30 minutes"
+          description: >-
+            Meanwhile nothing restores replicas and primaries. "atoll status" on a box says what it waits for, or which
+            node has cluster-keeper-paused yes.
+
+      - alert: AtollKeeperAbsent
+        expr: atoll_keeper_state{state="absent"} == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The box process of {{ $labels.instance }} is silent"
+          description: If the node ends, nothing starts it again. Read the box's log, and start "atoll up --join" again.
+
   - name: atoll-sentinel
     rules:
       # The labels that are left out change with the state, which would start the wait again.

@@ -2,6 +2,7 @@
 import { oddities, replication, storage } from "./findings/conditions.ts";
 import { failingOver, lostOthers, lostPrimaries, unprotected } from "./findings/failures.ts";
 import { allSlotCount, type Finding, linkStateOf, ownersOf } from "./findings/finding.ts";
+import { idleKeeper, withKeeper } from "./findings/keeper.ts";
 import { uncovered, unsettled } from "./findings/slots.ts";
 import { crowdedVoters, lostMajority, weakVotes } from "./findings/votes.ts";
 import { counted, countText } from "./format.ts";
@@ -19,13 +20,16 @@ const rules = [
   storage,
   replication,
   unprotected,
+  idleKeeper,
   unsettled,
   oddities,
 ];
 
 /** The worst first. There are none for a user who may not see the site. */
 export function findingsOf(site: Site): Finding[] {
-  const all = site.missingRight === null ? rules.flatMap((rule) => rule(site)) : [];
+  if (site.missingRight !== null) return [];
+  const found = rules.flatMap((rule) => rule(site));
+  const all = withKeeper(site, found);
   return ["bad", "warning", "remark"].flatMap((each) => all.filter((it) => it.severity === each));
 }
 

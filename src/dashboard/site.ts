@@ -1,4 +1,5 @@
 /** All nodes that the dashboard's node knows, as the user may see them. Every view starts from it. */
+import type { KeeperInfo } from "../resp/keeper-info.ts";
 
 export interface Site {
   /** `servers`: a single server, or a primary with its replicas. */
@@ -73,6 +74,8 @@ export interface NodeFacts {
     readonly hasFailed: boolean;
     readonly isAppendOnly: boolean;
   };
+  /** Only for a node of a box. */
+  readonly keeper?: KeeperInfo;
 }
 
 /** A primary that the sentinel monitors. */

@@ -15,6 +15,10 @@ export interface KeeperInfo {
   readonly isPausedHere: boolean;
 }
 
+export function takesSteps(state: KeeperState): boolean {
+  return state !== "paused" && state !== "absent";
+}
+
 /** Some libraries fail at a second colon in a line of INFO, or take `=` for a list of pairs. */
 export function escapeSeparators(text: string): string {
   return text.replace(/[%:=]/g, encodeURIComponent);

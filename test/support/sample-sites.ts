@@ -1,5 +1,6 @@
 /** Sites for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
 import type { NodeFacts, Site, SiteNode } from "../../src/dashboard/site.ts";
+import type { KeeperState } from "../../src/resp/keeper-info.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -84,4 +85,13 @@ export function changed(site: Site, changes: Readonly<Record<number, NodeChange>
     };
   });
   return { ...site, nodes };
+}
+
+export function keeperSays(state: KeeperState, next = "", isPausedHere = false): NodeChange {
+  return { facts: { keeper: { state, next, isPausedHere } } };
+}
+
+/** The same site, with a keeper that has told all nodes the same. */
+export function kept(site: Site, ...news: Parameters<typeof keeperSays>): Site {
+  return changed(site, { ...site.nodes.map(() => keeperSays(...news)) });
 }

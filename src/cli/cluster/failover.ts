@@ -5,6 +5,7 @@ import type { NodeLine } from "../../resp/node-lines.ts";
 import { poll } from "../shared/poll.ts";
 import { addressIn } from "./addresses.ts";
 import { doAgree, viewsOf } from "./join.ts";
+import { warnOfKeeper } from "./keeper.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 
@@ -16,6 +17,7 @@ const AGREED_WITHIN_MS = 15_000;
 
 export async function failover(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   await manager.load(addressIn(manager, args), ANSWER_WITHIN_MS);
+  await warnOfKeeper(manager);
   const replica = manager.nodes[0]!;
   const primary = [...manager.nodes, ...manager.unreachable].find(
     ({ id }) => id === replica.primaryId,

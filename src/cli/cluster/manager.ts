@@ -3,6 +3,7 @@
 import { messageOf } from "../../base/attempt.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
+import { readKeeperInfo } from "../../resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection } from "../client/connection.ts";
@@ -234,6 +235,7 @@ export class ClusterManager implements ClusterTool {
       this.log("error", `[ERR] Node ${node.address} ${reason}\n`);
       return undefined;
     }
+    node.keeperState = readKeeperInfo(info.text)?.state;
     return this.updateNode(node);
   }
 

@@ -3,6 +3,7 @@ import { addressIn, meet } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { hasKnownId, isEmpty, removeSlots } from "./create.ts";
 import { untilAllConnected, untilNodesAgree, waitForJoin } from "./join.ts";
+import { warnOfKeeper } from "./keeper.ts";
 import { reportAllDifferences, wouldLoseLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { ManagedNode } from "./node.ts";
@@ -16,6 +17,7 @@ export async function addNode(manager: ClusterManager, args: readonly string[]):
   const cluster = `${member.host}:${member.port}`;
   manager.log("info", `>>> Adding node ${node.address} to cluster ${cluster}\n`);
   await manager.load(member);
+  await warnOfKeeper(manager);
   if (!(await checkCluster(manager))) return false;
   const primary = manager.clusterOptions.has("slave") ? await choosePrimary(manager) : undefined;
   if (primary === "unknown") return false;
@@ -117,6 +119,7 @@ export async function deleteNode(
   const id = args[1] ?? "";
   manager.log("info", `>>> Removing node ${id} from cluster ${host}:${port}\n`);
   await manager.load({ host, port });
+  await warnOfKeeper(manager);
   const lost = manager.unreachable.find((each) => each.id === id.toLowerCase());
   const node = manager.nodeById(id) ?? lost;
   if (node === undefined) return manager.refuse(`[ERR] No such node ID ${id}\n`);

@@ -1,6 +1,7 @@
 /** A node as the cluster manager knows it: its connection, and its own line of CLUSTER NODES. */
 
 import { infoNumber } from "../../resp/info-fields.ts";
+import type { KeeperState } from "../../resp/keeper-info.ts";
 import { type NodeLine, rangesText, type SlotRange } from "../../resp/node-lines.ts";
 import type { ServerConnection } from "../client/connection.ts";
 
@@ -29,6 +30,8 @@ export class ManagedNode {
   keyCount: number | undefined;
   /** Undefined until the node was asked. */
   hasPlainPort: boolean | undefined;
+  /** Undefined until the node was asked, and outside of a site. */
+  keeperState: KeeperState | undefined;
   /** 0: not known yet. See `forEachDatabase`. */
   databaseCount = 0;
 

@@ -5,6 +5,7 @@ import { fixed } from "../client/modes/numbers.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";
+import { warnOfKeeper } from "./keeper.ts";
 import { reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlots } from "./move-slots.ts";
@@ -18,6 +19,7 @@ export async function rebalance(
   args: readonly string[],
 ): Promise<boolean> {
   await manager.load(addressIn(manager, args));
+  if (!manager.clusterOptions.has("simulate")) await warnOfKeeper(manager);
   const weights = readWeights(manager);
   if (weights === undefined) return false;
   const usesEmpty = manager.clusterOptions.has("use-empty-masters");

@@ -5,6 +5,7 @@ import { integerOf } from "../client/options.ts";
 import { addressIn } from "./addresses.ts";
 import { checkCluster } from "./check.ts";
 import { untilNodesAgree } from "./join.ts";
+import { warnOfKeeper } from "./keeper.ts";
 import { reportLibraries } from "./libraries.ts";
 import type { ClusterManager } from "./manager.ts";
 import { moveSlots, type SlotMove } from "./move-slots.ts";
@@ -14,6 +15,7 @@ import { warnOfSecondShard } from "./second-shard.ts";
 export async function reshard(manager: ClusterManager, args: readonly string[]): Promise<boolean> {
   const { clusterOptions, output } = manager;
   await manager.load(addressIn(manager, args));
+  await warnOfKeeper(manager);
   await checkCluster(manager);
   if (manager.errors.length > 0) {
     manager.fail("*** Please fix your cluster problems before resharding\n");

@@ -27,12 +27,14 @@ export function mergeEvents(
 ): SiteEvent[] {
   const all = [own, ...others];
   const isGossip = ({ kind }: SiteEvent): boolean =>
-    isCluster && kind !== "start" && kind !== "full-sync";
+    isCluster && kind !== "start" && kind !== "full-sync" && kind !== "keeper";
   const byAddress = new Map(all.map((each) => [each.address, each]));
   const firstHand = all.flatMap(({ address, events }) =>
     events.filter(
       (event) =>
-        !isGossip(event) && (event.node === address || !isToldBy(byAddress.get(event.node), event)),
+        !isGossip(event) &&
+        event.kind !== "keeper" &&
+        (event.node === address || !isToldBy(byAddress.get(event.node), event)),
     ),
   );
   const gossip = mergeGossip(
@@ -40,9 +42,21 @@ export function mergeEvents(
     own.events.filter(isGossip),
     eldestOf(others)?.events.filter(isGossip) ?? [],
   );
-  return [...firstHand, ...gossip]
+  return [...firstHand, ...gossip, ...mergeOutlooks(own, others)]
     .sort((left, right) => right.atMs - left.atMs)
     .slice(0, historyEventsMax);
+}
+
+/** All boxes tell their nodes the same, so one node's list is enough. But only its own nodes notice a silent box. */
+function mergeOutlooks(own: Testimony, others: readonly Testimony[]): SiteEvent[] {
+  const isSilence = ({ outlook }: SiteEvent): boolean => outlook?.state === "absent";
+  const earlier = eldestOf(others)?.events.filter(({ atMs }) => atMs < own.startedMs) ?? [];
+  const told = [...own.events, ...earlier].filter((it) => it.kind === "keeper" && !isSilence(it));
+  const silences = [own, ...others].flatMap(({ events }) => events.filter(isSilence));
+  const hostOf = ({ node }: SiteEvent): string => node.replace(/:\d+$/, "");
+  const isSame = (left: SiteEvent, right: SiteEvent): boolean =>
+    hostOf(left) === hostOf(right) && Math.abs(left.atMs - right.atMs) <= sameEventMs;
+  return [...told, ...silences.filter((it) => silences.find((each) => isSame(each, it)) === it)];
 }
 
 /** Both sides note a full synchronization: the primary when it has sent the data, the replica when it has loaded it. */

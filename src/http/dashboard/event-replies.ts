@@ -2,8 +2,9 @@
 import { decode } from "@msgpack/msgpack";
 import { latin1 } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { eventListBytesMax, historyEventsMax } from "../../base/limits.ts";
+import { eventListBytesMax, historyEventsMax, keeperTextBytesMax } from "../../base/limits.ts";
 import { type EventList, eventKinds, ownName, type SiteEvent } from "../../dashboard/history.ts";
+import { keeperStates } from "../../resp/keeper-info.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { surveyMessagePack } from "../message-pack.ts";
 
@@ -29,7 +30,7 @@ export function readEventList(reply: Reply | undefined): EventList | undefined {
 }
 
 function isEvent(value: unknown, nowMs: number): boolean {
-  const { atMs, kind, node, from, count } = (value ?? {}) as Record<string, unknown>;
+  const { atMs, kind, node, from, count, outlook } = (value ?? {}) as Record<string, unknown>;
   const isName = (name: unknown): boolean =>
     typeof name === "string" && /^[!-~]{0,300}$/.test(name);
   const isWithin = (number: unknown, least: number, most: number): boolean =>
@@ -38,6 +39,7 @@ function isEvent(value: unknown, nowMs: number): boolean {
     typeof atMs === "number" &&
     isWithin(nowMs - atMs, 0, ageMsMax) &&
     eventKinds.some((known) => known === kind) &&
+    (kind === "keeper" ? isOutlook(outlook) : outlook === undefined) &&
     isName(node) &&
     (from === null || isName(from)) &&
     // Slots may move to a node several times.
@@ -45,14 +47,21 @@ function isEvent(value: unknown, nowMs: number): boolean {
   );
 }
 
+function isOutlook(value: unknown): boolean {
+  const { state, text } = (value ?? {}) as Record<string, unknown>;
+  const isText = typeof text === "string" && text.length <= keeperTextBytesMax;
+  return isText && keeperStates.some((known) => known === state);
+}
+
 /** Returns the events of the node at `address` by another clock, which shows `nowMs`. */
 export function placeEvents(list: EventList, address: string, nowMs: number): SiteEvent[] {
   const named = (name: string): string => (name === ownName ? address : name);
-  return list.events.map(({ atMs, kind, node, from, count }) => ({
+  return list.events.map(({ atMs, kind, node, from, count, outlook }) => ({
     atMs: nowMs - (list.nowMs - atMs),
     kind,
     node: named(node),
     from: from === null ? null : named(from),
     count,
+    ...(outlook && { outlook: { state: outlook.state, text: outlook.text } }),
   }));
 }

@@ -147,5 +147,5 @@ export class SiteEvents {
 
 /** When this changes, the node probably has a new event. */
 function stateOf({ role, primary, facts }: SiteNode): string {
-  return `${role} ${primary} ${facts?.link?.state}`;
+  return `${role} ${primary} ${facts?.link?.state} ${facts?.keeper?.state === "absent"}`;
 }

@@ -56,6 +56,7 @@ const sentinel: Series = {
   redis_sentinel_master_ok_sentinels: 3,
   redis_sentinel_master_ok_slaves: 2,
 };
+const keeper = (state: string) => `atoll_keeper_state{state="${state}"}`;
 const unsaved = { ...single, redis_rdb_changes_since_last_save: 1 };
 
 /** The name, the alerts without "Atoll", the series, and the minute in which they are expected. */
@@ -128,6 +129,21 @@ const cases: [string, string[], Series, minute?: number][] = [
     { ...member, redis_cluster_state: 0, redis_cluster_slots_ok: 9 },
   ],
   ["the same without full coverage", ["SlotsNotServed"], { ...member, redis_cluster_slots_ok: 9 }],
+  [
+    "a healthy site",
+    [],
+    { ...member, [keeper("healthy")]: 1, [keeper("absent")]: 0, [keeper("waiting")]: 0 },
+    65,
+  ],
+  ["a long move", [], { ...member, [keeper("working")]: 1 }, 65],
+  ["a short pause", [], { ...member, [keeper("paused")]: 1 }],
+  [
+    "a keeper that waits, and is then paused",
+    ["KeeperStalled"],
+    { ...member, [keeper("waiting")]: "1x19 0x30", [keeper("paused")]: "0x19 1x30" },
+    35,
+  ],
+  ["no box process", ["KeeperAbsent"], { ...member, [keeper("absent")]: 1 }],
   [
     "a dead primary, while the label of its state changes",
     ["SentinelPrimaryDown"],

@@ -68,8 +68,10 @@ function labelsIn(text: string): string[] {
 }
 
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
+  const boxed = await HttpNode.start("--cluster-enabled", "yes");
+  await boxed.client.call("CLUSTER", "KEEPER", "healthy", "3 boxes");
   const served = new Map<string, string[]>([["up", []]]);
-  for (const node of all) {
+  for (const node of [...all, boxed]) {
     for (const series of Object.keys(await node.metrics()))
       served.set(series.replace(/\{.*/, ""), series.match(/(?<=[{,])\w+(?==")/g) ?? []);
   }

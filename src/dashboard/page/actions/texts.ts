@@ -11,6 +11,7 @@ import {
 } from "../../action-plans.ts";
 import { namesOf } from "../../findings/finding.ts";
 import { bytesText, counted, countText, durationText } from "../../format.ts";
+import { keepingOf } from "../../keeper.ts";
 import type { Action, FailoverMode, Job } from "../../protocol.ts";
 import { nodeAt, replicasOf, type Site, type SiteNode, slotCountOf } from "../../site.ts";
 
@@ -49,8 +50,24 @@ export function headingOf(action: Action, site: Site): Heading {
   }
 }
 
+const pauseFirst = "To keep the change, pause the keeper first, on the overview.";
+const keeperWarnings: Partial<Record<Action["kind"], string>> = {
+  failover: `The keeper may move the primary back. ${pauseFirst}`,
+  rebalance: `The keeper spreads the slots by itself, and may move them back. ${pauseFirst}`,
+  "add-node":
+    "A keeper runs this cluster, and counts only the nodes of its boxes. To add a box, start “atoll up --join” on it.",
+  "remove-node":
+    "The keeper brings a node of its boxes back. To remove a box, run “atoll leave” on it.",
+};
+
 /** Only for an action without an obstacle, or one that adds a node. */
 export function forecastOf(action: Action, site: Site): Forecast {
+  const forecast = ofAction(action, site);
+  const warning = keepingOf(site)?.isActive ? keeperWarnings[action.kind] : undefined;
+  return warning ? { ...forecast, warnings: [warning, ...forecast.warnings] } : forecast;
+}
+
+function ofAction(action: Action, site: Site): Forecast {
   const nodes = nodesIn(action).flatMap((address) => nodeAt(site, address) ?? []);
   switch (action.kind) {
     case "failover":

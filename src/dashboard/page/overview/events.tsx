@@ -8,6 +8,7 @@ import { useLoaded } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";
 import { NodeLink } from "../parts/nodes.tsx";
 import { Ago, Card, Empty, Loading, type Tone } from "../parts/parts.tsx";
+import { keeperLooks } from "./keeper.tsx";
 
 const eventsEveryMs = 5000;
 const eventsShownMax = 6;
@@ -76,7 +77,11 @@ function describe(event: SiteEvent): readonly [Tone, readonly (JSX.Element | str
       return ["neutral", [node, " became a replica of ", ...from.slice(1), "."]];
     case "leave":
       return ["neutral", [node, " left."]];
-    case "keeper":
-      return ["neutral", ["The keeper has a new outlook."]];
+    case "keeper": {
+      const { state, text } = event.outlook!;
+      const [tone, word] = keeperLooks[state];
+      if (state === "absent") return [tone, ["The box process of ", node, " fell silent."]];
+      return [tone, [`Keeper ${word.toLowerCase()}${text && ": "}${text}.`]];
+    }
   }
 }

@@ -2,12 +2,14 @@
 import type { JSX } from "preact";
 import { machinesOf } from "../../findings/finding.ts";
 import { findingsOf } from "../../health.ts";
+import { keepingOf } from "../../keeper.ts";
 import type { Site } from "../../site.ts";
 import { SiteActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
 import { MayNot, ViewTitle } from "../parts/parts.tsx";
 import { Events } from "./events.tsx";
+import { Keeper } from "./keeper.tsx";
 import { Machines } from "./machines.tsx";
 import { Groups, Nodes, nodesAtAGlanceMax } from "./nodes.tsx";
 import { Totals } from "./totals.tsx";
@@ -18,6 +20,7 @@ export function OverviewView(): JSX.Element {
   const { site } = useSurroundings();
   if (site.missingRight !== null) return <Forbidden right={site.missingRight} />;
   const findings = findingsOf(site);
+  const keeping = keepingOf(site);
   // Below a long list nobody would find them.
   const isLong = site.nodes.length > nodesAtAGlanceMax;
   const pair = (
@@ -30,6 +33,7 @@ export function OverviewView(): JSX.Element {
     <>
       <ViewTitle title="Overview" note={kindText(site)} tools={<SiteActions />} />
       <Verdict findings={findings} />
+      {keeping && <Keeper keeping={keeping} />}
       <Totals />
       {isLong && pair}
       {site.kind === "sentinel" ? <Groups /> : <Nodes findings={findings} />}

@@ -1,6 +1,9 @@
 /** Evaluates INFO of Atoll, Redis and Valkey. */
+import { keeperTextBytesMax } from "../../../base/limits.ts";
+import { printableUnicode } from "../../../base/printable.ts";
 import type { NodeFacts } from "../../../dashboard/site.ts";
 import { infoText } from "../../../resp/info-fields.ts";
+import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import type { Answer } from "./readings.ts";
 
 function numberIn(info: string, field: string): number {
@@ -19,6 +22,8 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
   const limit = number("maxmemory");
   const policy = infoText(info, "maxmemory_policy") ?? "";
   const hasVictims = policy.startsWith("volatile") && lines.some(([, , , count]) => count !== "0");
+  const keeper = readKeeperInfo(info);
+  const next = printableUnicode(keeper?.next.slice(0, keeperTextBytesMax) ?? "");
   return {
     ...productOf(info),
     uptimeSeconds: number("uptime_in_seconds"),
@@ -32,6 +37,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     commandsPerSecond: number("instantaneous_ops_per_sec"),
     link: isReplica(answer) ? linkOf(answer, primary) : null,
     save: saveOf(info, nowMs),
+    ...(keeper && { keeper: { ...keeper, next } }),
   };
 }
 

@@ -5,6 +5,8 @@ import type { Site } from "../../../../src/dashboard/site.ts";
 import {
   changed,
   failedNode,
+  keeperSays,
+  kept,
   sampleFacts,
   sampleSite,
   silentNode,
@@ -25,6 +27,8 @@ const memory = (part, evicts = false) => ({
 });
 const save = (more) => ({ facts: { save: { ...sampleFacts().save, ...more } } });
 const seven = sampleSite({ replicas: 4 });
+const boxes = sampleSite({ machines: [1, 2, 3, 2, 3, 1] });
+const uneven = changed(boxes, { 0: { slots: [[0, 99]] }, 1: { slots: [[100, 10_922]] } });
 
 /** The site, the kinds of its findings in their order, and the first one's severity and text. */
 const cases: Record<string, [Site, string, string?]> = {
@@ -34,6 +38,25 @@ const cases: Record<string, [Site, string, string?]> = {
     sampleSite({ machines: [1, 1, 1, 1, 1, 1] }),
     "one-machine",
     "remark: All 6 nodes run on one machine.",
+  ],
+  "three boxes": [kept(boxes, "healthy"), ""],
+  "a box with a spare node": [kept(changed(seven, { 6: empty }), "healthy"), ""],
+  "two boxes and a witness": [kept(changed(shard, { 2: witness }), "healthy"), ""],
+  "a keeper that moves slots": [kept(uneven, "working"), ""],
+  "a keeper that waits": [kept(boxes, "waiting"), "keeper-waits"],
+  "a keeper that is paused everywhere": [
+    kept(uneven, "paused", "", true),
+    "keeper-paused imbalance",
+  ],
+  "a keeper that one node pauses": [
+    changed(kept(boxes, "paused"), { 4: keeperSays("paused", "", true) }),
+    "keeper-paused",
+    "warning: The keeper is paused on 7004: after a failure, nothing restores replicas and primaries.",
+  ],
+  "a box without its process": [
+    changed(kept(boxes, "waiting"), { 0: keeperSays("absent"), 5: keeperSays("absent") }),
+    "keeper-absent keeper-waits",
+    "warning: The box process on 10.0.0.1 is silent: if a node there ends, nothing starts it again.",
   ],
   "a single server": [single, ""],
   "a cluster of one": [sampleSite({ primaries: 1, replicas: 0 }), ""],
@@ -225,4 +248,18 @@ test.each([
   [2000, "12 % of the keys"],
 ])("%d slots are %s", (count, text) => {
   expect(shareText(count)).toBe(text);
+});
+
+test("with a running keeper, no advice works against it", () => {
+  const adviceOf = (site: Site) =>
+    findingsOf(site)
+      .map(({ advice }) => advice)
+      .join(" ");
+  const lost = changed(boxes, { 3: failedNode });
+  expect(adviceOf(kept(lost, "waiting"))).toContain("atoll leave --box");
+  expect(adviceOf(kept(lost, "waiting"))).not.toMatch(/remove|add a replica/i);
+  expect(adviceOf(kept(lost, "paused"))).toContain("add a replica");
+  const bare = changed(boxes, { 0: { slots: [] }, 1: { slots: [] }, 2: { slots: [] } });
+  expect(adviceOf(bare)).toContain("atoll cluster create");
+  expect(adviceOf(kept(bare, "forming"))).not.toContain("atoll cluster");
 });

@@ -147,3 +147,30 @@ test("a user who lacks a right is told which", async () => {
   denied.add("SENTINEL MASTERS");
   expect(() => sentinelEvents(visitor, log)).toThrow("SENTINEL MASTERS");
 });
+
+test("the keeper's outlook comes once, and the silence of each box once", async () => {
+  const told = (startSeconds: number, ...news: [number, string, string?][]) => {
+    const event = (ago, kind) => ({ atMs: -1000 * ago, kind, node: "", from: null, count: 0 });
+    const events = news.map(([ago, state, text = ""]) => ({
+      ...event(ago, "keeper"),
+      outlook: { state, text },
+    }));
+    return bulk({ nowMs: 0, events: [...events, event(startSeconds, "start")] });
+  };
+  const { list } = rig({
+    a: told(300, [299, "working", "move"], [280, "healthy"], [9, "dreaming"]),
+    "b:1": told(900, [500, "waiting", "for a"], [298, "working", "move"], [100, "absent"]),
+    "b:2": told(899, [500, "waiting", "for a"], [99, "absent"]),
+    "c:1": told(898, [99, "absent"], [50, "absent", "x".repeat(5000)]),
+  });
+  const lines = (await list()).flatMap(({ node, outlook }) =>
+    outlook ? `${node} ${outlook.state} ${outlook.text}`.trim() : [],
+  );
+  expect(lines.reverse()).toEqual([
+    "b:1 waiting for a",
+    "a working move",
+    "a healthy",
+    "b:1 absent",
+    "c:1 absent",
+  ]);
+});

@@ -34,3 +34,20 @@ test("the page stays valid with hostile names, and a scrape counts as no command
     metrics["redis_commands_processed_total"],
   );
 });
+
+test("the keeper's state is a label, and its text is nowhere", async () => {
+  const node = await HttpNode.start("--cluster-enabled", "yes");
+  expect(await node.page()).not.toContain("keeper");
+  await node.client.call("CLUSTER", "KEEPER", "waiting", "4711");
+  await node.set("cluster-keeper-paused", "yes");
+  const metrics = Object.entries(await node.metrics());
+  expect(Object.fromEntries(metrics.filter(([name]) => name.includes("_keeper")))).toEqual({
+    atoll_keeper_paused: 1,
+    'atoll_keeper_state{state="forming"}': 0,
+    'atoll_keeper_state{state="working"}': 0,
+    'atoll_keeper_state{state="waiting"}': 1,
+    'atoll_keeper_state{state="paused"}': 0,
+    'atoll_keeper_state{state="healthy"}': 0,
+    'atoll_keeper_state{state="absent"}': 0,
+  });
+});

@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { forecastOf, progressText } from "../../../../../src/dashboard/page/actions/texts.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
 import type { Site } from "../../../../../src/dashboard/site.ts";
-import { changed, failedNode, sampleSite } from "../../../../support/sample-sites.ts";
+import { changed, failedNode, kept, sampleSite } from "../../../../support/sample-sites.ts";
 
 const six = sampleSite();
 const at = (index: number) => six.nodes[index]!.address;
@@ -58,4 +58,22 @@ test("the time that is left follows from the speed so far", () => {
   const progress = { done: 1024, total: 4096, unit: "slots" };
   expect(progressText(progress, 500)).toBe("1,024 of 4,096 slots");
   expect(progressText(progress, 30_000)).toBe("1,024 of 4,096 slots · about 1 min left");
+});
+
+test("a running keeper is named first, unless the action only saves", () => {
+  const site = changed(sampleSite({ replicas: 4 }), {
+    6: { role: "primary", primary: null, facts: { link: null } },
+  });
+  const actions: Action[] = [
+    { kind: "failover", replica: at(3), mode: "safe" },
+    { kind: "add-node", address: "", primary: null },
+    { kind: "remove-node", node: at(3) },
+    { kind: "rebalance" },
+  ];
+  for (const action of actions) {
+    expect(forecastOf(action, kept(site, "healthy")).warnings[0]).toContain("keeper");
+    for (const state of ["paused", "absent"] as const)
+      expect(said(action, kept(site, state))).toBe(said(action, site));
+  }
+  expect(said({ kind: "save", nodes: [at(0)] }, kept(site, "healthy"))).not.toContain("keeper");
 });

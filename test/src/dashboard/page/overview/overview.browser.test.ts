@@ -146,6 +146,59 @@ describeWithBrowser("the overview", () => {
     await untilSentence(tab, `${replica.server.port} does not answer`);
   }, 180_000);
 
+  test("the keeper's outlook, its pause, and its warning before an action", async () => {
+    const site = await started(DashboardCluster.start({ hasLoad: false }));
+    const tab = await open(site.httpPort());
+    const card = tab.page.getByRole("region", { name: "Keeper" });
+    const dialog = tab.page.getByRole("dialog");
+    const tell = async (state: string, text: string) => {
+      await site.onAll("CLUSTER", "KEEPER", state, text);
+      await card.getByText(text).waitFor();
+    };
+    const answer = async (name: string) => {
+      await dialog.getByRole("button", { name, exact: true }).click();
+      await dialog.waitFor({ state: "detached" });
+    };
+    const values = () =>
+      Promise.all(
+        site.cluster.members.map(
+          async (each) => (await each.must("CONFIG", "GET", "cluster-keeper-paused"))[1],
+        ),
+      );
+    await untilSentence(tab, "All is well.");
+    expect(await card.count()).toBe(0);
+
+    await tell("waiting", "2 of 3 boxes; <b>192.0.2.12:7000</b> refuses the connection");
+    await tab.untilText("Keeper waiting: 2 of 3 boxes; <b>192.0.2.12:7000</b>");
+    await tab.expectSound("keeper-waiting");
+    await tell("healthy", "3 boxes");
+    await tab.press(`Fail over to ${site.member(3).port}`);
+    await tab.untilText("The keeper may move the primary back.");
+    await tab.expectSound("keeper-warning");
+    await answer("Cancel");
+
+    await tab.press("Pause the keeper");
+    await tab.expectSound("keeper-question");
+    await answer("Pause");
+    expect(await values()).toEqual(Array(6).fill("yes"));
+    await tell("paused", "next: move 4096 slots from 192.0.2.10:7000 to 192.0.2.13:7000");
+    await untilSentence(tab, "The keeper is paused");
+    await tab.page.emulateMedia({ colorScheme: "dark" });
+    await tab.page.setViewportSize(phone);
+    await tab.expectSound("keeper-paused-phone");
+    await tab.press("Resume the keeper");
+    await answer("Resume");
+    expect(await values()).toEqual(Array(6).fill("no"));
+
+    await site.onAll("ACL", "SETUSER", "looker", "on", ">secret", "~*", "+@all", "-config|set");
+    await site.member(0).must("ACL", "SETUSER", "default", "resetpass", ">other");
+    const looker = await open(site.httpPort(), { login: ["looker", "secret"] });
+    await looker.page.getByRole("button", { name: "Rebalance" }).waitFor();
+    await looker.page.getByRole("region", { name: "Keeper" }).waitFor();
+    await looker.expectSound("keeper-looker");
+    expect(await looker.page.getByRole("button", { name: "the keeper" }).count()).toBe(0);
+  }, 180_000);
+
   test("100 nodes can be narrowed to those that need attention", async () => {
     const { httpPort } = await started(startDashboard());
     const tab = await open(httpPort);

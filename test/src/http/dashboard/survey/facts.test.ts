@@ -20,6 +20,10 @@ test.each([
   ["maxmemory:5 maxmemory_policy:volatile-lru", { evicts: false }],
   ["server_time_usec:50000000 rdb_last_save_time:20", { save: { ageSeconds: 30 } }],
   ["rdb_last_save_time:20", { save: { ageSeconds: 80, hasFailed: false } }],
+  [
+    "cluster_keeper_state:waiting cluster_keeper_next:k\xc3\xbcche%3A7000",
+    { keeper: { state: "waiting", next: "küche:7000", isPausedHere: false } },
+  ],
   ["sentinel_tilt:1", { isTilted: true }],
   ["rdb_last_bgsave_status:err", { save: { hasFailed: true } }],
   ["aof_enabled:1 aof_last_write_status:err", { save: { hasFailed: true, isAppendOnly: true } }],

@@ -1,0 +1,66 @@
+/** A keeper that does not work, and what a keeper changes about the other findings. */
+import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";
+import type { Site } from "../site.ts";
+import { about, type Finding, listed, machinesOf, namesOf } from "./finding.ts";
+
+export function idleKeeper(site: Site): Finding[] {
+  const keeping = keepingOf(site);
+  if (keeping === undefined) return [];
+  const { state, nodes } = keeping;
+  const unkept = nodes.filter(isUnkept);
+  const pausing = nodes.filter(pausesKeeper);
+  const machines = machinesOf(unkept);
+  const [process, is] = machines.length > 1 ? ["processes", "are"] : ["process", "is"];
+  const findings = about(unkept, "warning", "keeper-absent", () => [
+    `The box ${process} on ${listed(machines) || "this machine"} ${is} silent: if a node there ends, nothing starts it again.`,
+    "Read the box's log, and start `atoll up --join` there again.",
+  ]);
+  if (state === "paused") {
+    // The node with the directive may be one that does not answer this user.
+    const isNamed = pausing.length > 0 && pausing.length < nodes.length;
+    findings.push({
+      severity: "warning",
+      kind: "keeper-paused",
+      text: `The keeper is paused${isNamed ? ` on ${namesOf(pausing)}` : ""}: after a failure, nothing restores replicas and primaries.`,
+      advice: `Failovers still happen. To resume, set \`cluster-keeper-paused no\` ${isNamed ? "there" : "on all nodes"}.`,
+      nodes: isNamed ? pausing.map(({ address }) => address) : [],
+    });
+  }
+  if (state === "waiting")
+    findings.push({
+      severity: "remark",
+      kind: "keeper-waits",
+      text: "The keeper is waiting.",
+      advice: "If that lasts, `atoll status` on a box shows what each box reports.",
+      nodes: [],
+    });
+  return findings;
+}
+
+const returnOrLeave =
+  "Start the box again, or check the network. If it is gone for good, run `atoll leave --box NAME` on another box.";
+const founding = "The keeper assigns the slots. `atoll status` on a box shows what it waits for.";
+
+/** The usual advice would work against the keeper. */
+const adviceByKind: Readonly<Record<string, string>> = {
+  "no-slots": founding,
+  uncovered: founding,
+  failed: returnOrLeave,
+  silent: returnOrLeave,
+  "no-replica": "Start what is down, or add a box. The keeper places the replicas.",
+  "replica-beside": "The keeper keeps them on different boxes. Give each box a machine of its own.",
+  "crowded-votes":
+    "The keeper spreads the primaries when all boxes answer. With only two boxes, add one with `--witness`.",
+  "no-election": "Add a box, or one with `--witness`.",
+};
+
+export function withKeeper(site: Site, findings: readonly Finding[]): Finding[] {
+  const keeping = keepingOf(site);
+  if (keeping === undefined) return [...findings];
+  // A box may have a spare node. The shares of the slots are the keeper's business.
+  const rest = findings.filter(({ kind }) => kind !== "empty-primary");
+  if (!keeping.isActive) return rest;
+  return rest
+    .filter(({ kind }) => kind !== "imbalance")
+    .map((finding) => ({ ...finding, advice: adviceByKind[finding.kind] ?? finding.advice }));
+}

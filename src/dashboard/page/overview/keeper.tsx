@@ -1,0 +1,99 @@
+/** The keeper's next step, or what it waits for, and the button that pauses it. */
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { KeeperState } from "../../../resp/keeper-info.ts";
+import { isDown, namesOf } from "../../findings/finding.ts";
+import { type Keeping, pausesKeeper } from "../../keeper.ts";
+import { useSurroundings } from "../data/hooks.ts";
+import { changeSetting } from "../data/setting.ts";
+import { useInquiry } from "../parts/asking.tsx";
+import { Badge, type Tone } from "../parts/parts.tsx";
+import { Question } from "../parts/question.tsx";
+
+const directive = "cluster-keeper-paused";
+const needed = [
+  ["CONFIG", "GET", directive],
+  ["CONFIG", "SET", directive, "yes"],
+];
+
+export const keeperLooks: Readonly<Record<KeeperState, readonly [Tone, string]>> = {
+  forming: ["accent", "Forming"],
+  working: ["accent", "Working"],
+  waiting: ["warning", "Waiting"],
+  paused: ["warning", "Paused"],
+  healthy: ["good", "Idle"],
+  absent: ["warning", "Absent"],
+};
+
+export function Keeper({ keeping }: { keeping: Keeping }): JSX.Element {
+  const { state, next } = keeping;
+  const [tone, word] = keeperLooks[state];
+  return (
+    <section class="card overview-keeper" aria-label="Keeper">
+      <h2>Keeper</h2>
+      <Badge tone={tone}>{word}</Badge>
+      <p>{state === "absent" ? "No box process reports to its nodes" : next}</p>
+      <Pause keeping={keeping} />
+    </section>
+  );
+}
+
+/** One node would be enough. With all of them, the pause outlives a restart of any box. */
+function Pause({ keeping }: { keeping: Keeping }): JSX.Element | null {
+  const { site, reloadSite } = useSurroundings();
+  const inquiry = useInquiry(needed).value;
+  const [asked, setAsked] = useState<"Pause" | "Resume">();
+  const { nodes } = keeping;
+  if (inquiry === undefined) return null;
+  const may = nodes.some(
+    (node) => !inquiry.obstacle(node, "CONFIG GET") && !inquiry.obstacle(node, "CONFIG SET"),
+  );
+  const deed = nodes.some(pausesKeeper) || keeping.state === "paused" ? "Resume" : "Pause";
+  const value = asked === "Pause" ? "yes" : "no";
+  const missed = site.nodes.filter((node) => node.facts === null && !isDown(node));
+  const close = (): void => {
+    setAsked(undefined);
+    reloadSite();
+  };
+  return (
+    <>
+      {may && (
+        <button
+          type="button"
+          aria-label={`${deed} the keeper`}
+          aria-haspopup="dialog"
+          onClick={() => setAsked(deed)}
+        >
+          {deed}
+        </button>
+      )}
+      {asked !== undefined && (
+        <Question
+          title={`${asked} the keeper?`}
+          answer={asked}
+          onConfirm={() => changeSetting(inquiry, nodes, directive, () => [value])}
+          onClose={close}
+        >
+          {asked === "Pause" ? (
+            <>
+              <p>
+                It begins no further step, so your own changes of the cluster stay. Failovers still
+                happen, but nothing restores replicas and primaries afterwards.
+              </p>
+              <p>
+                This sets <code>{directive}</code> on the nodes that answer. It lasts until you
+                resume, or until all of them have restarted.
+              </p>
+            </>
+          ) : (
+            <p>
+              It spreads primaries, replicas and slots over the boxes again. That may undo what was
+              changed by hand.
+            </p>
+          )}
+          {missed.length > 0 && <p>This leaves out {namesOf(missed)}.</p>}
+        </Question>
+      )}
+    </>
+  );
+}
