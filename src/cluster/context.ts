@@ -6,11 +6,13 @@
  * event. Then come the effects on this node itself, then the ones that other nodes and clients see. So no message and
  * no reply is sent before the state that it reports is on disk.
  */
+
 import type { Prng } from "../base/prng.ts";
 import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts";
 import { voterListText } from "./bus/voter-list.ts";
 import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
 import type { ReplicationFacts } from "./events.ts";
+import { reachableVoters } from "./failover/voters.ts";
 import { toConfig } from "./file/saved-state.ts";
 import { announcedPorts, stanceOf } from "./membership/identity.ts";
 import type { ClusterOptions } from "./options.ts";
@@ -114,6 +116,10 @@ export class ClusterContext {
   nextRandomPingMs = 0;
   /** When the configuration last changed. */
   changedMs = 0;
+  /** The next tick sends all nodes a PONG. Many changes in a row need only one. */
+  announcesSoon = false;
+  /** Until when gossip names all nodes of a small cluster, because one has just joined. */
+  introducesUntilMs = 0;
   lastTickMs = 0;
   /** Until when this node counts as overloaded, because a tick came very late. */
   overloadedUntilMs = 0;
@@ -168,6 +174,7 @@ export class ClusterContext {
   };
   private savedEpochs = "";
   private savedSlotCount = 0;
+  private savedFileFollows = false;
   private promisedData = "";
   private nextLinkId: LinkId = 1;
   private localEffects: ClusterEffect[] = [];
@@ -197,7 +204,19 @@ export class ClusterContext {
   get comparableOffset(): number {
     const { facts, myself, state } = this;
     const isLoading = myself.isReplica && facts.loading;
+    if (myself.primary?.isFailed === true && this.standsWithFile) return facts.loadedOffset ?? 0;
     return state.heldData === "current" && !isLoading ? facts.offset : 0;
+  }
+
+  /** True if this replica has not synchronized since its start, and may be elected with its file (`own-file.ts`). */
+  get standsWithFile(): boolean {
+    const { state, facts } = this;
+    if (!state.fileFollows || facts.lastContactMs !== 0) return false;
+    // Nodes of Redis would not tell us that we have missed writes.
+    return (
+      facts.loadedOffset !== undefined &&
+      reachableVoters(state).every(({ stance }) => stance !== undefined)
+    );
   }
 
   log(level: LogLevel, text: string): void {
@@ -244,10 +263,12 @@ export class ClusterContext {
     const votes = [currentEpoch, lastVoteEpoch, voters];
     const promises = [...votes, promisedData, sharedHistory, ...epochs].join();
     const { slotCount } = this.myself;
-    const isDurable = slotCount > this.savedSlotCount || heldData !== promisedData;
+    const isFileBehind = this.savedFileFollows && !this.state.fileFollows;
+    const isDurable = slotCount > this.savedSlotCount || heldData !== promisedData || isFileBehind;
     let need: SaveNeed = isDurable ? "durable" : "written";
     if (this.due.durable || promises !== this.savedEpochs) need = "vital";
     this.savedSlotCount = slotCount;
+    this.savedFileFollows = this.state.fileFollows;
     this.savedEpochs = promises;
     return { kind: "saveConfig", config, need };
   }

@@ -2,6 +2,7 @@
  * The cluster core: the Redis Cluster protocol of one node as a pure state machine. It uses no sockets, files, clocks
  * or randomness except what the caller passes in, so the simulator runs the same code as the server.
  */
+
 import { unreachable } from "../base/assert.ts";
 import type { Prng } from "../base/prng.ts";
 import { type BusMessage, NodeFlag } from "./bus/message.ts";
@@ -15,6 +16,7 @@ import { onReplicaAhead } from "./failover/hand-over.ts";
 import { countVoters, onStalled, updateHealth } from "./failover/health.ts";
 import { noteLoadedSlots, noteSynchronized } from "./failover/held-data.ts";
 import { advanceManualFailover } from "./failover/manual-failover.ts";
+import { setFileFollows, watchOwnFile } from "./failover/own-file.ts";
 import type { ClusterConfig } from "./file/nodes-conf.ts";
 import { fromConfig } from "./file/saved-state.ts";
 import { dueWorkRoundsMax } from "./limits.ts";
@@ -117,6 +119,7 @@ export class ClusterCore {
       case "replication":
         context.facts = event.facts;
         noteSynchronized(context);
+        watchOwnFile(context);
         context.due.manualFailover = context.manual.endMs !== 0;
         return;
       case "shardId":
@@ -132,6 +135,7 @@ export class ClusterCore {
         return;
       case "dataRestored":
         context.state.sharedHistory = "";
+        setFileFollows(context, false);
         context.due.save = true;
         context.due.durable = true;
         return;

@@ -16,7 +16,7 @@ export interface ReplicationFacts {
   /**
    * While a replica's link to its primary is online: when the primary last sent anything. Otherwise: when the link was
    * lost. Milliseconds of the same clock as `nowMs`. 0: the link was never online, so the age of our data is unknown
-   * and we never start an election by ourselves.
+   * (`failover/own-file.ts`).
    */
   readonly lastContactMs: number;
   /** True on a replica that is synchronized with the primary that it was last told to replicate. */
@@ -25,6 +25,10 @@ export interface ReplicationFacts {
   readonly loading: boolean;
   /** Why this replica knows that it lacks data of its primary, even if the link is up. */
   readonly shortfall?: string | undefined;
+  /** The append-only file is on, and has the present data. */
+  readonly hasCurrentFile?: boolean;
+  /** The offset that the append-only file had reached at the start. Undefined: none was loaded. */
+  readonly loadedOffset?: number | undefined;
 }
 
 /** The CLUSTER subcommands that change state. Texts are the client's arguments, unchanged. */
@@ -150,6 +154,8 @@ export function areSameFacts(left: ReplicationFacts, right: ReplicationFacts): b
     left.lastContactMs === right.lastContactMs &&
     left.linkUp === right.linkUp &&
     left.loading === right.loading &&
+    left.hasCurrentFile === right.hasCurrentFile &&
+    left.loadedOffset === right.loadedOffset &&
     left.shortfall === right.shortfall
   );
 }

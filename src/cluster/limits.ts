@@ -113,6 +113,10 @@ export const rejoinDelayMaxMs = 5000;
 export const gossipEntriesMin = 3;
 export const gossipNodesFraction = 10;
 
+/** For this long after a handshake, gossip names all nodes, if there are at most so many. */
+export const introductionMs = 1000;
+export const introducedNodesMax = 64;
+
 /** A pong time from another node may be ahead of our clock by this much. */
 export const gossipClockToleranceMs = 500;
 

@@ -2,6 +2,7 @@
  * Handles the messages of the bus. The decoder has already checked their format; the handlers check whether their
  * contents make sense.
  */
+
 import { unreachable } from "../base/assert.ts";
 import { equal } from "../base/bytes.ts";
 import {
@@ -20,6 +21,7 @@ import { onVote, repeatVoteRequest } from "./failover/election.ts";
 import { clearFailure, onFail, onNodeReachable } from "./failover/failure.ts";
 import { noteList, noteStance, reviseList } from "./failover/listing.ts";
 import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";
+import { tellIfLeftBehind } from "./failover/own-file.ts";
 import { remindOfLaterFile } from "./file/old-file.ts";
 import { learnOwnAddress, onUnexpectedNode, updateAddress } from "./membership/addresses.ts";
 import { forgottenAmong } from "./membership/forgotten.ts";
@@ -51,6 +53,7 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
   if (sender !== null) {
     noteKnownBySender(link, sender);
     noteHeader(context, sender, message);
+    tellIfLeftBehind(context, link, sender, message);
   }
   switch (body.type) {
     case "ping":

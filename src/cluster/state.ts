@@ -214,6 +214,8 @@ export class ClusterState {
   sharedHistory = "";
   /** For a replica only: a primary always holds its own data. */
   heldData: HeldData = "current";
+  /** For a replica only: its append-only file has followed its primary (`failover/own-file.ts`). */
+  fileFollows = false;
   state: "ok" | "fail" = "fail";
   /** Primaries with at least one slot, counted when the cluster's health was last checked. */
   size = 1;

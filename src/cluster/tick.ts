@@ -2,6 +2,7 @@
  * Runs ten times a second, as clusterCron does: opens links, sends pings, detects failures, and advances failovers and
  * replica migration. In a healthy cluster, a tick of an idle node may come up to 0.9 s late (`tickSlackMs`).
  */
+
 import { NodeFlag } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
 import { advanceElection, watchCandidate } from "./failover/election.ts";
@@ -9,6 +10,7 @@ import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
 import { reviseList } from "./failover/listing.ts";
 import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
+import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
   lateTickFraction,
@@ -20,7 +22,7 @@ import {
   tickMs,
   tickSlackFraction,
 } from "./limits.ts";
-import { sendPing } from "./membership/gossip.ts";
+import { broadcastPong, sendPing } from "./membership/gossip.ts";
 import { handshakeExpired, repeatMeet } from "./membership/handshake.ts";
 import { closeLink, closeOldUnknownLinks, lookupExpired, openLink } from "./membership/links.ts";
 import { deleteNode } from "./membership/members.ts";
@@ -46,7 +48,10 @@ export function onTick(context: ClusterContext): void {
     repeatMeet(context, node);
     checkNode(context, node);
   }
+  if (context.announcesSoon) broadcastPong(context, "all");
+  context.announcesSoon = false;
   followGrandPrimary(context);
+  watchOwnFile(context);
   advanceHandOver(context);
   watchCandidate(context);
   reviseList(context);

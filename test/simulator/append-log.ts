@@ -2,8 +2,10 @@
  * `appendonly yes` on a simulated machine. The server's own `AppendOnly` writes, syncs, rewrites, loads and repairs the
  * files. Only the engine is replaced: by the commands of `dataset.ts`.
  */
+
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { Prng } from "../../src/base/prng.ts";
+import type { ReplicationFacts } from "../../src/cluster/events.ts";
 import type { BareNode } from "../../src/node/bare-node.ts";
 import { AppendOnly, type AppendOnlyModules } from "../../src/node/persistence/append-only.ts";
 import type { SnapshotFile } from "../../src/node/persistence/files.ts";
@@ -45,6 +47,11 @@ export class AppendLog {
   private sink: SnapshotSink | null = null;
 
   constructor(private readonly owner: LogOwner) {}
+
+  get facts(): Pick<ReplicationFacts, "hasCurrentFile" | "loadedOffset"> {
+    const { log } = this;
+    return { hasCurrentFile: log?.isCurrent === true, loadedOffset: log?.loadedPoint?.offset };
+  }
 
   /** Executes the files, or creates them. Returns how far they reach; undefined if there were none. */
   start(core: ReplicationCore): StreamPoint | undefined {

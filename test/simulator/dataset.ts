@@ -154,7 +154,7 @@ export class Dataset implements Host {
     if (core === null) return { offset: 0, lastContactMs: 0, linkUp: false, loading: true };
     const lastContactMs = core.isReplica ? Math.max(0, clockMs - core.dataAgeMs(clockMs)) : 0;
     const { offset, linkUp, shortfall } = core;
-    return { offset, lastContactMs, linkUp, loading: false, shortfall };
+    return { offset, lastContactMs, linkUp, loading: false, shortfall, ...this.log?.facts };
   }
 
   // --- the process ---

@@ -93,6 +93,7 @@ function apply(
     if (change === "add") state.assign(slot, myself);
     else state.unassign(slot);
   }
+  if (change === "add") context.announcesSoon = true;
   context.due.save = true;
   context.due.updateHealth = true;
   return okReply;

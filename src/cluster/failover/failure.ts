@@ -6,6 +6,7 @@
  * reachable again.
  * Source: Redis Cluster Specification, "Failure detection".
  */
+
 import { assert } from "../../base/assert.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";
@@ -13,6 +14,7 @@ import { failReportNodeTimeouts, failUndoNodeTimeouts } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 import { hasSuccessor } from "./hand-over.ts";
 import { distrustRole } from "./health.ts";
+import { onLeftBehind } from "./own-file.ts";
 import { hasVote } from "./voters.ts";
 
 /** Adds or renews a report. Returns true when this reporter had none. */
@@ -91,6 +93,7 @@ export function onFail(
 /** The majority considers us failed, and a replica is about to replace us. Writes would be lost. */
 function onOwnFailure(context: ClusterContext, senderId: string): void {
   const { myself, state } = context;
+  if (myself.isReplica) onLeftBehind(context);
   if (myself.isReplica || state.voters < 2 || !hasSuccessor(context)) return;
   if (state.state === "ok") {
     context.log("warning", `Node ${senderId} reports that this node has failed.`);
@@ -121,6 +124,10 @@ function clearFailureIfAllowed(context: ClusterContext, node: ClusterNode): void
   if (node.isReplica || node.slotCount === 0) {
     const what = node.isReplica ? "replica" : "master without slots";
     clearFailure(context, node, `${what} is reachable again`);
+    return;
+  }
+  if (node.replicas.length === 0) {
+    clearFailure(context, node, "master without replicas is reachable again");
     return;
   }
   // A primary that still owns its slots after this time was not replaced: no other node will serve them.

@@ -18,7 +18,8 @@ export function updateHealth(context: ClusterContext): void {
   if (myself.isPrimary && state.state === "fail" && isStarting(context)) return;
 
   const inMajority = countVoters(context);
-  if (!inMajority) health.minorityMs = nowMs;
+  // While no slot has an owner, there is no majority that could replace anyone.
+  if (!inMajority && state.size > 0) health.minorityMs = nowMs;
   const covered = !context.options.requireFullCoverage || allSlotsServed(context);
   const next = inMajority && covered && !isHandingOver(context) ? "ok" : "fail";
   if (next === state.state) return;

@@ -6,15 +6,18 @@
  * applies to a replica that was away while its primary got more slots, and to one that could not load or follow the data
  * of its primary.
  */
+
 import type { ClusterContext } from "../context.ts";
 import type { HeldData } from "../file/nodes-conf.ts";
 import type { ClusterNode } from "../state.ts";
+import { setFileFollows } from "./own-file.ts";
 
 /** Must be called before the replica is attached to its next primary. */
 export function noteNextPrimary(context: ClusterContext, next: ClusterNode): void {
   const { state, myself } = context;
   const last = myself.primary ?? myself;
   if (last === next) return;
+  setFileFollows(context, false);
   setHeldData(
     context,
     state.heldData !== "foreign" && hasTakenOver(context, next, last) ? "older" : "foreign",
@@ -64,6 +67,8 @@ export function setHeldData(context: ClusterContext, heldData: HeldData): void {
 }
 
 /** Returns true when this replica has got the data of its shard neither by synchronization nor from a file. */
-export function lacksData({ state, facts }: ClusterContext): boolean {
-  return state.heldData === "foreign" || (facts.offset === 0 && facts.lastContactMs === 0);
+export function lacksData(context: ClusterContext): boolean {
+  const { state, facts } = context;
+  if (state.heldData === "foreign") return true;
+  return facts.offset === 0 && facts.lastContactMs === 0 && !context.standsWithFile;
 }

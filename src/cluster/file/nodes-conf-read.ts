@@ -50,6 +50,7 @@ class ConfigParser {
   private currentEpoch = 0;
   private lastVoteEpoch = 0;
   private heldData: HeldData | undefined;
+  private fileFollows = false;
   private shardId = "";
   private wonEpoch = 0;
   private sharedHistory = "";
@@ -87,6 +88,7 @@ class ConfigParser {
     const { lastVoteEpoch, heldData, shardId, sharedHistory } = this;
     const config: ClusterConfig = { nodes: [...this.nodes.values()], currentEpoch, lastVoteEpoch };
     if (heldData !== undefined) config.heldData = heldData;
+    if (this.fileFollows) config.fileFollows = true;
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
@@ -173,6 +175,7 @@ class ConfigParser {
       const name = fields[i]?.toLowerCase();
       const text = fields[i + 1] ?? "";
       if (name === "helddata" && isHeldData(text)) this.heldData = text;
+      if (name === "filefollows") this.fileFollows = text === "1";
       if (name === "shardid" && isNodeId(text)) this.shardId = text;
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);

@@ -26,6 +26,8 @@ export interface ClusterConfig {
   lastVoteEpoch: number;
   /** Only for a replica. Undefined means `current`. */
   heldData?: HeldData;
+  /** Only for a replica: its append-only file has followed its primary (`own-file.ts`). */
+  fileFollows?: true;
   /** "" or undefined: the node's own ID. */
   shardId?: string;
   /** The replication ID that our replicas were told last (`hand-over.ts`). "" or undefined: none. */
@@ -65,6 +67,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   text += `vars currentEpoch ${config.currentEpoch} lastVoteEpoch ${config.lastVoteEpoch}`;
   // The next variables are Atoll's own and are written only if they are needed. Redis ignores them.
   if ((config.heldData ?? "current") !== "current") text += ` heldData ${config.heldData}`;
+  if (config.fileFollows) text += " fileFollows 1";
   if (config.shardId) text += ` shardId ${config.shardId}`;
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;

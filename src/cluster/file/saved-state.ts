@@ -18,8 +18,18 @@ export function toConfig(source: Source): ClusterConfig {
     if (!node.inHandshake) nodes.push(toRecord(source, node, node.port));
   }
   const { currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch } = state;
-  const config = { nodes, currentEpoch, lastVoteEpoch, heldData, shardId, sharedHistory, wonEpoch };
-  return state.voterList === null ? config : { ...config, voterList: state.voterList };
+  const config: ClusterConfig = {
+    nodes,
+    currentEpoch,
+    lastVoteEpoch,
+    heldData,
+    shardId,
+    sharedHistory,
+    wonEpoch,
+  };
+  if (state.fileFollows) config.fileFollows = true;
+  if (state.voterList !== null) config.voterList = state.voterList;
+  return config;
 }
 
 /** Returns the record of one node. `port` is the client port to show. */
@@ -62,6 +72,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.lastVoteEpoch = config.lastVoteEpoch;
   state.currentEpoch = state.maxEpoch;
   state.heldData = config.heldData ?? "current";
+  state.fileFollows = config.fileFollows === true;
   state.wonEpoch = config.wonEpoch ?? 0;
   state.shardId = config.shardId ?? "";
   state.sharedHistory = config.sharedHistory ?? "";

@@ -25,6 +25,8 @@ import {
   gossipClockToleranceMs,
   gossipEntriesMin,
   gossipNodesFraction,
+  introducedNodesMax,
+  introductionMs,
   nodesMax,
 } from "../limits.ts";
 import { ClusterNode, type Link, roleFlag } from "../state.ts";
@@ -89,9 +91,22 @@ function gossipEntry(context: ClusterContext, node: ClusterNode): GossipEntry {
   };
 }
 
+/**
+ * After a handshake, the nodes of a small cluster learn of each other at once. With random gossip that takes seconds.
+ * In a large cluster the messages would be too many.
+ */
+export function introduceAll(context: ClusterContext): void {
+  if (context.state.nodes.size > introducedNodesMax) return;
+  context.announcesSoon = true;
+  context.introducesUntilMs = context.nowMs + introductionMs;
+}
+
 function pickGossip(context: ClusterContext): ClusterNode[] {
   const { state, myself, prng } = context;
   const known = state.nodeList;
+  if (context.nowMs < context.introducesUntilMs && known.length <= introducedNodesMax) {
+    return known.filter((node) => node !== myself && isWorthGossip(node));
+  }
   // Entries about ourselves or the receiver are useless.
   let candidatesLeft = known.length - 2;
   const wanted = Math.min(
@@ -103,13 +118,8 @@ function pickGossip(context: ClusterContext): ClusterNode[] {
   for (let tries = wanted * 3; tries > 0 && candidatesLeft > 0 && picked.length < wanted; tries--) {
     const node = prng.pick(known);
     if (node === myself || node.isSuspected || node.gossipMark === mark) continue;
-    // A node without an address is left out, unless it has failed: some nodes may have missed the FAIL message.
-    const unfit =
-      node.inHandshake ||
-      (!node.hasAddress && !node.isFailed) ||
-      (node.link === null && node.slotCount === 0);
     candidatesLeft--;
-    if (unfit) continue;
+    if (!isWorthGossip(node)) continue;
     node.gossipMark = mark;
     picked.push(node);
   }
@@ -121,6 +131,13 @@ function pickGossip(context: ClusterContext): ClusterNode[] {
     suspectedLeft--;
   }
   return picked;
+}
+
+/** A node without an address is left out, unless it is down: some nodes may have missed the FAIL message. */
+function isWorthGossip(node: ClusterNode): boolean {
+  if (node.inHandshake) return false;
+  if (node.isSuspected) return true;
+  return (node.hasAddress || node.isFailed) && (node.link !== null || node.slotCount > 0);
 }
 
 /**

@@ -13,7 +13,7 @@ import { repeatVoteRequest } from "../failover/election.ts";
 import { handshakeTimeoutMinMs, meetRepeatPeriodMs, nodesMax } from "../limits.ts";
 import { ClusterNode, type Link, roleFlag } from "../state.ts";
 import { type Address, senderAddress, updateAddress } from "./addresses.ts";
-import { sendPing } from "./gossip.ts";
+import { introduceAll, sendPing } from "./gossip.ts";
 import { deleteNode } from "./members.ts";
 
 /** Starts a handshake with an address, unless one is running. Returns false when the address is invalid. */
@@ -144,5 +144,6 @@ export function completeHandshake(
   node.introducedMs = context.nowMs;
   // The node counts as reachable from now on, even if it gets a slot before its next message.
   node.dataReceivedMs = context.nowMs;
+  introduceAll(context);
   return true;
 }

@@ -1,9 +1,11 @@
 /** Changes of role: which nodes are primaries, and which primary each replica replicates, for our own node too. */
+
 import { assert } from "../../base/assert.ts";
 import { NodeFlag } from "../bus/message.ts";
 import { type ClusterContext, noElection } from "../context.ts";
 import { noteNextPrimary, setHeldData } from "../failover/held-data.ts";
 import { resetManualFailover } from "../failover/manual-failover.ts";
+import { setFileFollows } from "../failover/own-file.ts";
 import type { ClusterNode } from "../state.ts";
 import { broadcastPong } from "./gossip.ts";
 
@@ -87,6 +89,7 @@ export function becomePrimary(context: ClusterContext): void {
   setNodeAsPrimary(context, context.myself);
   context.election = noElection();
   setHeldData(context, "current");
+  setFileFollows(context, false);
   context.replicatedAddress = null;
   context.addLocalEffect({ kind: "becomePrimary" });
 }

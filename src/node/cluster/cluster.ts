@@ -302,6 +302,7 @@ export class ClusterRuntime implements BusEvents {
         node.engine.flush(-1, false);
         // The data no longer matches the replication history: no replica may continue from it.
         node.replication.changeReplicationId();
+        node.appendOnly.onEmptied();
         return;
       case "deliverPublish":
         if (effect.sharded) node.publisher.publishToShard(effect.channel, effect.message);

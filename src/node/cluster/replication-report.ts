@@ -49,10 +49,18 @@ export class ReplicationReport {
   }
 
   private readFacts(): ReplicationFacts {
-    const { replication, persistence } = this.node;
+    const { replication, persistence, appendOnly } = this.node;
     const offset = replication.updateOffset();
     const { lastContactMs, linkUp, shortfall } = replication;
-    return { offset, lastContactMs, linkUp, loading: persistence.isLoading, shortfall };
+    return {
+      offset,
+      lastContactMs,
+      linkUp,
+      loading: persistence.isLoading,
+      shortfall,
+      hasCurrentFile: appendOnly.isCurrent,
+      loadedOffset: appendOnly.loadedPoint?.offset,
+    };
   }
 
   /** Returns the facts if they have changed since the last call. */

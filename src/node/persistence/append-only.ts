@@ -89,6 +89,11 @@ export class AppendOnly implements RewrittenLog {
     return this.node.configuration.get("appendonly");
   }
 
+  /** True if a restart would load the present data, but for the last moments. */
+  get isCurrent(): boolean {
+    return this.writer !== undefined && !this.isOutdated && !this.hasFailed;
+  }
+
   get currentBytes(): number {
     return this.olderBytes + (this.writer?.fileBytes ?? 0);
   }
@@ -320,6 +325,12 @@ export class AppendOnly implements RewrittenLog {
     this.rewriter.scheduled = true;
   }
 
+  /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
+  onEmptied(): void {
+    if (!this.isOn || this.loading !== undefined) return;
+    if (!this.renewNow()) this.rewriter.scheduled = true;
+  }
+
   /** Called before the process ends. Returns the reason if writes may be lost. */
   syncAtShutdown(force: boolean): string | undefined {
     const { node } = this;
@@ -340,7 +351,7 @@ export class AppendOnly implements RewrittenLog {
     return undefined;
   }
 
-  /** Replaces lost files by new ones. Blocks. Returns false if that fails; the reason is in the log. */
+  /** Replaces the files by new ones. Blocks. Returns false if that fails; the reason is in the log. */
   private renewNow(): boolean {
     this.abandonFiles();
     this.modules.snapshots.fail("the append-only file must be rewritten");
@@ -350,7 +361,7 @@ export class AppendOnly implements RewrittenLog {
     this.olderBytes = this.rewriter.rewrittenBytes;
     this.beginLog(file);
     this.directory.unmarkLost();
-    this.onRenewed();
+    if (this.isLost) this.onRenewed();
     return true;
   }
 

@@ -1,0 +1,48 @@
+/** When nodes.conf says that a replica's append-only file follows its primary. Elections are in the simulator. */
+import { expect, test } from "bun:test";
+import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
+import type { ReplicationFacts } from "../../../../src/cluster/events.ts";
+import { a, b, me, record, Teller, threePrimaries } from "../../../support/cluster/core.ts";
+
+const loaded = { offset: 0, lastContactMs: 0, linkUp: false, loading: false, loadedOffset: 70 };
+
+function restarted(facts: Partial<ReplicationFacts> = {}): Teller {
+  const config = threePrimaries();
+  const own = record(me, { flags: NodeFlag.myself | NodeFlag.replica, primaryId: a });
+  const nodes = [own, ...config.nodes.slice(1)];
+  const teller = new Teller({ ...config, nodes, fileFollows: true });
+  teller.handle({ kind: "replication", facts: { ...loaded, hasCurrentFile: true, ...facts } });
+  teller.connect().wait(200);
+  return teller;
+}
+
+const follows = ({ core }: Teller): boolean => core.queries.config().fileFollows === true;
+
+test("it stays so while the primary is silent, but not while that goes on without us", () => {
+  const teller = restarted();
+  teller.wait(5000);
+  expect(follows(teller)).toBe(true);
+  teller.pong(a);
+  teller.tick();
+  expect(follows(teller)).toBe(false);
+});
+
+test.each([
+  ["no file was loaded", { loadedOffset: undefined }],
+  ["the file is not written", { hasCurrentFile: false }],
+])("it ends if %s", (_, facts) => {
+  expect(follows(restarted(facts))).toBe(false);
+});
+
+test.each([
+  ["Atoll", { stance: "agrees" }, true],
+  ["Redis", {}, false],
+] as const)("with a voter of %s", (_, header, isAsking) => {
+  const teller = restarted();
+  teller.hear(b, { type: "fail", nodeId: a }, header);
+  const effects = teller.wait(900);
+  const isScheduled = effects.some(
+    (each) => each.kind === "log" && /^Start of elec/.test(each.text),
+  );
+  expect(isScheduled).toBe(isAsking);
+});

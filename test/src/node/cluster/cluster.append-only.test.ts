@@ -1,0 +1,42 @@
+/** What the nodes of a cluster find in their append-only files after `kill -9`. */
+import { expect, test } from "bun:test";
+import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { until } from "../../../support/server.ts";
+
+const args = ["--appendonly", "yes", "--cluster-allow-replica-migration", "no"];
+
+test("a replica that was emptied stays empty", async () => {
+  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args });
+  try {
+    const [primary, replica] = [cluster.member(0), cluster.member(1)];
+    await cluster.form(1);
+    await until(() => replica.nodesConf.includes("fileFollows 1"));
+    await primary.must("SET", "key", "value");
+    expect(await primary.must("WAITAOF", 0, 1, 0)).toEqual([expect.any(Number), 1]);
+    await replica.must("CLUSTER", "REPLICATE", "NO", "ONE");
+    await replica.kill();
+    await replica.start();
+    expect(await replica.must("DBSIZE")).toBe(0);
+    expect(await replica.must("CLUSTER", "REPLICATE", primary.id)).toBe("OK");
+    await until(async () => (await replica.call("DBSIZE")) === 1);
+  } finally {
+    await cluster.stop();
+  }
+}, 60_000);
+
+test("after all have lost power, a replica replaces the primary that does not return", async () => {
+  const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll", "atoll"], args });
+  try {
+    await cluster.form(3);
+    const [primary, replica] = [cluster.member(0), cluster.member(3)];
+    await until(() => replica.nodesConf.includes("fileFollows 1"));
+    await primary.must("SET", "b", "value");
+    await primary.must("WAITAOF", 0, 1, 0);
+    await Promise.all(cluster.members.map((member) => member.kill()));
+    await Promise.all(cluster.members.slice(1).map((member) => member.start()));
+    await until(async () => (await replica.call("GET", "b")) === "value", 30_000);
+    expect((await replica.fields("replication")).get("role")).toBe("master");
+  } finally {
+    await cluster.stop();
+  }
+}, 60_000);
