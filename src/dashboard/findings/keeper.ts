@@ -1,7 +1,7 @@
 /** A keeper that does not work, and what a keeper changes about the other findings. */
 import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";
 import type { Site } from "../site.ts";
-import { about, type Finding, listed, machinesOf, namesOf } from "./finding.ts";
+import { about, type Finding, isDown, listed, machinesOf, namesOf } from "./finding.ts";
 
 export function idleKeeper(site: Site): Finding[] {
   const keeping = keepingOf(site);
@@ -16,13 +16,16 @@ export function idleKeeper(site: Site): Finding[] {
     "Read the box's log, and start `atoll up --join` there again.",
   ]);
   if (state === "paused") {
-    // The node with the directive may be one that does not answer this user.
     const isNamed = pausing.length > 0 && pausing.length < nodes.length;
+    const remedy =
+      pausing.length === 0 && site.nodes.some(isDown)
+        ? "The node that has paused it does not answer: start its box, or give that up with `atoll leave --box NAME`."
+        : `To resume, set \`cluster-keeper-paused no\` ${isNamed ? "there" : "on all nodes"}.`;
     findings.push({
       severity: "warning",
       kind: "keeper-paused",
       text: `The keeper is paused${isNamed ? ` on ${namesOf(pausing)}` : ""}: after a failure, nothing restores replicas and primaries.`,
-      advice: `Failovers still happen. To resume, set \`cluster-keeper-paused no\` ${isNamed ? "there" : "on all nodes"}.`,
+      advice: `Failovers still happen. ${remedy}`,
       nodes: isNamed ? pausing.map(({ address }) => address) : [],
     });
   }

@@ -17,7 +17,7 @@ export class EventLog {
     this.push({ atMs: this.clock.steadyMs(), kind, node, from, count });
   }
 
-  /** An outlook that differs from the last one only in a count, such as "2 of 3 boxes", updates its event. */
+  /** An outlook that has only a new count, or whose "next:" has become "now:", updates the last event. */
   addOutlook(state: KeeperState, bytes: string): void {
     const { events } = this;
     const outlook = { state, text: fromByteText(bytes) };
@@ -62,7 +62,7 @@ export class EventLog {
   }
 }
 
-/** Leaves out the numbers that stand alone. Those in names and addresses stay. */
+/** The numbers in names and addresses stay. */
 function wordsOf(text: string): string {
-  return text.replace(/(?<!\S)\d+(?:\.\d+)?(?!\S)/g, "");
+  return text.replace(/(?<!\S)(?:\d+(?:\.\d+)?|(?:next|now)(?:,[^:;]*)?:)(?!\S)/g, "");
 }

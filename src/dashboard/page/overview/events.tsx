@@ -81,7 +81,7 @@ function describe(event: SiteEvent): readonly [Tone, readonly (JSX.Element | str
       const { state, text } = event.outlook!;
       const [tone, word] = keeperLooks[state];
       if (state === "absent") return [tone, ["The box process of ", node, " fell silent."]];
-      return [tone, [`Keeper ${word.toLowerCase()}${text && ": "}${text}.`]];
+      return [tone, [`Keeper: ${text.replace(/^now: /, "") || word.toLowerCase()}.`]];
     }
   }
 }

@@ -259,6 +259,8 @@ test("with a running keeper, no advice works against it", () => {
   expect(adviceOf(kept(lost, "waiting"))).toContain("atoll leave --box");
   expect(adviceOf(kept(lost, "waiting"))).not.toMatch(/remove|add a replica/i);
   expect(adviceOf(kept(lost, "paused"))).toContain("add a replica");
+  expect(adviceOf(kept(lost, "paused"))).toContain("that has paused it does not answer");
+  expect(adviceOf(kept(lost, "paused", "", true))).toContain("paused no` on all nodes");
   const bare = changed(boxes, { 0: { slots: [] }, 1: { slots: [] }, 2: { slots: [] } });
   expect(adviceOf(bare)).toContain("atoll cluster create");
   expect(adviceOf(kept(bare, "forming"))).not.toContain("atoll cluster");

@@ -46,6 +46,14 @@ test("a new count updates the event, and another address makes a new one", () =>
   expect(lines()).toEqual(["start", "waiting 10.0.0.2 for 12 s", "waiting 10.0.0.3 for 1 s"]);
 });
 
+test("a step is one event, from its announcement to its start", () => {
+  const { news, lines } = setUp();
+  for (const when of ["next, after 5 s without a change", "next", "now"])
+    news.tell("working", `${when}: restart a`);
+  news.tell("working", "next: restart b");
+  expect(lines()).toEqual(["start", "working now: restart a", "working next: restart b"]);
+});
+
 test("a restless keeper pushes no other event out", () => {
   const { news, log, lines } = setUp();
   log.add("failure", "a");

@@ -169,7 +169,7 @@ describeWithBrowser("the overview", () => {
     expect(await card.count()).toBe(0);
 
     await tell("waiting", "2 of 3 boxes; <b>192.0.2.12:7000</b> refuses the connection");
-    await tab.untilText("Keeper waiting: 2 of 3 boxes; <b>192.0.2.12:7000</b>");
+    await tab.untilText("Keeper: 2 of 3 boxes; <b>192.0.2.12:7000</b>");
     await tab.expectSound("keeper-waiting");
     await tell("healthy", "3 boxes");
     await tab.press(`Fail over to ${site.member(3).port}`);
@@ -181,7 +181,7 @@ describeWithBrowser("the overview", () => {
     await tab.expectSound("keeper-question");
     await answer("Pause");
     expect(await values()).toEqual(Array(6).fill("yes"));
-    await tell("paused", "next: move 4096 slots from 192.0.2.10:7000 to 192.0.2.13:7000");
+    await tell("paused", "paused by cluster-keeper-paused on 192.0.2.10:7000");
     await untilSentence(tab, "The keeper is paused");
     await tab.page.emulateMedia({ colorScheme: "dark" });
     await tab.page.setViewportSize(phone);
