@@ -382,6 +382,12 @@ export const boxLinkTimes = {
   idleMs: 60_000,
 };
 
+// The control socket of a box.
+
+/** One request or reply. The longest lists the slots of all nodes. */
+export const boxControlBytesMax = 16 * 1024 * 1024;
+export const boxControlLinksMax = 64;
+
 // HTTP.
 
 /** The URL and the headers of a request. */

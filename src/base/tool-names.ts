@@ -3,6 +3,8 @@ export const toolNames = [
   "up",
   "status",
   "down",
+  "restart",
+  "leave",
   "ping",
   "secret",
   "cli",

@@ -12,6 +12,12 @@ A cluster on this machine:
   status            show its nodes
   down              save its data and stop it
 
+A cluster on several machines (boxes), with the same command on each:
+  up --join A,B,C --secret-file FILE
+                    start this box; status and down work as above
+  restart           restart this box when that is safe, for example after an upgrade
+  leave             move this box's data to the others, and take it out
+
 Servers and clusters anywhere:
   server            run one server, as redis-server does; also what runs without a subcommand
   sentinel          watch primaries and replace those that fail, as redis-sentinel does

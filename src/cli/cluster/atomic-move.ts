@@ -173,7 +173,7 @@ function rangeWords(slots: readonly number[]): string[] {
 }
 
 /** Returns the maps in an array, each with its fields by name. */
-function recordsIn(reply: Reply | undefined): Map<string, string>[] {
+export function recordsIn(reply: Reply | undefined): Map<string, string>[] {
   return (reply?.items ?? []).map(({ items }) => {
     const fields = new Map<string, string>();
     for (let at = 0; at + 1 < items.length; at += 2) {

@@ -14,6 +14,8 @@ export interface RespClientOptions {
   readonly timeoutMs?: number;
   /** The password for AUTH, if the server requires one. */
   readonly password?: string | undefined;
+  /** The user of that password, if it is not `default`. */
+  readonly user?: string | undefined;
   readonly tls?: TlsOptions | undefined;
 }
 
@@ -31,7 +33,7 @@ export class RespClient {
 
   /** Connects to a server. Rejects when nothing listens there, or when there is no reply in time. */
   static async connect(options: RespClientOptions): Promise<RespClient> {
-    const { host, port, tls, password, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
+    const { host, port, tls, user, password, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     const address = `${host}:${port}`;
     const fail = (reason: unknown): never => {
       throw new Error(`cannot connect to ${address}: ${systemText(reason)}`);
@@ -41,7 +43,7 @@ export class RespClient {
     if (!link.hasOpened) fail(link.loss?.code === "timeout" ? "no reply" : link.loss?.text);
     const client = new RespClient(link, address, timeoutMs);
     try {
-      if (password !== undefined) await client.call("AUTH", password);
+      if (password !== undefined) await client.call("AUTH", ...(user ? [user] : []), password);
     } catch (error) {
       client.close();
       throw error;
@@ -87,9 +89,8 @@ export class RespClient {
 
   private answer(reply: Reply, args: readonly string[]): Reply {
     if (reply.type !== "error") return reply;
-    throw new Error(
-      `${this.address} replied to ${args.slice(0, 2).join(" ")}: ${fromByteText(reply.text)}`,
-    );
+    const command = args.slice(0, args[0] === "AUTH" ? 1 : 2).join(" ");
+    throw new Error(`${this.address} replied to ${command}: ${fromByteText(reply.text)}`);
   }
 
   close(): void {

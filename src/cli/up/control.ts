@@ -1,19 +1,20 @@
 /** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
 
-import { resolve } from "node:path";
 import { judgeFailover } from "../cluster/single-shard.ts";
 import { clientVariable } from "../shared/environment.ts";
-import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
+import { reportError } from "../shared/own-options.ts";
 import { writeText } from "../shared/visible.ts";
+import { holdsBox, SERVICE_DIRECTORY } from "./box/paths.ts";
+import { readCommand } from "./command.ts";
 import { addressLines, servedPorts } from "./dashboard.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { type DirectoryLock, lockDirectory } from "./lock.ts";
 import { NodeProcess, suspension } from "./node.ts";
-import { DIRECTORY } from "./options.ts";
+import { DIRECTORY } from "./option-values.ts";
 import { storedPassword } from "./sentinel/files.ts";
 import { describeNode, StatusProbe } from "./status.ts";
 import { NodeStop } from "./stop.ts";
-import { directoryProblem, suggest } from "./suggestion.ts";
+import { suggest } from "./suggestion.ts";
 import { summarize } from "./summary.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
@@ -25,12 +26,17 @@ Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}
 address of their dashboard.
 The exit code is 0 when all nodes reply and the state is ok. The password is that of REDISCLI_AUTH
 or VALKEYCLI_AUTH in the environment, or else the one in the files of a Sentinel setup.
+
+For a box of atoll up --join it shows all boxes, and the next step or what is awaited. It needs no
+password there. Without ./${DIRECTORY}, the default is the service's box in ${SERVICE_DIRECTORY}.
 `;
 
 const DOWN_HELP = `usage: atoll down [--dir PATH]
 
 Saves the data of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}) and stops all
 nodes. atoll up starts them again.
+
+A box of atoll up --join first lets replicas on other boxes take over. It stays a member.
 `;
 
 interface FoundCluster {
@@ -42,6 +48,7 @@ interface FoundCluster {
 export async function status(argv: readonly string[]): Promise<number> {
   const found = findCluster("status", argv, STATUS_HELP);
   if (typeof found === "number") return found;
+  if ("box" in found) return (await import("./box/status.ts")).boxStatus(found.box);
   const password = passwordFor(found);
   const nodes = await Promise.all(
     placesOf(found.directory, found.layout).map(async (place) => {
@@ -80,11 +87,18 @@ function passwordFor({ directory, layout }: FoundCluster): string | undefined {
 export async function down(argv: readonly string[]): Promise<number> {
   const found = findCluster("down", argv, DOWN_HELP);
   if (typeof found === "number") return found;
-  const { directory, layout } = found;
-  const lock = await acquireLock(directory);
+  const lock = await acquireLock("box" in found ? found.box : found.directory);
   if (typeof lock === "string") return reportError("down", lock);
   try {
-    const places = placesOf(directory, layout);
+    const left =
+      "box" in found
+        ? (await import("./box/nodes.ts")).leftNodes(found.box)
+        : {
+            places: placesOf(found.directory, found.layout),
+            login: { password: passwordFor(found) },
+          };
+    if (typeof left === "string") return reportError("down", left);
+    const { places, login } = left;
     const foreign = (await Promise.all(places.map(NodeProcess.findForeign))).flatMap(
       (pid) => pid ?? [],
     );
@@ -94,8 +108,8 @@ export async function down(argv: readonly string[]): Promise<number> {
         `the nodes belong to another user (processes ${foreign.join(", ")}); run it as that user`,
       );
     }
-    const nodes = places.flatMap((place) => NodeProcess.find(place) ?? []);
-    const stop = new NodeStop(nodes, print, passwordFor(found));
+    const nodes = places.flatMap((place) => NodeProcess.search(place) ?? []);
+    const stop = new NodeStop(nodes, print, login);
     if (nodes.length === 0) print("No node is running.\n");
     return (await stop.run()) ? 0 : 1;
   } finally {
@@ -124,24 +138,20 @@ async function acquireLock(directory: string): Promise<DirectoryLock | string> {
 }
 
 /**
- * Returns the cluster that the arguments select. If there is none, prints the reason or the help and returns the exit
- * code.
+ * Returns the cluster or box that the arguments select. If there is none, prints the reason or the help and returns the
+ * exit code.
  */
-function findCluster(name: string, argv: readonly string[], help: string): FoundCluster | number {
-  const values = readOptions(name, argv, {
-    dir: { type: "string", default: DIRECTORY },
-    help: { type: "boolean", short: "h" },
-  });
-  if (isBad(values)) return reportError(name, errorText(values));
-  if (values.help) {
-    print(help);
-    return 0;
-  }
-  const problem = directoryProblem(values.dir);
-  if (problem !== undefined) return reportError(name, problem);
-  const directory = resolve(values.dir);
+function findCluster(
+  name: string,
+  argv: readonly string[],
+  help: string,
+): FoundCluster | { readonly box: string } | number {
+  const values = readCommand(name, argv, help, {});
+  if (typeof values === "number") return values;
+  const { directory } = values;
   const layout = findLayout(directory);
   if (layout !== undefined) return { directory, layout };
+  if (holdsBox(directory)) return { box: directory };
   return reportError(
     name,
     `there is no atoll up cluster in ${directory}; set its directory with --dir`,

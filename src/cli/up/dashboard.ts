@@ -37,10 +37,11 @@ export class UpDashboard {
     private readonly layout: Layout,
     places: readonly NodePlace[],
     serverArguments: readonly string[],
+    sharedLines: readonly string[] = [],
   ) {
     const lines = places.flatMap((place) => attempt(() => readConfig(place)) ?? []);
     const settings = [
-      ...lines.map((line) => splitArguments(line) ?? []),
+      ...[...lines, ...sharedLines].map((line) => splitArguments(line) ?? []),
       ...serverArguments.map((word, at) => [word.replace(/^--/, ""), serverArguments[at + 1]]),
     ].map(([name, value]) => `${name} ${value}`.toLowerCase());
     for (const setting of settings) {

@@ -44,7 +44,7 @@ export type LayoutResult =
     }
   | { readonly ok: false; readonly reason: string };
 
-const RECORD = "atoll-up.json";
+export const RECORD = "atoll-up.json";
 
 export function nounOf({ sentinel }: Pick<Layout, "sentinel">): string {
   return sentinel ? "Sentinel setup" : "cluster";
@@ -250,7 +250,7 @@ function isCount(value: unknown): value is number {
 }
 
 /** Creates the directory and writes a test file. Returns the reason when that fails. */
-function probeDisk(directory: string): string | undefined {
+export function probeDisk(directory: string): string | undefined {
   const probe = join(directory, `.atoll-probe-${process.pid}`);
   try {
     mkdirSync(directory, { recursive: true });

@@ -2,6 +2,7 @@
 import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { lockFile } from "../../io/files/file-lock.ts";
+import { suggest } from "./suggestion.ts";
 
 const LOCK = "atoll-up.lock";
 
@@ -35,4 +36,13 @@ export function lockDirectory(directory: string): DirectoryLock {
     // The disk is full. The lock is held, but without the process ID.
   }
   return { held: true, release: () => closeSync(descriptor) };
+}
+
+/** `noun` is what runs there. */
+export function lockedText(directory: string, holder: number | undefined, noun: string): string {
+  const who = holder === undefined ? "another atoll" : `another atoll (process ${holder})`;
+  return (
+    `${who} is running the ${noun} in ${directory}; ` +
+    `${suggest("status", directory)} shows it, ${suggest("down", directory)} stops it`
+  );
 }

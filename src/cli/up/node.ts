@@ -3,6 +3,7 @@ import {
   closeSync,
   existsSync,
   openSync,
+  readdirSync,
   readFileSync,
   readSync,
   rmSync,
@@ -112,6 +113,22 @@ export class NodeProcess {
   }
 
   /**
+   * Like `find`, but does not rely on the pid file, which is missing if the process that started the node was killed
+   * just then. Only a node has its directory as working directory, and its log as output.
+   */
+  static search(place: NodePlace): NodeProcess | undefined {
+    const { directory } = place;
+    const isNode = (pid: string): boolean =>
+      isSameFile(`/proc/${pid}/cwd`, directory) &&
+      isSameFile(`/proc/${pid}/fd/1`, join(directory, LOG));
+    if (runningIn(directory) === undefined && existsSync(join(directory, LOG))) {
+      const pid = readdirSync("/proc").find((name) => /^\d+$/.test(name) && isNode(name));
+      if (pid !== undefined) writeFileSync(join(directory, PID), `${pid}\n`);
+    }
+    return NodeProcess.find(place);
+  }
+
+  /**
    * Returns the process ID of a node that `find` cannot see, because it belongs to another user. After a reboot any
    * process may have the ID in the file, so the node must also reply.
    */
@@ -213,15 +230,13 @@ function pidIn(directory: string): number | undefined {
 
 /** Returns the process ID from the directory's pid file if that process is still running there. */
 function runningIn(directory: string): number | undefined {
-  try {
-    const pid = pidIn(directory);
-    if (pid === undefined) return undefined;
-    const own = statSync(directory);
-    const running = statSync(`/proc/${pid}/cwd`);
-    return own.ino === running.ino && own.dev === running.dev ? pid : undefined;
-  } catch {
-    return undefined;
-  }
+  const pid = attempt(() => pidIn(directory));
+  return pid !== undefined && isSameFile(`/proc/${pid}/cwd`, directory) ? pid : undefined;
+}
+
+export function isSameFile(left: string, right: string): boolean {
+  const [one, other] = [left, right].map((path) => attempt(() => statSync(path)));
+  return one !== undefined && one.ino === other?.ino && one.dev === other.dev;
 }
 
 /** Returns what to do about a process that SIGSTOP holds (State in proc(5)), or undefined for any other. */

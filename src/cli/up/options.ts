@@ -1,9 +1,19 @@
 /** Parses the arguments of `atoll up`. */
-import { isIP } from "node:net";
 import { PORT_MAX } from "../../base/ip.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
 import { PRIMARIES_MIN } from "../cluster/formation.ts";
 import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions, boxOptionsOf } from "./box/options.ts";
+import {
+  BadArgument,
+  DIRECTORY,
+  NODES_MAX,
+  OPTIONS,
+  type OptionValues,
+  parseAddress,
+  parseCount,
+  parseShared,
+} from "./option-values.ts";
 import { clusterProblem, primariesOf, type Shape, sizeForShards } from "./shape.ts";
 
 export interface UpOptions extends Shape {
@@ -29,11 +39,9 @@ export type LayoutOption = (typeof LAYOUT_OPTIONS)[number];
 
 export type UpArguments =
   | { readonly kind: "options"; readonly options: UpOptions }
+  | { readonly kind: "box"; readonly options: BoxOptions }
   | { readonly kind: "help" }
   | ({ readonly kind: "error" } & BadArguments);
-
-/** The default of --dir. */
-export const DIRECTORY = "atoll-data";
 
 /** With --sentinel: a primary, its replicas, and then the sentinels. Steps of 100 from 7000 are for further clusters. */
 export const SENTINEL_SETUP = {
@@ -45,11 +53,8 @@ export const SENTINEL_SETUP = {
   name: "mymaster",
 } as const;
 
-const NODES_MAX = 100;
-const REPLICAS_MAX = 10;
-const NODE_TIMEOUT_MS_MAX = 600_000;
-
 export const UP_HELP = `usage: atoll up [options] [-- server options]
+       atoll up --join BOXES --secret-file FILE [options] [-- server options]
 
 Starts a cluster on this machine, shows its status, and restarts nodes that have died. Ctrl-C saves
 the data and stops all nodes. The next start with the same directory starts the same cluster again.
@@ -82,24 +87,25 @@ of --requirepass is then also that of the sentinels.
 
 atoll status           shows the nodes of ./${DIRECTORY}, or of --dir PATH
 atoll down             saves their data and stops them
-`;
 
-const OPTIONS = {
-  sentinel: { type: "boolean" },
-  shards: { type: "string" },
-  nodes: { type: "string" },
-  replicas: { type: "string" },
-  port: { type: "string" },
-  "plain-port": { type: "string" },
-  "dashboard-port": { type: "string" },
-  host: { type: "string" },
-  tls: { type: "boolean" },
-  dir: { type: "string" },
-  "node-timeout": { type: "string" },
-  detach: { type: "boolean", short: "d" },
-  verbose: { type: "boolean" },
-  help: { type: "boolean", short: "h" },
-} as const;
+With --join, this machine is one box of a cluster on several machines. Run the same command on each
+box, in any order. They form the cluster, keep each shard on different boxes, and give slots to a
+box that comes later.
+
+  --join A,B,C         names or addresses of the boxes; A:P if the --port of a box differs from ours
+  --secret-file FILE   the same file on each box; atoll secret > FILE creates one
+  --bind ADDRESS       use only this address of the machine (default: all)
+  --witness            this box holds no data and only votes, as the third beside two others
+  --shards N           number of primaries (default: one for each box)
+  --replicas N         replicas of each primary, each on another box
+  -d, --detach         continue in the background, with a log in the directory
+
+--port, --plain-port, --dashboard-port, --dir and --node-timeout are as above. The boxes talk to
+each other on --port + ${BOX_PORT_DISTANCE}. Permanent settings of a box's nodes belong in <dir>/site.conf.
+
+atoll restart          restarts this box when that is safe, with the executable that is there now
+atoll leave            moves this box's data to the others, and takes the box out of the cluster
+`;
 
 /** Returns the value of the last --requirepass in the servers' arguments, or undefined. */
 export function passwordOf(serverArguments: readonly string[]): string | undefined {
@@ -127,7 +133,23 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
     return { kind: "error", reason: values.reason, advice: values.advice || otherwise };
   }
   if (values.help) return { kind: "help" };
+  try {
+    return values.join === undefined
+      ? localOptionsOf(values, serverArguments)
+      : { kind: "box", options: boxOptionsOf(values, serverArguments) };
+  } catch (error) {
+    if (error instanceof BadArgument) return failure(error.message);
+    throw error;
+  }
+}
+
+function localOptionsOf(values: OptionValues, serverArguments: readonly string[]): UpArguments {
   const { sentinel } = values;
+  const forBox = (["secret-file", "bind", "witness"] as const).find((name) => name in values);
+  if (forBox !== undefined) {
+    const hint = forBox === "bind" ? "; on a single machine, --host sets the address" : "";
+    return failure(`--${forBox} needs --join with the list of the boxes${hint}`);
+  }
   if (sentinel && (values.nodes ?? values.replicas) !== undefined) {
     return failure(
       "--nodes and --replicas are for a cluster; --sentinel starts a primary, two replicas and three sentinels",
@@ -138,32 +160,21 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
   }
   const preset = sentinel ? SENTINEL_SETUP : { nodes: 6, replicas: 1, port: 7000 };
   const portMax = sentinel ? PORT_MAX - preset.nodes + 1 : PORT_MAX - busPortIncrement;
-  try {
-    const shards = parseCount("--shards", values.shards, 1, NODES_MAX);
-    const nodes = parseCount("--nodes", values.nodes, 1, NODES_MAX);
-    const replicas = parseCount("--replicas", values.replicas, 0, REPLICAS_MAX);
-    return check({
-      ...(shards === undefined
-        ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
-        : { shards, ...sizeForShards(shards, nodes, replicas) }),
-      port: parseCount("--port", values.port, 1, portMax) ?? preset.port,
-      plainPort: parseCount("--plain-port", values["plain-port"], 0, PORT_MAX),
-      dashboardPort: parseCount("--dashboard-port", values["dashboard-port"], 0, PORT_MAX),
-      host: parseAddress(values.host ?? "127.0.0.1"),
-      tls: values.tls ?? false,
-      ...(sentinel ? { sentinel } : {}),
-      directory: values.dir ?? DIRECTORY,
-      nodeTimeoutMs:
-        parseCount("--node-timeout", values["node-timeout"], 1, NODE_TIMEOUT_MS_MAX) ?? 5000,
-      detach: values.detach ?? false,
-      ...(values.verbose ? { verbose: true } : {}),
-      serverArguments: withPrimaryPassword(serverArguments),
-      given: new Set(LAYOUT_OPTIONS.filter((name) => values[name] !== undefined)),
-    });
-  } catch (error) {
-    if (error instanceof BadArgument) return failure(error.message);
-    throw error;
-  }
+  const { shards, replicas, ...shared } = parseShared(values);
+  const nodes = parseCount("--nodes", values.nodes, 1, NODES_MAX);
+  return check({
+    ...shared,
+    ...(shards === undefined
+      ? { nodes: nodes ?? preset.nodes, replicas: replicas ?? preset.replicas }
+      : { shards, ...sizeForShards(shards, nodes, replicas) }),
+    port: parseCount("--port", values.port, 1, portMax) ?? preset.port,
+    host: parseAddress("--host", values.host ?? "127.0.0.1"),
+    tls: values.tls ?? false,
+    ...(sentinel ? { sentinel } : {}),
+    ...(values.verbose ? { verbose: true } : {}),
+    serverArguments: withPrimaryPassword(serverArguments),
+    given: new Set(LAYOUT_OPTIONS.filter((name) => values[name] !== undefined)),
+  });
 }
 
 /** Returns why such a cluster or Sentinel setup is not possible, or undefined. */
@@ -174,34 +185,8 @@ export function layoutProblem(layout: Shape & Pick<UpOptions, "sentinel">): stri
   return isUsual && port + nodes - 1 <= PORT_MAX ? undefined : "not a Sentinel setup";
 }
 
-class BadArgument extends Error {}
-
 function failure(reason: string): UpArguments {
   return { kind: "error", reason, advice: "" };
-}
-
-function parseCount(
-  name: string,
-  text: string | undefined,
-  min: number,
-  max: number,
-): number | undefined {
-  if (text === undefined) return undefined;
-  const value = Number(text);
-  if (!/^\d+$/.test(text) || value < min || value > max) {
-    throw new BadArgument(`${name} must be a whole number from ${min} to ${max}, not "${text}"`);
-  }
-  return value;
-}
-
-function parseAddress(host: string): string {
-  if (isIP(host) === 0) throw new BadArgument(`--host must be an IP address, not "${host}"`);
-  if (host === "0.0.0.0" || host === "::") {
-    throw new BadArgument(
-      `--host must be an address that nodes and clients can connect to, not ${host}`,
-    );
-  }
-  return host;
 }
 
 function check(options: UpOptions): UpArguments {

@@ -35,6 +35,14 @@ export function plainPortProblem(places: readonly NodePlace[]): string | undefin
   return undefined;
 }
 
+/** Does the same for the port on which a box talks to the others. */
+export function boxPortProblem(host: string, port: number): string | undefined {
+  const problem = listenProblem(host, port);
+  return (
+    problem && problemText(host, `port ${port} (for the other boxes)`, problem, "another --port")
+  );
+}
+
 function problemText(host: string, what: string, code: string, otherChoice: string): string {
   return code === "EADDRINUSE"
     ? `${what} on ${host} is in use; stop the program that uses it, or choose ${otherChoice}`

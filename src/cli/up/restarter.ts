@@ -8,7 +8,8 @@ export interface RestarterModules {
   readonly nodes: Map<number, NodeProcess>;
   readonly start: (place: NodePlace) => NodeProcess;
   readonly print: (text: string) => void;
-  readonly waitForTakeover: (place: NodePlace) => Promise<void>;
+  /** Undefined if a node may return at once. */
+  readonly waitForTakeover?: (place: NodePlace) => Promise<void>;
   /** Returns lines about what a node that is running again lacks. */
   readonly warnings: (node: NodeProcess) => readonly string[];
 }
@@ -31,7 +32,12 @@ export class NodeRestarter {
 
   /** Starts to watch all nodes. */
   watch(): void {
-    for (const node of this.modules.nodes.values()) void this.restartOnExit(node);
+    for (const node of this.modules.nodes.values()) void this.keepRunning(node.place, node);
+  }
+
+  /** Starts one more node, and watches it. */
+  add(place: NodePlace): void {
+    void this.keepRunning(place, this.tryStart(place));
   }
 
   /** Stops restarting nodes. */
@@ -39,32 +45,32 @@ export class NodeRestarter {
     this.stopped = true;
   }
 
-  private async restartOnExit(first: NodeProcess): Promise<void> {
+  /** Returns the process, or why there is none. */
+  private tryStart(place: NodePlace): NodeProcess | string {
+    try {
+      return this.modules.start(place);
+    } catch (error) {
+      return `cannot be started: ${messageOf(error)}`;
+    }
+  }
+
+  private async keepRunning(place: NodePlace, first: NodeProcess | string): Promise<void> {
+    const { print, waitForTakeover } = this.modules;
+    const orLater = waitForTakeover ? ", or later if a replica has to take over first" : "";
     let node = first;
-    let failures = 0;
-    for (;;) {
-      const exit = await node.exited;
-      if (Date.now() - node.startedAt >= STABLE_MS) failures = 0;
-      let reason = `died ${node.exitText(exit)}`;
-      for (;;) {
-        if (this.stopped) return;
-        const delayMs = restartDelayMs(failures);
-        failures += 1;
-        this.modules.print(
-          `Node ${node.name} ${reason}\n` +
-            `It will be restarted in ${delayMs / 1000} s, or later if a replica has to take over first.\n`,
-        );
-        await Bun.sleep(delayMs);
-        await this.modules.waitForTakeover(node.place);
-        if (this.stopped) return;
-        try {
-          node = this.modules.start(node.place);
-          break;
-        } catch (error) {
-          reason = `cannot be started: ${messageOf(error)}`;
-        }
-      }
-      void this.announce(node);
+    for (let failures = 0; ; failures++) {
+      const reason = typeof node === "string" ? node : `died ${node.exitText(await node.exited)}`;
+      if (typeof node !== "string" && Date.now() - node.startedAt >= STABLE_MS) failures = 0;
+      if (this.stopped) return;
+      const delayMs = restartDelayMs(failures);
+      print(
+        `Node ${place.host}:${place.port} ${reason}\nIt will be restarted in ${delayMs / 1000} s${orLater}.\n`,
+      );
+      await Bun.sleep(delayMs);
+      await waitForTakeover?.(place);
+      if (this.stopped) return;
+      node = this.tryStart(place);
+      if (typeof node !== "string") void this.announce(node);
     }
   }
 

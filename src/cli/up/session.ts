@@ -221,7 +221,8 @@ export class UpSession {
   private async stopNodes(which: (node: NodeProcess) => boolean = () => true): Promise<boolean> {
     this.restarter.stop();
     const print = (text: string): void => this.line.print(text);
-    this.stop = new NodeStop([...this.nodes.values()].filter(which), print, this.topology.password);
+    const { password } = this.topology;
+    this.stop = new NodeStop([...this.nodes.values()].filter(which), print, { password });
     return await this.stop.run();
   }
 }

@@ -152,7 +152,7 @@ export function describeLoad(status: ClusterStatus): string {
   return `${keys} keys | ${operationsPerSecond} ops/s | ${megabytes(memoryBytes)}`;
 }
 
-function megabytes(bytes: number): string {
+export function megabytes(bytes: number): string {
   return `${(bytes / (1024 * 1024)).toFixed(1)} MB`;
 }
 

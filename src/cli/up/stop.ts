@@ -4,7 +4,7 @@
  */
 
 import { infoNumber } from "../../resp/info-fields.ts";
-import { RespClient } from "../shared/resp-client.ts";
+import { RespClient, type RespClientOptions } from "../shared/resp-client.ts";
 import { type NodeProcess, suspension } from "./node.ts";
 
 type Print = (text: string) => void;
@@ -25,14 +25,14 @@ export class NodeStop {
   constructor(
     private readonly nodes: readonly NodeProcess[],
     private readonly print: Print,
-    private readonly password?: string,
+    private readonly login: Pick<RespClientOptions, "user" | "password"> = {},
   ) {}
 
   /** Sends SIGTERM to all nodes and waits. If nodes are still running at the end, prints why and returns false. */
   async run(): Promise<boolean> {
     const running = this.nodes.filter(({ exit }) => exit === undefined);
     if (running.length === 0) return true;
-    this.print(`Stopping ${running.length} nodes...\n`);
+    this.print(`Stopping ${running.length} ${running.length === 1 ? "node" : "nodes"}...\n`);
     const timer = setInterval(() => this.printWaiting(), PRINT_EVERY_MS);
     // Sentinels end first, so that they begin no failover.
     const sentinels = running.filter(({ place }) => place.kind === "sentinel");
@@ -89,7 +89,7 @@ export class NodeStop {
       client = await RespClient.connect({
         ...node.place,
         timeoutMs: ASK_TIMEOUT_MS,
-        password: this.password,
+        ...this.login,
       });
       // No client may write between the check and the shutdown.
       await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");

@@ -3,7 +3,7 @@ import { realpathSync } from "node:fs";
 import { basename, isAbsolute, relative, resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { currentDirectory } from "../shared/environment.ts";
-import { DIRECTORY } from "./options.ts";
+import { DIRECTORY } from "./option-values.ts";
 
 /** Returns the program's name as it was called. A path is made relative to the working directory. */
 export function programName(
@@ -41,7 +41,7 @@ export function commandLine(...words: readonly string[]): string {
 
 /** Returns the command line of `subcommand` for the cluster in `directory`. */
 export function suggest(
-  subcommand: "status" | "down" | "up",
+  subcommand: "status" | "down" | "up" | "leave" | "restart",
   directory: string,
   ...options: readonly string[]
 ): string {

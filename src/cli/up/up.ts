@@ -2,12 +2,13 @@
  * `atoll up`: starts a whole cluster, or a Sentinel setup, on this machine with one command. This file checks
  * everything that can be checked before a node is started; `session.ts` does the rest.
  */
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
 import { messageOf } from "../../base/attempt.ts";
 import { serverCommand } from "../shared/environment.ts";
 import { errorText } from "../shared/own-options.ts";
 import { writeText } from "../shared/visible.ts";
+import { BOX_FILE } from "./box/paths.ts";
 import {
   clearUnfinished,
   findLayout,
@@ -19,7 +20,7 @@ import {
   updatePlainPorts,
   writeLayout,
 } from "./layout.ts";
-import { lockDirectory } from "./lock.ts";
+import { lockDirectory, lockedText } from "./lock.ts";
 import { NodeProcess } from "./node.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
 import { plainPortProblem, portProblem } from "./ports.ts";
@@ -43,21 +44,22 @@ export async function up(
   const { options } = parsed;
   const problem = directoryProblem(options.directory);
   if (problem !== undefined) return fail(modules, problem);
+  if (parsed.kind === "box")
+    return (await import("./box/start.ts")).startBox(parsed.options, modules);
+  if (existsSync(join(options.directory, BOX_FILE))) {
+    return fail(modules, (await import("./box/folder.ts")).plainUpRefusal(options.directory));
+  }
   const lock = lockDirectory(resolve(options.directory));
-  if (!lock.held) return fail(modules, lockedText(options.directory, lock.holder));
+  if (!lock.held)
+    return fail(
+      modules,
+      lockedText(options.directory, lock.holder, nounOf(findLayout(options.directory) ?? {})),
+    );
   try {
-    return await startIn(options, modules);
+    return await startIn(parsed.options, modules);
   } finally {
     lock.release();
   }
-}
-
-function lockedText(directory: string, holder: number | undefined): string {
-  const who = holder === undefined ? "another atoll" : `another atoll (process ${holder})`;
-  return (
-    `${who} is running the ${nounOf(findLayout(directory) ?? {})} in ${directory}; ` +
-    `${suggest("status", directory)} shows it, ${suggest("down", directory)} stops it`
-  );
 }
 
 async function startIn(options: UpOptions, modules: UpModules): Promise<number> {

@@ -58,19 +58,32 @@ function numberAfter(name: string, text: string): number {
   return Number(new RegExp(`^${name} *(\\d+)`, "m").exec(text)?.[1] ?? Number.POSITIVE_INFINITY);
 }
 
-/** For each version of cgroups: its line in /proc/self/cgroup, its mounts in mountinfo, and the files with limits. */
+/** For each version of cgroups: its line in /proc/self/cgroup, its mounts in mountinfo, the files with limits,
+ * and the line of memory.stat with the memory that the kernel cannot take back. */
 const cgroupVersions = [
   {
     member: /^\d+:(?:[^:\n]*,)?memory(?:,[^:\n]*)?:(.*)$/m,
     mount: / - cgroup \S* (?:\S*,)?memory(?:,|$)/,
     // The second includes the parents that a container cannot see.
     limits: { "memory.limit_in_bytes": "", "memory.stat": "hierarchical_memory_limit" },
+    held: "total_rss",
   },
-  { member: /^0::(.*)$/m, mount: / - cgroup2 /, limits: { "memory.max": "", "memory.high": "" } },
+  {
+    member: /^0::(.*)$/m,
+    mount: / - cgroup2 /,
+    limits: { "memory.max": "", "memory.high": "" },
+    held: "anon",
+  },
 ] as const;
 
-/** Returns the lowest limit of this process's cgroup and its parents, in bytes (cgroups(7)). */
-function cgroupLimit(read: ReadText): number {
+/** Returns how much more memory this process and its children can get. */
+export function availableMemory(read = readText): number {
+  const machineBytes = numberAfter("MemAvailable:", read("/proc/meminfo")) * 1024;
+  return Math.max(0, Math.min(machineBytes, cgroupLimit(read, "unused"), totalmem()));
+}
+
+/** Returns the lowest limit of this process's cgroup and its parents, in bytes (cgroups(7)), or its unused part. */
+function cgroupLimit(read: ReadText, part: "whole" | "unused" = "whole"): number {
   const memberships = read("/proc/self/cgroup");
   // The memory controller belongs to one version. If both are in use, that is the first.
   const version = cgroupVersions.find(({ member }) => member.test(memberships));
@@ -80,8 +93,11 @@ function cgroupLimit(read: ReadText): number {
   for (const line of read("/proc/self/mountinfo").split("\n")) {
     if (!version.mount.test(line)) continue;
     for (const directory of directoriesOf(path, line)) {
+      const held =
+        part === "whole" ? 0 : numberAfter(version.held, read(`${directory}/memory.stat`));
       for (const [file, name] of Object.entries(version.limits)) {
-        least = Math.min(least, numberAfter(name, read(`${directory}/${file}`)));
+        const limit = numberAfter(name, read(`${directory}/${file}`));
+        least = Math.min(least, Number.isFinite(held) ? limit - held : limit);
       }
     }
   }

@@ -1,0 +1,301 @@
+/**
+ * The process of a box: the shell around its keeper. In each round it looks at its nodes, exchanges reports with the
+ * other boxes, and performs what the keeper asks for.
+ */
+import { randomBytes } from "node:crypto";
+import { unreachable } from "../../../base/assert.ts";
+import { messageOf } from "../../../base/attempt.ts";
+import { atollVersion } from "../../../base/version.ts";
+import { availableMemory } from "../../../io/process/machine-memory.ts";
+import { Keeper } from "../../../keeper/core.ts";
+import type { KeeperEffect, Outlook, Step, Wish } from "../../../keeper/effects.ts";
+import type { Look } from "../../../keeper/report.ts";
+import type { BoxRecord } from "../../../keeper/site.ts";
+import { readSecrets, type SecretWatcher } from "../../../secret/secret-file.ts";
+import { addressLines, servedPorts } from "../dashboard.ts";
+import { fail, type UpModules } from "../session.ts";
+import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
+import { Executable } from "./executable.ts";
+import { endedText, writeBoxFile } from "./folder.ts";
+import { settingsProblem } from "./node-config.ts";
+import { BoxNodes } from "./nodes.ts";
+import type { BoxOptions } from "./options.ts";
+import { adviceOf, BoxOutput } from "./output.ts";
+import { Peers } from "./peers/peers.ts";
+import { takeStep } from "./steps.ts";
+
+export interface BoxStart {
+  readonly options: BoxOptions;
+  /** An absolute path. The caller holds its lock. */
+  readonly directory: string;
+  readonly record: BoxRecord | undefined;
+  readonly secrets: SecretWatcher;
+}
+
+/** Nodes take an outlook that is not repeated for stale. */
+const TELL_EVERY_MS = 3_000;
+const RETRY_MS = 1_000;
+/** News begins the next round early, but not sooner than this. */
+const PAUSE_MS_MIN = 10;
+
+export class Box {
+  private readonly runId = randomBytes(16).toString("hex");
+  private readonly keeper: Keeper;
+  private readonly nodes: BoxNodes;
+  private readonly output: BoxOutput;
+  private readonly executable: Executable;
+  /** Undefined while the box must not answer. */
+  private peers: Peers | undefined;
+  /** Effects that wait behind a record which cannot be saved. */
+  private readonly effects: KeeperEffect[] = [];
+  /** Why the keeper cannot continue. */
+  private obstacle: string | undefined;
+  private ended: Look["ended"];
+  private ending: "stop" | "restart" | "gone" | undefined;
+  private hasLooked = false;
+  private restartProblem: string | undefined;
+  private told = { text: "", atMs: 0 };
+  private news = Promise.withResolvers<void>();
+
+  constructor(
+    private readonly start: BoxStart,
+    private readonly modules: UpModules,
+  ) {
+    const { options, directory, record, secrets } = start;
+    this.keeper = new Keeper(options, this.runId, record);
+    this.output = new BoxOutput(options, directory, modules);
+    this.executable = new Executable(modules.serverCommand);
+    this.nodes = new BoxNodes(options, directory, {
+      serverCommand: () => this.executable.nodeCommand,
+      secrets: () => secrets.secrets,
+      print: (text) => this.output.log(text),
+      onNews: () => this.news.resolve(),
+    });
+  }
+
+  /** Returns the exit code, or the executable that must replace this process. */
+  async run(): Promise<number | Executable> {
+    const { directory, record } = this.start;
+    this.modules.onStop(() => {
+      if (this.ending !== "gone") this.ending = "stop";
+      this.news.resolve();
+      this.nodes.printWaiting();
+    });
+    const closeControl = await serveControl(directory, (wish) => this.answer(wish)).catch(
+      messageOf,
+    );
+    if (typeof closeControl === "string") {
+      return fail(this.modules, `cannot create a socket in ${directory}: ${closeControl}`);
+    }
+    try {
+      const problem = this.openPeers();
+      if (problem !== undefined) return fail(this.modules, problem);
+      this.output.greet(record);
+      if (record !== undefined) this.nodes.follow(record);
+      while (this.ending === undefined) await this.roundAndPause();
+      return await this.end();
+    } finally {
+      closeControl();
+    }
+  }
+
+  private async end(): Promise<number | Executable> {
+    this.closePeers();
+    const isStopped = await this.nodes.stop();
+    if (this.ending === "restart") {
+      this.output.log(`Running ${this.executable.path} again.`);
+      return this.executable;
+    }
+    this.output.log(
+      this.ending === "gone" ? endedText(this.start.directory) : "The box has stopped.",
+    );
+    return isStopped ? 0 : 1;
+  }
+
+  private openPeers(): string | undefined {
+    const { options, secrets } = this.start;
+    const peers = Peers.open({
+      port: options.port,
+      ...(options.bind !== undefined && { bind: options.bind }),
+      secrets: () => secrets.secrets,
+      onCall: (report, ip) => this.keeper.onCall(report, ip, performance.now()),
+      onNews: () => this.news.resolve(),
+      log: (text) => this.output.log(text),
+    });
+    if (typeof peers === "string") return peers;
+    this.peers = peers;
+    return undefined;
+  }
+
+  private closePeers(): void {
+    this.peers?.close();
+    this.peers = undefined;
+  }
+
+  private async roundAndPause(): Promise<void> {
+    const news = Promise.withResolvers<void>();
+    this.news = news;
+    this.checkSecrets();
+    if (this.obstacle !== undefined) {
+      this.perform([]);
+      if (this.effects.length === 0) this.obstacle = this.openPeers();
+    }
+    if (this.obstacle === undefined) await this.round();
+    if (this.ending !== undefined) return;
+    this.hasLooked = true;
+    this.tellNodes();
+    this.output.show(this.outlook, this.keeper.lines(), () => [
+      ...this.advice,
+      ...this.nodes.dashboard.describe(this.nodes.running),
+    ]);
+    const timer = setTimeout(news.resolve, this.obstacle ? RETRY_MS : this.keeper.pauseMs);
+    await Promise.all([news.promise, Bun.sleep(PAUSE_MS_MIN)]);
+    clearTimeout(timer);
+  }
+
+  private async round(): Promise<void> {
+    const { keeper, ended } = this;
+    this.ended = undefined;
+    keeper.look({ ...(await this.nodes.look()), freeBytes: availableMemory(), ended });
+    const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
+    if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
+  }
+
+  private checkSecrets(): void {
+    const read = this.start.secrets.check();
+    if (read === undefined) return;
+    if ("problem" in read) this.output.log(read.problem);
+    else
+      this.output.log(
+        `The secret file has changed: ${read.secrets.length === 1 ? "one secret is" : "two secrets are"} valid now.`,
+      );
+  }
+
+  private perform(added: readonly KeeperEffect[]): void {
+    const { effects } = this;
+    effects.push(...added);
+    for (let effect = effects[0]; effect !== undefined; effect = effects[0]) {
+      if (effect.kind === "save" && !this.save(effect.record)) return;
+      effects.shift();
+      this.performOne(effect);
+    }
+  }
+
+  /** The nodes continue if it fails. But no other box may hear of what this one could forget. */
+  private save(record: BoxRecord): boolean {
+    const { directory, options } = this.start;
+    try {
+      writeBoxFile(directory, options, record);
+      return true;
+    } catch (error) {
+      this.obstacle = `cannot write to ${directory}: ${messageOf(error)}`;
+      this.closePeers();
+      return false;
+    }
+  }
+
+  private performOne(effect: KeeperEffect): void {
+    switch (effect.kind) {
+      case "save":
+        this.nodes.follow(effect.record);
+        break;
+      case "command":
+        this.nodes
+          .linkOf(effect.port)
+          ?.call(...effect.words)
+          .catch(() => undefined);
+        break;
+      case "begin":
+        void this.take(effect.step).then((problem) => {
+          this.ended = { problem };
+          this.news.resolve();
+        });
+        break;
+      case "log":
+        this.output.log(effect.text);
+        break;
+      case "end":
+        this.output.log(effect.text);
+        this.ending = "gone";
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  /** Returns why the step has failed. */
+  private async take(step: Step): Promise<string | undefined> {
+    if (step.kind === "restart") {
+      this.restartProblem = await this.restartObstacle();
+      const isWanted = this.keeper.report().wantsRestart;
+      if (this.restartProblem === undefined && isWanted) this.ending ??= "restart";
+      return this.restartProblem;
+    }
+    const link = this.nodes.linkOf(step.port);
+    if (link === undefined) return "the node does not exist";
+    return takeStep(step, { link, remove: () => this.nodes.remove(step.port) });
+  }
+
+  /** Returns why the box would not come back. */
+  private async restartObstacle(): Promise<string | undefined> {
+    const { directory, options, secrets } = this.start;
+    const read = readSecrets(secrets.path);
+    if ("problem" in read) return read.problem;
+    return settingsProblem(directory, options) ?? (await this.executable.problem());
+  }
+
+  private get outlook(): Outlook {
+    const { obstacle } = this;
+    return obstacle === undefined ? this.keeper.outlook : { state: "waiting", text: obstacle };
+  }
+
+  private get advice(): string[] {
+    return adviceOf(this.start.options, this.keeper.record, this.keeper.lines());
+  }
+
+  private tellNodes(): void {
+    const { state, text } = this.outlook;
+    const nowMs = performance.now();
+    const { links } = this.nodes;
+    // A node that has just begun to answer must be told, too.
+    const told = `${state} ${text} ${this.keeper.report().nodes.length}`;
+    if (told === this.told.text && nowMs < this.told.atMs + TELL_EVERY_MS) return;
+    this.told = { text: told, atMs: nowMs };
+    for (const link of links) link.call("CLUSTER", "KEEPER", state, text).catch(() => undefined);
+  }
+
+  private async answer(wish: Wish | undefined): Promise<ControlReply> {
+    const refusal = wish && (await this.grant(wish));
+    return { refusal, state: this.state() };
+  }
+
+  private async grant(wish: Wish): Promise<string | undefined> {
+    const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
+    if (obstacle !== undefined) return obstacle;
+    if (this.ending === "restart") return "the box is restarting";
+    if (this.ending !== undefined) return "the box is stopping";
+    if (this.obstacle !== undefined) return this.obstacle;
+    const result = this.keeper.wish(wish);
+    if ("refusal" in result) return result.refusal;
+    this.restartProblem = undefined;
+    this.perform(result.effects);
+    this.news.resolve();
+    return undefined;
+  }
+
+  private state(): BoxState {
+    const { ending, keeper, nodes, runId, restartProblem } = this;
+    const running = this.hasLooked ? "running" : "starting";
+    return {
+      ...{ pid: process.pid, runId, version: atollVersion, port: this.start.options.port },
+      phase: ending === undefined ? running : ending === "restart" ? "restarting" : "stopping",
+      outlook: this.outlook,
+      boxes: keeper.lines(),
+      wantsRestart: keeper.report().wantsRestart,
+      restartProblem,
+      nodePids: nodes.running.map(({ pid }) => pid),
+      advice: this.advice,
+      dashboard: addressLines(servedPorts(nodes.running), 17),
+    };
+  }
+}

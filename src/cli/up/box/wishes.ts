@@ -1,0 +1,51 @@
+/** What `atoll leave` and `atoll restart` share: they hand a wish to the box, and follow it until it is fulfilled. */
+import type { Wish } from "../../../keeper/effects.ts";
+import { reportError } from "../../shared/own-options.ts";
+import { findLayout } from "../layout.ts";
+import { askBox, type BoxState } from "./control-socket.ts";
+import { endedText, readBoxFile, startCommand } from "./folder.ts";
+import { Progress } from "./output.ts";
+import { holdsBox } from "./paths.ts";
+
+export const FOLLOW_EVERY_MS = 200;
+/** The code that a shell shows after Ctrl-C. */
+export const INTERRUPTED = 130;
+
+/** Returns the box's state after it has accepted the wish. Otherwise prints the reason, and returns the exit code. */
+export async function makeWish(
+  tool: string,
+  directory: string,
+  wish: Wish,
+): Promise<BoxState | number> {
+  if (!holdsBox(directory)) {
+    const reason = findLayout(directory)
+      ? `${directory} is from atoll up without --join, and this command is for a box of a cluster on several machines`
+      : `there is no box in ${directory}; set its directory with --dir`;
+    return reportError(tool, reason);
+  }
+  const reply = await askBox(directory, wish);
+  if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply.state;
+  const file = reply.isDown ? readBoxFile(directory) : undefined;
+  if (typeof file !== "object") return reportError(tool, reply.problem);
+  if (file.record.hasEnded) return reportError(tool, endedText(directory));
+  return reportError(tool, `${reply.problem}. This starts it:\n${startCommand(directory, file)}`);
+}
+
+export function newProgress(): Progress {
+  const { stdout } = process;
+  return new Progress({
+    write: (text) => void stdout.write(text),
+    columns: () => (stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined),
+  });
+}
+
+/** From now on, the first Ctrl-C only makes the returned function return true. */
+export function watchInterrupt(): () => boolean {
+  let isInterrupted = false;
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => {
+      isInterrupted = true;
+    });
+  }
+  return () => isInterrupted;
+}

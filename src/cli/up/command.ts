@@ -1,0 +1,36 @@
+/** Reads the arguments of the commands that act on a directory of `atoll up`: status, down, restart and leave. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import type { ParseArgsOptionsConfig } from "node:util";
+import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
+import { writeText } from "../shared/visible.ts";
+import { accessProblem, holdsBox, SERVICE_DIRECTORY } from "./box/paths.ts";
+import { DIRECTORY } from "./option-values.ts";
+import { directoryProblem } from "./suggestion.ts";
+
+const COMMON = { dir: { type: "string" }, help: { type: "boolean", short: "h" } } as const;
+
+/** Returns the options and the directory's absolute path. Otherwise prints the reason or the help, and returns the exit code. */
+export function readCommand<const Options extends ParseArgsOptionsConfig>(
+  name: string,
+  argv: readonly string[],
+  help: string,
+  options: Options,
+) {
+  const values = readOptions(name, argv, { ...options, ...COMMON });
+  if (isBad(values)) return reportError(name, errorText(values));
+  const common: { readonly dir?: string; readonly help?: boolean } = values;
+  if (common.help) {
+    writeText(1, help);
+    return 0;
+  }
+  const directory = common.dir ?? defaultDirectory();
+  const problem = directoryProblem(directory) ?? accessProblem(directory);
+  if (problem !== undefined) return reportError(name, problem);
+  return { values, directory: resolve(directory) };
+}
+
+export function defaultDirectory(local = DIRECTORY, service = SERVICE_DIRECTORY): string {
+  if (existsSync(local)) return local;
+  return holdsBox(service) || accessProblem(service) !== undefined ? service : local;
+}
