@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { ReplicationFacts } from "../../../../src/cluster/events.ts";
-import { a, b, me, record, Teller, threePrimaries } from "../../../support/cluster/core.ts";
+import { a, b, me, ping, record, Teller, threePrimaries } from "../../../support/cluster/core.ts";
 
 const loaded = { offset: 0, lastContactMs: 0, linkUp: false, loading: false, loadedOffset: 70 };
 
@@ -22,7 +22,7 @@ test("it stays so while the primary is silent, but not while that goes on withou
   const teller = restarted();
   teller.wait(5000);
   expect(follows(teller)).toBe(true);
-  teller.pong(a);
+  teller.hear(a, ping("ping"));
   teller.tick();
   expect(follows(teller)).toBe(false);
 });
