@@ -2,12 +2,16 @@
 
 /** Neither Redis nor Valkey has these. */
 export const ownDirectives: ReadonlySet<string> = new Set([
+  "cluster-bus-accept-open",
+  "cluster-bus-secret-file",
+  "cluster-bus-site",
   "cluster-failover-on-shutdown",
   "cluster-internal-networks",
   "cluster-keeper-paused",
   "cluster-plain-port",
   "cluster-plain-tls-port",
   "cluster-replicas-vote",
+  "cluster-secret-users",
   "cluster-witness",
   "file-family",
   "http-auth",

@@ -5,6 +5,7 @@ import { latin1 } from "../base/bytes.ts";
 import { globMatch } from "../base/glob.ts";
 import type { Outcome } from "../config/directive.ts";
 import { quote, splitArguments } from "../config/quoting.ts";
+import { passwordParts } from "../secret/derived.ts";
 import {
   applySelectorRule,
   type ChannelDefault,
@@ -19,6 +20,8 @@ export interface User {
   isEnabled: boolean;
   /** SHA-256 of each password, in hex. With `nopass`, every password is right. */
   passwords: Set<string> | "nopass";
+  /** The passwords follow from secrets. Nodes send one for each of their secrets, and any of them may be right. */
+  takesParts?: true;
   /** Only kept for files that Redis reads: Atoll checks the payloads of all users. */
   payloadFlag?: "sanitize-payload" | "skip-sanitize-payload";
   /** A command may run if one selector allows all of it. The first has the rules outside of parentheses. */
@@ -136,7 +139,11 @@ export function isOpen(user: User): boolean {
 /** The duration of this check does not show whether the user exists, nor where two hashes differ. */
 export function acceptsPassword(user: User | undefined, password: string): boolean {
   if (user !== undefined && isOpen(user)) return true;
-  const given = hashOf(password);
+  const parts = user?.takesParts ? passwordParts(password) : [password];
+  return parts.some((part) => hasHash(user, hashOf(part)));
+}
+
+function hasHash(user: User | undefined, given: string): boolean {
   if (user === undefined || !user.isEnabled) return false;
   for (const hash of user.passwords) {
     let difference = 0;

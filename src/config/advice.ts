@@ -72,6 +72,8 @@ export function redacted(line: string): string | undefined {
     const end = line.toLowerCase().indexOf(written) + written.length;
     return end === line.length ? undefined : `${line.slice(0, end)} (redacted)`;
   }
+  // The secret of the bus belongs into a file, but other servers have a directive for it.
+  if (/^cluster.bus.secret$/.test(written)) return `${written} (redacted)`;
   // The first value of `auth-pass` is the password if the name was forgotten.
   const secret =
     /^\S+\s+"?(?:auth.?pass\w*"?(?:\s+\S+)?|(?:sentinel.?|require)pass\w*"?)(?=\s)/i.exec(line);

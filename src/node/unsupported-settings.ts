@@ -74,14 +74,33 @@ export const tokenNames = ["http-token", "http-rest-token", "http-rest-read-only
 
 const refusals: readonly Check[] = [
   {
-    names: ["cluster-bus-port-protected-mode", "tls-cluster"],
+    names: [
+      "cluster-bus-port-protected-mode",
+      "tls-cluster",
+      "cluster-bus-secret-file",
+      "cluster-bus-accept-open",
+    ],
     text(configuration) {
       const isOpen = configuration.get("cluster-enabled") && !configuration.get("tls-cluster");
       if (!isOpen || !configuration.get("cluster-bus-port-protected-mode")) return undefined;
+      const hasSecret = configuration.get("cluster-bus-secret-file") !== "";
+      if (hasSecret && !configuration.get("cluster-bus-accept-open")) return undefined;
       return (
         "cluster-bus-port-protected-mode is enabled but tls-cluster is disabled, so anyone who reaches the bus port " +
-        "could join the cluster. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' behind a firewall."
+        "could join the cluster. Set 'tls-cluster yes', or 'cluster-bus-port-protected-mode no' behind a firewall. " +
+        "A cluster-bus-secret-file closes the bus, too, with 'cluster-bus-accept-open no'."
       );
+    },
+  },
+  {
+    names: ["cluster-secret-users", "cluster-bus-secret-file"],
+    text(configuration) {
+      const isCluster = configuration.get("cluster-enabled");
+      if (isCluster && configuration.get("cluster-bus-secret-file") !== "") return undefined;
+      if (configuration.get("cluster-secret-users"))
+        return "cluster-secret-users needs cluster-bus-secret-file and 'cluster-enabled yes'.";
+      if (!isCluster || configuration.get("cluster-bus-site") === "") return undefined;
+      return "cluster-bus-site needs cluster-bus-secret-file.";
     },
   },
   {

@@ -19,13 +19,15 @@ export function clientsPassword(secret: Secret): string {
  * works whichever secret both ends have in common. `site` is the nodes' `cluster-bus-site`, or "".
  */
 export function nodesPassword(secrets: Secrets, site: string): string {
-  return secrets
-    .map((secret) => secret.derive("password of nodes", latin1(site)))
-    .map((key) => hex(key.subarray(0, passwordBytes)))
-    .join(separator);
+  const keys = secrets.map((secret) => secret.derive("password of nodes", latin1(site)));
+  return joinPasswords(keys.map((key) => hex(key.subarray(0, passwordBytes))));
 }
 
-/** Splits what `nodesPassword` has returned. One attempt cannot try more guesses than a file has secrets. */
+export function joinPasswords(parts: readonly string[]): string {
+  return parts.join(separator);
+}
+
+/** Undoes `joinPasswords`. One attempt cannot try more guesses than a file has secrets. */
 export function passwordParts(password: string): string[] {
   return password.split(separator, secretsMax);
 }

@@ -95,13 +95,15 @@ export class SealedLink {
 
   /** Returns the record to send. Only for a link that has its `secret`. */
   seal(bytes: Uint8Array): Uint8Array {
+    return concat(this.sealInParts(bytes));
+  }
+
+  /** Does the same without a copy of the bytes. */
+  sealInParts(bytes: Uint8Array): Uint8Array[] {
     assert(this.sending !== undefined, "a record before the end of the handshake");
-    const end = LENGTH_BYTES + bytes.length;
-    const record = Buffer.allocUnsafe(end + TAG_BYTES);
-    record.writeUInt32BE(bytes.length);
-    record.set(bytes, LENGTH_BYTES);
-    record.set(this.sending.next(record.subarray(0, end)), end);
-    return record;
+    const { length } = bytes;
+    const head = Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length);
+    return [head, bytes, this.sending.next(bytes)];
   }
 
   /** Takes the next bytes of the stream, cut anywhere. */
@@ -210,9 +212,10 @@ export class SealedLink {
 
   private onRecord(record: Uint8Array, received: Received): SealFault | undefined {
     const end = record.length - TAG_BYTES;
-    const tag = (this.receiving as Tagger).next(record.subarray(0, end));
+    const bytes = record.subarray(LENGTH_BYTES, end);
+    const tag = (this.receiving as Tagger).next(bytes);
     if (!crypto.timingSafeEqual(tag, record.subarray(end))) return "altered";
-    received.records.push(record.subarray(LENGTH_BYTES, end));
+    received.records.push(bytes);
     return undefined;
   }
 
@@ -252,14 +255,16 @@ export class SealedLink {
 /** Computes the tags of one direction. */
 class Tagger {
   private count = 0;
-  private readonly counter = Buffer.alloc(COUNTER_BYTES);
+  private readonly head = new Uint8Array(COUNTER_BYTES + LENGTH_BYTES);
+  private readonly fields = new DataView(this.head.buffer);
 
   constructor(private readonly key: Uint8Array) {}
 
-  next(lengthAndBytes: Uint8Array): Uint8Array {
-    const { counter } = this;
-    counter.writeUInt32BE(Math.floor(this.count / 2 ** 32), 0);
-    counter.writeUInt32BE(this.count++ >>> 0, 4);
-    return new Bun.CryptoHasher("sha256", this.key).update(counter).update(lengthAndBytes).digest();
+  next(bytes: Uint8Array): Uint8Array {
+    const { head, fields } = this;
+    fields.setUint32(0, this.count / 2 ** 32);
+    fields.setUint32(4, this.count++);
+    fields.setUint32(COUNTER_BYTES, bytes.length);
+    return new Bun.CryptoHasher("sha256", this.key).update(head).update(bytes).digest();
   }
 }

@@ -3,10 +3,12 @@ import type { PolledLoop } from "../io/epoll/loop.ts";
 import type { EventLoop } from "../io/event-loop.ts";
 import { ClusterFile } from "../io/files/cluster-file.ts";
 import { absolutePath } from "../io/files/path.ts";
+import { BusGuard } from "../io/net/bus-guard.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
+import { ClusterSecret } from "./cluster-secret.ts";
 import type { DataServices } from "./data-services.ts";
 
 export interface OpenCluster {
@@ -45,9 +47,26 @@ export function openCluster(
     return undefined;
   }
   const sourceAddress = (): string => configuration.get("bind-source-addr");
-  const bus = new TcpClusterBus(loop, tls, polledLoop, sourceAddress);
+  const guard = new BusGuard(
+    (line) => log.warning(line),
+    () => node.clock.monotonicMs(),
+  );
+  const bus = new TcpClusterBus(loop, tls, polledLoop, sourceAddress, guard);
+  const secret = new ClusterSecret(node, bus);
+  const secretProblem = secret.start();
+  if (secretProblem !== undefined) {
+    log.warning(`${secretProblem} Exiting.`);
+    return undefined;
+  }
+  const secretInfo = (): string => secret.info();
   const exit = (code: number): never => process.exit(code);
-  const cluster = new ClusterRuntime(node, opened.config, { ...data, bus, store, exit });
+  const cluster = new ClusterRuntime(node, opened.config, {
+    ...data,
+    bus,
+    store,
+    exit,
+    secretInfo,
+  });
   const { busPort } = clusterOptions(configuration);
   if (busPort > 65535) {
     log.warning(

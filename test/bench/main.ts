@@ -10,6 +10,7 @@ import { requireTool } from "../support/oracle.ts";
 import { elapse } from "../support/time.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
 import { measureAppendOnly } from "./append-only.ts";
+import { measureClosedBus } from "./closed-bus.ts";
 import { measureFailover } from "./failover.ts";
 import { measureForwarding } from "./forwarding.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
@@ -61,7 +62,7 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel,
-                     forwarding (beside nutcracker), dashboard (needs chromium)
+                     closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium)
   --only PATTERN     for cost, items and commands: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node"
   --pipelines LIST   depths of the pipeline (default 1,16,100)
@@ -110,6 +111,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["migration", measureMigration],
   ["sentinel", measureSentinel],
   ["forwarding", measureForwarding],
+  ["closed-bus", measureClosedBus],
   // It loads the driver of the browser, which the others do not need.
   [
     "dashboard",

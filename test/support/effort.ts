@@ -15,6 +15,7 @@ export const longTests: readonly string[] = isFull
       "test/docs/examples.test.ts",
       "test/servers/applications/{applications,queues}.test.ts",
       "test/servers/cluster/{accidents,clock-jumps,move-over,partitions,reshard}.test.ts",
+      "test/servers/cluster/closed-bus{,.users}.test.ts",
       "test/servers/forwarding/upheaval.test.ts",
       "test/servers/persistence/append-only-accidents.test.ts",
       "test/servers/replication/{link-cuts,snapshot-turns}.test.ts",

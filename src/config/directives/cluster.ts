@@ -29,6 +29,10 @@ export const clusterDirectives = {
   "cluster-plain-port": integer(0, portNumber, "port"),
   "cluster-plain-tls-port": integer(0, portNumber, "port"),
   "cluster-bus-port-protected-mode": yesOrNo(false),
+  "cluster-bus-secret-file": optionalText(),
+  "cluster-bus-accept-open": yesOrNo(false),
+  "cluster-bus-site": optionalText({ immutable: true }),
+  "cluster-secret-users": yesOrNo(false),
   "cluster-replica-validity-factor": integer(10, natural, "count", {
     alias: "cluster-slave-validity-factor",
   }),

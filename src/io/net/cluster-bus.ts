@@ -1,44 +1,25 @@
-import type { SocketHandler } from "bun";
+import type { Socket, SocketHandler } from "bun";
+import { concat } from "../../base/bytes.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import { decodeMessage } from "../../cluster/bus/decode.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
-import { BusFramer } from "../../cluster/bus/framer.ts";
 import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import type { BusEvents, ClusterBus, LinkBuffers } from "../../node/cluster/ports.ts";
+import { startsSealed } from "../../secret/sealed.ts";
 import { type Channel, type ChannelHandler, socketHandler } from "../../tls/runtime-socket.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import { StandIn } from "../epoll/stand-in.ts";
 import type { EventLoop } from "../event-loop.ts";
+import { BusGuard, type BusRules } from "./bus-guard.ts";
+import { BusLink } from "./bus-link.ts";
 import { type Listening, listenOnAll } from "./listen.ts";
 import type { ServerTls } from "./server-tls.ts";
 import { connectFrom, isDisconnected, throwIfBug } from "./socket.ts";
 
-/** One TCP connection of the cluster bus, in either direction. */
-class BusLink {
-  socket: Channel | undefined;
-  readonly framer = new BusFramer();
-  /** Bytes that the socket has not accepted yet, or all bytes while it is connecting. */
-  readonly unsent = new SendQueue();
-  closed = false;
-
-  constructor(readonly id: LinkId) {}
-
-  flush(): void {
-    if (this.socket !== undefined) this.unsent.flush(this.socket);
-  }
-
-  drop(): void {
-    this.closed = true;
-    this.unsent.clear();
-    // The system still sends the messages that it has accepted; `terminate` would reset the connection.
-    this.socket?.end();
-  }
-}
-
 /**
  * The sockets of the cluster bus: listens, connects, splits streams into messages, and passes them to the node. The
- * cluster core decides which links there are.
+ * cluster core decides which links there are. With a secret, it learns of a link only when the other end has proved it.
  */
 export class TcpClusterBus implements ClusterBus {
   /** Number of connections ever opened, in either direction. */
@@ -57,6 +38,10 @@ export class TcpClusterBus implements ClusterBus {
     private readonly tls?: ServerTls,
     polledLoop?: PolledLoop,
     private readonly sourceAddress = (): string => "",
+    private readonly guard = new BusGuard(
+      () => undefined,
+      () => 0,
+    ),
   ) {
     this.standIn = polledLoop && new StandIn(polledLoop);
   }
@@ -91,12 +76,13 @@ export class TcpClusterBus implements ClusterBus {
 
   get heldBytes(): number {
     let total = 0;
-    for (const link of this.links.values()) total += link.unsent.bytes + link.framer.bufferBytes;
+    for (const link of this.links.values())
+      total += link.unsentBytes + link.framer.bufferBytes + (link.seal?.bufferBytes ?? 0);
     return total;
   }
 
   buffersOf(linkId: LinkId): LinkBuffers {
-    const used = this.links.get(linkId)?.unsent.bytes ?? 0;
+    const used = this.links.get(linkId)?.unsentBytes ?? 0;
     return { allocatedBytes: used, usedBytes: used, connected: this.links.has(linkId) };
   }
 
@@ -106,9 +92,12 @@ export class TcpClusterBus implements ClusterBus {
   }
 
   open(linkId: LinkId, host: string, port: number): void {
-    const link = new BusLink(linkId);
+    this.dial(new BusLink(linkId, { host, port }), host, port);
+  }
+
+  private dial(link: BusLink, host: string, port: number): void {
     this.openedCount++;
-    this.links.set(linkId, link);
+    this.links.set(link.id, link);
     this.connect(link, host, port).catch((reason: unknown) => {
       this.onEnded(link, reason instanceof Error ? reason.message : String(reason));
     });
@@ -138,9 +127,9 @@ export class TcpClusterBus implements ClusterBus {
     const limit = events?.sendBufferLimit() ?? 0;
     for (const { link, message } of queue) {
       if (link.closed) continue;
-      link.unsent.send(link.socket, this.encode(message));
-      if (limit === 0 || link.unsent.bytes <= limit) continue;
-      const bytes = link.unsent.bytes;
+      link.send(this.encode(message));
+      const bytes = link.unsentBytes;
+      if (limit === 0 || bytes <= limit) continue;
       // Called later, because the effects of another event may be running now.
       queueMicrotask(() => events?.onSendBufferExceeded(link.id, bytes));
     }
@@ -159,34 +148,56 @@ export class TcpClusterBus implements ClusterBus {
     this.sendQueued();
     const link = this.links.get(linkId);
     this.links.delete(linkId);
-    link?.drop();
+    if (link !== undefined) this.drop(link);
   }
 
   close(): void {
     this.sendQueued();
     // Dropped links report no close event.
-    for (const link of this.links.values()) link.drop();
+    for (const link of [...this.links.values(), ...this.guard.unprovenLinks]) this.drop(link);
     this.links.clear();
     for (const listening of this.listeners.splice(0)) listening.stop(true);
+  }
+
+  /** Ends the links that the new rules do not allow. The core opens its own again. */
+  setRules(rules: BusRules): void {
+    const { guard } = this;
+    const hadSecret = guard.hasSecret;
+    guard.rules = rules;
+    this.sendQueued();
+    // With its first secret a node also ends the open links that could stay, because their other ends may have it.
+    const isClosing = guard.hasSecret && !hadSecret;
+    const ready = [...this.links.values()].filter(({ isReady }) => isReady);
+    const ending = ready.filter((link) => isClosing || !guard.allows(link));
+    // A handshake that has begun follows the old rules.
+    for (const link of [...ending, ...guard.unprovenLinks])
+      this.onEnded(link, "the secrets have changed");
+  }
+
+  closeOverdue(): void {
+    for (const link of this.guard.overdueLinks())
+      this.onEnded(link, "no proof of the secret in time");
+  }
+
+  linkCounts(): { sealed: number; open: number; refused: number } {
+    const ready = [...this.links.values()].filter(({ isReady }) => isReady);
+    const sealed = ready.filter(({ seal }) => seal !== undefined).length;
+    return { sealed, open: ready.length - sealed, refused: this.guard.refusedCount };
   }
 
   private inboundHandlers(): SocketHandler<BusLink> {
     return socketHandler(() => this.tls?.forPeer("tls-cluster", "server"), {
       ...this.commonHandlers(),
       open: (socket, channel) => {
-        const { localAddress, remoteAddress } = socket;
         if (isDisconnected(socket)) {
           socket.terminate();
           return;
         }
         const link = new BusLink(this.nextInbound--);
         this.openedCount++;
-        link.socket = channel;
         socket.data = link;
-        socket.setNoDelay(true);
         socket.setKeepAlive(true, keepAliveMs);
-        this.links.set(link.id, link);
-        this.events?.onInboundOpened(link.id, localAddress, remoteAddress);
+        this.onConnected(socket, channel);
       },
     });
   }
@@ -201,15 +212,38 @@ export class TcpClusterBus implements ClusterBus {
           return;
         }
         link.socket = channel;
-        socket.setNoDelay(true);
-        if (isDisconnected(socket)) {
-          this.onEnded(link, "connection closed");
-          return;
-        }
-        this.events?.onLinkOpened(link.id, socket.localAddress, socket.remoteAddress);
-        link.flush();
+        if (isDisconnected(socket)) this.onEnded(link, "connection closed");
+        else this.onConnected(socket, channel);
       },
     });
+  }
+
+  private onConnected(socket: Socket<BusLink>, channel: Channel): void {
+    const { guard } = this;
+    const link = socket.data;
+    link.socket = channel;
+    link.localIp = socket.localAddress;
+    link.remoteIp = socket.remoteAddress;
+    socket.setNoDelay(true);
+    if (!guard.hasSecret || (link.isSecondTry && guard.allows(link))) {
+      this.admit(link);
+      return;
+    }
+    this.onEnded(guard.beginWait(link), "too many links without a proof");
+    // The first byte of an inbound link shows whether it is sealed.
+    if (link.target === undefined) return;
+    link.seal = guard.newSeal("connecting");
+    link.write(link.seal.hello);
+  }
+
+  private admit(link: BusLink): void {
+    const { id, localIp, remoteIp } = link;
+    this.guard.endWait(link);
+    this.links.set(id, link);
+    link.becomeReady();
+    if (link.closed) return;
+    if (link.target === undefined) this.events?.onInboundOpened(id, localIp, remoteIp);
+    else this.events?.onLinkOpened(id, localIp, remoteIp);
   }
 
   private commonHandlers(): Omit<ChannelHandler<BusLink>, "open"> {
@@ -220,17 +254,36 @@ export class TcpClusterBus implements ClusterBus {
         if (socket.data === undefined) this.openedCount++;
         if (tlsFault !== undefined && !isDisconnected(socket))
           this.tls?.logBusFault(socket.remoteAddress, tlsFault);
-        this.onEnded(socket.data, tlsFault ?? "connection closed");
+        this.onLost(socket.data, tlsFault ?? "connection closed");
       },
       error: (socket, reason) => {
         throwIfBug(reason);
-        this.onEnded(socket.data, reason.message);
+        this.onLost(socket.data, reason.message);
       },
     };
   }
 
   private onData(link: BusLink | undefined, chunk: Uint8Array): void {
     if (link === undefined || link.closed) return;
+    if (!link.isReady && link.seal === undefined) {
+      if (this.guard.allows(link) && !startsSealed(chunk)) this.admit(link);
+      else link.seal = this.guard.newSeal("listening");
+    }
+    if (link.seal === undefined) {
+      this.onStream(link, chunk);
+      return;
+    }
+    const { reply, records, fault } = link.seal.receive(chunk);
+    if (reply !== undefined) link.write(reply);
+    if (!link.isReady && !link.closed && link.seal.secret !== undefined) this.admit(link);
+    if (records.length > 0)
+      this.onStream(link, records.length === 1 ? records[0]! : concat(records));
+    if (fault !== undefined) this.onEnded(link, this.guard.refuse(link.remoteIp, fault));
+  }
+
+  /** Takes bytes that may be trusted as far as the rules demand. */
+  private onStream(link: BusLink, chunk: Uint8Array): void {
+    if (link.closed) return;
     const { frames, reason } = link.framer.push(chunk);
     const messages: BusMessage[] = [];
     for (const frame of frames) {
@@ -240,13 +293,37 @@ export class TcpClusterBus implements ClusterBus {
       else this.events?.onBadMessage(link.id, decoded.reason);
     }
     if (messages.length > 0) this.events?.onMessages(link.id, messages);
-    if (reason !== undefined)
-      this.onEnded(link, `Bad message length or signature received: ${reason}`);
+    if (reason === undefined) return;
+    if (!this.guard.hasSecret && startsSealed(chunk))
+      this.guard.refuse(link.remoteIp, "no-own-secret");
+    this.onEnded(link, `Bad message length or signature received: ${reason}`);
+  }
+
+  /** The other end has closed the link. A node without a secret does that when it gets a hello. */
+  private onLost(link: BusLink | undefined, reason: string): void {
+    if (link === undefined || link.closed) return;
+    const { target, seal, early } = link;
+    if (target === undefined || seal === undefined || seal.otherHello !== undefined) {
+      this.onEnded(link, reason);
+    } else if (this.guard.rules.acceptsOpen) {
+      // The core sees one link, so the second try costs it no time.
+      this.sendQueued();
+      const second = new BusLink(link.id, target, early);
+      second.isSecondTry = true;
+      link.early = new SendQueue();
+      this.drop(link);
+      this.dial(second, target.host, target.port);
+    } else this.onEnded(link, this.guard.refuse(link.remoteIp, "no-answer"));
+  }
+
+  private drop(link: BusLink): void {
+    this.guard.endWait(link);
+    link.drop();
   }
 
   private onEnded(link: BusLink | undefined, reason: string): void {
     if (link === undefined || link.closed) return;
-    link.drop();
+    this.drop(link);
     if (this.links.delete(link.id)) this.events?.onLinkClosed(link.id, reason);
   }
 }

@@ -8,10 +8,12 @@ import { acceptsPassword, defaultUser, isOpen, mayListen, type User } from "../.
 import { latin1Text } from "../../base/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";
+import { nodesUser } from "../../secret/derived.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import { Observers } from "../observers.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
+import type { SecretUsers } from "./secret-users.ts";
 
 interface Account {
   /** Packed until it is needed by name, as for a login. */
@@ -33,6 +35,10 @@ export class AccessControl {
   readonly log = new AclLog();
   /** Notified when a user has been changed or removed. */
   readonly changed = new Observers();
+  /** Notified when `secretUsers` has changed. */
+  readonly secretChanged = new Observers();
+  /** Set by `setSecretUsers`. */
+  secretUsers: SecretUsers | undefined;
   /** The garbage that work on users has left so far, in units of what a closed connection leaves. */
   garbage = 0;
   private accounts = new Map<string, Account>([
@@ -47,7 +53,18 @@ export class AccessControl {
 
   // Users.
 
+  /** Returns the user as logins see it. */
   user(name: string): User | undefined {
+    const { secretUsers } = this;
+    if (secretUsers === undefined) return this.storedUser(name);
+    if (name === nodesUser) return secretUsers.nodesUser;
+    const user = this.storedUser(name);
+    const isOpenDefault = name === "default" && user?.passwords === "nopass";
+    return isOpenDefault ? { ...user, ...secretUsers.clients.fields } : user;
+  }
+
+  /** Returns the user as its own rules define it, without what follows from the secret. */
+  storedUser(name: string): User | undefined {
     const account = this.accounts.get(name);
     if (account === undefined) return undefined;
     account.user = userOf(account);
@@ -60,13 +77,41 @@ export class AccessControl {
 
   /** Returns the names of all users, sorted. */
   names(): string[] {
-    return [...this.accounts.keys()].sort();
+    const names = new Set(this.accounts.keys());
+    return [...(this.secretUsers === undefined ? names : names.add(nodesUser))].sort();
   }
 
-  /** Returns all users, sorted by name. */
+  /** Returns all users as files store them, sorted by name. */
   users(): Users {
     this.garbage += this.accounts.size * garbagePerUser;
-    return new Map(this.names().map((name) => [name, userOf(this.account(name))]));
+    const names = [...this.accounts.keys()].sort();
+    return new Map(names.map((name) => [name, userOf(this.account(name))]));
+  }
+
+  /** Returns all users as logins see them, sorted by name. */
+  effectiveUsers(): Users {
+    const users = this.users();
+    if (this.secretUsers === undefined) return users;
+    for (const name of ["default", nodesUser]) users.set(name, this.user(name) as User);
+    return new Map(this.names().map((name) => [name, users.get(name) as User]));
+  }
+
+  /** Returns true for the user that follows from the secret. No rule changes it. */
+  isNodesUser(name: string | undefined): boolean {
+    return name === nodesUser && this.secretUsers !== undefined;
+  }
+
+  /** Applies `cluster-secret-users`. Clients that have access keep it, as when a password changes. */
+  setSecretUsers(users: SecretUsers | undefined): void {
+    if (users?.nodesPassword === this.secretUsers?.nodesPassword) return;
+    // The name means another user from now on.
+    if (users === undefined || this.secretUsers === undefined) {
+      for (const client of this.node.clients)
+        if (client.user === nodesUser) this.disconnect(client);
+    }
+    this.secretUsers = users;
+    this.updateClients("default");
+    this.secretChanged.notify();
   }
 
   /** Adds or replaces a user. Returns false, and changes nothing, when memory is short. */
@@ -83,7 +128,7 @@ export class AccessControl {
 
   /** Applies `requirepass`. Clients that have access keep it. */
   setDefaultPassword(password: string): void {
-    this.defaultUser.passwords = defaultUser(password).passwords;
+    (this.storedUser("default") as User).passwords = defaultUser(password).passwords;
     this.updateClients("default");
   }
 
@@ -99,8 +144,8 @@ export class AccessControl {
   }
 
   /**
-   * Replaces all users; `default` must be among them. Only its clients stay connected, as in Redis 7.0. Returns false,
-   * and changes nothing, when memory is short.
+   * Replaces all users; `default` must be among them. Only its clients stay connected, as in Redis 7.0, and other nodes.
+   * Returns false, and changes nothing, when memory is short.
    */
   replaceUsers(users: Users): boolean {
     const accounts = new Map<string, Account>();
@@ -115,7 +160,9 @@ export class AccessControl {
     const old = this.accounts;
     this.accounts = accounts;
     for (const client of this.node.clients) {
-      if (client.user !== undefined && client.user !== "default") this.disconnect(client);
+      const { user } = client;
+      if (user !== undefined && user !== "default" && !this.isNodesUser(user))
+        this.disconnect(client);
     }
     this.updateClients("default");
     this.release(old.values());
@@ -178,7 +225,9 @@ export class AccessControl {
   }
 
   private permissionsOf(name: string | undefined): PermissionsHandle {
-    return name === undefined ? unrestricted : this.account(name).permissions;
+    return name === undefined || this.isNodesUser(name)
+      ? unrestricted
+      : this.account(name).permissions;
   }
 
   private updateClients(name: string): void {

@@ -6,7 +6,14 @@ import {
   type Users,
   userLine,
 } from "../../acl/files.ts";
-import { acceptsPassword, defaultUser, describeUser, isOpen, newUser } from "../../acl/user.ts";
+import {
+  acceptsPassword,
+  defaultUser,
+  describeUser,
+  isOpen,
+  newUser,
+  type User,
+} from "../../acl/user.ts";
 import type { NodeModules } from "../modules.ts";
 import type { AccessControl } from "./access.ts";
 
@@ -39,7 +46,7 @@ const passwordIgnored =
   "Remove 'requirepass', or give that user a password.";
 
 function ignoresPassword({ configuration, access }: UsersParts): boolean {
-  return configuration.get("requirepass") !== "" && isOpen(access.defaultUser);
+  return configuration.get("requirepass") !== "" && isOpen(access.storedUser("default") as User);
 }
 
 function loadUserLines(node: UsersParts): string | undefined {

@@ -31,6 +31,8 @@ export interface ClusterModules {
   readonly snapshots: Snapshots;
   readonly dataFiles: DataFiles;
   readonly connect: Connect;
+  /** Returns the lines of CLUSTER INFO about the secret of the bus. */
+  readonly secretInfo?: () => string;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
 }
@@ -352,6 +354,10 @@ export class ClusterRuntime implements BusEvents {
     this.migrations.cron(this.report.lastFacts);
     this.saved.tick();
     this.router.redirectBlocked();
+  }
+
+  get secretInfo(): string {
+    return this.modules.secretInfo?.() ?? "";
   }
 
   get slackMs(): number {

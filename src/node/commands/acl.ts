@@ -43,7 +43,7 @@ export const aclHandler: Handler<BareNode> = container({
   setuser: setUser,
   getuser: getUser,
   deluser: deleteUsers,
-  list: ({ node }) => bulks(aclFileLines(node.access.users())),
+  list: ({ node }) => bulks(aclFileLines(node.access.effectiveUsers())),
   users: ({ node }) => bulks(node.access.names()),
   whoami: ({ client }) => (client.user === undefined ? nullValue : bulk(client.user)),
   cat: listCategory,
@@ -57,12 +57,17 @@ export const aclHandler: Handler<BareNode> = container({
 
 const failure = (message: string): ReplyValue => error(latin1(`ERR ${message}`));
 
+const followsFromSecret = failure(
+  "This user follows from cluster-secret-users, and cannot be changed",
+);
+
 function setUser(call: BareCall): ReplyValue {
   const { access, configuration } = call.node;
   const [name = "", ...rules] = call.textsFrom(2);
   if (hasBlanks(name)) return failure("Usernames can't contain spaces or null characters");
+  if (access.isNodesUser(name)) return followsFromSecret;
   const channelDefault = configuration.get("acl-pubsub-default");
-  const user = withRules(access.user(name) ?? newUser(channelDefault), rules, channelDefault);
+  const user = withRules(access.storedUser(name) ?? newUser(channelDefault), rules, channelDefault);
   if (user.ok) return access.setUser(name, user.value) ? ok : outOfMemory;
   const rule = untilZero(user.error.rule);
   return user.error.reason === ruleFaults.openParenthesis
@@ -99,6 +104,7 @@ function selectorFields(selector: Selector, showsDatabases: boolean): [string, R
 function deleteUsers(call: BareCall): ReplyValue {
   const names = call.textsFrom(2);
   if (names.includes("default")) return failure("The 'default' user cannot be removed");
+  if (names.some((name) => call.node.access.isNodesUser(name))) return followsFromSecret;
   return integer(names.filter((name) => call.node.access.deleteUser(name)).length);
 }
 

@@ -71,7 +71,12 @@ function withoutCluster(call: HostCall): HostReply {
 
 const handlers: Readonly<Record<string, ClusterHandler>> = {
   // Queries.
-  info: (cluster, call, layout) => layout.get(call, () => verbatim(cluster.core.queries.info())),
+  info: (cluster, call, layout) => {
+    const { secretInfo } = cluster;
+    const reply = (): ReplyValue => verbatim(cluster.core.queries.info() + secretInfo);
+    // The links of the bus change without the layout.
+    return secretInfo === "" ? layout.get(call, reply) : reply();
+  },
   myid: (cluster) => bulk(cluster.core.queries.myId),
   myshardid: (cluster) => bulk(cluster.core.queries.shardId),
   "slot-stats": slotStats,

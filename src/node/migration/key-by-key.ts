@@ -160,7 +160,7 @@ export class KeyByKeyMigration {
 
   private migrateCommand(keys: readonly string[], database: number): Text[] {
     const { host = "", port = 0 } = this.modules.cluster.core.queries.node(this.job.targetId) ?? {};
-    const [, ...credentials] = peerCredentials(this.node.configuration) ?? [];
+    const [, ...credentials] = peerCredentials(this.node) ?? [];
     if (credentials.length > 0) credentials.unshift(credentials.length === 1 ? "AUTH" : "AUTH2");
     const where = [host, String(port), "", String(database), String(keyByKeyReplyMsMax)];
     return ["MIGRATE", ...where, "REPLACE", ...credentials, "KEYS", ...keys];

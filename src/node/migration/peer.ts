@@ -1,15 +1,14 @@
 import { peerReplyMsMax } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
-import type { Configuration } from "../../config/configuration.ts";
 import type { Connect } from "../../resp/link.ts";
 import { Link, type LinkModules, type OpenSocket } from "../../resp/link.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
+import { type PeerParts, peerLogin } from "../access/secret-users.ts";
 import type { NodeModules } from "../modules.ts";
 
 /** Returns the AUTH command for other nodes, or undefined if they need none. */
-export function peerCredentials(configuration: Configuration): readonly string[] | undefined {
-  const password = configuration.get("masterauth");
-  const user = configuration.get("masteruser");
+export function peerCredentials(node: PeerParts): readonly string[] | undefined {
+  const { user, password } = peerLogin(node);
   if (password === "") return undefined;
   return user === "" ? ["AUTH", password] : ["AUTH", user, password];
 }
@@ -47,13 +46,13 @@ export class Peer {
 /** Another node, over a connection of its own. */
 export class RemotePeer extends Peer {
   constructor(
-    node: NodeModules,
+    node: NodeModules & PeerParts,
     connect: Connect,
     { host, port }: { readonly host: string; readonly port: number },
     replyMsMax: number,
   ) {
     super(node, (events) => connect(host, port, events), replyMsMax);
-    const credentials = peerCredentials(node.configuration);
+    const credentials = peerCredentials(node);
     if (credentials === undefined) return;
     this.link.request(credentials, (reply) => {
       if (reply.type === "error") this.link.close(reply.text);
@@ -63,7 +62,7 @@ export class RemotePeer extends Peer {
 
 /** Sends one command to another node. */
 export function callPeer(
-  node: NodeModules,
+  node: NodeModules & PeerParts,
   connect: Connect,
   address: { readonly host: string; readonly port: number },
   words: readonly Text[],

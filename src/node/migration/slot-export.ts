@@ -111,7 +111,7 @@ export class SlotExport {
 
   private begin(): void {
     const { job } = this;
-    const credentials = peerCredentials(this.node.configuration);
+    const credentials = peerCredentials(this.node);
     if (credentials !== undefined) {
       this.introductions++;
       this.send(...credentials);

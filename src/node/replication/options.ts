@@ -1,6 +1,7 @@
 import { streamMemoryBytesMax } from "../../base/limits.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { ReplicationOptions } from "../../replication/events.ts";
+import { type PeerParts, peerLogin } from "../access/secret-users.ts";
 
 /** Directives that the core uses. CONFIG SET of one of them sends it a `configure` event. */
 export const replicationDirectives = [
@@ -41,20 +42,18 @@ function streamMemoryBytes(configuration: Configuration): number {
 }
 
 /** Returns the options of the core from the configuration. */
-export function replicationOptions(configuration: Configuration): ReplicationOptions {
-  const textOf = (name: "replica-announce-ip" | "masteruser" | "masterauth"): string | null => {
-    const text = configuration.get(name);
-    return text === "" ? null : text;
-  };
+export function replicationOptions(node: PeerParts): ReplicationOptions {
+  const { configuration } = node;
+  const { user, password } = peerLogin(node);
   return {
     clusterEnabled: configuration.get("cluster-enabled"),
     port:
       (configuration.get("tls-replication") && configuration.get("tls-port")) ||
       configuration.get("port"),
-    announceIp: textOf("replica-announce-ip"),
+    announceIp: configuration.get("replica-announce-ip") || null,
     announcePort: configuration.get("replica-announce-port"),
-    primaryUser: textOf("masteruser"),
-    primaryAuth: textOf("masterauth"),
+    primaryUser: user || null,
+    primaryAuth: password || null,
     timeoutMs: configuration.get("repl-timeout") * 1000,
     pingPeriodSeconds: configuration.get("repl-ping-replica-period"),
     backlogBytes: configuration.get("repl-backlog-size"),

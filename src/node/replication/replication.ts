@@ -144,7 +144,7 @@ export class NodeReplication implements ReplicationStream {
   private newCore(): ReplicationCore {
     const { node } = this;
     const core = new ReplicationCore({
-      options: replicationOptions(node.configuration),
+      options: replicationOptions(node),
       random: this.modules.random,
       nowMs: node.clock.steadyMs(),
       primary: this.primaryAtStart,
@@ -411,10 +411,11 @@ export class NodeReplication implements ReplicationStream {
 
   private watchConfiguration(): void {
     const { configuration } = this.node;
-    configuration.onChange(replicationDirectives, () => {
-      this.handle({ kind: "configure", changes: replicationOptions(configuration) });
-      return undefined;
-    });
+    const configure = (): undefined => {
+      this.handle({ kind: "configure", changes: replicationOptions(this.node) });
+    };
+    configuration.onChange(replicationDirectives, configure);
+    this.node.access.secretChanged.add(configure);
     configuration.onChange(replicaGateDirectives, () => {
       this.applyState();
       return undefined;

@@ -60,7 +60,7 @@ export class Tunnel extends Wire<EntryLane> {
       onDrained: () => this.schedule(),
       onClose: (reason) => this.end(reason),
     });
-    const credentials = peerCredentials(node.configuration);
+    const credentials = peerCredentials(node);
     this.awaitsLogin = credentials !== undefined;
     if (credentials !== undefined) this.socket.write(encodeCommand(credentials));
     this.socket.write(encodeCommand(["REPLCONF", tunnelOption, tunnelVersion]));

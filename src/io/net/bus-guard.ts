@@ -1,0 +1,111 @@
+/** The rules of the closed bus: which links may stay, how many may wait for their proof, and what the log says. */
+import {
+  refusalQuietMs,
+  refusedAddressesMax,
+  sealHandshakeMsMax,
+  unprovenLinksMax,
+} from "../../base/limits.ts";
+import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
+import { faultTexts, type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
+import { includesSecret, type Secrets } from "../../secret/secret.ts";
+import type { BusLink } from "./bus-link.ts";
+
+export interface BusRules {
+  /** None: the bus is open. */
+  readonly secrets: Secrets;
+  readonly site: string;
+  readonly acceptsOpen: boolean;
+}
+
+export type Refusal = SealFault | "no-answer" | "no-own-secret";
+
+const sameFile = "All nodes need the same cluster-bus-secret-file";
+const refusalTexts: Readonly<Record<Refusal, string>> = {
+  "no-secret": `${faultTexts["no-secret"]}. ${sameFile}`,
+  "no-answer": `closed the link before its proof, so it ${faultTexts["no-secret"]} or is stopping`,
+  "no-own-secret": "asks for a secret, but this node has no cluster-bus-secret-file",
+  "wrong-secret": `${faultTexts["wrong-secret"]}. ${sameFile}`,
+  "other-site": `${faultTexts["other-site"]}: its cluster-bus-site differs`,
+  altered: faultTexts.altered,
+};
+
+export class BusGuard {
+  rules: BusRules = { secrets: [], site: "", acceptsOpen: false };
+  refusedCount = 0;
+  /** Connected links that wait for a proof, the oldest first, with the time at which each began. */
+  private readonly unproven = new Map<BusLink, number>();
+  /** When each pair of address and cause was last refused, the longest ago first. */
+  private readonly refused = new Map<string, number>();
+
+  constructor(
+    private readonly warn: (line: string) => void,
+    private readonly nowMs: () => number,
+  ) {}
+
+  get hasSecret(): boolean {
+    return this.rules.secrets.length > 0;
+  }
+
+  get unprovenLinks(): BusLink[] {
+    return [...this.unproven.keys()];
+  }
+
+  newSeal(role: Role): SealedLink {
+    const { secrets, site } = this.rules;
+    const recordBytesMax = busMessageBytesMax;
+    return new SealedLink({ role, secrets, site, purpose: "bus", recordBytesMax });
+  }
+
+  /** Returns false for a ready link that the rules no longer allow. */
+  allows({ seal }: BusLink): boolean {
+    const { secrets, acceptsOpen } = this.rules;
+    if (seal?.secret === undefined) return acceptsOpen || !this.hasSecret;
+    return includesSecret(secrets, seal.secret);
+  }
+
+  /**
+   * Starts the wait for a proof. If too many inbound links wait, returns the one to close: the oldest of the address
+   * that has the most. So strangers push out their own links first, and a new link always gets its chance.
+   */
+  beginWait(link: BusLink): BusLink | undefined {
+    this.unproven.set(link, this.nowMs());
+    if (this.unproven.size <= unprovenLinksMax) return undefined;
+    const inbound = this.unprovenLinks.filter(({ target }) => target === undefined);
+    if (inbound.length <= unprovenLinksMax) return undefined;
+    const groups = [...Map.groupBy(inbound, ({ remoteIp }) => remoteIp).values()];
+    return groups.reduce((most, group) => (group.length > most.length ? group : most))[0];
+  }
+
+  endWait(link: BusLink): void {
+    this.unproven.delete(link);
+  }
+
+  /** Returns the links whose time for a proof is over. */
+  overdueLinks(): BusLink[] {
+    if (this.unproven.size === 0) return [];
+    const beforeMs = this.nowMs() - sealHandshakeMsMax;
+    return [...this.unproven].filter(([, sinceMs]) => sinceMs < beforeMs).map(([link]) => link);
+  }
+
+  /** Counts a refusal, and logs it unless this address has had the same one lately. Returns the reason for the core. */
+  refuse(ip: string, refusal: Refusal): string {
+    const { refused } = this;
+    const nowMs = this.nowMs();
+    const reason = `it ${refusalTexts[refusal]}`;
+    this.refusedCount++;
+    for (const [key, lastMs] of refused) {
+      if (nowMs - lastMs < refusalQuietMs) break;
+      refused.delete(key);
+    }
+    // A node without a secret causes both: one on its links, and one on ours.
+    const key = `${ip} ${refusal === "no-answer" ? "no-secret" : refusal}`;
+    const isNew = !refused.delete(key);
+    if (isNew && refused.size === refusedAddressesMax) return reason;
+    refused.set(key, nowMs);
+    if (!isNew) return reason;
+    this.warn(`No link of the cluster bus with ${ip}: ${reason}.`);
+    if (refused.size === refusedAddressesMax)
+      this.warn("The cluster bus has refused so many addresses that it names no more for now.");
+    return reason;
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * What `cluster-secret-users` adds to the users of a node. None of it is ever stored, so a password ends with its
+ * secret. The user `default` gets the clients' password wherever its own rules say `nopass`: files that were saved
+ * before there was a secret say that, and must not open the port.
+ */
+import { defaultUser, hashOf, type User } from "../../acl/user.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import {
+  clientsPassword,
+  joinPasswords,
+  nodesPassword,
+  nodesUser,
+  passwordParts,
+} from "../../secret/derived.ts";
+import type { Secrets } from "../../secret/secret.ts";
+
+/** A password with a part for each secret, and the fields that make a user accept any of them. */
+interface PartedPassword {
+  readonly password: string;
+  readonly fields: Pick<User, "passwords" | "takesParts">;
+}
+
+export interface SecretUsers {
+  readonly clients: PartedPassword;
+  readonly nodesPassword: string;
+  readonly nodesUser: User;
+}
+
+export function secretUsers(secrets: Secrets, site: string): SecretUsers {
+  const nodes = parted(nodesPassword(secrets, site));
+  return {
+    clients: parted(joinPasswords(secrets.map(clientsPassword))),
+    nodesPassword: nodes.password,
+    nodesUser: { ...defaultUser(""), ...nodes.fields },
+  };
+}
+
+function parted(password: string): PartedPassword {
+  const passwords = new Set(passwordParts(password).map(hashOf));
+  return { password, fields: { passwords, takesParts: true } };
+}
+
+export interface PeerParts {
+  readonly configuration: Configuration;
+  readonly access: { readonly secretUsers: SecretUsers | undefined };
+}
+
+/**
+ * Returns how this node logs in to others; each text may be empty. `masterauth` comes first, so that a running cluster
+ * can get the nodes' user everywhere before any node depends on it.
+ */
+export function peerLogin({ configuration, access }: PeerParts): {
+  user: string;
+  password: string;
+} {
+  const password = configuration.get("masterauth");
+  if (password !== "" || access.secretUsers === undefined)
+    return { user: configuration.get("masteruser"), password };
+  return { user: nodesUser, password: access.secretUsers.nodesPassword };
+}
