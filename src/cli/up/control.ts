@@ -110,7 +110,8 @@ export async function down(argv: readonly string[]): Promise<number> {
     }
     const nodes = places.flatMap((place) => NodeProcess.search(place) ?? []);
     const stop = new NodeStop(nodes, print, login);
-    if (nodes.length === 0) print("No node is running.\n");
+    if (nodes.length === 0)
+      print("box" in found ? "The box and its nodes are stopped.\n" : "No node is running.\n");
     return (await stop.run()) ? 0 : 1;
   } finally {
     if (lock.held) lock.release();

@@ -105,11 +105,7 @@ export class NodeProcess {
   static find(place: NodePlace): NodeProcess | undefined {
     const pid = runningIn(place.directory);
     if (pid === undefined) return undefined;
-    const ended = async (): Promise<string> => {
-      while (runningIn(place.directory) === pid) await Bun.sleep(ALIVE_POLL_MS);
-      return "it ended";
-    };
-    return new NodeProcess(place, pid, ended());
+    return NodeProcess.adopt(place, pid, () => runningIn(place.directory) === pid);
   }
 
   /**
@@ -118,14 +114,21 @@ export class NodeProcess {
    */
   static search(place: NodePlace): NodeProcess | undefined {
     const { directory } = place;
-    const isNode = (pid: string): boolean =>
-      isSameFile(`/proc/${pid}/cwd`, directory) &&
-      isSameFile(`/proc/${pid}/fd/1`, join(directory, LOG));
-    if (runningIn(directory) === undefined && existsSync(join(directory, LOG))) {
-      const pid = readdirSync("/proc").find((name) => /^\d+$/.test(name) && isNode(name));
-      if (pid !== undefined) writeFileSync(join(directory, PID), `${pid}\n`);
-    }
-    return NodeProcess.find(place);
+    const log = join(directory, LOG);
+    const isNode = (pid: number): boolean =>
+      isSameFile(`/proc/${pid}/cwd`, directory) && isSameFile(`/proc/${pid}/fd/1`, log);
+    const found = NodeProcess.find(place);
+    if (found !== undefined || !existsSync(log)) return found;
+    const pid = readdirSync("/proc").map(Number).find(isNode);
+    return pid === undefined ? undefined : NodeProcess.adopt(place, pid, () => isNode(pid));
+  }
+
+  private static adopt(place: NodePlace, pid: number, isRunning: () => boolean): NodeProcess {
+    const ended = async (): Promise<string> => {
+      while (isRunning()) await Bun.sleep(ALIVE_POLL_MS);
+      return "it ended";
+    };
+    return new NodeProcess(place, pid, ended());
   }
 
   /**

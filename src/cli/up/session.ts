@@ -25,6 +25,8 @@ export interface UpModules {
   /** The server program, with the arguments before its configuration file. */
   readonly serverCommand: readonly string[];
   readonly write: (text: string) => void;
+  /** Defined if the output is a file. Unlike `write`, it survives a full disk. */
+  readonly writeToFile?: ((text: string) => void) | undefined;
   readonly writeError: (text: string) => void;
   /** Returns the terminal's current width, or undefined when there is none. */
   readonly columns: () => number | undefined;

@@ -2,9 +2,9 @@
  * `atoll up`: starts a whole cluster, or a Sentinel setup, on this machine with one command. This file checks
  * everything that can be checked before a node is started; `session.ts` does the rest.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, fstatSync, readFileSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { messageOf } from "../../base/attempt.ts";
+import { attempt, messageOf } from "../../base/attempt.ts";
 import { serverCommand } from "../shared/environment.ts";
 import { errorText } from "../shared/own-options.ts";
 import { writeText } from "../shared/visible.ts";
@@ -105,6 +105,9 @@ function processModules(): UpModules {
   return {
     serverCommand: serverCommand(),
     write: (text) => void stdout.write(text),
+    writeToFile: attempt(() => fstatSync(1).isFile())
+      ? (text) => void attempt(() => writeSync(1, text))
+      : undefined,
     writeError: (text) => writeText(2, text),
     columns: () => (stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined),
     onStop: (stop) => {

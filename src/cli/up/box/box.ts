@@ -14,9 +14,10 @@ import type { BoxRecord } from "../../../keeper/site.ts";
 import { readSecrets, type SecretWatcher } from "../../../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../dashboard.ts";
 import { fail, type UpModules } from "../session.ts";
+import { directoryProblem } from "../suggestion.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
-import { endedText, writeBoxFile } from "./folder.ts";
+import { rejoinText, writeBoxFile } from "./folder.ts";
 import { settingsProblem } from "./node-config.ts";
 import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
@@ -107,7 +108,9 @@ export class Box {
       return this.executable;
     }
     this.output.log(
-      this.ending === "gone" ? endedText(this.start.directory) : "The box has stopped.",
+      this.ending === "gone"
+        ? `The box has stopped. ${rejoinText(this.start.directory)}`
+        : "The box has stopped.",
     );
     return isStopped ? 0 : 1;
   }
@@ -241,7 +244,14 @@ export class Box {
     const { directory, options, secrets } = this.start;
     const read = readSecrets(secrets.path);
     if ("problem" in read) return read.problem;
-    return settingsProblem(directory, options) ?? (await this.executable.problem());
+    if (this.keeper.lines().some(({ isOwn, isLeaving }) => isOwn && isLeaving)) {
+      return "this box is leaving";
+    }
+    return (
+      directoryProblem(options.directory) ??
+      settingsProblem(directory, options) ??
+      (await this.executable.problem())
+    );
   }
 
   private get outlook(): Outlook {
@@ -258,7 +268,7 @@ export class Box {
     const nowMs = performance.now();
     const { links } = this.nodes;
     // A node that has just begun to answer must be told, too.
-    const told = `${state} ${text} ${this.keeper.report().nodes.length}`;
+    const told = `${state} ${text} ${links.length}`;
     if (told === this.told.text && nowMs < this.told.atMs + TELL_EVERY_MS) return;
     this.told = { text: told, atMs: nowMs };
     for (const link of links) link.call("CLUSTER", "KEEPER", state, text).catch(() => undefined);
@@ -271,7 +281,7 @@ export class Box {
 
   private async grant(wish: Wish): Promise<string | undefined> {
     const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
-    if (obstacle !== undefined) return obstacle;
+    if (obstacle !== undefined) return `${obstacle}\nThe box continues as it is.`;
     if (this.ending === "restart") return "the box is restarting";
     if (this.ending !== undefined) return "the box is stopping";
     if (this.obstacle !== undefined) return this.obstacle;

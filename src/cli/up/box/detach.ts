@@ -1,6 +1,6 @@
 /** `atoll up --join --detach`: runs the same command in the background, and returns after its first round. */
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../../base/attempt.ts";
 import { fail, type UpModules } from "../session.ts";
 import { suggest } from "../suggestion.ts";
@@ -16,7 +16,8 @@ export function withoutDetach(words: readonly string[]): string[] {
   return words.filter((word, at) => at > end || !/^(?:-d+|--detach)$/.test(word));
 }
 
-export async function detach(directory: string, modules: UpModules): Promise<number> {
+export async function detach(given: string, modules: UpModules): Promise<number> {
+  const directory = resolve(given);
   const path = join(directory, BOX_LOG);
   let child: Bun.Subprocess;
   let offset: number;
@@ -43,8 +44,8 @@ export async function detach(directory: string, modules: UpModules): Promise<num
         "",
         ...advice,
         `Log              ${path}`,
-        `Show the boxes   ${suggest("status", directory)}`,
-        `Stop this one    ${suggest("down", directory)}`,
+        `Show the boxes   ${suggest("status", given)}`,
+        `Stop this one    ${suggest("down", given)}`,
       ];
       modules.write(`${lines.join("\n")}\n`);
       return 0;

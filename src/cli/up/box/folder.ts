@@ -1,5 +1,5 @@
 /** `atoll-box.json`, and whether a directory may be used for a box. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../../../base/attempt.ts";
@@ -117,6 +117,11 @@ export function matchFolder(
   if (file === undefined) return foreignData(directory);
   if (typeof file === "string") return file;
   const contains = `${directory} contains a box`;
+  // Files that root would create here could not be changed by the owner, such as the user of a service.
+  const { uid } = statSync(join(directory, BOX_FILE));
+  if (uid !== 0 && process.geteuid?.() === 0) {
+    return `${contains} of user ${uid}; start it as that user, or make root the owner of its files`;
+  }
   if (file.port !== options.port) {
     return `${contains} with --port ${file.port}, not ${options.port}; the ports of a box cannot change`;
   }
@@ -150,5 +155,9 @@ function foreignData(directory: string): string | undefined {
 
 /** Returns what a box says that has left its site, or was replaced. */
 export function endedText(directory: string): string {
-  return `This box is no longer a member of its cluster. To join as a new box, move ${directory} away or choose another --dir.`;
+  return `This box is no longer a member of its cluster. ${rejoinText(directory)}`;
+}
+
+export function rejoinText(directory: string): string {
+  return `To join as a new box, move ${directory} away or choose another --dir.`;
 }

@@ -75,6 +75,12 @@ export function siteConfigLines(directory: string): string[] {
   );
 }
 
+/** Returns true if the password of `default` does not follow from the secret. */
+export function hasOwnPassword({ directory, serverArguments }: BoxOptions): boolean {
+  const lines = [...siteConfigLines(directory), parseCommandLine(serverArguments).options];
+  return /^\s*(?:requirepass\s|user\s+"?default\b.*\s"?[>#])/im.test(lines.join("\n"));
+}
+
 export function ensureSiteConfig(directory: string): void {
   const path = join(directory, SITE_CONFIG);
   if (!existsSync(path)) writeAtomically(path, SITE_TEMPLATE);

@@ -8,7 +8,7 @@ import type { BoxRecord, Site } from "../../../keeper/site.ts";
 import type { Secrets } from "../../../secret/secret.ts";
 import { readSecrets } from "../../../secret/secret-file.ts";
 import { UpDashboard } from "../dashboard.ts";
-import { type NodePlace, NodeProcess } from "../node.ts";
+import { type NodePlace, NodeProcess, suspension } from "../node.ts";
 import { plainPortProblem, portProblem } from "../ports.ts";
 import { NodeRestarter } from "../restarter.ts";
 import { addedPortsProblem, type Shape } from "../shape.ts";
@@ -31,6 +31,10 @@ interface KeptNode {
   restarter: NodeRestarter;
   /** It has not answered yet, and has not died. */
   isNew: boolean;
+  /** It has answered the last look. */
+  answers: boolean;
+  /** Its present silence is in the log. */
+  isReported: boolean;
 }
 
 const READY_WITHIN_MS = 60_000;
@@ -89,8 +93,9 @@ export class BoxNodes {
     private readonly modules: NodesModules,
   ) {}
 
+  /** Those of the nodes that have answered the last look. */
   get links(): NodeLink[] {
-    return [...this.kept.values()].map(({ link }) => link);
+    return [...this.kept.values()].flatMap(({ link, answers }) => (answers ? link : []));
   }
 
   get running(): NodeProcess[] {
@@ -116,7 +121,13 @@ export class BoxNodes {
     this.record = record;
     for (const place of placesOf(this.directory, this.options, record.nodeCount).slice(before)) {
       const link = new NodeLink(place, () => this.login);
-      const node = { link, restarter: this.newRestarter(), isNew: true };
+      const node = {
+        link,
+        restarter: this.newRestarter(),
+        isNew: true,
+        answers: false,
+        isReported: false,
+      };
       this.kept.set(place.port, node);
       node.restarter.add(place);
       node.isNew = this.processes.has(place.port);
@@ -128,17 +139,31 @@ export class BoxNodes {
     const absent: AbsentNode[] = [];
     const looks = [...this.kept].map(async ([port, node]) => {
       // Another program may listen on the port of a node that does not run.
-      const isRunning = this.running.some(({ place }) => place.port === port);
-      const seen = isRunning ? await node.link.look() : "silent";
-      if (seen === "silent") absent.push({ port, reason: node.isNew ? "starting" : "down" });
-      else if (seen === "loading") absent.push({ port, reason: "loading" });
+      const process = this.running.find(({ place }) => place.port === port);
+      const seen = process === undefined ? "silent" : await node.link.look();
+      node.answers = typeof seen === "object";
+      if (seen === "silent") {
+        if (process !== undefined) this.explainSilence(node, process);
+        absent.push({ port, reason: node.isNew ? "starting" : "down" });
+      } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {
-        node.isNew = false;
+        node.isNew = node.isReported = false;
         nodes.push(seen);
       }
     });
     await Promise.all(looks);
     return { nodes, absent: absent.sort((left, right) => left.port - right.port) };
+  }
+
+  /** The start and the end of a process are reported elsewhere. */
+  private explainSilence(node: KeptNode, { name, pid, logPath }: NodeProcess): void {
+    const { failure } = node.link;
+    if (node.isReported || !/ repl(?:y|ied) to /.test(failure)) return;
+    const isRefused = failure.includes(" replied to ");
+    if (node.isNew && !isRefused) return;
+    node.isNew = false;
+    node.isReported = true;
+    this.modules.print(`Node ${name} ${suspension(pid) ?? `runs, but ${failure}; see ${logPath}`}`);
   }
 
   /** Stops a node and deletes its directory. If that fails, it throws, and the node continues. */

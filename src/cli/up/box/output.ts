@@ -1,8 +1,6 @@
 /** What a box prints, and the texts that the commands around it share. */
-import { fstatSync } from "node:fs";
 import { isIPv6 } from "node:net";
 import { join } from "node:path";
-import { attempt } from "../../../base/attempt.ts";
 import { busPortIncrement } from "../../../cluster/limits.ts";
 import type { BoxLine, Outlook } from "../../../keeper/effects.ts";
 import { type BoxRecord, splitName } from "../../../keeper/site.ts";
@@ -11,7 +9,8 @@ import { visibleText } from "../../shared/visible.ts";
 import type { UpModules } from "../session.ts";
 import { describeRoles } from "../status.ts";
 import { commandLine } from "../suggestion.ts";
-import { BOX_PORT_DISTANCE, type BoxOptions, shortName } from "./options.ts";
+import { hasOwnPassword } from "./node-config.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 
 /** Returns true if clients can use all nodes that answer. */
@@ -33,6 +32,9 @@ export function summaryOf(outlook: Outlook, boxes: readonly BoxLine[]): string {
   return `cluster ${cluster} | ${describeRoles(primaries, replicas)} | ${outlookText(outlook)}`;
 }
 
+/** The firewall's ranges are multiples of it. */
+const PORTS_STEP = 10;
+
 /** Returns how to connect, and which ports to open. */
 export function adviceOf(
   options: BoxOptions,
@@ -40,8 +42,11 @@ export function adviceOf(
   boxes: readonly BoxLine[],
 ): string[] {
   const { port, plainPort, bind, isWitness, secretFile } = options;
-  // While it gives up a replica, a box runs one node more.
-  const count = isWitness ? 1 : Math.max(2, record?.nodeCount ?? 0) + 1;
+  // A box runs more nodes while it stands in for another one.
+  const count = isWitness ? 1 : PORTS_STEP * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_STEP);
+  const password = hasOwnPassword(options)
+    ? "the one that your settings give"
+    : `export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`;
   const range = (first: number, length = count): string =>
     length === 1 ? `${first}` : `${first}-${first + length - 1}`;
   const hosts = boxes.filter((box) => !box.isWitness);
@@ -53,7 +58,7 @@ export function adviceOf(
   const clients = [range(port), ...(plainPort === undefined ? [] : [range(plainPort)])];
   const between = range(port + BOX_PORT_DISTANCE, count + busPortIncrement - BOX_PORT_DISTANCE);
   return [
-    `Password         export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`,
+    `Password         ${password}`,
     `Connect with     ${commandLine("cli", "-c", ...address)}`,
     `or any client    ${names.join(", ")}, in cluster mode`,
     ...(plainPort === undefined || isWitness
@@ -103,9 +108,10 @@ export class BoxOutput {
     private readonly directory: string,
     modules: UpModules,
   ) {
+    const { write, writeToFile, columns } = modules;
     // The journal and Docker add the time themselves.
-    const isFile = attempt(() => fstatSync(1).isFile());
-    this.progress = new Progress(modules, () => (isFile ? `${new Date().toISOString()} ` : ""));
+    const stamp = (): string => (writeToFile ? `${new Date().toISOString()} ` : "");
+    this.progress = new Progress({ write: writeToFile ?? write, columns }, stamp);
   }
 
   log(text: string): void {
@@ -116,7 +122,7 @@ export class BoxOutput {
     const { list, port, bind, isWitness } = this.options;
     const what = isWitness ? "witness" : "box";
     const where = `port ${port + BOX_PORT_DISTANCE}${bind === undefined ? "" : ` of ${bind}`}`;
-    const names = list.map((name) => shortName(name, port)).join(", ");
+    const names = list.join(", ");
     const start = record === undefined ? `A new ${what} starts` : `The ${what} starts again`;
     this.log(`${start} in ${this.directory}. It listens on ${where}, and looks for ${names}.`);
   }

@@ -29,7 +29,8 @@ export async function startBox(options: BoxOptions, modules: UpModules): Promise
   const secretFile = resolve(options.secretFile);
   const read = readSecrets(secretFile);
   if ("problem" in read) return fail(modules, read.problem);
-  const problem = settingsProblem(directory, options) ?? probeDisk(directory);
+  // A member must return also with a full disk: its nodes may still run, or serve reads.
+  const problem = settingsProblem(directory, options) ?? (early ? undefined : probeDisk(directory));
   if (problem !== undefined) return fail(modules, problem);
 
   const lock = lockDirectory(directory);
@@ -37,7 +38,9 @@ export async function startBox(options: BoxOptions, modules: UpModules): Promise
   const record = prepare(directory, options);
   if (typeof record === "string" || options.detach) {
     lock.release();
-    return typeof record === "string" ? fail(modules, record) : await detach(directory, modules);
+    return typeof record === "string"
+      ? fail(modules, record)
+      : await detach(options.directory, modules);
   }
   const secrets = new SecretWatcher(secretFile, read.secrets);
   const box = new Box({ options, directory, record, secrets }, modules);

@@ -17,6 +17,7 @@ export interface StepModules {
 }
 
 const POLL_MS = 50;
+const SILENCE_MS_MAX = 10_000;
 /** The node gives up by itself; an election that has begun by then may still be won. */
 const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
 
@@ -84,7 +85,14 @@ async function move(
   const earlier = new Set((await jobs()).map((job) => job.get("name")));
   await link.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...rangeWords(slots), "NODE", targetId);
   for (;;) {
-    const job = (await jobs()).findLast((each) => !earlier.has(each.get("name")));
+    // The job continues while a busy node does not reply.
+    let list: Map<string, string>[] | undefined;
+    const isAnswered = async (): Promise<boolean> => {
+      list = await jobs().catch(() => undefined);
+      return list !== undefined;
+    };
+    if (!(await poll(isAnswered, SILENCE_MS_MAX, POLL_MS))) return "the node does not reply";
+    const job = list?.findLast((each) => !earlier.has(each.get("name")));
     if (job === undefined) return "the node has restarted";
     if (job.get("state") === "success") return undefined;
     if (!isRunningJob(job)) return job.get("message") || job.get("state");
