@@ -232,6 +232,17 @@ groups:
             Their keys are not available. Start their primary, or send CLUSTER FAILOVER FORCE to its replica.
             "atoll cluster fix" assigns slots that have no owner.
 
+      # A node with a wrong secret tries again and again. A single port scan does not last so long.
+      - alert: AtollBusRefusesLinks
+        expr: increase(atoll_bus_links_refused_total[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing links on its cluster bus"
+          description: >-
+            Its log names the address. If that is one of your nodes, compare cluster_bus_secret_fingerprints in
+            CLUSTER INFO of both. Otherwise close the bus port to that address.
+
       # A box that is switched off, or a pause for maintenance, is no trouble at first. The state may change meanwhile.
       - alert: AtollKeeperStalled
         expr: sum without (state) (atoll_keeper_state{state=~"forming|waiting|paused"}) > 0

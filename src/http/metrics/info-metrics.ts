@@ -4,7 +4,7 @@ import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
 import { keeperStates } from "../../resp/keeper-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
-import { type Exposition, labelsOf } from "./exposition.ts";
+import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
 
 type Fields = ReadonlyMap<string, string>;
 
@@ -31,7 +31,8 @@ export function serverLines(node: Node): string[] {
   const lines = sections.flatMap(({ name, text }) =>
     tableSections.includes(name) ? [] : linesOf(text(node, nowMs)),
   );
-  return [...lines, ...(node.cluster?.core.queries.info().split("\r\n") ?? [])];
+  const { cluster } = node;
+  return [...lines, ...linesOf(cluster ? cluster.core.queries.info() + cluster.secretInfo : "")];
 }
 
 export function addInfoMetrics(output: Exposition, lines: readonly string[]): void {
@@ -41,7 +42,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
       addPlain(output, field, text);
       continue;
     }
-    if (field.startsWith("cluster_keeper_")) continue;
+    if (/^cluster_(?:keeper|bus)_/.test(field)) continue;
     const counter = counterNames[field];
     const name =
       counter ??
@@ -64,6 +65,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   )(numberOf(fields.get("latest_fork_usec")) / 1e6);
   addReplicas(output, fields);
   if (fields.has("cluster_keeper_state")) addKeeper(output, fields);
+  if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
 }
 
@@ -85,6 +87,16 @@ function addKeeper(output: Exposition, fields: Fields): void {
     "atoll_keeper_paused",
     "1 if this node has cluster-keeper-paused yes.",
   )(numberOf(fields.get("cluster_keeper_paused")));
+}
+
+function addClosedBus(output: Exposition, fields: Fields): void {
+  const add = (type: MetricType, name: string, word = name): void => {
+    const field = `cluster_bus_${word}`;
+    output.metric(type, `atoll_bus_${name}`, helpOf(field))(numberOf(fields.get(field)));
+  };
+  for (const name of ["secrets", "secret_file_status", "links_sealed", "links_open"])
+    add("gauge", name);
+  add("counter", "links_refused_total", "links_refused");
 }
 
 function addReplicas(output: Exposition, fields: Fields): void {

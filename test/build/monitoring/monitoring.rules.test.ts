@@ -135,6 +135,8 @@ const cases: [string, string[], Series, minute?: number][] = [
     { ...member, [keeper("healthy")]: 1, [keeper("absent")]: 0, [keeper("waiting")]: 0 },
     65,
   ],
+  ["a port scan", [], { ...member, atoll_bus_links_refused_total: "0x16 9x9" }],
+  ["a wrong secret", ["BusRefusesLinks"], { ...member, atoll_bus_links_refused_total: "0+9x70" }],
   ["a long move", [], { ...member, [keeper("working")]: 1 }, 65],
   ["a short pause", [], { ...member, [keeper("paused")]: 1 }],
   [

@@ -68,7 +68,9 @@ function labelsIn(text: string): string[] {
 }
 
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
-  const boxed = await HttpNode.start("--cluster-enabled", "yes");
+  writeFileSync(authority.path("site.key"), crypto.randomUUID(), { mode: 0o600 });
+  const closed = ["--cluster-bus-secret-file", authority.path("site.key")];
+  const boxed = await HttpNode.start("--cluster-enabled", "yes", ...closed);
   await boxed.client.call("CLUSTER", "KEEPER", "healthy", "3 boxes");
   const served = new Map<string, string[]>([["up", []]]);
   for (const node of [...all, boxed]) {

@@ -1,6 +1,7 @@
 /** The page `/metrics` of a running server. */
 /** The HTTP port: listening, health checks, access, and the format of the metrics. */
 import { afterEach, expect, test } from "bun:test";
+import { SecretFiles } from "../../../support/cluster/secrets.ts";
 import { until } from "../../../support/server.ts";
 import { TestAuthority } from "../../../support/tls.ts";
 import { HttpNode } from "../support.ts";
@@ -35,19 +36,36 @@ test("the page stays valid with hostile names, and a scrape counts as no command
   );
 });
 
-test("the keeper's state is a label, and its text is nowhere", async () => {
-  const node = await HttpNode.start("--cluster-enabled", "yes");
-  expect(await node.page()).not.toContain("keeper");
-  await node.client.call("CLUSTER", "KEEPER", "waiting", "4711");
-  await node.set("cluster-keeper-paused", "yes");
-  const metrics = Object.entries(await node.metrics());
-  expect(Object.fromEntries(metrics.filter(([name]) => name.includes("_keeper")))).toEqual({
-    atoll_keeper_paused: 1,
-    'atoll_keeper_state{state="forming"}': 0,
-    'atoll_keeper_state{state="working"}': 0,
-    'atoll_keeper_state{state="waiting"}': 1,
-    'atoll_keeper_state{state="paused"}': 0,
-    'atoll_keeper_state{state="healthy"}': 0,
-    'atoll_keeper_state{state="absent"}': 0,
-  });
+test("the node of a box has the keeper's state as a label, and the figures of its closed bus", async () => {
+  const files = new SecretFiles();
+  try {
+    const closed = files.argumentsFor("site", crypto.randomUUID());
+    const node = await HttpNode.start("--cluster-enabled", "yes", ...closed);
+    const named = async (pattern: RegExp) =>
+      Object.fromEntries(
+        Object.entries(await node.metrics()).filter(([name]) => pattern.test(name)),
+      );
+    expect(await named(/_keeper|_bus_/)).toEqual({
+      atoll_bus_secrets: 1,
+      atoll_bus_secret_file_status: 1,
+      atoll_bus_links_sealed: 0,
+      atoll_bus_links_open: 0,
+      atoll_bus_links_refused_total: 0,
+    });
+    expect(await node.page()).toContain("# TYPE atoll_bus_links_refused_total counter");
+    // A text that is a number would pass for the value of a metric.
+    await node.client.call("CLUSTER", "KEEPER", "waiting", "4711");
+    await node.set("cluster-keeper-paused", "yes");
+    expect(await named(/^\w+_keeper/)).toEqual({
+      atoll_keeper_paused: 1,
+      'atoll_keeper_state{state="forming"}': 0,
+      'atoll_keeper_state{state="working"}': 0,
+      'atoll_keeper_state{state="waiting"}': 1,
+      'atoll_keeper_state{state="paused"}': 0,
+      'atoll_keeper_state{state="healthy"}': 0,
+      'atoll_keeper_state{state="absent"}': 0,
+    });
+  } finally {
+    files.remove();
+  }
 });
