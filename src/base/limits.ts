@@ -37,6 +37,8 @@ export const historyDay = { stepMs: 300_000, steps: 288 } as const;
 export const historyEventsMax = 200;
 /** Of these, at most so many are the keeper's, so that its steps do not push the failures out. */
 export const keeperEventsMax = 40;
+/** What the keeper has awaited for less than this is no event. */
+export const keeperPassingMs = 5000;
 /** The text of CLUSTER KEEPER is cut to this length. */
 export const keeperTextBytesMax = 512;
 /** A box repeats CLUSTER KEEPER every 3 s. After this time without it, the node calls the keeper absent. */

@@ -1,5 +1,10 @@
 import { fromByteText } from "../../base/bytes.ts";
-import { historyEventsMax, keeperEventsMax, slotEventsMergeMs } from "../../base/limits.ts";
+import {
+  historyEventsMax,
+  keeperEventsMax,
+  keeperPassingMs,
+  slotEventsMergeMs,
+} from "../../base/limits.ts";
 import { type EventList, ownName, type SiteEvent } from "../../dashboard/history.ts";
 import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
@@ -27,8 +32,15 @@ export class EventLog {
       events[events.indexOf(last)] = { ...last, outlook };
       return;
     }
-    if (earlier.length >= keeperEventsMax) events.splice(events.indexOf(earlier[0]!), 1);
     const atMs = this.clock.steadyMs();
+    // Each failover and each start of a node brings several short waits.
+    const wasWait = last?.outlook?.state === "waiting" || last?.outlook?.state === "forming";
+    if (wasWait && atMs - last.atMs < keeperPassingMs) {
+      events.splice(events.indexOf(last), 1);
+      this.addOutlook(state, bytes);
+      return;
+    }
+    if (earlier.length >= keeperEventsMax) events.splice(events.indexOf(earlier[0]!), 1);
     this.push({ atMs, kind: "keeper", node: ownName, from: null, count: 0, outlook });
   }
 

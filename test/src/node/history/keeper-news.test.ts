@@ -3,6 +3,7 @@ import { toByteText } from "../../../../src/base/bytes.ts";
 import {
   keeperAbsentMs,
   keeperEventsMax,
+  keeperPassingMs,
   keeperTextBytesMax,
 } from "../../../../src/base/limits.ts";
 import { EventLog } from "../../../../src/node/history/event-log.ts";
@@ -40,10 +41,25 @@ test("the keeper is absent when its box has been silent, until that speaks again
 });
 
 test("a new count updates the event, and another address makes a new one", () => {
-  const { news, lines } = setUp();
-  for (const text of ["10.0.0.2 for 3 s", "10.0.0.2 for 12 s", "10.0.0.3 for 1 s"])
+  const { clock, news, lines } = setUp();
+  for (const text of ["10.0.0.2 for 3 s", "10.0.0.2 for 12 s", "10.0.0.3 for 1 s"]) {
+    clock.now += keeperPassingMs;
     news.tell("waiting", text);
+  }
   expect(lines()).toEqual(["start", "waiting 10.0.0.2 for 12 s", "waiting 10.0.0.3 for 1 s"]);
+});
+
+test("a short wait leaves no event", () => {
+  const { clock, news, lines } = setUp();
+  news.tell("forming", "a starts");
+  news.tell("healthy", "nothing to do");
+  for (const text of ["a loads", "a synchronizes"]) {
+    news.tell("waiting", text);
+    clock.now += keeperPassingMs - 1;
+  }
+  expect(lines()).toEqual(["start", "healthy nothing to do", "waiting a synchronizes"]);
+  news.tell("healthy", "nothing to do");
+  expect(lines()).toEqual(["start", "healthy nothing to do"]);
 });
 
 test("a step is one event, from its announcement to its start", () => {
