@@ -35,6 +35,7 @@ export interface BoxStart {
 
 /** Nodes take an outlook that is not repeated for stale. */
 const TELL_EVERY_MS = 3_000;
+const IDLE_MEMORY_EVERY_MS = 30_000;
 const RETRY_MS = 1_000;
 /** News begins the next round early, but not sooner than this. */
 const PAUSE_MS_MIN = 10;
@@ -56,6 +57,7 @@ export class Box {
   private hasLooked = false;
   private restartProblem: string | undefined;
   private told = { text: "", atMs: 0 };
+  private free = { bytes: 0, atMs: 0 };
   private news = Promise.withResolvers<void>();
 
   constructor(
@@ -159,9 +161,18 @@ export class Box {
   private async round(): Promise<void> {
     const { keeper, ended } = this;
     this.ended = undefined;
-    keeper.look({ ...(await this.nodes.look()), freeBytes: availableMemory(), ended });
+    keeper.look({ ...(await this.nodes.look()), freeBytes: this.freeBytes(), ended });
     const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
+  }
+
+  /** It takes a dozen files to find out, and matters only when there is something to do. */
+  private freeBytes(): number {
+    const nowMs = performance.now();
+    if (this.keeper.outlook.state !== "healthy" || nowMs > this.free.atMs + IDLE_MEMORY_EVERY_MS) {
+      this.free = { bytes: availableMemory(), atMs: nowMs };
+    }
+    return this.free.bytes;
   }
 
   private checkSecrets(): void {

@@ -96,7 +96,7 @@ async function statusWithoutBox(directory: string, { problem, isDown }: NoReply)
   const absent: AbsentNode[] = [];
   const looks = left.places.map(async (place) => {
     const link = new NodeLink(place, () => left.login);
-    const seen = NodeProcess.find(place) && (await link.look());
+    const seen = NodeProcess.search(place) && (await link.look());
     link.close();
     if (typeof seen === "object") nodes.push(reportOf(seen));
     else absent.push({ port: place.port, reason: seen === "loading" ? seen : "down" });
