@@ -24,6 +24,7 @@ export const longTests: readonly string[] = isFull
       "test/servers/site/*.test.ts",
       "test/servers/single/{idle,turn-length}.test.ts",
       "test/src/cli/cluster/{failover,progress-lines}.test.ts",
+      "test/src/cli/up/box/box.test.ts",
       "test/src/cli/up/{dashboard.servers,up.plain}.test.ts",
       "test/src/cluster/failover/{listing,manual-failover}.servers.test.ts",
       "test/src/dashboard/page/**/*.browser.test.ts",

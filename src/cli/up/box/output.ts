@@ -106,7 +106,7 @@ export class BoxOutput {
   constructor(
     private readonly options: BoxOptions,
     private readonly directory: string,
-    modules: UpModules,
+    modules: Pick<UpModules, "write" | "writeToFile" | "columns">,
   ) {
     const { write, writeToFile, columns } = modules;
     // The journal and Docker add the time themselves.

@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import { attempt, messageOf } from "../../../base/attempt.ts";
 import { PORT_MAX } from "../../../base/ip.ts";
+import { compileHostCode } from "../../../io/process/compiler-policy.ts";
 import { sizeOf } from "../../../keeper/shape.ts";
 import type { BoxRecord } from "../../../keeper/site.ts";
 import { readSecrets, SecretWatcher } from "../../../secret/secret-file.ts";
@@ -42,6 +43,8 @@ export async function startBox(options: BoxOptions, modules: UpModules): Promise
       ? fail(modules, record)
       : await detach(options.directory, modules);
   }
+  // Each round runs the same code, for months.
+  compileHostCode();
   const secrets = new SecretWatcher(secretFile, read.secrets);
   const box = new Box({ options, directory, record, secrets }, modules);
   const outcome = await box.run().finally(lock.release);

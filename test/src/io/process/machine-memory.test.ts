@@ -1,6 +1,10 @@
 /** Reading the limits of cgroups and of `ulimit` from the files that Linux has for them. */
 import { expect, test } from "bun:test";
-import { addressLimit, machineMemory } from "../../../../src/io/process/machine-memory.ts";
+import {
+  addressLimit,
+  availableMemory,
+  machineMemory,
+} from "../../../../src/io/process/machine-memory.ts";
 
 const total = 8000;
 const log = { warning: () => {} };
@@ -85,4 +89,18 @@ test("the lower soft limit of ulimit -d and -v counts", () => {
   expect(limitOf("unlimited", "unlimited")).toBeUndefined();
   expect(limitOf("500", "600")).toMatchObject({ source: "ulimit-d", bytes: 500 });
   expect(limitOf("unlimited", "600")).toMatchObject({ source: "ulimit-v", bytes: 600 });
+});
+
+test("the available memory is the machine's, or what a cgroup has left beside its file cache", () => {
+  const available = (limit: string) => {
+    const files: Record<string, string> = {
+      "/proc/meminfo": "MemFree:  1 kB\nMemAvailable:   4 kB\n",
+      "/proc/self/cgroup": "0::/a\n",
+      "/proc/self/mountinfo": v2,
+      "/sys/fs/cgroup/a/memory.max": limit,
+      "/sys/fs/cgroup/a/memory.stat": "anon 300\nfile 600\nanon_thp 0\n",
+    };
+    return availableMemory((path) => files[path] ?? "");
+  };
+  expect(["max", "1000", "200"].map(available)).toEqual([4096, 700, 0]);
 });
