@@ -65,6 +65,11 @@ export function listenProblem(places: readonly NodePlace[], bind = "0.0.0.0"): s
   );
 }
 
+/** A member cannot change its ports. */
+export function withoutOtherPort(problem: string): string {
+  return problem.replace(/, or choose (?:another )?--port.*/, "");
+}
+
 export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): Shape {
   return { nodes, replicas: 0, port, plainPort, dashboardPort };
 }
@@ -235,7 +240,7 @@ export class BoxNodes {
     const problem =
       addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
       listenProblem([place], options.bind);
-    if (problem !== undefined) throw new Error(problem);
+    if (problem !== undefined) throw new Error(withoutOtherPort(problem));
     writeNodeConfig(place, options, site);
     // A new box gets its nodes one by one, and the first must leave memory for the others.
     const boxes = site.members.filter(({ state }) => state !== "gone");

@@ -17,7 +17,7 @@ import { Box } from "./box.ts";
 import { detach } from "./detach.ts";
 import { endedText, matchFolder, writeBoxFile } from "./folder.ts";
 import { ensureSiteConfig, settingsProblem } from "./node-config.ts";
-import { listenProblem, placesOf, portsOf } from "./nodes.ts";
+import { listenProblem, placesOf, portsOf, withoutOtherPort } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
 
 /** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
@@ -57,7 +57,7 @@ function prepare(directory: string, options: BoxOptions): BoxRecord | string | u
   if (typeof record === "string") return record;
   try {
     const problem = portsProblem(directory, options, record);
-    if (problem !== undefined) return problem;
+    if (problem !== undefined) return record ? withoutOtherPort(problem) : problem;
     ensureSiteConfig(directory);
   } catch (error) {
     return `cannot write to ${directory}: ${messageOf(error)}`;

@@ -128,7 +128,7 @@ describe("the life of a site", () => {
       const listener = Bun.listen({ hostname: "127.0.0.1", port, socket: { data() {} } });
       const { code, errors } = await site.up(0);
       listener.stop(true);
-      expect([code, errors]).toEqual([1, expect.stringMatching(`port ${port} .* is in use`)]);
+      expect([code, errors]).toEqual([1, expect.stringMatching(RegExp(`port ${port} .* in use`))]);
     }
   });
 
@@ -175,6 +175,14 @@ describe("the life of a site", () => {
       expect((await site.run("down", "--dir", "moved")).code).toBe(0);
       expect(nodes.map(isRunning)).toEqual([false, false]);
       renameSync(site.path("moved"), site.path("box1"));
+      const other = Bun.listen({
+        hostname: "127.0.0.1",
+        port: site.port(1),
+        socket: { data() {} },
+      });
+      const { errors } = await site.up(1);
+      other.stop(true);
+      expect(errors).toEndWith("is in use; stop the program that uses it\n");
       await site.up(1);
       await site.healthy(1);
       await site.expectKeys();
