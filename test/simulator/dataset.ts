@@ -21,7 +21,7 @@ import { encodeCommand } from "../../src/resp/command.ts";
 import { defaultReplicationOptions } from "../support/replication/options.ts";
 import { AppendLog } from "./append-log.ts";
 import { BrokenInvariant } from "./checks.ts";
-import type { Host, Network, Packet, Socket } from "./network.ts";
+import type { Host, Machine, Network, Packet, Socket } from "./network.ts";
 import type { Write, Writes } from "./writes.ts";
 
 /** One slot of each primary in the layout. */
@@ -48,6 +48,7 @@ export interface DataWorld {
 export interface Owner {
   onReplicationChanged(): void;
   readonly name: string;
+  readonly machine?: Machine | undefined;
   readonly id: string;
   readonly port: number;
   readonly up: boolean;
@@ -130,6 +131,10 @@ export class Dataset implements Host {
 
   get name(): string {
     return this.owner.name;
+  }
+
+  get machine(): Machine | undefined {
+    return this.owner.machine;
   }
 
   get address(): number {
@@ -408,7 +413,10 @@ export class Dataset implements Host {
         this.sendSnapshot(effect.snapshotId, effect.clientIds);
         return;
       case "connectPrimary":
-        this.link = { id: effect.linkId, socket: world.network.connect(this, effect.port) };
+        this.link = {
+          id: effect.linkId,
+          socket: world.network.connect(this, effect.port, effect.host),
+        };
         return;
       case "sendPrimary":
         if (this.link?.id === effect.linkId) this.link.socket.send(effect.bytes.slice());

@@ -8,6 +8,8 @@
  *   --nodes N    with this number of nodes, 4 to 26 (default: 4 to 6)
  *   --one-shard  one primary whose replicas vote (`one-shard.ts`)
  *   --sentinel   sentinels and their servers instead of a cluster (`sentinel/schedules.ts`)
+ *   --site       boxes that found and keep a cluster by themselves (`site/schedules.ts`)
+ *   --story S    with --site: only schedules of this kind (`site/stories.ts`)
  *
  *   --scale N    instead: the costs of a cluster of N nodes (`scale.ts`)
  *   --timeout S  with this node timeout in seconds (default 15)
@@ -16,6 +18,7 @@ import { parseArgs } from "node:util";
 import { runSeed, runShardSeed, type SeedResult } from "./random.ts";
 import { LargeCluster } from "./scale.ts";
 import { runSentinelSeed } from "./sentinel/schedules.ts";
+import { runSiteSeed } from "./site/schedules.ts";
 
 const progressEveryMs = 10_000;
 const hourMs = 3_600_000;
@@ -24,6 +27,8 @@ const seedMax = 2 ** 32 - 1;
 type Options = Partial<Record<(typeof names)[number], number>> & {
   sentinel?: boolean;
   oneShard?: boolean;
+  site?: boolean;
+  story?: string | undefined;
 };
 const names = ["seeds", "from", "hours", "seed", "nodes", "scale", "timeout"] as const;
 const bounds: Readonly<Record<(typeof names)[number], readonly [number, number]>> = {
@@ -44,11 +49,15 @@ function readOptions(args: readonly string[]): Options {
       ...Object.fromEntries(names.map((name) => [name, text])),
       sentinel: { type: "boolean" },
       "one-shard": { type: "boolean" },
+      site: { type: "boolean" },
+      story: text,
     },
   });
   const options: Options = {
     sentinel: values.sentinel === true,
     oneShard: values["one-shard"] === true,
+    site: values.site === true,
+    story: values.story,
   };
   for (const name of names) {
     const value = values[name];
@@ -100,12 +109,14 @@ function runSeeds(options: Options): boolean {
   return passed === count;
 }
 
-function run(seed: number, { sentinel, oneShard, nodes }: Options): SeedResult {
+function run(seed: number, { sentinel, oneShard, site, story, nodes }: Options): SeedResult {
+  if (site) return runSiteSeed(seed, { story });
   if (oneShard) return runShardSeed(seed, nodes);
   return sentinel ? runSentinelSeed(seed) : runSeed(seed, nodes);
 }
 
-function replay(seed: number, { sentinel, oneShard, nodes }: Options): string {
+function replay(seed: number, { sentinel, oneShard, site, story, nodes }: Options): string {
+  if (site) return `npm run simulate -- --site --seed ${seed}${story ? ` --story ${story}` : ""}`;
   const kind = oneShard ? " --one-shard" : sentinel ? " --sentinel" : "";
   const size = nodes === undefined ? "" : ` --nodes ${nodes}`;
   return `npm run simulate --${kind} --seed ${seed}${size}`;

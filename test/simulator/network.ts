@@ -15,10 +15,22 @@ export interface Scheduler {
   after(delayMs: number, run: () => void): void;
 }
 
+/** A machine that runs several nodes, and has an address of its own. */
+export interface Machine {
+  readonly name: string;
+  readonly ip: string;
+  /** Without power it does not even refuse connections. */
+  readonly isOff: boolean;
+  /** Nodes of different sites refuse each other on the bus. */
+  readonly siteId: string | undefined;
+}
+
 /** A listening port of a machine, and what happens on its connections. */
 export interface Host {
   /** The machine's name. */
   readonly name: string;
+  /** Undefined: the node is a machine by itself, at 127.0.0.1. */
+  readonly machine?: Machine | undefined;
   readonly address: number;
   readonly up: boolean;
   /** Until this time the process does nothing. */
@@ -33,12 +45,18 @@ export interface Host {
 /** One end of a connection. */
 export interface Socket {
   readonly host: Host;
+  readonly ownIp: string;
   readonly peerIp: string;
   readonly peerName: string;
   send(packet: Packet): void;
   close(): void;
 }
 
+/** One of the ends of a way that can be blocked. */
+type Place = Pick<Host, "name" | "machine">;
+
+const placeOf = ({ name, machine }: Place): string => machine?.name ?? name;
+const loopback = "127.0.0.1";
 const retryMs = 50;
 /** The first repetition of a lost packet or of an attempt to connect. */
 const resendMs = 200;
@@ -66,14 +84,18 @@ export class Network {
     this.hosts.push(host);
   }
 
-  /** Blocks everything from the first host to the second. */
-  blockOneWay(source: Host, target: Host): void {
-    const targets = this.blocked.get(source.name) ?? new Set();
-    this.blocked.set(source.name, targets.add(target.name));
-    this.cut.add(source.name).add(target.name);
+  remove(host: Host): void {
+    this.hosts.splice(this.hosts.indexOf(host), 1);
   }
 
-  block(left: Host, right: Host): void {
+  /** Blocks everything from the first host to the second. */
+  blockOneWay(source: Place, target: Place): void {
+    const targets = this.blocked.get(placeOf(source)) ?? new Set();
+    this.blocked.set(placeOf(source), targets.add(placeOf(target)));
+    this.cut.add(placeOf(source)).add(placeOf(target));
+  }
+
+  block(left: Place, right: Place): void {
     this.blockOneWay(left, right);
     this.blockOneWay(right, left);
   }
@@ -88,7 +110,8 @@ export class Network {
   }
 
   /** When this machine could last not reach another one. */
-  lastCutMs({ name }: Host): number {
+  lastCutMs(host: Host): number {
+    const name = placeOf(host);
     return this.cut.has(name) ? this.scheduler.nowMs : (this.healedMs.get(name) ?? 0);
   }
 
@@ -99,12 +122,13 @@ export class Network {
     this.loss = 0;
   }
 
-  isBlocked(source: Host, target: Host): boolean {
-    return this.blocked.get(source.name)?.has(target.name) ?? false;
+  isBlocked(source: Place, target: Place): boolean {
+    if (source.machine?.isOff || target.machine?.isOff) return true;
+    return this.blocked.get(placeOf(source))?.has(placeOf(target)) ?? false;
   }
 
   /** Returns true when both directions are open. */
-  connected(left: Host, right: Host): boolean {
+  connected(left: Place, right: Place): boolean {
     return !this.isBlocked(left, right) && !this.isBlocked(right, left);
   }
 
@@ -116,24 +140,28 @@ export class Network {
     return this.loss > 0 && this.prng.chance(this.loss);
   }
 
-  connect(source: Host, address: number): Socket {
-    const near = new End(this, source);
+  /** `ip` matters only between machines with addresses of their own. */
+  connect(source: Host, address: number, ip = loopback): Socket {
+    const near = new End(this, source, source.machine === undefined ? loopback : ip);
     this.scheduler.after(this.delay(), () => this.tryToConnect(near, address, resendMs));
     return near;
   }
 
   private tryToConnect(near: End, address: number, waitMs: number): void {
-    const target = this.hosts.find((host) => host.address === address);
+    const target = this.hosts.find(
+      (host) => host.address === address && (host.machine?.ip ?? loopback) === near.peerIp,
+    );
     if (near.closed || target === undefined) return;
     if (!this.connected(near.host, target) || target.asleepUntilMs >= this.scheduler.nowMs) {
       this.scheduler.after(waitMs, () => this.tryToConnect(near, address, waitMs * 2));
       return;
     }
-    if (!target.up) {
+    const isStranger = target.losesMessages && target.machine?.siteId !== near.host.machine?.siteId;
+    if (!target.up || isStranger) {
       near.closeFromPeer("Connection refused");
       return;
     }
-    const far = new End(this, target);
+    const far = new End(this, target, near.ownIp);
     near.join(far);
     target.onInbound(far);
     this.scheduler.after(this.delay(), () => near.open());
@@ -149,7 +177,7 @@ type Item = { readonly at: number; readonly packet: Packet | null };
 
 export class End implements Socket {
   closed = false;
-  readonly peerIp = "127.0.0.1";
+  readonly ownIp: string;
   private peer: End | null = null;
   private opened = false;
   private readonly unsent: Packet[] = [];
@@ -162,7 +190,9 @@ export class End implements Socket {
   constructor(
     private readonly network: Network,
     readonly host: Host,
+    readonly peerIp: string,
   ) {
+    this.ownIp = host.machine?.ip ?? loopback;
     network.ends.add(this);
   }
 

@@ -20,7 +20,7 @@ import type { ClusterState } from "../../src/cluster/state.ts";
 import { defaultClusterOptions } from "../support/cluster/options.ts";
 import { BrokenInvariant, type Invariants } from "./checks.ts";
 import { Dataset, type DataWorld, type Owner, watchedSlots } from "./dataset.ts";
-import type { Host, Packet, Socket } from "./network.ts";
+import type { Host, Machine, Packet, Socket } from "./network.ts";
 import type { Write } from "./writes.ts";
 
 /** Breaks the cores from outside. Used for tests that must detect a broken core. */
@@ -120,6 +120,7 @@ export class SimNode implements Host, Owner {
     index: number,
     private readonly world: World,
     options: Partial<ClusterOptions>,
+    readonly machine?: Machine,
   ) {
     this.options = { ...defaultClusterOptions, ...options };
     // The seeds that have found bugs (`schedule.test.ts`) depend on the luck that the index gives.
@@ -315,14 +316,14 @@ export class SimNode implements Host, Owner {
     const linkId = this.nextInbound--;
     this.sockets.set(linkId, socket);
     this.linkIds.set(socket, linkId);
-    this.handle({ kind: "inboundOpened", linkId, localIp: "127.0.0.1", remoteIp: socket.peerIp });
+    this.handle({ kind: "inboundOpened", linkId, localIp: socket.ownIp, remoteIp: socket.peerIp });
   }
 
   onOpened(socket: Socket): void {
     this.noteAwake();
     const linkId = this.linkIds.get(socket);
     if (linkId === undefined) return;
-    this.handle({ kind: "linkOpened", linkId, localIp: "127.0.0.1", remoteIp: socket.peerIp });
+    this.handle({ kind: "linkOpened", linkId, localIp: socket.ownIp, remoteIp: socket.peerIp });
   }
 
   onPacket(socket: Socket, packet: Packet): void {
@@ -451,7 +452,7 @@ export class SimNode implements Host, Owner {
         return;
       case "openLink": {
         const named = world.nodes.find(({ options }) => options.announceHostname === effect.host);
-        const socket = world.network.connect(this, named?.busPort ?? effect.busPort);
+        const socket = world.network.connect(this, named?.busPort ?? effect.busPort, effect.host);
         this.sockets.set(effect.linkId, socket);
         this.linkIds.set(socket, effect.linkId);
         return;

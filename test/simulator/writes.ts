@@ -120,6 +120,12 @@ export class Writes {
     );
   }
 
+  countLost(slot: number, survivor: Write | null): number {
+    let count = this.bySlot.get(slot)?.length ?? 0;
+    for (let write = survivor; write !== null; write = write.previous) count--;
+    return count;
+  }
+
   /** `survivor` is the last write that the slot's owner has. It includes all writes before it. */
   checkLost(slot: number, survivor: Write | null): void {
     const kept = new Set<Write>();

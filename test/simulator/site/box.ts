@@ -1,0 +1,255 @@
+/** A simulated box: a machine with an address and a disk, whose process runs the real keeper and its nodes. */
+import { unreachable } from "../../../src/base/assert.ts";
+import { Keeper } from "../../../src/keeper/core.ts";
+import type { KeeperEffect, Step, Wish } from "../../../src/keeper/effects.ts";
+import type { AbsentNode, Answer, BoxSettings, Look } from "../../../src/keeper/report.ts";
+import type { BoxRecord } from "../../../src/keeper/site.ts";
+import type { Machine } from "../network.ts";
+import { call } from "./calls.ts";
+import type { BoxNode } from "./node.ts";
+import { commandOf, performStep } from "./steps.ts";
+import type { SiteWorld } from "./world.ts";
+
+export const plentyBytes = 2 ** 34;
+/** The longest times for a look at the nodes, for a command, and until a node's process answers. */
+const lookMaxMs = 10;
+const commandMaxMs = 30;
+const nodeStartMaxMs = 200;
+
+export class SimBox implements Machine {
+  isOff = false;
+  memoryBytes = plentyBytes;
+  /** `maxmemory`. */
+  nodeLimitBytes = plentyBytes;
+  /** On the disk. */
+  record: BoxRecord | undefined;
+  /** The nodes that have a folder, by port. */
+  readonly nodes: BoxNode[] = [];
+  /** Undefined while the process does not run. */
+  keeper: Keeper | undefined;
+  /** The step that it is taking. */
+  step: Step | undefined;
+  /** The answers of its last round. */
+  answers: readonly Answer[] = [];
+  /** It has left the site, and nobody starts it again. */
+  hasEnded = false;
+  private ended: Look["ended"];
+  private readonly starting = new Set<number>();
+  private clockOffsetMs = 0;
+
+  constructor(
+    readonly name: string,
+    public ip: string,
+    readonly settings: BoxSettings,
+    readonly world: SiteWorld,
+  ) {}
+
+  /** The network blocks the ways between machines. */
+  get machine(): Machine {
+    return this;
+  }
+
+  get siteId(): string | undefined {
+    return this.record?.site.id;
+  }
+
+  get clockMs(): number {
+    return this.world.nowMs + this.clockOffsetMs;
+  }
+
+  get freeBytes(): number {
+    const usedBytes = this.nodes.reduce((sum, node) => sum + (node.up ? node.usedBytes : 0), 0);
+    return Math.max(0, this.memoryBytes - usedBytes);
+  }
+
+  start(): void {
+    const { world } = this;
+    if (this.keeper !== undefined || this.hasEnded) return;
+    world.note(`--- ${this.name} starts at ${this.ip}`);
+    this.isOff = false;
+    this.clockOffsetMs = world.prng.below(100_000) - world.nowMs;
+    this.keeper = new Keeper(this.settings, world.prng.hex(32), this.record);
+    world.options.sabotage?.(this.keeper);
+    this.startNodes();
+    this.look(this.keeper);
+  }
+
+  /** The process ends with its nodes. */
+  stop(): void {
+    if (this.keeper === undefined) return;
+    this.world.note(`--- ${this.name} stops`);
+    this.world.noteFault();
+    this.keeper = undefined;
+    this.step = undefined;
+    this.ended = undefined;
+    this.starting.clear();
+    for (const node of this.nodes) node.crash();
+  }
+
+  emptyDisk(): void {
+    this.stop();
+    this.world.note(`--- ${this.name} loses its disk`);
+    this.world.noteFault();
+    for (const node of this.nodes.splice(0)) this.world.deleteNode(node);
+    this.record = undefined;
+  }
+
+  /** A node's process dies, and the box starts it again after this time. */
+  killNode(node: BoxNode, downMs: number): void {
+    if (!node.up) return;
+    this.world.noteFault();
+    node.crash();
+    this.later(downMs, () => this.startNodes());
+  }
+
+  removeNode(node: BoxNode): void {
+    node.crash();
+    this.nodes.splice(this.nodes.indexOf(node), 1);
+    this.world.deleteNode(node);
+  }
+
+  /** Returns the refusal, if there is one. */
+  wish(wish: Wish): string | undefined {
+    const result = this.keeper?.wish(wish) ?? { refusal: "the box does not run" };
+    const refusal = "refusal" in result ? result.refusal : undefined;
+    this.world.note(`--- ${this.name} is asked ${JSON.stringify(wish)}: ${refusal ?? "OK"}`);
+    if ("effects" in result) {
+      this.world.rules.noteWish(this, wish);
+      this.perform(result.effects);
+    }
+    return refusal;
+  }
+
+  /** Runs an action after this time, unless the process ends before. */
+  later(delayMs: number, action: () => void): void {
+    const { keeper } = this;
+    this.world.after(delayMs, () => {
+      if (keeper !== undefined && this.keeper === keeper) action();
+    });
+  }
+
+  private get ports(): number[] {
+    return Array.from({ length: this.record?.nodeCount ?? 0 }, (_, i) => this.settings.port + i);
+  }
+
+  private nodeAt(port: number): BoxNode | undefined {
+    return this.nodes.find((node) => node.port === port && node.up && !node.isAsleep);
+  }
+
+  private startNodes(): void {
+    const { world, nodes, starting } = this;
+    for (const port of this.ports) {
+      if (starting.has(port) || nodes.some((node) => node.port === port && node.up)) continue;
+      starting.add(port);
+      this.later(world.prng.below(nodeStartMaxMs), () => {
+        starting.delete(port);
+        if (!this.ports.includes(port)) return;
+        const known = nodes.find((node) => node.port === port);
+        const node = known ?? world.newNode(this, port);
+        if (known === undefined) nodes.push(node);
+        node.start();
+      });
+    }
+  }
+
+  private look(keeper: Keeper): void {
+    const nodes = this.ports.flatMap((port) => this.nodeAt(port)?.look() ?? []);
+    const absent = this.ports
+      .filter((port) => !nodes.some((node) => node.port === port))
+      .map((port): AbsentNode => ({ port, reason: this.starting.has(port) ? "starting" : "down" }));
+    const { ended, freeBytes } = this;
+    this.ended = undefined;
+    this.later(this.world.prng.below(lookMaxMs), () => {
+      keeper.look({ nodes, absent, freeBytes, ended });
+      this.callAll(keeper);
+    });
+  }
+
+  private callAll(keeper: Keeper): void {
+    const contacts = keeper.contacts();
+    const report = keeper.report();
+    const answers: Answer[] = [];
+    let awaited = contacts.length;
+    for (const [i, contact] of contacts.entries()) {
+      call(this, contact, report, (answer) => {
+        answers[i] = answer;
+        if (--awaited === 0) this.endRound(keeper, answers);
+      });
+    }
+    if (contacts.length === 0) this.endRound(keeper, answers);
+  }
+
+  private endRound(keeper: Keeper, answers: readonly Answer[]): void {
+    this.answers = answers;
+    this.perform(keeper.round(answers, this.clockMs));
+    this.world.rules.noteRound(this);
+    this.later(keeper.pauseMs, () => this.look(keeper));
+  }
+
+  private perform(effects: readonly KeeperEffect[]): void {
+    const { world, keeper } = this;
+    for (const effect of effects) {
+      if (effect.kind !== "log" && world.prng.chance(world.faults.crashBetweenEffects)) this.stop();
+      if (this.keeper !== keeper) return;
+      this.performOne(effect);
+    }
+  }
+
+  private performOne(effect: KeeperEffect): void {
+    const { world } = this;
+    switch (effect.kind) {
+      case "save":
+        world.rules.checkRecord(this, effect.record);
+        this.record = effect.record;
+        this.startNodes();
+        return;
+      case "command": {
+        const node = this.nodeAt(effect.port);
+        if (node === undefined) return;
+        const command = commandOf(effect.words);
+        world.note(`${node.name} ${effect.words.join(" ")}`);
+        world.rules.checkCommand(node, command);
+        node.order(command);
+        return;
+      }
+      case "begin":
+        this.begin(effect.step);
+        return;
+      case "log":
+        world.note(`${this.name}: ${effect.text}`);
+        return;
+      case "end":
+        world.note(`${this.name} ends: ${effect.text}`);
+        world.rules.checkEnd(this);
+        this.stop();
+        this.hasEnded = true;
+        return;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  private begin(step: Step): void {
+    const { world, keeper } = this;
+    world.note(`${this.name} STEP ${JSON.stringify(step)}`);
+    world.rules.checkStep(this, step);
+    this.step = step;
+    const onEnd = (problem?: string): void => {
+      if (this.keeper !== keeper) return;
+      if (problem !== undefined) world.note(`${this.name} step has failed: ${problem}`);
+      this.step = undefined;
+      this.ended = { problem };
+    };
+    this.later(world.prng.below(commandMaxMs), () => {
+      if (step.kind === "restart") {
+        this.stop();
+        world.after(world.prng.below(nodeStartMaxMs), () => this.start());
+        return;
+      }
+      const node = this.nodeAt(step.port);
+      if (node === undefined || world.prng.chance(world.faults.stepFailure)) {
+        onEnd("the node does not answer");
+      } else performStep(node, step, onEnd);
+    });
+  }
+}

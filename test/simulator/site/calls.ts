@@ -1,0 +1,45 @@
+/** A call from one box to another: the request and the answer take time, and either may get lost. */
+import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
+import { splitName } from "../../../src/keeper/site.ts";
+import type { SimBox } from "./box.ts";
+
+/** `onAnswer` is called once, unless the caller's process ends before. */
+export function call(
+  caller: SimBox,
+  contact: string,
+  report: BoxReport,
+  onAnswer: (answer: Answer) => void,
+): void {
+  const { world, ip: ownIp } = caller;
+  const { network } = world;
+  const deadlineMs = world.nowMs + world.callTimeoutMs;
+  const timeOut = (): void =>
+    caller.later(Math.max(0, deadlineMs - world.nowMs), () =>
+      onAnswer({ contact, silence: "does not answer" }),
+    );
+  const passes = (source: SimBox, target: SimBox): boolean =>
+    source === target || (network.connected(source, target) && !network.lost());
+  const carry = (sent: BoxReport): BoxReport =>
+    world.isQuick ? sent : JSON.parse(JSON.stringify(sent));
+
+  // The request arrives even if its sender has stopped meanwhile.
+  const { keeper } = caller;
+  world.after(network.delay(), () => {
+    const callee = world.boxAt(splitName(contact).host);
+    const reply = (action: () => void): void => {
+      if (caller.keeper === keeper) action();
+    };
+    if (callee === undefined || !passes(caller, callee) || world.isWalled(caller, callee)) {
+      reply(timeOut);
+      return;
+    }
+    const answered = callee.keeper?.onCall(carry(report), ownIp, callee.clockMs);
+    const answer: Answer =
+      answered === undefined
+        ? { contact, silence: "refuses the connection" }
+        : { contact, report: carry(answered), ip: callee.ip, ownIp };
+    world.after(network.delay(), () =>
+      reply(passes(callee, caller) ? () => onAnswer(answer) : timeOut),
+    );
+  });
+}

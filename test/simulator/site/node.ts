@@ -1,0 +1,144 @@
+/** A node of a simulated box: what its box sees of it, and the commands that it takes. */
+import { NodeFlag } from "../../../src/cluster/bus/message.ts";
+import type { AdminCommand } from "../../../src/cluster/events.ts";
+import { nodeFlagsText } from "../../../src/cluster/file/node-line.ts";
+import { slotRanges } from "../../../src/cluster/slots/slot-bitmap.ts";
+import type { ClusterNode, ClusterState } from "../../../src/cluster/state.ts";
+import type { OwnNode } from "../../../src/keeper/report.ts";
+import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
+import { firstPort, SimNode, type World } from "../sim-node.ts";
+import type { SimBox } from "./box.ts";
+
+/** The memory of a node without data, and that of a slot's keys. */
+const emptyBytes = 2 ** 20;
+export const slotBytes = 2 ** 16;
+
+const knownRanges = new WeakMap<Uint8Array, SlotRange[]>();
+const knownFlags = new Map<number, string[]>();
+
+export class BoxNode extends SimNode {
+  /** Its folder exists no more. */
+  isDeleted = false;
+  /** `cluster-keeper-paused`. */
+  isKeeperPaused = false;
+  /** The number of jobs that move slots from or to it. */
+  jobs = 0;
+
+  constructor(
+    name: string,
+    readonly box: SimBox,
+    readonly cluster: World,
+    port: number,
+  ) {
+    const { nodeTimeoutMs, isWitness } = box.settings;
+    const options = {
+      nodeTimeoutMs,
+      isWitness,
+      asksForVotes: true,
+      allowReplicaMigration: false,
+      replicaValidityFactor: 0,
+    };
+    super(name, port - firstPort, cluster, options, box);
+  }
+
+  /** What it knows, or knew when it stopped. */
+  get state(): ClusterState {
+    return this.core["context"].state;
+  }
+
+  get slotCount(): number {
+    return this.state.myself.slotCount;
+  }
+
+  get slots(): readonly SlotRange[] {
+    return rangesOf(this.state.myself);
+  }
+
+  get primaryId(): string | undefined {
+    return this.state.myself.primary?.id;
+  }
+
+  get isSynchronized(): boolean {
+    return this.up && this.data.linkUp && this.data.upstream?.nodeId === this.primaryId;
+  }
+
+  get isEmptyPrimary(): boolean {
+    return this.state.myself.isPrimary && this.slotCount === 0 && this.data.values.size === 0;
+  }
+
+  get usedBytes(): number {
+    const { myself } = this.state;
+    const held = this.state.heldData === "foreign" ? myself : (myself.primary ?? myself);
+    return emptyBytes + held.slotCount * slotBytes;
+  }
+
+  /** Returns true if it has the keys of this watched slot as its shard's, in memory or on its disk. */
+  holds(slot: number): boolean {
+    const { myself, owners, heldData } = this.state;
+    const values = this.up ? this.data.values : this.data["file"]?.values;
+    const isOfShard = owners[slot] === (myself.primary ?? myself) && heldData !== "foreign";
+    return !this.isDeleted && isOfShard && values?.has(slot) === true;
+  }
+
+  look(): OwnNode {
+    const view = this.cluster.isQuick
+      ? this.state.nodeList.map(lineOf)
+      : parseClusterNodes(this.core.queries.nodes(false));
+    return {
+      port: this.port,
+      isOk: this.state.state === "ok",
+      isSynchronized: this.isSynchronized,
+      hasKeys: this.data.values.size > 0,
+      isMoving: this.jobs > 0,
+      usedBytes: this.usedBytes,
+      limitBytes: this.box.nodeLimitBytes,
+      evicts: false,
+      isPaused: this.isKeeperPaused,
+      view,
+    };
+  }
+
+  describe(): string {
+    const { state, primaryId } = this;
+    const role =
+      primaryId === undefined
+        ? `${this.slotCount} slots`
+        : `replica of ${primaryId}, ${this.isSynchronized ? "synchronized" : state.heldData}`;
+    const known = state.nodeList.map(({ id, isFailed }) => (isFailed ? `${id}!` : id));
+    return `${this.name} :${this.port} ${this.up ? state.state : "down"}, ${role}; knows ${known.join(" ")}`;
+  }
+
+  /** Returns the error, if there is one. */
+  order(command: AdminCommand): string | undefined {
+    const reply = this.admin(command);
+    return reply.kind === "error" ? reply.text : undefined;
+  }
+}
+
+function rangesOf({ slots, slotCount }: ClusterNode): SlotRange[] {
+  if (slotCount === 0) return [];
+  // A bitmap never changes.
+  const ranges =
+    knownRanges.get(slots) ?? slotRanges(slots).map(([first, last]) => ({ first, last }));
+  knownRanges.set(slots, ranges);
+  return ranges;
+}
+
+/** Returns what the parser makes of the node's line in CLUSTER NODES, without the text in between. */
+function lineOf(node: ClusterNode): NodeLine {
+  const flags = knownFlags.get(node.flags) ?? nodeFlagsText(node.flags).split(",");
+  knownFlags.set(node.flags, flags);
+  return {
+    id: node.id,
+    host: node.ip,
+    port: node.port,
+    busPort: node.busPort,
+    flags,
+    isPrimary: node.isPrimary,
+    primaryId: node.primary?.id,
+    epoch: (node.primary ?? node).configEpoch,
+    isConnected: node.link !== null || node.is(NodeFlag.myself),
+    slots: rangesOf(node),
+    openSlots: [],
+  };
+}

@@ -1,0 +1,61 @@
+/** One random schedule for each seed. Most are short, and all begin with the founding. */
+import type { Shape } from "../../../src/keeper/site.ts";
+import type { SeedResult } from "../random.ts";
+import { SiteWorld, type SiteOptions } from "./world.ts";
+import { stories } from "./stories.ts";
+import { Site } from "./site.ts";
+
+/** One of so many seeds encodes its messages. A prime, so that they include all kinds and sizes. */
+const encodedSeedPeriod = 31;
+
+export interface Layout {
+  readonly hosts: number;
+  readonly witnesses: number;
+  readonly shape: Shape;
+}
+
+/** With the number of times that each is drawn: small ones cost less, and are the usual ones. */
+const layouts: readonly (readonly [weight: number, hosts: number, witnesses: number, Shape])[] = [
+  [10, 3, 0, {}],
+  [5, 2, 1, {}],
+  [3, 2, 1, { shards: 1 }],
+  [5, 3, 0, { shards: 1 }],
+  [2, 3, 0, { replicas: 0 }],
+  [1, 3, 0, { replicas: 2 }],
+  [1, 3, 0, { shards: 3 }],
+  [1, 3, 0, { shards: 5 }],
+  [2, 4, 0, {}],
+  [1, 4, 0, { shards: 1 }],
+  [1, 4, 0, { shards: 3 }],
+  [1, 5, 0, {}],
+  [1, 6, 0, { shards: 3, replicas: 1 }],
+];
+
+function draw<Row extends readonly [number, ...unknown[]]>(
+  { prng }: SiteWorld,
+  rows: readonly Row[],
+): Row {
+  return prng.pick(rows.flatMap((row) => Array<Row>(row[0]).fill(row)));
+}
+
+export interface SiteSeedOptions extends Pick<SiteOptions, "sabotage"> {
+  /** The name of one of the `stories`. Undefined: the seed chooses. */
+  readonly story?: string | undefined;
+}
+
+export function runSiteSeed(seed: number, options: SiteSeedOptions = {}): SeedResult {
+  const world = new SiteWorld({ ...options, seed, isQuick: seed % encodedSeedPeriod !== 0 });
+  const startMs = world.nowMs;
+  const [, hosts, witnesses, shape] = draw(world, layouts);
+  const drawn = draw(world, stories);
+  const [, name, tell] = stories.find(([, each]) => each === options.story) ?? drawn;
+  const title = `${name}, ${hosts} boxes, ${witnesses} witnesses, ${JSON.stringify(shape)}`;
+  let error: unknown;
+  try {
+    tell(new Site(world, { hosts, witnesses, shape }));
+  } catch (thrown) {
+    error = thrown;
+  }
+  world.note(`--- this was: ${title}`);
+  return { simulation: world, simulatedMs: world.nowMs - startMs, error };
+}

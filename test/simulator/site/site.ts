@@ -1,0 +1,131 @@
+/** The boxes of one list, and their operator. */
+import { watchedSlots } from "../dataset.ts";
+import type { Write } from "../writes.ts";
+import type { SimBox } from "./box.ts";
+import type { BoxNode } from "./node.ts";
+import { demand } from "./rules.ts";
+import type { Layout } from "./schedules.ts";
+import { checkKept, lastWrites, longQuietMs, running, settle } from "./settling.ts";
+import { nameOfBox, type SiteWorld } from "./world.ts";
+
+/** How long slots have no primary before the operator steps in: enough for two elections. */
+const patienceMs = 12_000;
+const boxesMax = 6;
+
+export class Site {
+  readonly boxes: SimBox[] = [];
+  /** Boxes that never run again, with the names by which the site knows them. */
+  readonly dead = new Map<SimBox, string>();
+  /** The list has names and not addresses. */
+  readonly hasNames: boolean;
+  /** A write of each watched slot that all its replicas had when the site was first healthy. */
+  private firstWrites: (Write | undefined)[] = [];
+  private readonly list: string[] = [];
+
+  /** The names of the boxes begin with `prefix`. */
+  constructor(
+    readonly world: SiteWorld,
+    readonly layout: Layout,
+    private readonly prefix = "",
+  ) {
+    this.hasNames = world.prng.chance(0.6);
+    for (let i = 0; i < layout.hosts + layout.witnesses; i++) {
+      const { name, ip } = this.add(i >= layout.hosts);
+      this.list.push(nameOfBox(this.hasNames ? name : ip));
+    }
+  }
+
+  get members(): SimBox[] {
+    return this.boxes.filter((box) => !box.hasEnded && !this.dead.has(box));
+  }
+
+  get mayGrow(): boolean {
+    return this.members.length < boxesMax;
+  }
+
+  get nodes(): BoxNode[] {
+    return this.members.flatMap(({ nodes }) => nodes);
+  }
+
+  /** Adds a box that does not run yet. It has the founders' list. */
+  add(isWitness = false): SimBox {
+    const name = this.prefix + String.fromCharCode(97 + this.boxes.length);
+    const box = this.world.addBox(name, { list: this.list, shape: this.layout.shape, isWitness });
+    this.boxes.push(box);
+    return box;
+  }
+
+  isListed({ name, ip }: SimBox): boolean {
+    return this.list.includes(nameOfBox(this.hasNames ? name : ip));
+  }
+
+  /** Starts all boxes at once, and waits until the site is healthy. */
+  found(): void {
+    for (const box of this.boxes) box.start();
+    settle(this.boxes, 0);
+    this.firstWrites = lastWrites(this.boxes);
+    // Until the writes are on the disks of the replicas.
+    this.world.run(100);
+  }
+
+  /** Ends all faults, and does what the boxes ask for, until the site is healthy. */
+  recover(): void {
+    const { world } = this;
+    world.heal();
+    for (const box of this.members) box.start();
+    let servedMs = world.nowMs;
+    let actedMs = world.nowMs;
+    settle(this.boxes, world.prng.chance(0.1) ? longQuietMs : 0, () => {
+      if (this.isServed) servedMs = world.nowMs;
+      if (world.nowMs - actedMs < 1000) return;
+      actedMs = world.nowMs;
+      for (const box of this.members) box.start();
+      this.giveUpDead();
+      if (world.nowMs - servedMs > patienceMs) this.rescue();
+    });
+    checkKept(this.members, this.firstWrites);
+    for (const [i, write] of lastWrites(this.members).entries()) {
+      this.nodes[0]?.cluster.writes.checkLost(watchedSlots[i] as number, write ?? null);
+    }
+  }
+
+  /** Call it after a disk was lost. The keys of a slot that has no whole copy any more may be missing at the end. */
+  noteLoss(): void {
+    this.firstWrites = this.firstWrites.map((write, i) =>
+      this.nodes.some((node) => node.holds(watchedSlots[i] as number)) ? write : undefined,
+    );
+  }
+
+  private get isServed(): boolean {
+    return this.nodes.reduce((sum, node) => sum + (node.up ? node.slotCount : 0), 0) === 16_384;
+  }
+
+  private giveUpDead(losesData = false): string | undefined {
+    const box = this.world.prng.pick(running(this.members));
+    const lines = box.keeper?.lines() ?? [];
+    const names = [...this.dead.values()];
+    const line = lines.find(({ name, silence }) => silence && (losesData || names.includes(name)));
+    const refusal = line && box.wish({ kind: "dismiss", name: line.name, losesData });
+    if (refusal?.includes("join first") && lines.length >= this.members.length) {
+      if (this.members.every(({ record }) => record !== undefined)) this.add().start();
+    }
+    const held = box.keeper?.outlook.text.includes("cannot leave before");
+    if (held && lines.length === this.members.length) this.add().start();
+    return refusal;
+  }
+
+  /** Only the loss of disks or whole boxes may need an operator, and then the boxes must say what is the matter. */
+  private rescue(): void {
+    const { world } = this;
+    const explain = (text: string) => () => `${text}\n${world.describe()}`;
+    const isLost = this.dead.size > 0 || world.nodes.some(({ isDeleted }) => isDeleted);
+    demand(isLost, explain("slots stay without a primary, although nothing is lost"));
+    for (const { name, keeper } of running(this.members)) {
+      demand(keeper?.outlook.state !== "healthy", explain(`${name} sees nothing wrong`));
+    }
+    const refusal = this.giveUpDead(true);
+    const [, host = "", port] = /^(\S+):(\d+) has the data.*TAKEOVER/.exec(refusal ?? "") ?? [];
+    const heir = world.boxAt(host)?.nodes.find((node) => node.port === Number(port));
+    heir?.order({ kind: "failover", mode: "takeover" });
+  }
+}

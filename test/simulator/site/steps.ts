@@ -1,0 +1,69 @@
+/** Performs the keeper's steps and commands on simulated nodes, as `src/keeper/effects.ts` describes them. */
+import { unreachable } from "../../../src/base/assert.ts";
+import type { AdminCommand } from "../../../src/cluster/events.ts";
+import { manualFailoverTimeoutMs } from "../../../src/cluster/limits.ts";
+import type { Step } from "../../../src/keeper/effects.ts";
+import { Move } from "./move.ts";
+import type { BoxNode } from "./node.ts";
+
+type OnEnd = (problem?: string) => void;
+
+const lookMs = 50;
+const hasChanged = "the node has changed";
+
+export function performStep(
+  node: BoxNode,
+  step: Exclude<Step, { kind: "restart" }>,
+  onEnd: OnEnd,
+): void {
+  switch (step.kind) {
+    case "replicate": {
+      const command = { kind: "replicate", nodeId: step.primaryId, dbEmpty: true } as const;
+      onEnd(node.isEmptyPrimary ? node.order(command) : hasChanged);
+      return;
+    }
+    case "release":
+      onEnd(
+        node.primaryId === step.primaryId ? node.order({ kind: "replicateNoOne" }) : hasChanged,
+      );
+      return;
+    case "failover": {
+      const problem = node.order({ kind: "failover", mode: "normal" });
+      if (problem !== undefined) onEnd(problem);
+      else awaitPromotion(node, node.cluster.nowMs + manualFailoverTimeoutMs, onEnd);
+      return;
+    }
+    case "move": {
+      const target = node.box.world.nodeOf(step.targetId);
+      if (target === undefined || node.state.find(target.id) === null) onEnd("Unknown node");
+      else new Move(node, target, step.slots, onEnd).start();
+      return;
+    }
+    case "claim": {
+      const bounds = step.slots.flatMap(({ first, last }) => [`${first}`, `${last}`]);
+      onEnd(node.order({ kind: "addSlotsRange", bounds }));
+      return;
+    }
+    case "removeNode":
+      if (node.isEmptyPrimary) node.box.removeNode(node);
+      onEnd(node.isDeleted ? undefined : hasChanged);
+      return;
+    default:
+      unreachable(step);
+  }
+}
+
+function awaitPromotion(node: BoxNode, deadlineMs: number, onEnd: OnEnd): void {
+  const { cluster } = node;
+  if (node.state.myself.isPrimary) onEnd();
+  else if (cluster.nowMs > deadlineMs) onEnd("the failover has timed out");
+  else cluster.after(lookMs, () => awaitPromotion(node, deadlineMs, onEnd));
+}
+
+export function commandOf(words: readonly string[]): AdminCommand {
+  const [, name, first = "", second = "", third = null] = words;
+  if (name === "MEET") return { kind: "meet", ip: first, port: second, busPort: third };
+  if (name === "ADDSLOTSRANGE") return { kind: "addSlotsRange", bounds: words.slice(2) };
+  if (name === "FORGET") return { kind: "forget", nodeId: first };
+  throw new Error(`the simulator does not know ${words.join(" ")}`);
+}

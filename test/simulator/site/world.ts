@@ -1,0 +1,159 @@
+/** Simulated boxes, their names and addresses, and the network between them. Everything depends only on the seed. */
+import { Prng } from "../../../src/base/prng.ts";
+import type { Keeper } from "../../../src/keeper/core.ts";
+import type { BoxSettings } from "../../../src/keeper/report.ts";
+import { Invariants } from "../checks.ts";
+import { Network } from "../network.ts";
+import { firstPort, type SimNode, type World } from "../sim-node.ts";
+import { keptLines, Timeline } from "../timeline.ts";
+import { Writes } from "../writes.ts";
+import { SimBox } from "./box.ts";
+import { BoxNode } from "./node.ts";
+import { Rules } from "./rules.ts";
+
+export interface SiteOptions {
+  readonly seed: number;
+  /** False: messages are encoded, reports go through JSON, and CLUSTER NODES through its parser. */
+  readonly isQuick?: boolean;
+  /** Breaks each keeper from outside, for tests that must detect a broken one. */
+  readonly sabotage?: (keeper: Keeper) => void;
+}
+
+export const nodeTimeoutMs = 500;
+
+export const nameOfBox = (name: string): string => `${name}:${firstPort}`;
+
+export class SiteWorld extends Timeline {
+  readonly prng: Prng;
+  readonly network: Network;
+  readonly rules = new Rules(this);
+  readonly boxes: SimBox[] = [];
+  /** All nodes that there ever were. */
+  readonly nodes: BoxNode[] = [];
+  /** Probabilities. */
+  readonly faults = { crashBetweenEffects: 0, stepFailure: 0 };
+  readonly callTimeoutMs = nodeTimeoutMs / 2;
+  readonly isQuick: boolean;
+  /** When a process last died, or a disk was lost. */
+  lastFaultMs = 0;
+  /** Firewalls in front of box ports, as "caller callee". The nodes still reach each other. */
+  private readonly walls = new Set<string>();
+  private readonly clusters = new Map<string | undefined, World & { nodes: SimNode[] }>();
+  private addressCount = 0;
+
+  constructor(readonly options: SiteOptions) {
+    super();
+    this.prng = new Prng(options.seed);
+    this.network = new Network(this, this.prng);
+    this.isQuick = options.isQuick ?? true;
+  }
+
+  /** Adds a box that is switched off. Its name is also its name in the DNS. */
+  addBox(name: string, settings: Pick<BoxSettings, "list" | "shape" | "isWitness">): SimBox {
+    const all = { ...settings, port: firstPort, nodeTimeoutMs };
+    const box = new SimBox(name, this.newAddress(), all, this);
+    this.boxes.push(box);
+    return box;
+  }
+
+  newAddress(): string {
+    return `10.0.0.${++this.addressCount}`;
+  }
+
+  boxAt(host: string): SimBox | undefined {
+    return this.boxes.find(({ name, ip }) => name === host || ip === host);
+  }
+
+  wall(caller: SimBox, callee: SimBox): void {
+    if (caller !== callee) this.walls.add(`${caller.name} ${callee.name}`);
+  }
+
+  isWalled(caller: SimBox, callee: SimBox): boolean {
+    return this.walls.size > 0 && this.walls.has(`${caller.name} ${callee.name}`);
+  }
+
+  noteFault(): void {
+    this.lastFaultMs = this.nowMs;
+  }
+
+  /** Ends the faults of the network and of the steps. */
+  heal(): void {
+    this.note("--- all is healed");
+    this.network.heal();
+    this.network.delayMaxMs = 20;
+    this.walls.clear();
+    this.faults.crashBetweenEffects = 0;
+    this.faults.stepFailure = 0;
+  }
+
+  newNode(box: SimBox, port: number): BoxNode {
+    const cluster = this.clusterOf(box.siteId);
+    const count = this.nodes.filter((node) => node.box === box).length;
+    const node = new BoxNode(`${box.name}${count}`, box, cluster, port);
+    this.nodes.push(node);
+    cluster.nodes.push(node);
+    this.network.add(node);
+    this.network.add(node.data);
+    return node;
+  }
+
+  deleteNode(node: BoxNode): void {
+    node.isDeleted = true;
+    this.network.remove(node);
+    this.network.remove(node.data);
+  }
+
+  nodeOf(id: string | undefined): BoxNode | undefined {
+    return this.nodes.find((node) => node.id === id);
+  }
+
+  /** The nodes of each site have their own epochs and writes. */
+  private clusterOf(siteId: string | undefined): World & { nodes: SimNode[] } {
+    const world = this;
+    const nodes: SimNode[] = [];
+    const lastFailureMs = (name: string): number =>
+      nodes.find((node) => node.name === name)?.lastFailureMs ?? 0;
+    // With emptied disks any number of writes may be lost; `Rules` knows when.
+    const bounds = { sideBySideMs: nodeTimeoutMs * 4 + 2000, lostMs: Number.POSITIVE_INFINITY };
+    const cluster = this.clusters.get(siteId) ?? {
+      get nowMs() {
+        return world.nowMs;
+      },
+      prng: this.prng,
+      network: this.network,
+      invariants: new Invariants(),
+      writes: new Writes(bounds, lastFailureMs),
+      nodes,
+      sabotage: {},
+      appendOnly: false,
+      losesUnsynced: false,
+      clocksJump: false,
+      isQuick: this.isQuick,
+      crashBetweenEffects: 0,
+      onVote: () => {},
+      note: (line: string) => this.note(line),
+      after: (delayMs: number, run: () => void) => this.after(delayMs, run),
+    };
+    this.clusters.set(siteId, cluster);
+    return cluster;
+  }
+
+  describe(): string {
+    const lines = this.boxes.flatMap(({ name, ip, keeper, nodes, record, hasEnded }) => [
+      `${name} ${ip} ${hasEnded ? "has ended" : JSON.stringify(keeper?.outlook ?? "stopped")}`,
+      `  members ${record?.site.members.map((each) => `${each.id} ${each.name} ${each.state}`).join(", ")}`,
+      ...nodes.map((node) => `  ${node.describe()}`),
+    ]);
+    return this.withNames(lines.join("\n"));
+  }
+
+  /** Returns the last events, with names instead of node IDs. */
+  transcript(linesMax = keptLines): string {
+    return this.withNames(this.lines.slice(-linesMax).join("\n"));
+  }
+
+  private withNames(text: string): string {
+    const named = this.nodes.reduce((sum, { id, name }) => sum.replaceAll(id, name), text);
+    return named.replace(/\b([0-9a-f]{4})[0-9a-f]{28}\b/g, "$1");
+  }
+}
