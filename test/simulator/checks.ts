@@ -79,6 +79,11 @@ export class Invariants {
     this.promotions.add(key);
   }
 
+  /** The node is lost with its files, so another one may get its slots under any epoch. */
+  dropClaims(nodeId: string): void {
+    for (const claims of this.claims.values()) claims.delete(nodeId);
+  }
+
   /** Deletes the last claim of a node after CLUSTER RESET HARD, or when it starts anew as an empty primary. */
   forget(nodeId: string): void {
     this.lastClaims.delete(nodeId);

@@ -74,6 +74,7 @@ export const deaths: Readonly<Record<string, Event>> = {
     if (!site.members.some((each) => each !== box && site.isListed(each) && each.record)) return;
     switchOff(box);
     site.dead.set(box, name);
+    for (const { cluster, id } of box.nodes) cluster.invariants.dropClaims(id);
     site.noteLoss();
   },
 };

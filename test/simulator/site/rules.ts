@@ -78,7 +78,7 @@ export class Rules {
     const member = node.box.record?.site.members.find(({ id }) => id === other.box.record?.id);
     const isGone = other.isDeleted || member?.state === "gone";
     demand(isGone, () => `${node.name} forgets ${other.name}, whose box is a member`);
-    if (node.state.find(other.id)?.slotCount === 0) return;
+    if (!node.state.find(other.id)?.slotCount) return;
     const mayLose = this.mayLoseData || node.box.record?.site.wasWhole === false;
     demand(mayLose, () => `${node.name} forgets ${other.name} with its slots`);
   }

@@ -4,6 +4,7 @@ import { absenceTimeouts, slotTolerance } from "../../../src/keeper/limits.ts";
 import { sizeOf } from "../../../src/keeper/shape.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { watchedSlots } from "../dataset.ts";
+import { firstPort } from "../sim-node.ts";
 import type { Write } from "../writes.ts";
 import type { SimBox } from "./box.ts";
 import type { BoxNode } from "./node.ts";
@@ -38,6 +39,12 @@ export function settle(boxes: readonly SimBox[], quietMs: number, act = (): void
   });
   checkLayout(running(boxes));
   const { stepCount } = rules;
+  const nodes = running(boxes).flatMap((box) => box.nodes);
+  world.until("each node knows the others, and no more", 2 * nodeTimeoutMs, () =>
+    nodes.every(
+      ({ state }) => state.nodes.size === nodes.length && nodes.every(({ id }) => state.find(id)),
+    ),
+  );
   world.run(quietMs);
   demand(rules.stepCount === stepCount, () => "a healthy site takes a step");
 }
@@ -62,15 +69,7 @@ function checkLayout(boxes: readonly SimBox[]): void {
     const followers = nodes.filter(({ primaryId }) => primaryId === id);
     check(followers.length === size.replicas, `${name} has spare replicas`);
   }
-  for (const { name, up, state } of nodes) {
-    check(up && state.state === "ok", `${name} is not ok`);
-    const ids = state.nodeList.filter(({ inHandshake }) => !inHandshake).map(({ id }) => id);
-    check(
-      nodes.every(({ id }) => ids.includes(id)),
-      `${name} does not know all nodes`,
-    );
-    check(ids.length === nodes.length, `${name} knows a node of no box`);
-  }
+  for (const { name, up, state } of nodes) check(up && state.state === "ok", `${name} is not ok`);
   const hosts = boxes.filter(({ settings }) => !settings.isWitness);
   const spread = (counts: (node: BoxNode) => boolean): number => {
     const numbers = hosts.map((box) => box.nodes.filter(counts).length);
@@ -78,8 +77,10 @@ function checkLayout(boxes: readonly SimBox[]): void {
   };
   check(spread(({ slotCount }) => slotCount > 0) <= 1, "the primaries are not spread");
   check(spread(({ isEmptyPrimary }) => !isEmptyPrimary) <= 1, "the copies are not spread");
-  for (const box of hosts) {
-    check(box.nodes.length <= size.nodesPerHost, `${box.name} has ${box.nodes.length} nodes`);
+  // A box runs its nodes on its first ports, so an empty one must stay if a later one has work.
+  for (const { name, nodes: own } of hosts) {
+    const last = own.find(({ port }) => port === firstPort + own.length - 1);
+    check(own.length <= size.nodesPerHost || !last?.isEmptyPrimary, `${name} has a spare node`);
   }
 }
 

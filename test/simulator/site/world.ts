@@ -19,7 +19,7 @@ export interface SiteOptions {
   readonly sabotage?: (keeper: Keeper) => void;
 }
 
-export const nodeTimeoutMs = 500;
+export const nodeTimeoutMs = 1000;
 
 export const nameOfBox = (name: string): string => `${name}:${firstPort}`;
 
@@ -32,7 +32,7 @@ export class SiteWorld extends Timeline {
   readonly nodes: BoxNode[] = [];
   /** Probabilities. */
   readonly faults = { crashBetweenEffects: 0, stepFailure: 0 };
-  readonly callTimeoutMs = nodeTimeoutMs / 2;
+  readonly callTimeoutMs = nodeTimeoutMs / 4;
   readonly isQuick: boolean;
   /** When a process last died, or a disk was lost. */
   lastFaultMs = 0;
@@ -99,6 +99,7 @@ export class SiteWorld extends Timeline {
 
   deleteNode(node: BoxNode): void {
     node.isDeleted = true;
+    node.cluster.invariants.dropClaims(node.id);
     this.network.remove(node);
     this.network.remove(node.data);
   }
