@@ -34,9 +34,8 @@ export class BoxNode extends SimNode {
     const options = {
       nodeTimeoutMs,
       isWitness,
-      asksForVotes: true,
+      asksForVotes: box.record?.site.shape.shards === 1,
       allowReplicaMigration: false,
-      replicaValidityFactor: 0,
     };
     super(name, port - firstPort, cluster, options, box);
   }
