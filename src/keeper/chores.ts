@@ -7,6 +7,11 @@ import type { OwnNode } from "./report.ts";
 import { sizeOf } from "./shape.ts";
 import type { Survey } from "./survey.ts";
 
+/** A node counts as connected while a connection is still being tried, as to a machine without power. */
+function isReached({ isConnected, flags }: NodeLine): boolean {
+  return isConnected && !flags.includes("fail") && !flags.includes("fail?");
+}
+
 /** Introduces new nodes, and those that have another address now. */
 export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   return own.flatMap(({ port, view }) =>
@@ -14,7 +19,7 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
       const { ip } = other.box;
       const line = view.find(({ id }) => id === other.id);
       const isThere = (each: NodeLine): boolean => each.host === ip && each.port === other.port;
-      const isFound = line !== undefined && (line.isConnected || isThere(line));
+      const isFound = line !== undefined && (isReached(line) || isThere(line));
       const isMeeting = view.some((each) => each.flags.includes("handshake") && isThere(each));
       if (ip === undefined || isFound || isMeeting) return [];
       return [{ kind: "command", port, words: ["CLUSTER", "MEET", ip, String(other.port)] }];
@@ -25,15 +30,14 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
 /** Forgets the nodes that no member runs any more. That is known only while all members answer. */
 export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   if (!survey.isComplete) return [];
-  const isForgettable = ({ id, flags, slots, isConnected }: NodeLine): boolean =>
-    !isConnected &&
+  const isForgettable = ({ id, flags, slots }: NodeLine): boolean =>
     !flags.includes("handshake") &&
     !survey.nodes.some((node) => node.id === id) &&
     survey.followersOf(id).length === 0 &&
     (slots.length === 0 || isAbandoned(survey, id));
   return own.flatMap(({ port, view }) =>
     view
-      .filter(isForgettable)
+      .filter((line) => !isReached(line) && isForgettable(line))
       .map(({ id }) => ({ kind: "command", port, words: ["CLUSTER", "FORGET", id] })),
   );
 }

@@ -20,7 +20,7 @@ import {
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
-import { changeMember, findDismissed, firstRecord, removalProblem } from "./membership.ts";
+import { changeMember, dismissal, firstRecord, removalProblem, renamed } from "./membership.ts";
 import {
   type Answer,
   type BoxReport,
@@ -32,7 +32,15 @@ import {
 import { type BoxRecord, type Member, mergeSites, type Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
-import type { Task } from "./verdict.ts";
+import { keyOf, type Task } from "./verdict.ts";
+
+/** The last step has failed so many times in a row. */
+interface Failure {
+  readonly key: string;
+  readonly text: string;
+  readonly count: number;
+  readonly retryMs: number;
+}
 
 export class Keeper {
   outlook: Outlook = { state: "forming", text: "looking for the other boxes" };
@@ -41,6 +49,7 @@ export class Keeper {
   private readonly backing: Backing;
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
+  private ownerIds: readonly string[] = [];
   private survey: Survey | undefined;
   private name: string | undefined;
   private proposal: string | undefined;
@@ -53,9 +62,7 @@ export class Keeper {
   /** The step for which this box asks for the turn. */
   private asked: string | undefined;
   private doing: Task | undefined;
-  private failure:
-    | { readonly text: string; readonly count: number; readonly retryMs: number }
-    | undefined;
+  private failure: Failure | undefined;
 
   constructor(
     private readonly settings: BoxSettings,
@@ -70,6 +77,8 @@ export class Keeper {
   look(look: Look): void {
     this.seen = look;
     this.nodes = look.nodes.map(reportOf).sort((left, right) => left.port - right.port);
+    const owners = look.nodes.flatMap(({ view }) => view.filter(({ slots }) => slots.length > 0));
+    this.ownerIds = [...new Set(owners.map(({ id }) => id))];
   }
 
   contacts(): string[] {
@@ -105,6 +114,7 @@ export class Keeper {
         site: record?.site,
       },
       ...{ nodes, absent, freeBytes: this.seen.freeBytes, wantsRestart, doing: doing?.text },
+      ownerIds: this.ownerIds,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
       problem: this.failure?.text,
@@ -138,15 +148,9 @@ export class Keeper {
       return { refusal: "this box is in no site yet" };
     if (member.state === "gone") return { refusal: "this box has left its site" };
     if (wish.kind === "dismiss") {
-      const box = findDismissed(survey, wish.name, wish.losesData);
-      if (typeof box === "string") return { refusal: box };
-      const lost = this.seen.nodes
-        .flatMap(({ view }) => view)
-        .filter(
-          ({ id, slots }) => slots.length > 0 && !survey.nodes.some((node) => node.id === id),
-        );
-      this.changeMember(box.member.id, { state: "gone" });
-      if (wish.losesData) this.merge({ ...survey.site, abandoned: lost.map(({ id }) => id) });
+      const site = dismissal(survey, wish.name, wish.losesData);
+      if (typeof site === "string") return { refusal: site };
+      this.merge(site);
     } else if (wish.kind === "leave") {
       const refusal = removalProblem(survey, member.id);
       if (refusal !== undefined) return { refusal };
@@ -231,7 +235,8 @@ export class Keeper {
     });
     for (const copy of copies) this.merge(copy);
     if (this.member!.state === "gone") return this.end(copies);
-    this.rename(this.book.ownName(this.report(), answers)!);
+    this.name = this.book.ownName(this.report(), answers)!;
+    this.merge(renamed(this.record!.site, this.member!, this.name));
     const effects = this.finishStep(nowMs);
     const survey = new Survey(this.record!.site, this.report(), answers);
     this.survey = survey;
@@ -263,14 +268,6 @@ export class Keeper {
     return [{ kind: "end", text: "This box is no member of its site any more." }];
   }
 
-  private rename(name: string): void {
-    const { id, site } = this.record!;
-    this.name = name;
-    if (name === this.member!.name) return;
-    const isSeat = !site.wasWhole && site.seats.some((seat) => seat.name === name);
-    this.changeMember(id, isSeat ? { name, joinedAs: name } : { name });
-  }
-
   private finishStep(nowMs: number): KeeperEffect[] {
     const { doing, seen, failure } = this;
     if (doing === undefined || seen.ended === undefined) return [];
@@ -289,6 +286,7 @@ export class Keeper {
       : busyPauseMs;
     const text = `could not ${doing.text}: ${problem}`;
     this.failure = {
+      key: keyOf(doing),
       text,
       count: count + 1,
       retryMs: nowMs + waitMs * 2 ** Math.min(count, retryDoublingsMax),
@@ -353,10 +351,12 @@ export class Keeper {
   private take(task: Task | undefined, survey: Survey, nowMs: number): KeeperEffect[] {
     const { runId, asked } = this;
     this.asked = undefined;
-    if (task?.box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
-    const { action, text } = task;
-    // The number of slots to move follows the size of the data, and may change from round to round.
-    const key = JSON.stringify({ ...action, slots: undefined });
+    if (task === undefined) return [];
+    const { action, text, box } = task;
+    const key = keyOf(task);
+    // Another step may be urgent, and does not wait for the one that has failed.
+    if (key !== this.failure?.key) this.failure = undefined;
+    if (box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
     const backers = survey.boxes.filter(({ report }) => report.backs === runId);
     if (key !== asked || !survey.isMajority(backers.length)) {
       const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);

@@ -70,12 +70,23 @@ function coverSlots(survey: Survey): Verdict {
       };
     }
   }
-  if (!survey.site.wasWhole) return undefined;
+  return survey.site.wasWhole || survey.isComplete ? loss(survey) : undefined;
+}
+
+/** If nothing can return any more, it also says what an operator can do. */
+function loss(survey: Survey): string {
+  const { unserved, orphans, heir, silent, boxes, lostOwnerIds } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
-  return survey.orphans.length > 0
+  // Just after a move, the source's report may be newer than the target's.
+  if (lostOwnerIds.length === 0 && survey.isComplete) return `${slots} change their primary`;
+  const fact = orphans.some(({ primaryId }) => lostOwnerIds.includes(primaryId!))
     ? `${slots} have no primary until a replica takes over`
     : `no answering node has a copy of ${slots}`;
+  if (survey.absences().length > 0) return fact;
+  return heir === undefined
+    ? `${fact}; atoll leave --box ${(silent[0] ?? boxes[0]!).shown} --lose-data lets them begin again without keys`
+    : `${fact}; if none does, send CLUSTER FAILOVER TAKEOVER to ${heir.shown}`;
 }
 
 function bySlots(left: BoxNode, right: BoxNode): number {

@@ -87,6 +87,8 @@ export interface BoxReport {
   readonly nodes: readonly NodeReport[];
   readonly absent: readonly AbsentNode[];
   readonly freeBytes: number;
+  /** The IDs of the primaries with slots that its nodes know. The nodes of a new box know no lost ones. */
+  readonly ownerIds?: readonly string[] | undefined;
   /** `atoll restart` waits for its turn. */
   readonly wantsRestart: boolean;
   /** It asks for the turn to take a step, or is taking one. */

@@ -20,9 +20,9 @@ export interface Member {
   readonly id: string;
   /** `host:port`, with the first client port: the box's entry in its own list, or else its address. */
   readonly name: string;
-  /** The name that it had when it joined. */
+  /** The name that it had when it joined. Empty if it has got another one after the founding. */
   readonly joinedAs: string;
-  /** Greater than that of all members which it knew when it joined. */
+  /** Greater than that of all members which it knew when it got its name. */
   readonly generation: number;
   readonly isWitness: boolean;
   /** Only the box itself changes its entry, and raises this. But any box may set "gone", which is final. */

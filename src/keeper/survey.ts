@@ -122,6 +122,20 @@ export class Survey {
     );
   }
 
+  /** The IDs of the primaries with slots that do not answer. */
+  get lostOwnerIds(): string[] {
+    const known = new Set(this.boxes.flatMap(({ report }) => report.ownerIds ?? []));
+    return [...known].filter((id) => !this.nodes.some((node) => node.id === id));
+  }
+
+  /** A replica that has keys of a primary with slots that does not answer. */
+  get heir(): BoxNode | undefined {
+    const { lostOwnerIds } = this;
+    return this.orphans.find(
+      ({ hasKeys, primaryId }) => hasKeys && lostOwnerIds.includes(primaryId!),
+    );
+  }
+
   followersOf(id: string): BoxNode[] {
     return this.nodes.filter(({ primaryId }) => primaryId === id);
   }

@@ -22,6 +22,11 @@ export interface Task {
 /** What is awaited, or a task. Undefined: nothing is to be done. */
 export type Verdict = string | Task | undefined;
 
+/** Equal for the same task in different rounds. The number of slots to move follows the size of the data. */
+export function keyOf({ box, action }: Task): string {
+  return JSON.stringify({ ...action, slots: undefined, boxId: box.member.id });
+}
+
 export function megabytes(bytes: number): string {
   return `${Math.ceil(bytes / 2 ** 20)} MB`;
 }

@@ -98,6 +98,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   nodes: listOf(node),
   absent: listOf(absentNode),
   freeBytes: bytes,
+  ownerIds: z.optional(listOf(word)),
   wantsRestart: flag,
   wantsTurn: flag,
   backs: z.optional(word),

@@ -47,6 +47,7 @@ export function fullReport(changes = {}): BoxReport {
     ],
     absent: [{ port: 7001, reason: "loading" }],
     freeBytes: 2 ** 34,
+    ownerIds: ["f".repeat(40)],
     wantsRestart: false,
     wantsTurn: true,
     backs: "b".repeat(32),
