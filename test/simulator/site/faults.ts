@@ -96,7 +96,9 @@ export const moves: Readonly<Record<string, Event>> = {
   "all lose power, and get other addresses": (site) => {
     const { world, members, hasNames } = site;
     for (const box of members) switchOff(box);
-    const ips = members.map(({ ip }) => (hasNames && world.prng.chance(0.5) ? world.newAddress() : ip));
+    const ips = members.map(({ ip }) =>
+      hasNames && world.prng.chance(0.5) ? world.newAddress() : ip,
+    );
     for (const [i, box] of members.entries()) box.ip = ips.at(i - 1) as string;
     for (const box of members) {
       box.start();
@@ -114,7 +116,8 @@ export const wishes: Readonly<Record<string, Event>> = {
     const { released } = site.world.rules;
     const stays = (each: SimBox): boolean =>
       each !== box && each.record !== undefined && !released.has(each.record.id);
-    if (site.members.some((each) => site.isListed(each) && stays(each))) box.wish({ kind: "leave" });
+    if (site.members.some((each) => site.isListed(each) && stays(each)))
+      box.wish({ kind: "leave" });
   },
   "all stay": ({ members }) => {
     for (const box of members) box.wish({ kind: "stay" });

@@ -132,7 +132,8 @@ export class Move {
     target.jobs--;
     for (const slot of this.watched) {
       source.leaving.delete(slot);
-      if (target.up && target.state.myself.isPrimary && !target.owns(slot)) target.data.delete(slot);
+      if (target.up && target.state.myself.isPrimary && !target.owns(slot))
+        target.data.delete(slot);
     }
     this.onEnd(problem);
   }

@@ -23,6 +23,8 @@ export class BoxNode extends SimNode {
   isKeeperPaused = false;
   /** The number of jobs that move slots from or to it. */
   jobs = 0;
+  /** The watched slots that had keys when it stopped. */
+  private saved = new Set<number>();
 
   constructor(
     name: string,
@@ -74,9 +76,13 @@ export class BoxNode extends SimNode {
   /** Returns true if it has the keys of this watched slot as its shard's, in memory or on its disk. */
   holds(slot: number): boolean {
     const { myself, owners, heldData } = this.state;
-    const values = this.up ? this.data.values : this.data["file"]?.values;
     const isOfShard = owners[slot] === (myself.primary ?? myself) && heldData !== "foreign";
-    return !this.isDeleted && isOfShard && values?.has(slot) === true;
+    return !this.isDeleted && isOfShard && (this.up ? this.data.values : this.saved).has(slot);
+  }
+
+  override crash(): void {
+    if (this.up) this.saved = new Set(this.data.values.keys());
+    super.crash();
   }
 
   look(): OwnNode {

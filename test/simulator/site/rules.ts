@@ -27,6 +27,8 @@ export class Rules {
   readonly released = new Set<string>();
   /** Since when a node pauses the keeper. */
   pausedMs = Number.POSITIVE_INFINITY;
+  /** The IDs of the boxes under whose name one with an empty disk has joined. */
+  private readonly replaced = new Set<string>();
   private mayLoseData = false;
   /** By box: when the majority last answered it. */
   private readonly heardMs = new Map<SimBox, number>();
@@ -51,6 +53,12 @@ export class Rules {
     const { boxes } = this.world;
     const { id, members } = record.site;
     demand((box.siteId ?? id) === id, () => `${box.name} changes its site`);
+    if (box.record === undefined) {
+      const { name } = members.find((member) => member.id === record.id) as Member;
+      for (const member of boxes.flatMap((other) => other.record?.site.members ?? [])) {
+        if (member.name === name) this.replaced.add(member.id);
+      }
+    }
     for (const other of boxes) {
       const hasSlots = other.nodes.some(({ slotCount }) => slotCount > 0);
       const isRival = other.siteId !== id && other.settings.list === box.settings.list && hasSlots;
@@ -59,9 +67,7 @@ export class Rules {
       if (member === undefined) continue;
       demand(other.siteId === id, () => `${box.name} has a member of another site`);
       const isForgotten =
-        member.state === "gone" &&
-        !this.released.has(member.id) &&
-        !members.some((next) => hasTakenPlace(next, member));
+        member.state === "gone" && !this.released.has(member.id) && !this.replaced.has(member.id);
       demand(!isForgotten, () => `${box.name} forgets ${other.name}, which nobody has given up`);
     }
     if (record.nodeCount !== (box.record ?? record).nodeCount) this.stepCount++;

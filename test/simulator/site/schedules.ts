@@ -1,9 +1,9 @@
 /** One random schedule for each seed. Most are short, and all begin with the founding. */
 import type { Shape } from "../../../src/keeper/site.ts";
 import type { SeedResult } from "../random.ts";
-import { SiteWorld, type SiteOptions } from "./world.ts";
-import { stories } from "./stories.ts";
 import { Site } from "./site.ts";
+import { stories } from "./stories.ts";
+import { type SiteOptions, SiteWorld } from "./world.ts";
 
 /** One of so many seeds encodes its messages. A prime, so that they include all kinds and sizes. */
 const encodedSeedPeriod = 31;

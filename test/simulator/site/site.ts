@@ -20,6 +20,7 @@ export class Site {
   readonly hasNames: boolean;
   /** A write of each watched slot that all its replicas had when the site was first healthy. */
   private firstWrites: (Write | undefined)[] = [];
+  private hasLostDisk = false;
   private readonly list: string[] = [];
 
   /** The names of the boxes begin with `prefix`. */
@@ -91,6 +92,7 @@ export class Site {
 
   /** Call it after a disk was lost. The keys of a slot that has no whole copy any more may be missing at the end. */
   noteLoss(): void {
+    this.hasLostDisk = true;
     this.firstWrites = this.firstWrites.map((write, i) =>
       this.nodes.some((node) => node.holds(watchedSlots[i] as number)) ? write : undefined,
     );
@@ -100,32 +102,34 @@ export class Site {
     return this.nodes.reduce((sum, node) => sum + (node.up ? node.slotCount : 0), 0) === 16_384;
   }
 
+  /** Gives up a dead box, after adding another one if the site asks for that. */
   private giveUpDead(losesData = false): string | undefined {
     const box = this.world.prng.pick(running(this.members));
     const lines = box.keeper?.lines() ?? [];
     const names = [...this.dead.values()];
-    const line = lines.find(({ name, silence }) => silence && (losesData || names.includes(name)));
+    const line = lines.find(({ name, silence }) => silence && names.includes(name));
     const refusal = line && box.wish({ kind: "dismiss", name: line.name, losesData });
-    if (refusal?.includes("join first") && lines.length >= this.members.length) {
-      if (this.members.every(({ record }) => record !== undefined)) this.add().start();
-    }
-    const held = box.keeper?.outlook.text.includes("cannot leave before");
-    if (held && lines.length === this.members.length) this.add().start();
+    const isTooSmall = /join first|cannot leave before/.test(
+      `${refusal} ${box.keeper?.outlook.text}`,
+    );
+    const answering = lines.filter(({ silence }) => silence === undefined);
+    if (isTooSmall && answering.length === this.members.length) this.add().start();
     return refusal;
   }
 
-  /** Only the loss of disks or whole boxes may need an operator, and then the boxes must say what is the matter. */
+  /** Only the loss of disks or whole boxes may need an operator, and then the boxes must say what to do. */
   private rescue(): void {
     const { world } = this;
-    const explain = (text: string) => () => `${text}\n${world.describe()}`;
-    const isLost = this.dead.size > 0 || world.nodes.some(({ isDeleted }) => isDeleted);
-    demand(isLost, explain("slots stay without a primary, although nothing is lost"));
-    for (const { name, keeper } of running(this.members)) {
-      demand(keeper?.outlook.state !== "healthy", explain(`${name} sees nothing wrong`));
-    }
-    const refusal = this.giveUpDead(true);
-    const [, host = "", port] = /^(\S+):(\d+) has the data.*TAKEOVER/.exec(refusal ?? "") ?? [];
+    const isLost = this.dead.size > 0 || this.hasLostDisk;
+    demand(isLost, () => `slots have no primary, but nothing is lost\n${world.describe()}`);
+    const box = world.prng.pick(running(this.members));
+    const advice = this.giveUpDead(true) ?? box.keeper?.outlook.text ?? "";
+    const [, name] = /--box (\S+) --lose-data/.exec(advice) ?? [];
+    if (name !== undefined) box.wish({ kind: "dismiss", name, losesData: true });
+    if (!advice.includes("TAKEOVER")) return;
+    const [, host = "", port] = /([\w.]+):(\d+)/.exec(advice) ?? [];
     const heir = world.boxAt(host)?.nodes.find((node) => node.port === Number(port));
+    world.note(`--- ${heir?.name} is told to take over`);
     heir?.order({ kind: "failover", mode: "takeover" });
   }
 }

@@ -23,6 +23,7 @@ export function performStep(
       return;
     }
     case "release":
+      node.cluster.invariants.forget(node.id);
       onEnd(
         node.primaryId === step.primaryId ? node.order({ kind: "replicateNoOne" }) : hasChanged,
       );

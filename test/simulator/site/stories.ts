@@ -36,7 +36,8 @@ function emptiedDisks(site: Site): void {
 
 function otherAddresses(site: Site): void {
   site.found();
-  befall(site, moves, 1 + site.world.prng.below(2), 1500);
+  befall(site, moves, 1 + site.world.prng.below(3), 1500);
+  if (site.world.prng.chance(0.3)) befall(site, outages, 1, 4000);
   site.recover();
 }
 

@@ -88,8 +88,10 @@ export class SiteWorld extends Timeline {
 
   newNode(box: SimBox, port: number): BoxNode {
     const cluster = this.clusterOf(box.siteId);
-    const count = this.nodes.filter((node) => node.box === box).length;
-    const node = new BoxNode(`${box.name}${count}`, box, cluster, port);
+    const earlier = this.nodes.filter((node) => node.box === box);
+    const node = new BoxNode(`${box.name}${earlier.length}`, box, cluster, port);
+    const old = earlier.findLast((each) => each.port === port);
+    for (const host of old ? [old, old.data] : []) this.network.remove(host);
     this.nodes.push(node);
     cluster.nodes.push(node);
     this.network.add(node);
@@ -100,8 +102,6 @@ export class SiteWorld extends Timeline {
   deleteNode(node: BoxNode): void {
     node.isDeleted = true;
     node.cluster.invariants.dropClaims(node.id);
-    this.network.remove(node);
-    this.network.remove(node.data);
   }
 
   nodeOf(id: string | undefined): BoxNode | undefined {
@@ -126,7 +126,7 @@ export class SiteWorld extends Timeline {
       writes: new Writes(bounds, lastFailureMs),
       nodes,
       sabotage: {},
-      appendOnly: false,
+      appendOnly: true,
       losesUnsynced: false,
       clocksJump: false,
       isQuick: this.isQuick,
