@@ -36,7 +36,7 @@ export class Rules {
   constructor(private readonly world: SiteWorld) {}
 
   noteWish(box: SimBox, wish: Wish): void {
-    const { id, site } = box.keeper?.record as BoxRecord;
+    const { id, site } = box.keeper!.record!;
     if (wish.kind === "leave") this.released.add(id);
     if (wish.kind === "stay") this.released.delete(id);
     if (wish.kind !== "dismiss") return;
