@@ -3,7 +3,7 @@
  * that leaves one of the two nodes.
  */
 import { expect } from "bun:test";
-import type { ClusterMember, TestCluster } from "./cluster/cluster.ts";
+import type { NodeLine } from "../../src/resp/node-lines.ts";
 import { hashSlot } from "./hash-slot.ts";
 import { ReplyError, RespClient } from "./resp-client.ts";
 import { pace, within } from "./time.ts";
@@ -15,14 +15,42 @@ const REPLY_WITHIN_MS = 500;
 const PAUSE_MS = 2;
 const BATCH = 1000;
 
+export interface WrittenNode {
+  readonly id: string;
+  readonly host: string;
+  readonly port: number;
+  readonly address: string;
+  /** Its logs. */
+  readonly history: string;
+  readonly clientsPassword?: string;
+  clusterNodes(): Promise<NodeLine[]>;
+}
+
+/** A `TestCluster` or a `TestSite`. */
+export interface WrittenCluster {
+  readonly members: readonly WrittenNode[];
+  readonly runningMembers: readonly WrittenNode[];
+}
+
+export async function connect({ host, port, clientsPassword }: WrittenNode): Promise<RespClient> {
+  const client = await RespClient.connect({ host, port });
+  // If it fails, so does the next command.
+  if (clientsPassword !== undefined) client.call("AUTH", clientsPassword).catch(() => null);
+  return client;
+}
+
 export class ConfirmedWrites {
   /** Each key is written once, so its value never changes. */
   readonly values = new Map<string, string>();
-  private readonly ownerBySlot = new Map<number, ClusterMember>();
+  private readonly ownerBySlot = new Map<number, WrittenNode>();
   private readonly done: Promise<void>[];
   private stopping = false;
 
-  constructor(private readonly cluster: TestCluster) {
+  /** With 0 `replicas`, the primary's reply is enough: for changes that must lose nothing. */
+  constructor(
+    private readonly cluster: WrittenCluster,
+    private readonly replicas = 1,
+  ) {
     this.done = Array.from({ length: CLIENTS }, (_, index) => this.write(index));
   }
 
@@ -36,7 +64,7 @@ export class ConfirmedWrites {
     const values = new Map<string, string>();
     for (let number = 0; number < count; number++) values.set(`filler:${number}`, String(number));
     for (const [owner, keys] of await this.byOwner(values.keys())) {
-      const client = await RespClient.connect(owner);
+      const client = await connect(owner);
       for (let at = 0; at < keys.length; at += BATCH) {
         const batch = keys.slice(at, at + BATCH);
         await client.pipeline(batch.map((key) => ["SET", key, values.get(key)!]));
@@ -55,20 +83,20 @@ export class ConfirmedWrites {
       const { members } = this.cluster;
       const commands = [
         ["SET", key, value],
-        ["WAIT", 1, CONFIRM_WITHIN_MS],
+        ["WAIT", this.replicas, CONFIRM_WITHIN_MS],
       ];
       const first = this.ownerBySlot.get(slot) ?? members[number % members.length]!;
       let replies = await connections.pipeline(first, commands);
       const owner = this.noteOwner(slot, replies?.[0]);
       if (owner !== undefined) replies = await connections.pipeline(owner, commands);
-      if (replies?.[0] === "OK" && Number(replies[1]) >= 1) this.values.set(key, value);
+      if (replies?.[0] === "OK" && Number(replies[1]) >= this.replicas) this.values.set(key, value);
       await pace(PAUSE_MS);
     }
     connections.close();
   }
 
   /** Returns the node that a redirection leads to. */
-  private noteOwner(slot: number, reply: unknown): ClusterMember | undefined {
+  private noteOwner(slot: number, reply: unknown): WrittenNode | undefined {
     if (reply === "OK") return undefined;
     const address = reply instanceof ReplyError && /^MOVED \d+ (.*)$/.exec(reply.message)?.[1];
     const owner = this.cluster.members.find((member) => member.address === address);
@@ -81,7 +109,7 @@ export class ConfirmedWrites {
   async expectKept(what: string): Promise<void> {
     const lost: string[] = [];
     for (const [owner, keys] of await this.byOwner(this.values.keys())) {
-      const client = await RespClient.connect(owner);
+      const client = await connect(owner);
       for (let at = 0; at < keys.length; at += BATCH) {
         const batch = keys.slice(at, at + BATCH);
         const found = await client.pipeline(batch.map((key) => ["GET", key]));
@@ -92,17 +120,19 @@ export class ConfirmedWrites {
       }
       client.close();
     }
-    if (lost.length > 0) for (const { history } of this.cluster.members) console.log(history);
+    if (lost.length > 0)
+      for (const log of new Set(this.cluster.members.map(({ history }) => history)))
+        console.log(log);
     expect(lost, `${what}: confirmed writes are lost`).toEqual([]);
   }
 
-  private async byOwner(keys: Iterable<string>): Promise<Map<ClusterMember, string[]>> {
+  private async byOwner(keys: Iterable<string>): Promise<Map<WrittenNode, string[]>> {
     const owners = await ownersSeenBy(this.cluster);
     return Map.groupBy(keys, (key) => owners(hashSlot(key)));
   }
 }
 
-async function ownersSeenBy(cluster: TestCluster): Promise<(slot: number) => ClusterMember> {
+async function ownersSeenBy(cluster: WrittenCluster): Promise<(slot: number) => WrittenNode> {
   const nodes = await cluster.runningMembers[0]!.clusterNodes();
   return (slot) => {
     const has = ({ first, last }: { first: number; last: number }): boolean =>
@@ -116,17 +146,17 @@ async function ownersSeenBy(cluster: TestCluster): Promise<(slot: number) => Clu
 
 /** One connection to each node, which is opened again after any failure. */
 export class Connections {
-  private readonly clients = new Map<ClusterMember, RespClient>();
+  private readonly clients = new Map<WrittenNode, RespClient>();
 
   /** Returns undefined if the node does not reply in time. */
   async pipeline(
-    member: ClusterMember,
+    member: WrittenNode,
     commands: readonly (readonly (string | number)[])[],
   ): Promise<unknown[] | undefined> {
     let client = this.clients.get(member);
     try {
       if (client?.closed !== false) {
-        client = await within(RespClient.connect(member), REPLY_WITHIN_MS, member.address);
+        client = await within(connect(member), REPLY_WITHIN_MS, member.address);
         this.clients.set(member, client);
       }
       return await within(client.pipeline(commands), REPLY_WITHIN_MS, member.address);

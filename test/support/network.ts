@@ -25,13 +25,15 @@ function ip(space: string | null, ...commands: readonly string[]): string {
 let networks = 0;
 
 export class TestNetwork {
-  readonly places: readonly Place[];
-
   private constructor(
     private readonly bridge: string,
-    private readonly addresses: readonly string[],
-  ) {
-    this.places = addresses.map((host, index) => ({
+    /** Returns the address of the node with this index at the start. There are `NODES_MAX` of them. */
+    readonly address: (index: number) => string,
+    private readonly addresses: string[],
+  ) {}
+
+  get places(): Place[] {
+    return this.addresses.map((host, index) => ({
       host,
       wrapper: ["ip", "netns", "exec", this.space(index)],
     }));
@@ -44,7 +46,11 @@ export class TestNetwork {
     const address = (number: number): string =>
       `198.${18 + (first >> 16)}.${(first >> 8) & 255}.${(first & 255) + number}`;
     const addresses = Array.from({ length: nodes }, (_, index) => address(index + 2));
-    const network = new TestNetwork(`at${process.pid}-${networks++}`, addresses);
+    const network = new TestNetwork(
+      `at${process.pid}-${networks++}`,
+      (index) => address(index + 2),
+      addresses,
+    );
     const { bridge } = network;
     try {
       ip(
@@ -85,6 +91,27 @@ export class TestNetwork {
     ip(this.space(from), ...commands);
   }
 
+  /** Pulls or plugs a node's cable. Without it, nobody hears that its processes end, as when power is lost. */
+  plug(index: number, isPlugged: boolean): void {
+    const cable = `${this.bridge}-${index}`;
+    ip(null, `link set ${cable} ${isPlugged ? `master ${this.bridge}` : "nomaster"}`);
+  }
+
+  /** Gives nodes other addresses of this network, by index. */
+  move(addresses: ReadonlyMap<number, string>): void {
+    for (const [index, address] of addresses) {
+      this.addresses[index] = address;
+      ip(this.space(index), "address flush dev eth0", `address add ${address}/28 dev eth0`);
+    }
+    for (const index of this.addresses.keys()) ip(this.space(index), "neighbour flush dev eth0");
+    ip(null, `neighbour flush dev ${this.bridge}`);
+  }
+
+  /** Gives a node a second address, such as 192.0.2.10/24. Only the other nodes have a route to it. */
+  addAddress(index: number, address: string): void {
+    ip(this.space(index), `address add ${address} dev eth0`);
+  }
+
   /** Makes all connections work again. */
   heal(): void {
     for (const index of this.addresses.keys()) {
@@ -120,7 +147,7 @@ function removeLeftovers(): void {
 }
 
 /** Returns why there can be no networks here, or undefined if there can. */
-function missingReason(): string | undefined {
+export function missingNetwork(): string | undefined {
   if (process.getuid?.() !== 0) return "needs root";
   if (Bun.which("ip") === null) return "no ip here";
   try {
@@ -133,7 +160,7 @@ function missingReason(): string | undefined {
 
 /** Like `test`, for a test that needs a `TestNetwork`. */
 export function testWithNetwork(name: string, body: () => Promise<void>, timeoutMs: number): void {
-  const reason = missingReason();
+  const reason = missingNetwork();
   if (reason === undefined) test(name, body, timeoutMs);
   else test.skip(`${name} (skipped: ${reason})`, () => {});
 }

@@ -1,0 +1,116 @@
+/** An operator changes a site of real boxes while clients write. No write may be lost, confirmed or not. */
+import { expect, test } from "bun:test";
+import { copyFileSync, readlinkSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { countOf } from "../../../src/keeper/ranges.ts";
+import { until } from "../../support/server.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import type { NodeState } from "../../support/site-box.ts";
+import { elapse } from "../../support/time.ts";
+import { underLoad, untilMoreWrites, withReplicasWatched } from "./scenarios.ts";
+
+/** More than the keeper waits after a change, with the node timeout of these tests. */
+const STEADY_MS = 4000;
+
+function expectShares(states: readonly NodeState[], count: number): void {
+  const shares = ownersOf(states).map(({ slots }) => (countOf(slots) * count) / 16_384);
+  expect(shares.map((share) => Math.abs(share - 1) <= 0.02)).toEqual(Array(count).fill(true));
+  expect(states).toHaveLength(2 * count);
+}
+
+const roles = (states: readonly NodeState[]) =>
+  states.map(({ id, primaryId, epoch }) => [id, primaryId, epoch]);
+
+test(
+  "a fourth box gets its share, and leaves again",
+  async () => {
+    await using site = await TestSite.create({ boxes: 4, nodeTimeoutMs: 2000 });
+    await site.found();
+    await underLoad(site, 0, async (writes) => {
+      await writes.fill(30_000);
+      await withReplicasWatched(site, async () => {
+        site.box(3).start();
+        expectShares(await site.untilHealthy(), 4);
+        await site.box(3).must("leave");
+        await until(() => !site.box(3).isRunning, 30_000);
+        expectShares(await site.untilHealthy(), 3);
+      });
+    });
+  },
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a healthy site takes no step, nor does a paused one",
+  async () => {
+    await using site = await TestSite.create({ boxes: 4 });
+    await site.found();
+    const [steps, before] = [site.steps, await site.look()];
+    await elapse(STEADY_MS);
+    expect(site.steps).toEqual(steps);
+
+    const pauser = site.box(1).nodes[1]!;
+    await pauser.must("CONFIG", "SET", "cluster-keeper-paused", "yes");
+    await site.untilOutlook(/^paused/);
+    site.box(3).start();
+    await site.untilOutlook(/^paused/);
+    await elapse(STEADY_MS);
+    expect(site.steps).toEqual(steps);
+    expect(ownersOf(await site.look()).map(({ slots }) => slots)).toEqual(
+      ownersOf(before).map(({ slots }) => slots),
+    );
+    await pauser.must("CONFIG", "SET", "cluster-keeper-paused", "no");
+    expectShares(await site.untilHealthy(), 4);
+  },
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "the secret is changed box by box, without a failover",
+  async () => {
+    await using site = await TestSite.create({ nodeTimeoutMs: 2000 });
+    await site.found();
+    const [old, next] = [site.secret, site.newSecret()];
+    const [steps, before] = [site.steps, await site.look()];
+    await underLoad(site, 0, async () => {
+      for (const secrets of [[old, next], [next]]) {
+        for (const box of site.boxes) {
+          box.writeSecrets(...secrets);
+          // Nodes look at the file once a second.
+          await elapse(1500);
+        }
+      }
+    });
+    expect(roles(await site.untilHealthy())).toEqual(roles(before));
+    expect(site.steps).toEqual(steps);
+    // New connections need the new secret.
+    await site.box(0).must("restart");
+    await site.untilHealthy();
+  },
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a new executable, and atoll restart box by box",
+  async () => {
+    await using site = await TestSite.create({ nodeTimeoutMs: 2000 });
+    await site.found();
+    await underLoad(site, 0, async (writes) => {
+      const next = join(site.directory, "next");
+      copyFileSync(site.program, next);
+      renameSync(next, site.program);
+      for (const box of site.boxes) {
+        await box.must("restart");
+        await untilMoreWrites(writes);
+      }
+      await site.untilHealthy();
+    });
+    const pids = site.boxes.map(({ pid }) => String(pid));
+    for (const node of site.members)
+      pids.push(/process_id:(\d+)/.exec(String(await node.must("INFO", "server")))![1]!);
+    expect(pids.map((pid) => readlinkSync(`/proc/${pid}/exe`))).toEqual(
+      Array(9).fill(site.program),
+    );
+  },
+  SITE_TIMEOUT_MS,
+);

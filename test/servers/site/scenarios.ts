@@ -1,0 +1,105 @@
+/** What the tests of sites and their benchmark both do. */
+import { expect } from "bun:test";
+import type { Prng } from "../../../src/base/prng.ts";
+import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
+import { until } from "../../support/server.ts";
+import { describe, ownersOf, replicasOf, type TestSite } from "../../support/site.ts";
+import type { NodeState, TestBox } from "../../support/site-box.ts";
+import { pace, randomMoment } from "../../support/time.ts";
+
+/** About the time from the last start until all replicas are there. */
+const FOUNDING_MS = 2500;
+
+export function inAnyOrder(boxes: readonly TestBox[], random: Prng): TestBox[] {
+  const rest = [...boxes];
+  return boxes.flatMap(() => rest.splice(random.below(rest.length), 1));
+}
+
+/** Call it just after the last start. Kills a box at some moment of the founding, and starts it again. */
+export async function interruptFounding(site: TestSite, random: Prng): Promise<void> {
+  const victim = random.pick(site.running);
+  await randomMoment(random, FOUNDING_MS);
+  await victim.kill();
+  await randomMoment(random, 500);
+  victim.start();
+}
+
+export async function untilMoreWrites({ values }: ConfirmedWrites): Promise<void> {
+  const wanted = values.size + 100;
+  await until(
+    () => values.size >= wanted,
+    60_000,
+    () => "more confirmed writes",
+  );
+}
+
+/**
+ * Runs `change` while clients write, and checks that no write is lost which so many `replicas` have confirmed. Returns
+ * the number of these writes.
+ */
+export async function underLoad(
+  site: TestSite,
+  replicas: number,
+  change: (writes: ConfirmedWrites) => Promise<void>,
+): Promise<number> {
+  const writes = new ConfirmedWrites(site, replicas);
+  try {
+    await untilMoreWrites(writes);
+    await change(writes);
+    await untilMoreWrites(writes);
+  } finally {
+    await writes.stop();
+  }
+  await site.untilServed();
+  await writes.expectKept("the site");
+  return writes.values.size;
+}
+
+/** Runs `change`, and checks all the time that each shard has a synchronized replica on another box. */
+export async function withReplicasWatched(
+  site: TestSite,
+  change: () => Promise<void>,
+): Promise<void> {
+  const faults: string[] = [];
+  let isOver = false;
+  const watch = async (): Promise<void> => {
+    for (let last = await site.look(); !isOver; await pace(20)) {
+      const states = await site.look();
+      const bare = ownersOf(states).filter((owner) => replicasOf(states, owner).length === 0);
+      if (bare.length === 0) last = states;
+      else if (!bare.every((owner) => changesRoles(last, states, owner))) {
+        faults.push(`${describe(last)}\nand then\n${describe(states)}`);
+      }
+    }
+  };
+  const watching = watch();
+  try {
+    await change();
+  } finally {
+    isOver = true;
+    await watching;
+  }
+  expect(faults[0], "a shard had no synchronized replica").toBeUndefined();
+}
+
+/**
+ * When a replica takes over, the old primary needs a moment to connect to it. Returns true if that is why `owner` has no
+ * replica: a node that had the shard's data is still in the shard, and has not been sent all data again.
+ */
+function changesRoles(
+  last: readonly NodeState[],
+  now: readonly NodeState[],
+  owner: NodeState,
+): boolean {
+  const oldId = last.find(({ id }) => id === owner.id)?.primaryId ?? owner.id;
+  const old = last.find(({ id }) => id === oldId);
+  if (old === undefined) return false;
+  const ids = [old, ...replicasOf(last, old)].map(({ id }) => id);
+  const fullSyncs = (states: readonly NodeState[]): number =>
+    states.reduce((sum, each) => sum + (ids.includes(each.id) ? each.fullSyncs : 0), 0);
+  const staying = now.filter(
+    ({ id, primaryId, slots }) =>
+      ids.includes(id) && (slots.length > 0 || ids.includes(primaryId ?? "")),
+  );
+  return staying.length > 1 && fullSyncs(now) === fullSyncs(last);
+}
