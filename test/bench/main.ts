@@ -2,6 +2,7 @@
  * `npm run bench`: measures Atoll and redis-server alternately, in the same mode. Only the ratios count, because both
  * run on the same machine at the same time.
  */
+
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { executablePath } from "../../build/executable.ts";
@@ -49,6 +50,7 @@ import { measureRest } from "./rest.ts";
 import { measureSaving } from "./saving.ts";
 import { measureSentinel } from "./sentinel.ts";
 import { BenchServer, type Mode } from "./server.ts";
+import { measureSite } from "./site/site.ts";
 import { measureStops } from "./stops.ts";
 import { type BenchTest, TESTS } from "./tests.ts";
 import { measureTls } from "./tls.ts";
@@ -62,14 +64,17 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel,
-                     closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium)
+                     closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium), site (boxes with atoll up --join)
   --only PATTERN     for cost, items and commands: the rows whose names match this regular expression;
-                     for dashboard such names as "open: overview", "nodes: slots" and "keys: node"
+                     for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
+                     for site: "founding", "founding, kill", "fourth", "return" and "idle"
   --pipelines LIST   depths of the pipeline (default 1,16,100)
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
   --nodes N          nodes for dashboard (default 100)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
+  --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
+  --megabytes N      the data when the fourth box comes, for site (default 1024)
   --release PATH     the executable of the last release, for forwarding
 `;
 
@@ -91,6 +96,7 @@ interface Plan {
   readonly release: string | undefined;
   readonly keys: number;
   readonly site: { readonly nodes: number; readonly keys: number };
+  readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
   /** Factor for the number of requests. */
   readonly scale: number;
 }
@@ -112,6 +118,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["sentinel", measureSentinel],
   ["forwarding", measureForwarding],
   ["closed-bus", measureClosedBus],
+  ["site", measureSite],
   // It loads the driver of the browser, which the others do not need.
   [
     "dashboard",
@@ -303,6 +310,8 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       keys: { type: "string" },
       nodes: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
+      gap: { type: "string" },
+      megabytes: { type: "string" },
       release: { type: "string" },
       help: { type: "boolean", short: "h" },
     },
@@ -351,6 +360,10 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     site: {
       nodes: count("--nodes", values.nodes ?? (values.quick ? "10" : "100")),
       keys: count("--keys", values.keys ?? (values.quick ? "500000" : "10000000")),
+    },
+    boxes: {
+      gapMsMax: 1000 * count("--gap", values.gap ?? (values.quick ? "2" : "60")),
+      megabytes: count("--megabytes", values.megabytes ?? (values.quick ? "50" : "1024")),
     },
     scale: values.quick ? 0.3 : 1,
   };

@@ -218,6 +218,10 @@ export class BoxNode implements WrittenNode {
     this.client = undefined;
   }
 
+  async pid(): Promise<number> {
+    return Number(infoText(String(await this.must("INFO", "server")), "process_id"));
+  }
+
   async clusterNodes(): Promise<NodeLine[]> {
     return parseClusterNodes(String(await this.must("CLUSTER", "NODES")));
   }

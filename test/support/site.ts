@@ -18,7 +18,6 @@ import { pace } from "./time.ts";
 
 /** For one test or more. Each wait in it ends earlier, with the logs. */
 export const SITE_TIMEOUT_MS = 600_000;
-const WAIT_MS = 120_000;
 const POLL_MS = 40;
 
 export interface TestSiteOptions {
@@ -28,6 +27,8 @@ export interface TestSiteOptions {
   readonly args?: readonly string[];
   /** Default: one second. */
   readonly nodeTimeoutMs?: number | "default";
+  /** After this time a wait fails. Default: a minute. */
+  readonly waitMs?: number;
 }
 
 let hasNetworks: boolean | undefined;
@@ -39,13 +40,15 @@ export class TestSite implements WrittenCluster {
   /** A link to the executable, by which the boxes call it. */
   readonly program = join(this.directory, "atoll");
   readonly port: number;
+  private readonly waitMs: number;
   private readonly hostsFile = join(this.directory, "hosts");
 
   private constructor(
     executable: string,
     readonly network: TestNetwork | undefined,
-    { boxes = 3, args = [], nodeTimeoutMs = 1000 }: TestSiteOptions,
+    { boxes = 3, args = [], nodeTimeoutMs = 1000, waitMs = 60_000 }: TestSiteOptions,
   ) {
+    this.waitMs = waitMs;
     symlinkSync(executable, this.program);
     // The first port is left out: with it the one for the boxes is free.
     this.port = network === undefined ? freePorts(20) + 1 : 7000;
@@ -141,7 +144,7 @@ export class TestSite implements WrittenCluster {
     const logs = (): string => this.boxes.map(({ history }) => history).join("\n");
     await until(
       isReached,
-      WAIT_MS,
+      this.waitMs,
       () => `the site: ${problem(states)}\n${describe(states)}\n${logs()}`,
     );
     return states;

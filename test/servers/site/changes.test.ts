@@ -105,9 +105,8 @@ test(
       }
       await site.untilHealthy();
     });
-    const pids = site.boxes.map(({ pid }) => String(pid));
-    for (const node of site.members)
-      pids.push(/process_id:(\d+)/.exec(String(await node.must("INFO", "server")))![1]!);
+    const pids = site.boxes.map(({ pid }) => pid);
+    for (const node of site.members) pids.push(await node.pid());
     expect(pids.map((pid) => readlinkSync(`/proc/${pid}/exe`))).toEqual(
       Array(9).fill(site.program),
     );

@@ -1,0 +1,179 @@
+/** A site of boxes with the default settings: its founding, a fourth box, a box that returns, and the cost of a box. */
+import { readFileSync } from "node:fs";
+import { countOf } from "../../../src/keeper/ranges.ts";
+import { underLoad, withReplicasWatched } from "../../servers/site/scenarios.ts";
+import { connect } from "../../support/confirmed-writes.ts";
+import { hashSlot } from "../../support/hash-slot.ts";
+import { ownersOf, TestSite } from "../../support/site.ts";
+import { type NodeState, statusOf } from "../../support/site-box.ts";
+import { elapse } from "../../support/time.ts";
+import { progress, say } from "../pair.ts";
+import { table, verdict } from "../report.ts";
+import { foundingTable } from "./founding.ts";
+
+interface Plan {
+  readonly rounds: number;
+  readonly scale: number;
+  /** Matches "founding", "founding, kill", "fourth", "return" and "idle". */
+  readonly only: RegExp;
+  readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
+}
+
+const VALUE = "x".repeat(1000);
+const BATCH = 3000;
+const JOIN_MS_MAX = 60_000;
+const RETURN_MS_MAX = 30_000;
+const IDLE_MS = 30_000;
+const TICK_MS = 10;
+
+const seconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(1);
+
+async function timed(action: () => Promise<unknown>): Promise<number> {
+  const startedMs = performance.now();
+  await action();
+  return performance.now() - startedMs;
+}
+
+async function fill(site: TestSite, megabytes: number): Promise<void> {
+  const owners = ownersOf(await site.look());
+  const clients = await Promise.all(owners.map(({ node }) => connect(node)));
+  const keyCount = Math.ceil((megabytes * 2 ** 20) / VALUE.length);
+  for (let first = 0; first < keyCount; first += BATCH) {
+    const keys = Array.from({ length: BATCH }, (_, index) => `data:${first + index}`);
+    const byOwner = Map.groupBy(keys, (key) => {
+      const slot = hashSlot(key);
+      return owners.findIndex(({ slots }) =>
+        slots.some((each) => each.first <= slot && slot <= each.last),
+      );
+    });
+    const send = async ([owner, own]: [number, string[]]): Promise<void> => {
+      const replies = await clients[owner]!.pipeline(own.map((key) => ["SET", key, VALUE]));
+      const refusal = replies.find((reply) => reply !== "OK");
+      if (refusal !== undefined) throw new Error(`the site is not filled: ${refusal}`);
+    };
+    await Promise.all([...byOwner].map(send));
+  }
+  for (const client of clients) {
+    await client.must("WAIT", 1, 0);
+    client.close();
+  }
+}
+
+async function countKeys(site: TestSite): Promise<number> {
+  const counts = ownersOf(await site.look()).map(({ node }) => node.must("DBSIZE"));
+  return (await Promise.all(counts)).reduce<number>((sum, count) => sum + Number(count), 0);
+}
+
+const sharesOf = (states: readonly NodeState[]): number[] =>
+  ownersOf(states).map(({ slots }) => countOf(slots));
+
+/** Throws if a write is lost, or a shard has no synchronized replica. */
+async function fourthBoxTable(megabytes: number): Promise<string> {
+  await using site = await TestSite.create({ boxes: 4, nodeTimeoutMs: "default", waitMs: 600_000 });
+  await site.found();
+  await fill(site, megabytes);
+  const filled = await countKeys(site);
+  const rows = [["", "seconds", "slots", "bar"]];
+  const row = async (name: string, milliseconds: number, bar = ""): Promise<void> => {
+    rows.push([name, seconds(milliseconds), sharesOf(await site.look()).join(" "), bar]);
+  };
+  const writes = await underLoad(site, 0, () =>
+    withReplicasWatched(site, async () => {
+      site.box(3).start();
+      const sharedMs = await timed(() =>
+        site.until((states) =>
+          sharesOf(states).every((share) => Math.abs(share / 4096 - 1) <= 0.02)
+            ? undefined
+            : "other shares",
+        ),
+      );
+      await row("each primary has its share", sharedMs, verdict(sharedMs <= JOIN_MS_MAX, "<= 60"));
+      await row("nothing is left to do", sharedMs + (await timed(() => site.untilHealthy())));
+      const leftMs = await timed(() => site.box(3).must("leave"));
+      await row("atoll leave returns", leftMs);
+      await row("nothing is left to do", leftMs + (await timed(() => site.untilHealthy())));
+    }),
+  );
+  const missing = filled + writes - (await countKeys(site));
+  if (missing > 0) throw new Error(`${missing} keys are lost`);
+  const result = `None of ${writes} acknowledged writes was lost, and each shard always had a synchronized replica.`;
+  return `${table(rows)}\n${result}`;
+}
+
+async function returnTable(): Promise<string> {
+  await using site = await TestSite.create({ nodeTimeoutMs: "default" });
+  await site.found();
+  const rows = [
+    [
+      "seconds",
+      "from its loss until all slots are served",
+      "from its start until each box has a primary",
+      "bar",
+    ],
+  ];
+  await underLoad(site, 1, async () => {
+    for (const box of site.boxes) {
+      await box.losePower();
+      const servedMs = await timed(() => site.untilServed());
+      box.start();
+      const backMs = await timed(() => site.untilHealthy());
+      rows.push([
+        box.name,
+        seconds(servedMs),
+        seconds(backMs),
+        verdict(backMs <= RETURN_MS_MAX, "<= 30"),
+      ]);
+    }
+  });
+  return table(rows);
+}
+
+async function idleTable(lengthMs: number): Promise<string> {
+  await using site = await TestSite.create({ nodeTimeoutMs: "default" });
+  await site.found();
+  const box = site.box(0);
+  const pids = [box.pid, ...(await Promise.all(box.nodes.map((node) => node.pid())))];
+  const usedMs = (pid: number): number =>
+    (Number(statusOf(pid)[11]) + Number(statusOf(pid)[12])) * TICK_MS;
+  const megabytes = (pid: number, field: string): string => {
+    const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
+    return (Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(rollup)?.[1]) / 1024).toFixed(0);
+  };
+  // Compilers are busy at first.
+  await elapse(lengthMs);
+  const before = pids.map(usedMs);
+  await elapse(lengthMs);
+  const rows = pids.map((pid, index) => [
+    index === 0 ? "atoll up" : "a node",
+    `${((100 * (usedMs(pid) - before[index]!)) / lengthMs).toFixed(2)} %`,
+    megabytes(pid, "Rss"),
+    megabytes(pid, "Pss_Anon"),
+  ]);
+  return table([["", "of one core", "resident MB", "own MB"], ...rows]);
+}
+
+export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise<void> {
+  const { gapMsMax, megabytes } = boxes;
+  const starts = `From the last start, ${rounds} runs with gaps of up to ${seconds(gapMsMax)} s`;
+  const parts: [name: string, title: string, measure: () => Promise<string>][] = [
+    ["founding", starts, () => foundingTable(rounds, gapMsMax, false)],
+    [
+      "founding, kill",
+      `${starts}, and kill -9 during the founding`,
+      () => foundingTable(rounds, gapMsMax, true),
+    ],
+    [
+      "fourth",
+      `A fourth box comes and leaves, with ${megabytes} MB of values, under load`,
+      () => fourthBoxTable(megabytes),
+    ],
+    ["return", "Each box loses power and returns, under load", returnTable],
+    ["idle", "An idle box", () => idleTable(IDLE_MS * scale)],
+  ];
+  for (const [name, title, measure] of parts.filter(([name]) => only.test(name))) {
+    progress(`site: ${name}`);
+    const text = await measure();
+    progress("");
+    say(`\n${title}\n\n${text}`);
+  }
+}
