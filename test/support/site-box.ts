@@ -1,5 +1,13 @@
 /** One box of a `TestSite`: the process of `atoll up --join`, its folder, and its nodes as a client sees them. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import type { Subprocess } from "bun";
 import { attempt } from "../../src/base/attempt.ts";
@@ -30,6 +38,8 @@ export class TestBox {
   /** The output of all its processes so far. */
   output = "";
   private child: Subprocess<"ignore", "pipe", "pipe"> | undefined;
+  /** The nodes of processes that were killed. */
+  private readonly orphans: number[] = [];
   private readonly nodesByPort = new Map<number, BoxNode>();
 
   constructor(
@@ -119,13 +129,20 @@ export class TestBox {
   /** `kill -9` of the box and all its nodes. */
   async kill(): Promise<void> {
     for (const node of this.nodesByPort.values()) node.disconnect();
+    await this.killAlone();
+    const pids = this.orphans.splice(0).filter((pid) => this.isOwn(pid));
+    for (const pid of pids) attempt(() => process.kill(pid, "SIGKILL"));
+    await until(() => !pids.some(isAlive), 30_000);
+  }
+
+  /** `kill -9` of `atoll up`. Its nodes continue. */
+  async killAlone(): Promise<void> {
     if (!this.isRunning) return;
     // It must not start a node while they are counted.
     this.child!.kill("SIGSTOP");
-    const pids = childrenOf(this.pid);
-    for (const pid of [...pids, this.pid]) attempt(() => process.kill(pid, "SIGKILL"));
+    this.orphans.push(...childrenOf(this.pid));
+    this.child!.kill("SIGKILL");
     await this.child!.exited;
-    await until(() => !pids.some(isAlive), 30_000);
   }
 
   /** The same, but the others' connections fall silent. */
@@ -136,6 +153,12 @@ export class TestBox {
 
   emptyDisk(): void {
     rmSync(this.directory, { recursive: true });
+  }
+
+  /** A process may have ended, and its ID may be another's now. */
+  private isOwn(pid: number): boolean {
+    const directory = attempt(() => readlinkSync(`/proc/${pid}/cwd`));
+    return directory?.startsWith(this.setup.home) === true;
   }
 
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
@@ -205,7 +228,8 @@ export class BoxNode implements WrittenNode {
 
   async must(...args: Argument[]): Promise<Reply> {
     try {
-      if (this.client?.closed !== false) this.client = await connect(this);
+      if (this.client?.closed !== false)
+        this.client = await within(connect(this), CALL_TIMEOUT_MS, this.address);
       return await within(this.client.must(...args), CALL_TIMEOUT_MS, this.address);
     } catch (reason) {
       this.disconnect();

@@ -121,10 +121,18 @@ export class TestSite implements WrittenCluster {
     return this.boxes.flatMap(({ steps }) => steps);
   }
 
-  /** Gives box i the address that box `places[i]` had at the start, or would have had. The names follow. */
-  move(...places: readonly number[]): void {
+  get history(): string {
+    return this.boxes.map(({ history }) => history).join("\n");
+  }
+
+  /** Gives each box the address that the one with this index had at the start, or would have had. The names follow. */
+  move(places: ReadonlyMap<TestBox, number>): void {
     const network = this.network!;
-    network.move(new Map(places.map((place, index) => [index, network.address(place)])));
+    const moves = [...places].map(
+      ([box, at]) => [this.boxes.indexOf(box), network.address(at)] as const,
+    );
+    network.move(new Map(moves));
+    for (const node of this.members) node.disconnect();
     this.writeHosts();
   }
 
@@ -141,11 +149,10 @@ export class TestSite implements WrittenCluster {
       states = await this.look();
       return problem(states) === undefined || pace(POLL_MS).then(() => false);
     };
-    const logs = (): string => this.boxes.map(({ history }) => history).join("\n");
     await until(
       isReached,
       this.waitMs,
-      () => `the site: ${problem(states)}\n${describe(states)}\n${logs()}`,
+      () => `the site: ${problem(states)}\n${describe(states)}\n${this.history}`,
     );
     return states;
   }

@@ -94,7 +94,7 @@ testWithNetwork(
     ]) {
       const writes = await writeToFiles(site);
       await Promise.all(site.boxes.map((box) => box.losePower()));
-      site.move(...places);
+      site.move(new Map(places.map((place, index) => [site.box(index), place])));
       for (const box of site.boxes) box.start();
       const states = await site.untilHealthy();
       await writes.expectKept(`at ${places}`);
