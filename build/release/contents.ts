@@ -27,6 +27,8 @@ export function writeContents(
     "lib/systemd/system/atoll-server.service": fill("system/atoll-server.service"),
     "lib/systemd/system/atoll-server@.service": fill("system/atoll-server@.service"),
     "lib/systemd/system/atoll-sentinel.service": fill("system/atoll-sentinel.service"),
+    "lib/systemd/system/atoll-site.service": fill("system/atoll-site.service"),
+    "share/atoll/atoll-site.default": fill("system/atoll-site.default"),
     "share/atoll/atoll.conf": fill("system/atoll.conf"),
     "share/atoll/sentinel.conf": fill("system/sentinel.conf"),
     "share/atoll/monitoring/alerts.yml": readFileSync(join(root, "build/monitoring/alerts.yml")),

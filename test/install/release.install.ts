@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../build/tools.ts";
 import { outputOf, runProgram } from "../support/programs.ts";
+import { boxAddresses, client, startBox } from "./boxes.ts";
 import { ARM64, emulation, expectKeyAfterKilledPrimary, WITHOUT_AVX } from "./first-cluster.ts";
 import { describeWith, SLOW_MS } from "./needs.ts";
 import { ScratchRoot, scratchRootNeeds } from "./scratch-root.ts";
@@ -66,6 +67,15 @@ describeWith({ programs: ["dpkg-deb"] }, "npm run release", () => {
     ["up --det", "--detach"],
     ["up --dash", "--dashboard-port"],
     ["up -- --maxmemory-po", "--maxmemory-policy"],
+    ["up --jo", "--join"],
+    ["up --secret", "--secret-file"],
+    ["up --wit", "--witness"],
+    ["sec", "secret"],
+    ["secret --pa", "--password"],
+    ["lea", "leave"],
+    ["leave --lose", "--lose-data"],
+    ["rest", "restart"],
+    ["restart --di", "--dir"],
     ["server --appendon", "--appendonly"],
     ["sen", "sentinel"],
     ["sentinel ch", "check"],
@@ -134,10 +144,28 @@ function lifeOfPackage(): void {
     );
   }
 
+  /** The same for `atoll-site`, on a machine of its own that gets `/tmp/site.key` from root. */
+  async function startSiteUnit(address: string) {
+    const unit = await system.sh("cat /usr/lib/systemd/system/atoll-site.service");
+    const value = (key: string) => new RegExp(`^${key}=(.*)`, "m").exec(unit)![1]!;
+    const [data, options] = [`/var/lib/${value("StateDirectory")}`, value("EnvironmentFile")];
+    const box = await startBox(
+      system,
+      `install -d -o atoll -g atoll -m 750 /tmp/${address}/data /tmp/${address}/etc ${data}
+      mount --bind /tmp/${address}/data ${data}; mount --bind /tmp/${address}/etc /etc/atoll
+      install -m 600 /tmp/site.key /etc/atoll/site.key
+      eval "$(sed -e 's/^ATOLL_JOIN=$/&${boxAddresses}/' -e 's/^ATOLL_OPTIONS=$/&"--bind ${address}"/' ${options})"
+      cd ${value("WorkingDirectory")}; umask ${value("UMask")}
+      ${value("ExecStartPre").replace(/^-\+/, "")}
+      exec setpriv --reuid ${value("User")} --regid ${value("Group")} --clear-groups --no-new-privs ${value("ExecStart")}`,
+    );
+    return { ...box, reload: () => box.sh(value("ExecReload").replace(/^\+/, "")) };
+  }
+
   beforeAll(async () => {
     system = await ScratchRoot.create();
     system.copyIn(fileEndingWith(`_${ownPackage}.deb`), "/tmp/atoll.deb");
-    // A stand-in for systemd, with three running units.
+    // A stand-in for systemd, with four running units.
     await system.sh(`mkdir -p /run/systemd/system; cd /usr/local/sbin; : > /run/calls
       printf '#!/bin/sh\\n[ $1 != list-units ] || printf "%%s loaded\\\\n" "$@" | grep ^atoll | sed "s/[*]/7000/"\\n' > systemctl
       printf '#!/bin/sh\\necho "$*" >> /run/calls\\n' > deb-systemd-invoke
@@ -157,13 +185,14 @@ function lifeOfPackage(): void {
       expect(
         await system.sh("stat -c '%U %a' /etc/atoll /etc/atoll/atoll.conf /usr/bin/atoll"),
       ).toBe("atoll 750\natoll 640\nroot 755");
+      expect(await system.sh("stat -c '%U:%G %a' /etc/default/atoll-site")).toBe("root:root 640");
     },
     SLOW_MS,
   );
 
   test("systemd accepts the units", async () => {
     const run = await system.run(
-      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service",
+      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service",
     );
     expect(run.code).toBe(0);
     expect(run.errors).not.toContain("atoll");
@@ -193,6 +222,37 @@ function lifeOfPackage(): void {
     expect(output).not.toContain("other machines can reach");
   });
 
+  test(
+    "the site's unit forms a cluster, takes a new secret and a new executable, and keeps its data",
+    async () => {
+      await system.sh("atoll secret > /tmp/site.key");
+      const cli = client(boxAddresses[0]!, "/etc/atoll/site.key");
+      const boxes = await Promise.all(boxAddresses.map(startSiteUnit));
+      const [first] = boxes as [(typeof boxes)[number]];
+      await first.until("cd /; atoll status");
+      expect(await first.sh(`${cli} set key site`)).toBe("OK");
+
+      await system.sh("atoll secret >> /tmp/site.key");
+      for (const box of boxes) {
+        await box.sh("install -m 600 /tmp/site.key /etc/atoll/site.key");
+        await box.reload();
+      }
+      await first.until(`${cli} get key`);
+
+      const isCurrent = "[ /proc/1/exe -ef /usr/bin/atoll ]";
+      await system.sh("cp /usr/bin/atoll /usr/bin/atoll.new; mv /usr/bin/atoll.new /usr/bin/atoll");
+      await first.sh(`cd /; if ${isCurrent}; then exit 1; fi; atoll restart; ${isCurrent}`);
+      for (const box of boxes) expect(await box.stop()).toBe(0);
+
+      const again = await Promise.all(boxAddresses.map(startSiteUnit));
+      await again[0]!.until("atoll status");
+      expect(await again[0]!.sh(`${cli} get key`)).toBe("site");
+      expect(await system.sh("find /tmp/127.*/data ! -user atoll")).toBe("");
+      expect(await Promise.all(again.map((box) => box.stop()))).toEqual([0, 0, 0]);
+    },
+    SLOW_MS,
+  );
+
   test.each([
     ["atoll.conf", "server", 6379, "appendonly yes"],
     ["sentinel.conf", "sentinel", 26379, "sentinel monitor mymaster 192.168.1.10 6379 2"],
@@ -211,10 +271,12 @@ function lifeOfPackage(): void {
   });
 
   test(
-    "an upgrade keeps the settings, and restarts what runs",
+    "an upgrade keeps the settings, and restarts what runs, except for a box",
     async () => {
       await calls();
-      await system.sh("dpkg -i /tmp/atoll.deb; grep ^maxmemory /etc/atoll/atoll.conf");
+      await system.sh("echo ATOLL_JOIN=a,b,c >> /etc/default/atoll-site");
+      expect(await system.sh("dpkg -i /tmp/atoll.deb")).toContain("atoll restart");
+      await system.sh("grep ^maxmemory /etc/atoll/atoll.conf; grep a,b,c /etc/default/atoll-site");
       await system.sh("grep '^sentinel myid' /etc/atoll/sentinel.conf");
       expect(await calls()).toBe(
         "try-restart atoll-server.service\ntry-restart atoll-server@7000.service\ntry-restart atoll-sentinel.service",
@@ -228,19 +290,20 @@ function lifeOfPackage(): void {
       "dpkg -r atoll; test ! -e /usr/bin/atoll; grep ^maxmemory /etc/atoll/atoll.conf",
     );
     expect(await calls()).toBe(
-      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service",
+      "stop atoll-server.service\nstop atoll-server@7000.service\nstop atoll-sentinel.service\nstop atoll-site.service",
     );
   });
 
   test(
     "purging keeps data and keys, and a new installation loads the data",
     async () => {
-      await system.sh(`touch /etc/atoll/node.key /etc/atoll/7000-more.conf
+      await system.sh(`touch /etc/atoll/node.key /etc/atoll/site.key /etc/atoll/7000-more.conf
+      ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-site.service
       ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-server@7000.service
       ln -s nowhere /etc/systemd/system/multi-user.target.wants/atoll-sentinel.service`);
       expect(await system.sh("dpkg -P atoll")).toContain("Your files in /var/lib/atoll are kept");
-      expect(await system.sh("ls /etc/atoll; find /etc/systemd -name 'atoll*'")).toBe(
-        "7000-more.conf\nnode.key",
+      expect(await system.sh("ls /etc/atoll; find /etc/systemd /etc/default -name 'atoll*'")).toBe(
+        "7000-more.conf\nnode.key\nsite.key",
       );
       await system.sh("dpkg -i /tmp/atoll.deb");
       const servers = [await startUnit("", 6379), await startUnit("7000", 7000)];
