@@ -1,7 +1,17 @@
 /** A lock that lets only one `atoll up` or `atoll down` at a time use a cluster's directory. */
-import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { lockFile } from "../../io/files/file-lock.ts";
+import { isSameFile } from "./node.ts";
 import { suggest } from "./suggestion.ts";
 
 const LOCK = "atoll-up.lock";
@@ -27,7 +37,10 @@ export function lockDirectory(directory: string): DirectoryLock {
   if (lockFile(descriptor) === false) {
     closeSync(descriptor);
     const holder = Number(readFileSync(path, "utf8"));
-    return { held: false, holder: holder > 1 ? holder : undefined };
+    return {
+      held: false,
+      holder: holder > 1 || (holder === 1 && isOpenInFirstProcess(path)) ? holder : undefined,
+    };
   }
   try {
     ftruncateSync(descriptor, 0);
@@ -36,6 +49,12 @@ export function lockDirectory(directory: string): DirectoryLock {
     // The disk is full. The lock is held, but without the process ID.
   }
   return { held: true, release: () => closeSync(descriptor) };
+}
+
+/** In a container, `atoll up` may be process 1. Seen from outside, that number is the machine's init. */
+function isOpenInFirstProcess(path: string): boolean {
+  const descriptors = attempt(() => readdirSync("/proc/1/fd")) ?? [];
+  return descriptors.some((name) => isSameFile(`/proc/1/fd/${name}`, path));
 }
 
 /** `noun` is what runs there. */
