@@ -21,6 +21,7 @@ VOLUME /data
 EXPOSE 6379 16379 26379
 STOPSIGNAL SIGTERM
 # Asks the port in ATOLL_PORT, or else 6379 or 26379; a password is taken from REDISCLI_AUTH.
+# If the container runs a box (atoll up --join), it asks that, and needs neither.
 HEALTHCHECK --interval=10s --timeout=4s --start-period=10s --retries=3 \
   CMD ["/usr/local/bin/atoll", "ping"]
 # There is no USER: build/docker/start.sh changes from root to the user that fits /data.

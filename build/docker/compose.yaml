@@ -1,6 +1,16 @@
-# Six nodes on the ports 7000 to 7005 of this machine: three primaries with one replica each.
+# Two ways to run a cluster. Both need the image: docker build -t atoll .
 #
-#   docker build -t atoll .
+# On several machines, each runs the service `box`, with the same list and the same secret:
+#
+#   (umask 077; docker run --rm atoll secret > site.key)     # once; copy it to each machine
+#   export ATOLL_JOIN=192.0.2.10,192.0.2.11,192.0.2.12 ATOLL_SECRET_FILE=$PWD/site.key
+#   docker compose -f build/docker/compose.yaml up -d box
+#   docker compose -f build/docker/compose.yaml exec box atoll status
+#
+# Name `box` in every command. ATOLL_OPTIONS takes further options of `atoll up`.
+#
+# On one machine, six nodes run on the ports 7000 to 7005: three primaries with one replica each.
+#
 #   docker compose -f build/docker/compose.yaml up -d
 #
 # They listen on 127.0.0.1. To serve other machines, set ATOLL_ADDRESS to an address of this one,
@@ -38,6 +48,23 @@ x-node: &node
     start_period: 5m
 
 services:
+  box:
+    <<: *image
+    # It starts only when it is named, and then alone.
+    profiles: [box]
+    command: up --join "${ATOLL_JOIN:-}" --secret-file /run/secrets/site.key ${ATOLL_OPTIONS:-}
+    secrets: [site.key]
+    volumes: ["box:/data"]
+    # Collects the processes that a killed node leaves behind.
+    init: true
+    restart: unless-stopped
+    stop_grace_period: 5m
+    # Healthy while its own nodes answer, whatever the other boxes do.
+    healthcheck:
+      test: [CMD, atoll, ping, --dir, /data/atoll-data]
+      interval: 5s
+      start_period: 5m
+
   node-7000:
     <<: *node
     environment: { <<: *environment, ATOLL_PORT: "7000" }
@@ -86,7 +113,12 @@ services:
         done
         exec atoll cluster create "$$@" --cluster-replicas 1 --cluster-yes
 
+secrets:
+  site.key:
+    file: ${ATOLL_SECRET_FILE:-/etc/atoll/site.key}
+
 volumes:
+  box:
   node-7000:
   node-7001:
   node-7002:

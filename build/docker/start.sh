@@ -8,7 +8,7 @@ default_id=65532
 name=${0##*/}
 
 case "$name:${1-}" in
-  atoll-entrypoint:* | *-server:* | atoll:server) may_change_owners=yes ;;
+  atoll-entrypoint:* | *-server:* | atoll:server | atoll:up) may_change_owners=yes ;;
   *) may_change_owners=no ;;
 esac
 
@@ -40,6 +40,13 @@ if [ "$*" = "$programs/atoll ping" ] && listens_on 26379 && ! listens_on 6379; t
   export ATOLL_PORT="${ATOLL_PORT-26379}"
 fi
 
+# That of a box. A socket that nobody listens on may be left from a box that was killed.
+if [ "$*" = "$programs/atoll ping" ] && grep -qs /atoll-box.sock /proc/net/unix; then
+  for directory in /data /data/*; do
+    [ ! -S "$directory/atoll-box.sock" ] || set -- "$programs/atoll" ping --dir "$directory"
+  done
+fi
+
 if [ "$(id -u)" != 0 ] || [ "${ATOLL_KEEP_ROOT-}" = yes ]; then exec "$@"; fi
 
 # Prints the server's files that pass the tests of `find` in the arguments. Other files are never
@@ -48,6 +55,10 @@ data_files() {
   find /data/ -mindepth 1 -maxdepth 2 \( -type f -o -type d \) \
     \( -name '*.rdb' -o -name '*.aof' -o -name '*.manifest' -o -name 'nodes*.conf' \
     -o -name appendonlydir \) "$@" 2>/dev/null || true
+  # All in a box's directory is its own, except for the settings, which may be mounted.
+  if [ -f /data/atoll-data/atoll-box.json ]; then
+    find /data/atoll-data \( -type f -o -type d \) ! -name site.conf "$@" 2>/dev/null || true
+  fi
 }
 
 # Groups from `--group-add` stay; that of root does not.
@@ -99,12 +110,12 @@ case "${1##*/} ${2-} $* " in
   *" --sentinel "*) file=${2-} ;;
   *) file= ;;
 esac
-can_write() {
-  setpriv --reuid="$uid" --regid="$gid" "$groups" test -w "$1"
+user_can() {
+  setpriv --reuid="$uid" --regid="$gid" "$groups" test "$@"
 }
 if [ "$file" != "${file%.conf}" ] && [ -f "$file" ] && [ ! -L "$file" ]; then
   directory=$(dirname "$(realpath -- "$file")")
-  if ! can_write "$file" || ! can_write "$directory"; then
+  if ! user_can -w "$file" || ! user_can -w "$directory"; then
     owner=$(stat -c %u "$file")
     if [ "$owner" = 0 ]; then
       chown -h "$uid:$gid" "$file" || true
@@ -115,13 +126,48 @@ if [ "$file" != "${file%.conf}" ] && [ -f "$file" ] && [ ! -L "$file" ]; then
     # Only a directory that Docker or the image has made, never one like /etc.
     case "$(stat -c %u "$directory")" in
       0 | "$default_id")
-        if has_only_settings "$directory" && ! can_write "$directory"; then
+        if has_only_settings "$directory" && ! user_can -w "$directory"; then
           chown "$uid:$gid" "$directory" || true
         fi
         ;;
     esac
   fi
 fi
+
+# A mounted secret has the owner and the mode that it has outside. If the user cannot read it, the
+# program gets a copy. Every later program, such as the health check, brings that up to date.
+copy=/run/atoll-secret/site.key
+origin=/run/atoll-secret/origin
+copy_secret() {
+  cmp -s "$origin" "$copy" && [ "$(stat -c %u "$copy")" = "$uid" ] && return
+  install -o "$uid" -m 400 "$origin" "$copy.$$" && mv -f "$copy.$$" "$copy"
+}
+if [ "$1 ${2-}" = "$programs/atoll up" ]; then
+  previous=
+  for word; do
+    shift
+    case "$previous $word" in
+      "--secret-file "*) file=$word ;;
+      "$previous --secret-file="*) file=${word#*=} ;;
+      *) file= ;;
+    esac
+    previous=$word
+    if [ -f "$file" ] && ! user_can -r "$file" && install -d -m 755 "${copy%/*}" &&
+      ln -sfn "$(realpath -s -- "$file")" "$origin" && copy_secret; then
+      word=${word%"$file"}$copy
+    fi
+    set -- "$@" "$word"
+  done
+elif [ -f "$origin" ]; then
+  copy_secret || true
+  if [ "$(stat -L -c %h "$origin")" = 0 ]; then
+    echo "atoll: the secret file was replaced outside of the container, which still sees the" \
+      "old one. Restart the container." >&2
+  fi
+fi
+
+# It only prints, and must be able to read such a file.
+if [ "$1 ${2-}" = "$programs/atoll secret" ]; then exec "$@"; fi
 
 [ "${HOME-}" != ~root ] || HOME=$(getent passwd "$uid" | cut -d: -f6)
 exec setpriv --reuid="$uid" --regid="$gid" "$groups" --inh-caps=-all --no-new-privs "$@"

@@ -13,10 +13,14 @@ import { TlsOptions, tlsOptionNames, tlsUsage } from "./shared/tls-options.ts";
 const TIMEOUT_MS = 3_000;
 
 const HELP = `usage: atoll ping [-h host] [-p port] [--user name] [-a password] [--tls ...]
+       atoll ping --dir PATH
 
 Sends PING. The exit code is 0 when the server replies PONG, otherwise 1.
 The environment variables ATOLL_PORT and REDISCLI_AUTH (or VALKEYCLI_AUTH) set the default port and
 password. Without ATOLL_PORT the port is 6379.
+
+With --dir it asks the box of atoll up --join in PATH, and needs no password. The exit code is 0
+when the box and its own nodes answer, whatever the other boxes do.
 
 ${tlsUsage}
 `;
@@ -29,6 +33,7 @@ export async function ping(argv: readonly string[]): Promise<number> {
     port: { type: "string", short: "p", default: process.env["ATOLL_PORT"] ?? "6379" },
     password: { type: "string", short: "a" },
     user: { type: "string" },
+    dir: { type: "string" },
     help: { type: "boolean" },
   } as const;
   const values = readOptions(
@@ -49,7 +54,10 @@ export async function ping(argv: readonly string[]): Promise<number> {
   const password = values.password ?? clientVariable("AUTH") ?? "";
   const credentials =
     values.user === undefined ? [password].filter(Boolean) : [values.user, password];
-  const problem = await ask(values.host, port, credentials, tls);
+  const problem =
+    values.dir === undefined
+      ? await ask(values.host, port, credentials, tls)
+      : await (await import("./up/box/health.ts")).healthProblem(values.dir);
   if (problem !== undefined) return reportError("ping", problem);
   // To create `process.stdout` takes as long as all the rest.
   writeSync(1, "PONG\n");

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { root } from "../../build/tools.ts";
 import { until } from "../support/server.ts";
+import { boxAddresses, client, type InstalledBox, startBox } from "./boxes.ts";
 import { describeWith, SLOW_MS } from "./needs.ts";
 import { ScratchRoot, type Served, scratchRootNeeds } from "./scratch-root.ts";
 
@@ -191,6 +192,8 @@ describeWith(
       ["127.0.0.1", ""],
       ["192.0.2.10", "it's a secret"],
     ])("the compose file makes a cluster once, on %s with the password '%s'", testCompose, SLOW_MS);
+
+    test("the compose file's box forms a cluster with two others", testComposeBoxes, SLOW_MS);
   },
 );
 
@@ -198,6 +201,7 @@ interface Service {
   readonly command: readonly string[];
   readonly environment: Readonly<Record<string, string | null>>;
   readonly network_mode: string;
+  readonly profiles?: readonly string[];
 }
 
 async function testCompose(address: string, password: string): Promise<void> {
@@ -207,8 +211,11 @@ async function testCompose(address: string, password: string): Promise<void> {
     .replace(/\$\{ATOLL_ADDRESS:-127.0.0.1\}/g, address)
     .replace(/\$\{ATOLL_DASHBOARD:-no\}/, password === "" ? "no" : "yes")
     .replaceAll("$$", () => "$");
-  const { create, ...nodes } = (Bun.YAML.parse(resolved) as { services: Record<string, Service> })
-    .services;
+  const { services } = Bun.YAML.parse(resolved) as { services: Record<string, Service> };
+  // Compose starts a service with a profile only on request.
+  const { create, ...nodes } = Object.fromEntries(
+    Object.entries(services).filter(([, { profiles }]) => profiles === undefined),
+  );
   const auth = password === "" ? "" : `REDISCLI_AUTH="${password}"`;
   const script = ({ environment }: Service): string => {
     const variables = Object.entries(environment).map(([name, value]) =>
@@ -219,7 +226,7 @@ async function testCompose(address: string, password: string): Promise<void> {
   const up = async (): Promise<{ servers: Served[]; created: string }> => {
     const servers = await Promise.all(
       Object.entries(nodes).map(([name, node]) => {
-        expect(node.network_mode).toBe("host");
+        expect(node).toMatchObject({ network_mode: "host", volumes: [`${name}:/data`] });
         const check = `${auth} atoll ping -h ${address} -p ${node.environment["ATOLL_PORT"]}`;
         const volume = `install -d -o 65532 /data/${name}; cd /data/${name}`;
         return system.serve(check, `${volume}; ${script(node)}`, ...node.command);
@@ -244,4 +251,55 @@ async function testCompose(address: string, password: string): Promise<void> {
   expect(second.created).toBe("");
   expect(await system.sh(`${auth} redis-cli -h ${address} -c -p 7004 get hello`)).toBe("world");
   await Promise.all(second.servers.map((server) => server.stop()));
+}
+
+async function testComposeBoxes(): Promise<void> {
+  const { box: service } = Bun.YAML.parse(
+    readFileSync(join(root, "build/docker/compose.yaml"), "utf8"),
+  ).services;
+  expect(service).toMatchObject({ network_mode: "host", volumes: ["box:/data"] });
+  const secret = `/run/secrets/${service.secrets[0]}`;
+  const ownCheck = service.healthcheck.test.slice(1).join(" ");
+  // Compose fills in the variables and splits the command as a shell does.
+  const up = (address: string): Promise<InstalledBox> =>
+    startBox(
+      system,
+      `ATOLL_JOIN=${boxAddresses} ATOLL_OPTIONS="--bind ${address}"
+      mount --bind /tmp/${address} /data; mount -t tmpfs -o mode=755 none /run
+      install -D /dev/null ${secret}; mount --bind -o ro /tmp/site.key ${secret}
+      cd /data; exec ${entryPoint} ${service.command}`,
+    );
+  await system.sh(`${entryPoint} secret > /tmp/site.key; chmod 600 /tmp/site.key
+    cd /tmp; install -d -o 65532 -g 65532 ${boxAddresses.join(" ")}`);
+  const [address, ...others] = boxAddresses as [string];
+  const cli = client(address, secret);
+
+  // It is healthy while it waits for the others.
+  const first = await up(address);
+  await first.until(`${ownCheck}; ${healthCheck}`);
+  const boxes = [first, ...(await Promise.all(others.map(up)))];
+  await first.until("atoll status");
+  expect(await first.sh(`${ownCheck}; ${healthCheck}; ${cli} set hello world`)).toBe(
+    "PONG\nPONG\nOK",
+  );
+  expect(await first.sh("stat -c '%u' /proc/1 /data/atoll-data/7000 | uniq")).toBe("65532");
+  expect(await system.sh("stat -c '%u %a' /tmp/site.key")).toBe("0 600");
+
+  await system.sh("atoll secret >> /tmp/site.key");
+  for (const box of boxes) await box.sh(ownCheck);
+  await first.until(`${cli} get hello`);
+  await system.sh("sed -i 1d /tmp/site.key");
+  expect(await first.sh(`${ownCheck} 2>&1`)).toContain("Restart the container");
+  await first.sh("atoll restart");
+  for (const box of boxes) expect(await box.stop()).toBe(0);
+
+  // As after root has restored the volume from a backup.
+  await system.sh(`chown -R 0:0 /tmp/${address}`);
+  const again = await Promise.all(boxAddresses.map(up));
+  await again[0]!.until("atoll status");
+  expect(await again[0]!.sh(`${cli} get hello`)).toBe("world");
+  // The end of process 1 may end this command, too.
+  await again[0]!.sh("atoll down").catch(() => {});
+  const ends = [again[0]!.ended, again[1]!.stop(), again[2]!.stop()];
+  expect(await Promise.all(ends)).toEqual([0, 0, 0]);
 }
