@@ -1,0 +1,179 @@
+/** `cluster-secret-users` in real clusters, while the secret is changed. */
+import { expect, test } from "bun:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
+import { Secret } from "../../../src/secret/secret.ts";
+import { fingerprints } from "../../../src/secret/secret-file.ts";
+import { untilPongs } from "../../support/barriers.ts";
+import type { ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
+import { freePort } from "../../support/ports.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { startServer, until } from "../../support/server.ts";
+import {
+  atolls,
+  busField,
+  expectNoFailover,
+  newer,
+  older,
+  passwordOf,
+  refusalsLoggedBy,
+  untilBusField,
+  useClusters,
+} from "./closed-bus.ts";
+
+const { files, start } = useClusters();
+const secretsOf = (texts: string[]) => texts.map((text) => new Secret(text));
+
+/** Each node has a file of its own, and a plain port. The test's connections are older than the password. */
+async function startSite(count: number, primaries: number) {
+  const plainPorts = atolls(count).map(() => freePort());
+  const ownArgs = plainPorts.map((port, index) => [
+    ...files.argumentsFor(index, older),
+    ...["--cluster-plain-port", String(port), "--cluster-bus-site", "site"],
+  ]);
+  const cluster = await start({ kinds: atolls(count), ownArgs, nodeTimeoutMs: 15_000 });
+  for (const member of cluster.members) {
+    await member.must("CONFIG", "SET", "cluster-secret-users", "yes");
+    member.args.push("--cluster-secret-users", "yes");
+  }
+  await cluster.form(primaries);
+  return { cluster, plainPorts };
+}
+
+async function give(cluster: TestCluster, indexes: number[], ...texts: string[]): Promise<void> {
+  for (const index of indexes) files.write(index, ...texts);
+  for (const index of indexes)
+    await untilBusField(cluster.member(index), "secret_fingerprints", fingerprints(secretsOf(texts)));
+}
+
+async function replyTo(port: number, ...login: string[]): Promise<string> {
+  const client = await RespClient.connect({ port });
+  const reply = await client.call(...login);
+  client.close();
+  return String(reply);
+}
+
+/** Makes all nodes log in to each other anew. */
+async function dropLogins({ members }: TestCluster): Promise<void> {
+  for (const member of members) {
+    await member.must("CLIENT", "KILL", "USER", nodesUser);
+    await member.must("CLIENT", "KILL", "USER", "default", "SKIPME", "yes");
+  }
+}
+
+async function moveSlot(cluster: TestCluster, slot: number, from: ClusterMember, to: ClusterMember) {
+  await from.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.id);
+  await cluster.untilAll(`slot ${slot} moved`, async (member) =>
+    (await member.viewOf(to)).slots.some(([first, last]) => first <= slot && slot <= last),
+  );
+}
+
+test("two passes change the secret; replication, slot moves and forwarding work at each stage", async () => {
+  const { cluster, plainPorts } = await startSite(4, 3);
+  const stages: [number[], string[], string][] = [
+    [[0], [older, newer], older],
+    [[1, 2, 3], [older, newer], older],
+    [[1, 3], [newer], newer],
+    [[0, 2], [newer], newer],
+  ];
+  for (const [stage, [indexes, texts, clientSecret]] of stages.entries()) {
+    await give(cluster, indexes, ...texts);
+    await dropLogins(cluster);
+    await cluster.untilOk();
+    await moveSlot(cluster, stage, cluster.member(0), cluster.member(1));
+    await moveSlot(cluster, 6000 + stage, cluster.member(1), cluster.member(0));
+    for (const port of plainPorts) {
+      const client = await RespClient.connect({ port });
+      await client.must("AUTH", passwordOf(clientSecret));
+      for (const key of ["a", "b", "c"]) await client.must("INCR", key);
+      client.close();
+    }
+  }
+  expect(await cluster.callCluster("GET", "b")).toBe("16");
+  expect(await replyTo(cluster.member(0).port, "AUTH", passwordOf(older))).toContain("WRONGPASS");
+  expect((await cluster.member(0).fields("stats")).get("sync_full")).toBe("1");
+  for (const member of cluster.members) {
+    await untilBusField(member, "links_sealed", 6);
+    expect(refusalsLoggedBy(member)).toEqual([]);
+  }
+  expectNoFailover(cluster);
+});
+
+test("a client of the plain port keeps its access while the old secret is removed", async () => {
+  const { cluster, plainPorts } = await startSite(2, 2);
+  await give(cluster, [0, 1], older, newer);
+  const client = await RespClient.connect({ port: plainPorts[0] });
+  await client.must("AUTH", passwordOf(older));
+  await give(cluster, [1], newer);
+  expect(await client.call("SET", "a", "on the other node")).toBe("OK");
+  client.close();
+});
+
+test("the tunnel and the hand-over at a shutdown log in as the nodes' user", async () => {
+  const { cluster, plainPorts } = await startSite(2, 1);
+  const [primary, replica] = cluster.members;
+  await give(cluster, [1], older, newer);
+  const client = await RespClient.connect({ port: plainPorts[1] });
+  expect(String(await client.call("SET", "key", "value"))).toContain("NOAUTH");
+  await client.must("AUTH", passwordOf(older));
+  expect(await client.call("SET", "key", "value")).toBe("OK");
+  client.close();
+  expect(String(await primary.must("CLIENT", "LIST")).split(`user=${nodesUser}`)).toHaveLength(3);
+  await primary.must("CONFIG", "SET", "cluster-failover-on-shutdown", "yes");
+  await primary.running.signal("SIGTERM");
+  expect((await replica.fields("replication")).get("role")).toBe("master");
+});
+
+test("a node that has missed a change is cut off, and returns when its file is right", async () => {
+  const { cluster } = await startSite(2, 1);
+  const [primary, replica] = cluster.members;
+  await give(cluster, [0], newer);
+  expect(await busField(primary, "links_sealed")).toBe("0");
+  await until(() => refusalsLoggedBy(replica).length > 0, 20_000);
+  await primary.must("CLIENT", "KILL", "USER", nodesUser);
+  await replica.running.untilLogged("WRONGPASS", 20_000);
+  files.write(1, "cut");
+  await untilBusField(replica, "secret_file_status", "err");
+  await give(cluster, [1], older, newer);
+  await untilPongs(replica, 1);
+  await cluster.untilOk();
+  expect(replica.log.match(/fewer than 32 characters/g)).toHaveLength(1);
+});
+
+test("no secret or password is stored or shown, and saved users leave the port closed", async () => {
+  const aclFile = files.write("users");
+  const server = await startServer({
+    cluster: true,
+    config: `aclfile ${aclFile}\nloglevel debug\nslowlog-log-slower-than 0\nenable-debug-command yes\n`,
+    args: [...files.argumentsFor("own", older), "--cluster-secret-users", "yes"],
+  });
+  try {
+    const password = nodesPassword(secretsOf([older]), "");
+    const [client, monitor] = [await server.connect(), await server.connect()];
+    await monitor.must("AUTH", passwordOf(older));
+    await monitor.must("MONITOR");
+    await client.must("AUTH", nodesUser, password);
+    await client.must("HELLO", "2", "AUTH", nodesUser, password);
+    for (const words of ["ACL SAVE", "CONFIG REWRITE", "ACL LOAD"]) await client.must(...words.split(" "));
+    expect(await replyTo(server.port, "PING")).toContain("NOAUTH");
+    const shown = [readFileSync(aclFile, "latin1"), readFileSync(join(server.directory, "redis.conf"))];
+    expect(shown.join()).not.toMatch(/#[0-9a-f]{64}|user atoll-node/);
+    for (const words of ["CONFIG GET *", "SLOWLOG GET 100", "INFO everything", "CLUSTER INFO", "ACL LIST"])
+      shown.push(JSON.stringify(await client.must(...words.split(" "))));
+    await client.must("ECHO", "the end");
+    while (!String(shown.at(-1)).includes("the end")) shown.push(String(await monitor.next()));
+
+    writeFileSync(aclFile, "user default on >own ~* +get\n");
+    await client.must("ACL", "LOAD");
+    expect(await replyTo(server.port, "AUTH", "own")).toBe("OK");
+    expect(await replyTo(server.port, "AUTH", passwordOf(older))).toContain("WRONGPASS");
+    await client.call("DEBUG", "PANIC").catch(() => undefined);
+    await server.outputEnded;
+    expect(server.log).toContain("BUG REPORT");
+    for (const hidden of [older.slice(7), passwordOf(older), password])
+      expect(shown.join() + server.log).not.toContain(hidden);
+  } finally {
+    await server.stop();
+  }
+});
