@@ -15,7 +15,6 @@
  * that direction (8), the length and the bytes. Its key follows from the secret, the whole handshake and the sender's
  * role. Numbers are big-endian.
  */
-import { assert } from "../base/assert.ts";
 import { ByteSink } from "../base/byte-sink.ts";
 import { concat, latin1 } from "../base/bytes.ts";
 import { secretsMax } from "../base/limits.ts";
@@ -95,22 +94,33 @@ export class SealedLink {
 
   /** Returns the record to send. Only for a link that has its `secret`. */
   seal(bytes: Uint8Array): Uint8Array {
-    return concat(this.sealInParts(bytes));
+    const sending = this.sending as Tagger;
+    const { length } = bytes;
+    // Unlike a new array, this needs no allocation by the system.
+    const record = Buffer.allocUnsafe(LENGTH_BYTES + length + TAG_BYTES);
+    record.set(bytes, LENGTH_BYTES);
+    record.set(sending.next(bytes), LENGTH_BYTES + length);
+    record.set(sending.length);
+    return record;
   }
 
   /** Does the same without a copy of the bytes. */
   sealInParts(bytes: Uint8Array): Uint8Array[] {
-    assert(this.sending !== undefined, "a record before the end of the handshake");
-    const { length } = bytes;
-    const head = Uint8Array.of(length >>> 24, length >>> 16, length >>> 8, length);
-    return [head, bytes, this.sending.next(bytes)];
+    const sending = this.sending as Tagger;
+    const tag = sending.next(bytes).slice();
+    return [sending.length.slice(), bytes, tag];
   }
 
   /** Takes the next bytes of the stream, cut anywhere. */
   receive(chunk: Uint8Array): Received {
     const received: Received = { records: [] };
     const { held } = this;
-    for (let at = 0; at < chunk.length && this.step !== "ended"; ) {
+    // The usual chunk is one record. An idle server interprets its code, so that each call counts.
+    const { length } = chunk;
+    const isRecord = this.step === "records" && held.length === 0 && length === recordBytes(chunk);
+    if (isRecord && length <= this.options.recordBytesMax)
+      return this.end(received, this.onRecord(chunk, received));
+    for (let at = 0; at < length && this.step !== "ended"; ) {
       let rest = chunk.subarray(at);
       // Most chunks are whole records, which need no copy.
       if (held.length === 0 && rest.length >= this.neededBytes(rest)) {
@@ -122,11 +132,16 @@ export class SealedLink {
         at += missing;
         rest = held.buffer.subarray(0, held.length);
       }
-      const fault = this.take(rest, received);
-      if (fault === undefined) continue;
-      received.fault = fault;
-      this.step = "ended";
+      this.end(received, this.take(rest, received));
     }
+    return received;
+  }
+
+  /** Ends the link if there is a fault. */
+  private end(received: Received, fault: SealFault | undefined): Received {
+    if (fault === undefined) return received;
+    received.fault = fault;
+    this.step = "ended";
     return received;
   }
 
@@ -134,9 +149,7 @@ export class SealedLink {
   private neededBytes(start: Uint8Array): number {
     const { step } = this;
     if (step !== "records" && step !== "ended") return stepBytes[step];
-    if (start.length < LENGTH_BYTES) return LENGTH_BYTES;
-    const length = start[0]! * 2 ** 24 + ((start[1]! << 16) | (start[2]! << 8) | start[3]!);
-    return LENGTH_BYTES + length + TAG_BYTES;
+    return start.length < LENGTH_BYTES ? LENGTH_BYTES : recordBytes(start);
   }
 
   /** Looks at the start of a step or record, and handles it if it is whole. */
@@ -252,19 +265,35 @@ export class SealedLink {
   }
 }
 
+/** Returns the size of the record that starts with these bytes. */
+function recordBytes(start: Uint8Array): number {
+  const length = start[0]! * 2 ** 24 + ((start[1]! << 16) | (start[2]! << 8) | start[3]!);
+  return LENGTH_BYTES + length + TAG_BYTES;
+}
+
 /** Computes the tags of one direction. */
 class Tagger {
   private count = 0;
   private readonly head = new Uint8Array(COUNTER_BYTES + LENGTH_BYTES);
   private readonly fields = new DataView(this.head.buffer);
+  /** The field with the length of the latest record. */
+  readonly length = this.head.subarray(COUNTER_BYTES);
+  /** The runtime wants room for its longest digest. */
+  private readonly digest = new Uint8Array(2 * TAG_BYTES);
+  private readonly tag = this.digest.subarray(0, TAG_BYTES);
+  private readonly keyed: Bun.CryptoHasher;
 
-  constructor(private readonly key: Uint8Array) {}
+  constructor(key: Uint8Array) {
+    this.keyed = new Bun.CryptoHasher("sha256", key);
+  }
 
+  /** The result is valid until the next call. */
   next(bytes: Uint8Array): Uint8Array {
-    const { head, fields } = this;
+    const { fields } = this;
     fields.setUint32(0, this.count / 2 ** 32);
     fields.setUint32(4, this.count++);
     fields.setUint32(COUNTER_BYTES, bytes.length);
-    return new Bun.CryptoHasher("sha256", this.key).update(head).update(bytes).digest();
+    this.keyed.copy().update(this.head).update(bytes).digest(this.digest);
+    return this.tag;
   }
 }

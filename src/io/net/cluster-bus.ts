@@ -1,5 +1,4 @@
 import type { Socket, SocketHandler } from "bun";
-import { concat } from "../../base/bytes.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import { decodeMessage } from "../../cluster/bus/decode.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
@@ -270,21 +269,28 @@ export class TcpClusterBus implements ClusterBus {
       else link.seal = this.guard.newSeal("listening");
     }
     if (link.seal === undefined) {
-      this.onStream(link, chunk);
+      this.onOpenData(link, chunk);
       return;
     }
     const { reply, records, fault } = link.seal.receive(chunk);
     if (reply !== undefined) link.write(reply);
     if (!link.isReady && !link.closed && link.seal.secret !== undefined) this.admit(link);
-    if (records.length > 0)
-      this.onStream(link, records.length === 1 ? records[0]! : concat(records));
+    // Each record is one message.
+    this.onFrames(link, records);
     if (fault !== undefined) this.onEnded(link, this.guard.refuse(link.remoteIp, fault));
   }
 
-  /** Takes bytes that may be trusted as far as the rules demand. */
-  private onStream(link: BusLink, chunk: Uint8Array): void {
-    if (link.closed) return;
+  private onOpenData(link: BusLink, chunk: Uint8Array): void {
     const { frames, reason } = link.framer.push(chunk);
+    this.onFrames(link, frames);
+    if (reason === undefined) return;
+    if (!this.guard.hasSecret && startsSealed(chunk))
+      this.guard.refuse(link.remoteIp, "no-own-secret");
+    this.onEnded(link, `Bad message length or signature received: ${reason}`);
+  }
+
+  private onFrames(link: BusLink, frames: readonly Uint8Array[]): void {
+    if (link.closed) return;
     const messages: BusMessage[] = [];
     for (const frame of frames) {
       const decoded = decodeMessage(frame);
@@ -293,10 +299,6 @@ export class TcpClusterBus implements ClusterBus {
       else this.events?.onBadMessage(link.id, decoded.reason);
     }
     if (messages.length > 0) this.events?.onMessages(link.id, messages);
-    if (reason === undefined) return;
-    if (!this.guard.hasSecret && startsSealed(chunk))
-      this.guard.refuse(link.remoteIp, "no-own-secret");
-    this.onEnded(link, `Bad message length or signature received: ${reason}`);
   }
 
   /** The other end has closed the link. A node without a secret does that when it gets a hello. */

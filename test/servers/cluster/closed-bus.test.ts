@@ -198,6 +198,21 @@ test("silent strangers do not keep members out, are unknown to the cluster, and 
   expect(refusalsLoggedBy(member)).toEqual([]);
 });
 
+test("a node in a long script accepts a sealed link, and answers on it", async () => {
+  const args = [...secret, "--busy-reply-threshold", "10"];
+  const cluster = await start({ kinds: atolls(2), args, nodeTimeoutMs: 15_000 });
+  await cluster.form(2);
+  const [busy, other] = cluster.members;
+  await other.kill();
+  const client = await busy.running.connect();
+  client.call("EVAL", "while true do end", "0").catch(() => undefined);
+  await until(async () => String(await busy.call("PING")).includes("BUSY"), 20_000);
+  await other.start();
+  await untilPongs(other, 1);
+  await busy.must("SCRIPT", "KILL");
+  client.close();
+});
+
 test("a closed cluster with TLS carries long messages, and fails over", async () => {
   const authority = new TestAuthority();
   const tls = [...authority.serverArguments, "--tls-cluster", "yes", "--tls-replication", "yes"];

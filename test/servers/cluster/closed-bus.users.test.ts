@@ -44,7 +44,11 @@ async function startSite(count: number, primaries: number) {
 async function give(cluster: TestCluster, indexes: number[], ...texts: string[]): Promise<void> {
   for (const index of indexes) files.write(index, ...texts);
   for (const index of indexes)
-    await untilBusField(cluster.member(index), "secret_fingerprints", fingerprints(secretsOf(texts)));
+    await untilBusField(
+      cluster.member(index),
+      "secret_fingerprints",
+      fingerprints(secretsOf(texts)),
+    );
 }
 
 async function replyTo(port: number, ...login: string[]): Promise<string> {
@@ -62,10 +66,15 @@ async function dropLogins({ members }: TestCluster): Promise<void> {
   }
 }
 
-async function moveSlot(cluster: TestCluster, slot: number, from: ClusterMember, to: ClusterMember) {
+async function moveSlot(
+  cluster: TestCluster,
+  slot: number,
+  from: ClusterMember,
+  to: ClusterMember,
+) {
   await from.must("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.id);
   await cluster.untilAll(`slot ${slot} moved`, async (member) =>
-    (await member.viewOf(to)).slots.some(([first, last]) => first <= slot && slot <= last),
+    (await member.viewOf(to)).slots.some(({ first, last }) => first <= slot && slot <= last),
   );
 }
 
@@ -155,11 +164,21 @@ test("no secret or password is stored or shown, and saved users leave the port c
     await monitor.must("MONITOR");
     await client.must("AUTH", nodesUser, password);
     await client.must("HELLO", "2", "AUTH", nodesUser, password);
-    for (const words of ["ACL SAVE", "CONFIG REWRITE", "ACL LOAD"]) await client.must(...words.split(" "));
+    for (const words of ["ACL SAVE", "CONFIG REWRITE", "ACL LOAD"])
+      await client.must(...words.split(" "));
     expect(await replyTo(server.port, "PING")).toContain("NOAUTH");
-    const shown = [readFileSync(aclFile, "latin1"), readFileSync(join(server.directory, "redis.conf"))];
+    const shown = [
+      readFileSync(aclFile, "latin1"),
+      readFileSync(join(server.directory, "redis.conf")),
+    ];
     expect(shown.join()).not.toMatch(/#[0-9a-f]{64}|user atoll-node/);
-    for (const words of ["CONFIG GET *", "SLOWLOG GET 100", "INFO everything", "CLUSTER INFO", "ACL LIST"])
+    for (const words of [
+      "CONFIG GET *",
+      "SLOWLOG GET 100",
+      "INFO everything",
+      "CLUSTER INFO",
+      "ACL LIST",
+    ])
       shown.push(JSON.stringify(await client.must(...words.split(" "))));
     await client.must("ECHO", "the end");
     while (!String(shown.at(-1)).includes("the end")) shown.push(String(await monitor.next()));
