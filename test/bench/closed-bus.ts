@@ -2,13 +2,13 @@
  * The processor time of an idle cluster of six nodes, with and without a secret. Both clusters run at the same time, so
  * the machine disturbs both alike. Each round starts new ones, because the rhythm of their pings is a matter of chance.
  */
-import { readdirSync, readFileSync } from "node:fs";
 import { newSecretText } from "../../src/secret/secret.ts";
 import { TestCluster } from "../support/cluster/cluster.ts";
 import { SecretFiles } from "../support/cluster/secrets.ts";
 import { elapse } from "../support/time.ts";
 import { progress, say } from "./pair.ts";
 import { median, table, times, verdict } from "./report.ts";
+import { cpuMsOf } from "./server.ts";
 
 const RATIO_MAX = 1.05;
 const NODE_TIMEOUT_MS = 15_000;
@@ -16,14 +16,8 @@ const NODE_TIMEOUT_MS = 15_000;
 const SETTLE_MS = 2 * NODE_TIMEOUT_MS;
 const WATCH_MS = 60_000;
 
-/** Returns the time of all threads of all nodes. */
 function cpuMs({ members }: TestCluster): number {
-  const files = members.flatMap(({ pid }) =>
-    readdirSync(`/proc/${pid}/task`).map((thread) => `/proc/${pid}/task/${thread}/schedstat`),
-  );
-  return (
-    files.reduce((sum, file) => sum + Number.parseInt(readFileSync(file, "latin1"), 10), 0) / 1e6
-  );
+  return members.reduce((sum, { pid }) => sum + cpuMsOf(pid), 0);
 }
 
 /** Returns the percent of a core for each list of arguments. */
@@ -53,7 +47,9 @@ export async function measureClosedBus({ rounds }: { readonly rounds: number }):
     const secret = files.argumentsFor("site", newSecretText());
     for (let count = 1; count <= rounds; count++) {
       progress(`closed bus: round ${count} of ${rounds}`);
-      const [open, closed] = await round([[], secret]);
+      // The cluster that starts first has had longer to settle.
+      const [open, closed] =
+        count % 2 === 1 ? await round([[], secret]) : (await round([secret, []])).reverse();
       ratios.push(closed / open);
       rows.push([String(count), open.toFixed(3), closed.toFixed(3), times(closed / open), ""]);
     }

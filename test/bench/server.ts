@@ -31,6 +31,17 @@ const CPUCLOCK_SCHED = 2;
 const library = systemFunctions({
   clock_gettime: { args: [FFIType.i32, FFIType.ptr], returns: FFIType.i32 },
 });
+
+/** Returns the processor time used so far, user and system, in milliseconds. /proc would round it to 10 ms. */
+export function cpuMsOf(pid: number): number {
+  // Has its own ArrayBuffer, because the memory of a small typed array may move.
+  const time = new BigInt64Array(new ArrayBuffer(16));
+  const clock = (~pid << 3) | CPUCLOCK_SCHED;
+  if (library?.clock_gettime(clock, ptr(time)) !== 0) {
+    throw new Error(`process ${pid}: no clock of its processor time`);
+  }
+  return Number(time[0]) * 1000 + Number(time[1]) / 1e6;
+}
 const READY_WITHIN_MS = 20_000;
 const CLUSTER_OK_WITHIN_MS = 20_000;
 
@@ -77,15 +88,8 @@ export class BenchServer {
     return server;
   }
 
-  /** Processor time used so far, user and system, in milliseconds. /proc would round it to 10 ms. */
   get cpuMs(): number {
-    // Has its own ArrayBuffer, because the memory of a small typed array may move.
-    const time = new BigInt64Array(new ArrayBuffer(16));
-    const clock = (~this.#child.pid << 3) | CPUCLOCK_SCHED;
-    if (library?.clock_gettime(clock, ptr(time)) !== 0) {
-      throw new Error(`${this.name}: no clock of its processor time`);
-    }
-    return Number(time[0]) * 1000 + Number(time[1]) / 1e6;
+    return cpuMsOf(this.#child.pid);
   }
 
   /** What the server has logged so far. */

@@ -1,4 +1,4 @@
-import type { Socket, SocketHandler } from "bun";
+import type { SocketHandler } from "bun";
 import { SendQueue } from "../../base/send-queue.ts";
 import { decodeMessage } from "../../cluster/bus/decode.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
@@ -6,15 +6,15 @@ import type { BusMessage } from "../../cluster/bus/message.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import type { BusEvents, ClusterBus, LinkBuffers } from "../../node/cluster/ports.ts";
 import { startsSealed } from "../../secret/sealed.ts";
-import { type Channel, type ChannelHandler, socketHandler } from "../../tls/runtime-socket.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
 import { StandIn } from "../epoll/stand-in.ts";
 import type { EventLoop } from "../event-loop.ts";
 import { BusGuard, type BusRules } from "./bus-guard.ts";
 import { BusLink } from "./bus-link.ts";
+import { inboundHandlers, type LinkEvents, outboundHandlers } from "./bus-sockets.ts";
 import { type Listening, listenOnAll } from "./listen.ts";
 import type { ServerTls } from "./server-tls.ts";
-import { connectFrom, isDisconnected, throwIfBug } from "./socket.ts";
+import { connectFrom } from "./socket.ts";
 
 /**
  * The sockets of the cluster bus: listens, connects, splits streams into messages, and passes them to the node. The
@@ -31,6 +31,18 @@ export class TcpClusterBus implements ClusterBus {
   /** Messages to send after this turn's replies to clients. */
   private queue: { readonly link: BusLink; readonly message: BusMessage }[] = [];
   private readonly standIn: StandIn<BusLink> | undefined;
+  private readonly linkEvents: LinkEvents = {
+    newInbound: () => {
+      this.openedCount++;
+      return new BusLink(this.nextInbound--);
+    },
+    onConnected: (link) => this.onConnected(link),
+    onData: (link, chunk) => this.onData(link, chunk),
+    onLost: (link, reason) => {
+      if (link === undefined) this.openedCount++;
+      else if (!link.closed) this.onLost(link, reason);
+    },
+  };
 
   constructor(
     private readonly loop: Pick<EventLoop, "soon">,
@@ -53,7 +65,10 @@ export class TcpClusterBus implements ClusterBus {
       addresses,
       port,
       (options) =>
-        Bun.listen<BusLink>({ ...options, socket: this.tracked(this.inboundHandlers()) }),
+        Bun.listen<BusLink>({
+          ...options,
+          socket: this.tracked(inboundHandlers(this.tls, this.linkEvents)),
+        }),
       (address, reason) => {
         fault = `${address}: bind: ${reason}`;
       },
@@ -68,7 +83,8 @@ export class TcpClusterBus implements ClusterBus {
   }
 
   serveNow(): void {
-    for (const listening of this.listeners) this.standIn?.accept(listening, this.inboundHandlers());
+    for (const listening of this.listeners)
+      this.standIn?.accept(listening, inboundHandlers(this.tls, this.linkEvents));
     this.standIn?.read();
     this.sendQueued();
   }
@@ -108,7 +124,7 @@ export class TcpClusterBus implements ClusterBus {
       hostname,
       port,
       data: link,
-      socket: this.tracked(this.outboundHandlers()),
+      socket: this.tracked(outboundHandlers(this.tls, this.linkEvents)),
     });
   }
 
@@ -168,9 +184,9 @@ export class TcpClusterBus implements ClusterBus {
     const isClosing = guard.hasSecret && !hadSecret;
     const ready = [...this.links.values()].filter(({ isReady }) => isReady);
     const ending = ready.filter((link) => isClosing || !guard.allows(link));
-    // A handshake that has begun follows the old rules.
-    for (const link of [...ending, ...guard.unprovenLinks])
-      this.onEnded(link, "the secrets have changed");
+    // Otherwise handshakes go on: their other ends would take the close for the lack of a secret.
+    if (!guard.hasSecret) ending.push(...guard.unprovenLinks);
+    for (const link of ending) this.onEnded(link, rulesChanged);
   }
 
   closeOverdue(): void {
@@ -184,46 +200,8 @@ export class TcpClusterBus implements ClusterBus {
     return { sealed, open: ready.length - sealed, refused: this.guard.refusedCount };
   }
 
-  private inboundHandlers(): SocketHandler<BusLink> {
-    return socketHandler(() => this.tls?.forPeer("tls-cluster", "server"), {
-      ...this.commonHandlers(),
-      open: (socket, channel) => {
-        if (isDisconnected(socket)) {
-          socket.terminate();
-          return;
-        }
-        const link = new BusLink(this.nextInbound--);
-        this.openedCount++;
-        socket.data = link;
-        socket.setKeepAlive(true, keepAliveMs);
-        this.onConnected(socket, channel);
-      },
-    });
-  }
-
-  private outboundHandlers(): SocketHandler<BusLink> {
-    return socketHandler(() => this.tls?.forPeer("tls-cluster", "client"), {
-      ...this.commonHandlers(),
-      open: (socket, channel) => {
-        const link = socket.data;
-        if (link.closed) {
-          socket.terminate();
-          return;
-        }
-        link.socket = channel;
-        if (isDisconnected(socket)) this.onEnded(link, "connection closed");
-        else this.onConnected(socket, channel);
-      },
-    });
-  }
-
-  private onConnected(socket: Socket<BusLink>, channel: Channel): void {
+  private onConnected(link: BusLink): void {
     const { guard } = this;
-    const link = socket.data;
-    link.socket = channel;
-    link.localIp = socket.localAddress;
-    link.remoteIp = socket.remoteAddress;
-    socket.setNoDelay(true);
     if (!guard.hasSecret || (link.isSecondTry && guard.allows(link))) {
       this.admit(link);
       return;
@@ -245,25 +223,7 @@ export class TcpClusterBus implements ClusterBus {
     else this.events?.onLinkOpened(id, localIp, remoteIp);
   }
 
-  private commonHandlers(): Omit<ChannelHandler<BusLink>, "open"> {
-    return {
-      data: (socket, chunk) => this.onData(socket.data, chunk),
-      drain: (socket) => socket.data?.flush(),
-      close: (socket, tlsFault) => {
-        if (socket.data === undefined) this.openedCount++;
-        if (tlsFault !== undefined && !isDisconnected(socket))
-          this.tls?.logBusFault(socket.remoteAddress, tlsFault);
-        this.onLost(socket.data, tlsFault ?? "connection closed");
-      },
-      error: (socket, reason) => {
-        throwIfBug(reason);
-        this.onLost(socket.data, reason.message);
-      },
-    };
-  }
-
-  private onData(link: BusLink | undefined, chunk: Uint8Array): void {
-    if (link === undefined || link.closed) return;
+  private onData(link: BusLink, chunk: Uint8Array): void {
     if (!link.isReady && link.seal === undefined) {
       if (this.guard.allows(link) && !startsSealed(chunk)) this.admit(link);
       else link.seal = this.guard.newSeal("listening");
@@ -274,7 +234,10 @@ export class TcpClusterBus implements ClusterBus {
     }
     const { reply, records, fault } = link.seal.receive(chunk);
     if (reply !== undefined) link.write(reply);
-    if (!link.isReady && !link.closed && link.seal.secret !== undefined) this.admit(link);
+    if (!link.isReady && !link.closed && link.seal.secret !== undefined) {
+      if (this.guard.allows(link)) this.admit(link);
+      else this.onEnded(link, rulesChanged);
+    }
     // Each record is one message.
     this.onFrames(link, records);
     if (fault !== undefined) this.onEnded(link, this.guard.refuse(link.remoteIp, fault));
@@ -302,8 +265,7 @@ export class TcpClusterBus implements ClusterBus {
   }
 
   /** The other end has closed the link. A node without a secret does that when it gets a hello. */
-  private onLost(link: BusLink | undefined, reason: string): void {
-    if (link === undefined || link.closed) return;
+  private onLost(link: BusLink, reason: string): void {
     const { target, seal, early } = link;
     if (target === undefined || seal === undefined || seal.otherHello !== undefined) {
       this.onEnded(link, reason);
@@ -332,5 +294,4 @@ export class TcpClusterBus implements ClusterBus {
 
 /** With more messages than this, the queue is sent before the end of the turn: those of PUBLISH may be long. */
 const queueMax = 64;
-/** TCP detects dead inbound links. The interval is twice the usual node timeout. */
-const keepAliveMs = 30_000;
+const rulesChanged = "the secrets have changed";

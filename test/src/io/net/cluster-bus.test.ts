@@ -1,9 +1,13 @@
 /** Tests when bus messages are sent: after the replies of the same turn, and before their link is closed. */
 import { expect, test } from "bun:test";
+import { connect } from "node:net";
 import { HEADER_BYTES } from "../../../../src/cluster/bus/layout.ts";
 import { TcpClusterBus } from "../../../../src/io/net/cluster-bus.ts";
 import type { BusEvents } from "../../../../src/node/cluster/ports.ts";
+import { SealedLink } from "../../../../src/secret/sealed.ts";
+import { Secret } from "../../../../src/secret/secret.ts";
 import { plainMessage } from "../../../support/cluster/messages.ts";
+import { freePort } from "../../../support/ports.ts";
 
 const nothing = (): void => undefined;
 
@@ -44,3 +48,39 @@ test("messages are sent at the end of the turn, or before their link is closed",
   bus.close();
   peer.stop(true);
 });
+
+test.each([
+  ["is added", ["older", "newer"], 1],
+  ["is removed", ["newer"], 0],
+])(
+  "a handshake goes on while a secret %s, and the new rules decide",
+  async (_name, texts, admitted) => {
+    const bus = new TcpClusterBus({ soon: nothing });
+    const rules = { secrets: [new Secret("older")], site: "", acceptsOpen: false };
+    const opened: number[] = [];
+    const port = freePort();
+    bus.setRules(rules);
+    bus.listen(["127.0.0.1"], port, {
+      onInboundOpened: (id) => opened.push(id),
+      onLinkClosed: nothing,
+      sendBufferLimit: () => 0,
+    });
+    const link = new SealedLink({
+      ...rules,
+      role: "connecting",
+      purpose: "bus",
+      recordBytesMax: 0,
+    });
+    const socket = connect(port, "127.0.0.1");
+    socket.write(link.hello);
+    for await (const chunk of socket) {
+      const { reply } = link.receive(chunk);
+      if (reply === undefined) break;
+      bus.setRules({ ...rules, secrets: texts.map((text) => new Secret(text)) });
+      socket.write(reply);
+    }
+    bus.close();
+    expect(link.secret).toBeDefined();
+    expect(opened).toHaveLength(admitted);
+  },
+);
