@@ -178,7 +178,7 @@ test("a message is read only with a right tag, also after a right proof", async 
     }
     return (await member.clusterNodes()).length;
   };
-  expect(await sendMeet((record) => record.fill(0, -4))).toBe(1);
+  expect(await sendMeet((record) => record.fill(0, record.length - 4))).toBe(1);
   expect(await sendMeet((record) => record)).toBe(2);
 });
 

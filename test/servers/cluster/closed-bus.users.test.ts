@@ -31,6 +31,7 @@ async function startSite(count: number, primaries: number) {
   const ownArgs = plainPorts.map((port, index) => [
     ...files.argumentsFor(index, older),
     ...["--cluster-plain-port", String(port), "--cluster-bus-site", "site"],
+    ...["--aclfile", files.write("no-users")],
   ]);
   const cluster = await start({ kinds: atolls(count), ownArgs, nodeTimeoutMs: 15_000 });
   for (const member of cluster.members) {
@@ -127,6 +128,8 @@ test("the tunnel and the hand-over at a shutdown log in as the nodes' user", asy
   expect(String(await client.call("SET", "key", "value"))).toContain("NOAUTH");
   await client.must("AUTH", passwordOf(older));
   expect(await client.call("SET", "key", "value")).toBe("OK");
+  for (const member of cluster.members) await member.must("ACL", "LOAD");
+  expect(await client.call("GET", "key")).toBe("value");
   client.close();
   expect(String(await primary.must("CLIENT", "LIST")).split(`user=${nodesUser}`)).toHaveLength(3);
   await primary.must("CONFIG", "SET", "cluster-failover-on-shutdown", "yes");

@@ -84,6 +84,20 @@ describe("the watcher", () => {
     }
   });
 
+  test("notices a new directory behind a link, as Kubernetes mounts secrets", () => {
+    const { path, checks } = watch("mounted");
+    const data = join(directory, "..data");
+    rmSync(path);
+    symlinkSync(join(data, "key"), path);
+    for (const text of [b, c]) {
+      const version = mkdtempSync(join(directory, "..version"));
+      writeFileSync(join(version, "key"), text, { mode: 0o440 });
+      symlinkSync(version, `${data}.new`);
+      renameSync(`${data}.new`, data);
+      expect(checks()).toEqual([printsOf(text)]);
+    }
+  });
+
   test("keeps the last good secrets, and reports each problem once", () => {
     const { path, watcher, checks } = watch("spoilt");
     writeFileSync(path, b.slice(0, 50));

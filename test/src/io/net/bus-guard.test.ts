@@ -10,7 +10,10 @@ import { BusLink } from "../../../../src/io/net/bus-link.ts";
 
 function newGuard() {
   const world = { nowMs: 0, lines: [] as string[] };
-  const guard = new BusGuard((line) => world.lines.push(line), () => world.nowMs);
+  const guard = new BusGuard(
+    (line) => world.lines.push(line),
+    () => world.nowMs,
+  );
   return { world, guard };
 }
 
@@ -24,12 +27,17 @@ test("the address with the most waiting links loses its oldest", () => {
     if (victim !== undefined) guard.endWait(victim);
     return victim ?? [];
   });
-  expect(closed.map((link) => strangers.indexOf(link))).toEqual([...Array(unprovenLinksMax + 1).keys()]);
+  expect(closed.map((link) => strangers.indexOf(link))).toEqual([
+    ...Array(unprovenLinksMax + 1).keys(),
+  ]);
 });
 
 test("a node's own links to a large cluster push nothing out", () => {
   const { guard } = newGuard();
-  const links = Array.from({ length: 2 * unprovenLinksMax }, (_, id) => new BusLink(id, { host: "a", port: 1 }));
+  const links = Array.from(
+    { length: 2 * unprovenLinksMax },
+    (_, id) => new BusLink(id, { host: "a", port: 1 }),
+  );
   expect([...links, linkFrom("member")].flatMap((link) => guard.beginWait(link) ?? [])).toEqual([]);
 });
 

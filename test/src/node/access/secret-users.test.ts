@@ -12,7 +12,8 @@ function nodeWith(...secrets: Secret[]) {
   const node = wholeNode();
   const admin = linkClient(node);
   node.access.setSecretUsers(secretUsers(secrets, "site"));
-  const admits = (...login: string[]) => linkClient(node).say(`AUTH ${login.join(" ")}`) === "+OK\r\n";
+  const admits = (...login: string[]) =>
+    linkClient(node).say(`AUTH ${login.join(" ")}`) === "+OK\r\n";
   return { node, admin, admits };
 }
 
@@ -76,7 +77,10 @@ test("a stored user with the name of the nodes' user gains nothing", () => {
 
 test("a node logs in as the nodes' user unless it has a masterauth", () => {
   const { node, admin } = nodeWith(older, newer);
-  expect(peerLogin(node)).toEqual({ user: nodesUser, password: nodesPassword([older, newer], "site") });
+  expect(peerLogin(node)).toEqual({
+    user: nodesUser,
+    password: nodesPassword([older, newer], "site"),
+  });
   admin.say("CONFIG SET masterauth own");
   expect(peerLogin(node)).toEqual({ user: "", password: "own" });
 });
