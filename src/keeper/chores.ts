@@ -44,9 +44,8 @@ export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect
 
 /** Returns true if the slots of this lost node may begin again without keys. */
 export function isAbandoned(survey: Survey, id: string): boolean {
-  const { abandoned, wasWhole } = survey.site;
   const hasCopy = survey.followersOf(id).some(({ hasKeys }) => hasKeys);
-  return !hasCopy && (abandoned.includes(id) || !wasWhole);
+  return !hasCopy && (survey.site.abandoned.includes(id) || survey.isUnused);
 }
 
 /** Returns true while each founder takes the slots of its seat. After a loss, the keeper gives them out. */

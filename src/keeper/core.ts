@@ -9,7 +9,7 @@ import { farewells, firstSlots, meetings } from "./chores.ts";
 import { Contacts } from "./contacts.ts";
 import { decide, isWhole, restart } from "./decide.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
-import { searchSite } from "./founding.ts";
+import { isSameList, searchSite } from "./founding.ts";
 import {
   absenceTimeouts,
   busyPauseMs,
@@ -122,14 +122,13 @@ export class Keeper {
   }
 
   onCall(caller: BoxReport, ip: string, nowMs: number): BoxReport {
-    if (
-      caller.runId !== this.runId &&
-      caller.site !== undefined &&
-      caller.site.id === this.record?.site.id
-    ) {
-      this.book.onCall(caller, ip, nowMs);
-      this.backing.hear(caller, nowMs);
-    }
+    const { record, runId, settings } = this;
+    if (caller.runId === runId || caller.site === undefined) return this.report();
+    const isMember = caller.site.id === record?.site.id;
+    // All boxes of the list may have lost their disks, while one that joined later has the site.
+    const isGuide = record === undefined && isSameList(caller.list, settings.list);
+    if (isMember || isGuide) this.book.onCall(caller, ip, nowMs);
+    if (isMember) this.backing.hear(caller, nowMs);
     return this.report();
   }
 
@@ -193,12 +192,12 @@ export class Keeper {
 
   private saving(before: BoxRecord | undefined): KeeperEffect[] {
     const { record } = this;
-    const isSame = record === undefined || JSON.stringify(record) === JSON.stringify(before);
-    return isSame ? [] : [{ kind: "save", record }];
+    return record === undefined || record === before ? [] : [{ kind: "save", record }];
   }
 
-  private merge(site: Site): void {
-    this.record = { ...this.record!, site: mergeSites(this.record!.site, site) };
+  private merge(other: Site): void {
+    const site = mergeSites(this.record!.site, other);
+    if (site !== this.record!.site) this.record = { ...this.record!, site };
   }
 
   private changeMember(id: string, change: Partial<Member>): void {
@@ -240,7 +239,7 @@ export class Keeper {
     const effects = this.finishStep(nowMs);
     const survey = new Survey(this.record!.site, this.report(), answers);
     this.survey = survey;
-    if (isWhole(survey)) this.merge({ ...site, wasWhole: true });
+    if (!site.wasWhole && isWhole(survey)) this.merge({ ...site, wasWhole: true });
     this.observe(survey, nowMs);
     if (survey.twins === undefined) effects.push(...meetings(survey, this.seen.nodes));
     if (this.pausers.size === 0 && survey.twins === undefined) {

@@ -45,7 +45,7 @@ export function staying({ site, boxes, awaited }: Survey): Member[] {
 /** The old nodes stay known while they have slots: their replicas need them for the election. */
 function replaceBox(survey: Survey): Task | undefined {
   const old = survey.silent.find(({ successor }) => successor !== undefined);
-  if (old === undefined || (survey.site.wasWhole && !survey.isServed)) return undefined;
+  if (old === undefined || !(survey.isServed || survey.isUnused)) return undefined;
   const action = { kind: "dismiss", memberId: old.member.id } as const;
   return { box: old.successor!, action, text: `let ${old.shown} take the place of its lost nodes` };
 }
@@ -57,7 +57,7 @@ function coverSlots(survey: Survey): Verdict {
   if (survey.isComplete) {
     const orphan = survey.orphans.find(({ primaryId }) => isAbandoned(survey, primaryId!));
     if (orphan !== undefined) return release(orphan);
-    if (areSeatsClaiming(survey)) return "the boxes take their slots";
+    if (areSeatsClaiming(survey) && unowned.length > 0) return "the boxes take their slots";
     const node =
       owners.toSorted(bySlots)[0] ??
       nodes.find((each) => !each.box.member.isWitness && isFree(survey, each));
@@ -70,7 +70,7 @@ function coverSlots(survey: Survey): Verdict {
       };
     }
   }
-  return survey.site.wasWhole || survey.isComplete ? loss(survey) : undefined;
+  return survey.isUnused && !survey.isComplete ? undefined : loss(survey);
 }
 
 /** If nothing can return any more, it also says what an operator can do. */
@@ -121,7 +121,7 @@ class Keeping {
     const isLoading = this.hosts.some(({ report }) =>
       report.absent.some(({ reason }) => reason === "loading"),
     );
-    const copy = isLoading ? undefined : (plan.synchronization() ?? plan.protect());
+    const copy = isLoading ? undefined : (plan.synchronization() ?? this.protect(plan));
     return typeof copy === "object" ? { ...copy, isForAbsence: true } : copy;
   }
 
@@ -195,7 +195,7 @@ class Keeping {
   private secure(plan: Arrangement): Verdict {
     const [disagreement, synchronization] = [this.disagreement(), plan.synchronization()];
     return (
-      (synchronization === undefined ? plan.protect() : undefined) ??
+      (synchronization === undefined ? this.protect(plan) : undefined) ??
       disagreement ??
       (synchronization === undefined ? restart(this.survey) : undefined) ??
       plan.spread() ??
@@ -203,15 +203,18 @@ class Keeping {
     );
   }
 
+  /** A replica that has not heard of a failover yet only seems to be missing. */
+  private protect(plan: Arrangement): Verdict {
+    return this.survey.isAgreed ? plan.protect() : undefined;
+  }
+
   private disagreement(): string | undefined {
-    const { nodes } = this.survey;
+    const { nodes, isAgreed } = this.survey;
     const open = nodes.find(({ hasOpenSlots }) => hasOpenSlots);
     if (open !== undefined) return `${open.shown} has an open slot; atoll cluster fix closes it`;
-    const odd = nodes.find(({ isOk, layout }) => !isOk || layout !== nodes[0]!.layout);
-    if (odd === undefined) return undefined;
-    return odd.isOk
-      ? "the nodes do not agree about the slots yet"
-      : `the cluster is not ok for ${odd.shown} yet`;
+    const odd = nodes.find(({ isOk }) => !isOk);
+    if (odd !== undefined) return `the cluster is not ok for ${odd.shown} yet`;
+    return isAgreed ? undefined : "the nodes do not agree about the slots yet";
   }
 
   /** Frees a replica whose primary has no slots, and is to get none. */

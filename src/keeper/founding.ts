@@ -17,10 +17,12 @@ export type Search =
 /** `own` is the report that the others have got in this round. */
 export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   const listed = answers.filter(({ contact }) => own.list.includes(contact));
-  const found = listed.flatMap((answer) =>
-    "report" in answer ? { ...answer.report, shown: shortName(answer.contact, own.port) } : [],
-  );
-  const settled = found.flatMap(({ site, shown }) => (site === undefined ? [] : { site, shown }));
+  const reportsIn = (some: readonly Answer[]) =>
+    some.flatMap((answer) =>
+      "report" in answer ? { ...answer.report, shown: shortName(answer.contact, own.port) } : [],
+    );
+  const found = reportsIn(listed);
+  const settled = reportsIn(answers).flatMap(({ site, shown }) => (site ? { site, shown } : []));
   const [first] = settled;
   if (first !== undefined) {
     const other = settled.find(({ site }) => site.id !== first.site.id);
@@ -58,13 +60,17 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   const proposal = mixed.toString(16).padStart(own.id.length, "0");
   const undecided = founders.find((box) => box.proposal !== proposal || box.name === undefined);
   if (undecided !== undefined) {
-    const isSameList = undecided.list.toSorted().join() === own.list.toSorted().join();
-    const reason = isSameList ? "is not ready" : `has another list: ${undecided.list.join()}`;
+    const { list } = undecided;
+    const reason = isSameList(list, own.list) ? "is not ready" : `has another list: ${list.join()}`;
     return { proposal, waiting: `${count}; ${undecided.shown} ${reason}` };
   }
   const seats = founders.map(({ name, isWitness }) => ({ name: name!, isWitness }));
   const empty = { members: [], wasWhole: false, abandoned: [] };
   return { site: { id: proposal, shape: own.shape, seats, ...empty }, isNew: true };
+}
+
+export function isSameList(left: readonly string[], right: readonly string[]): boolean {
+  return left.toSorted().join() === right.toSorted().join();
 }
 
 function joinProblem({ shape, name }: BoxReport, site: Site): string | undefined {

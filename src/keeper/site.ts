@@ -53,12 +53,13 @@ export interface BoxRecord {
   readonly hasEnded: boolean;
 }
 
+/** Returns `own` itself if the other copy has no news. */
 export function mergeSites(own: Site, other: Site): Site {
-  return {
-    ...other.members.reduce(withMember, own),
-    wasWhole: own.wasWhole || other.wasWhole,
-    abandoned: [...new Set([...own.abandoned, ...other.abandoned])].sort(),
-  };
+  const site = other.members.reduce(withMember, own);
+  const wasWhole = own.wasWhole || other.wasWhole;
+  const added = other.abandoned.filter((id) => !own.abandoned.includes(id));
+  if (wasWhole === own.wasWhole && added.length === 0) return site;
+  return { ...site, wasWhole, abandoned: [...own.abandoned, ...added].sort() };
 }
 
 /** Adds an entry, unless the site has a later one of that box. */

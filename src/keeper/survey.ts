@@ -95,6 +95,11 @@ export class Survey {
     return this.silent.length === 0 && this.emptySeats.length === 0 && !lacksNodes;
   }
 
+  /** Returns true during the founding, until clients write. Lost slots then begin again without an operator. */
+  get isUnused(): boolean {
+    return !this.site.wasWhole && !this.nodes.some(({ hasKeys }) => hasKeys);
+  }
+
   /** The slots that no answering node has. */
   get unserved(): SlotRange[] {
     return without(
@@ -112,6 +117,11 @@ export class Survey {
   get isServed(): boolean {
     const claimed = countOf(this.owners.flatMap(({ slots }) => slots));
     return claimed === SLOT_COUNT && this.unserved.length === 0;
+  }
+
+  /** Returns true if all answering nodes know the same owners of all slots. */
+  get isAgreed(): boolean {
+    return this.nodes.every(({ layout }) => layout === this.nodes[0]!.layout);
   }
 
   /** The replicas of primaries that do not answer. */

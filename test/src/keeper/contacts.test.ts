@@ -1,0 +1,48 @@
+import { expect, test } from "bun:test";
+import { Contacts } from "../../../src/keeper/contacts.ts";
+import { boxesMax, callBackMs } from "../../../src/keeper/limits.ts";
+import { answer, emptyReport, member } from "./sites.ts";
+
+const list = ["a:7000", "b:7000"];
+const newContacts = (): Contacts =>
+  new Contacts({ list, port: 7000, isWitness: false, shape: {}, nodeTimeoutMs: 1000 });
+const [a, b] = [emptyReport("a"), emptyReport("b")];
+
+test("a box calls its list and the members, each once", () => {
+  expect(newContacts().all([member("b"), member("d")])).toEqual([...list, "d:7000"]);
+});
+
+test("a caller is called back for a while", () => {
+  const contacts = newContacts();
+  contacts.onCall(b, "10.0.0.9", 0);
+  contacts.onAnswers([], callBackMs);
+  expect(contacts.all([])).toEqual([...list, "10.0.0.9:7000"]);
+  contacts.onAnswers([], callBackMs + 1);
+  expect(contacts.all([])).toEqual(list);
+});
+
+test("but not if it answers under its name", () => {
+  const contacts = newContacts();
+  contacts.all([]);
+  contacts.onCall(b, "10.0.0.9", 0);
+  contacts.onAnswers([answer(b)], 0);
+  contacts.onCall(b, "10.0.0.9", 0);
+  expect(contacts.all([])).toEqual(list);
+});
+
+test("the callers are bounded", () => {
+  const contacts = newContacts();
+  for (let i = 0; i <= boxesMax; i++) contacts.onCall(emptyReport(`${i}`), `10.0.1.${i}`, 0);
+  expect(contacts.all([])).toHaveLength(list.length + boxesMax);
+});
+
+test.each([
+  ["its entry in the list", undefined, [answer(a), answer(b)], "a:7000"],
+  ["the entry at which it answers now", "a:7000", [answer(a, "b:7000")], "b:7000"],
+  ["its address, if it is not in the list", undefined, [answer(b)], "10.0.0.1:7000"],
+  ["its entry, while that is not resolved", "a:7000", [answer(b)], "a:7000"],
+  ["its address, if another box has its entry", "a:7000", [answer(b, "a:7000")], "10.0.0.1:7000"],
+  ["its old address, while it reaches nobody", "10.0.0.8:7000", [], "10.0.0.8:7000"],
+])("a box's name is %s", (_, name, answers, expected) => {
+  expect(newContacts().ownName({ ...a, name }, answers)).toBe(expected);
+});

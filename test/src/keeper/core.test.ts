@@ -1,0 +1,298 @@
+import { describe, expect, test } from "bun:test";
+import { Keeper } from "../../../src/keeper/core.ts";
+import type { KeeperEffect } from "../../../src/keeper/effects.ts";
+import type { Answer, Look } from "../../../src/keeper/report.ts";
+import {
+  answer,
+  answersOf,
+  type Boxes,
+  type Details,
+  emptyReport,
+  member,
+  reportsOf,
+  siteOf,
+  usual,
+  viewOf,
+} from "./sites.ts";
+
+const settings = {
+  ...{ list: ["a:7000", "b:7000", "c:7000"], port: 7000 },
+  ...{ isWitness: false, shape: {}, nodeTimeoutMs: 5000 },
+};
+const steadyMs = 10_000;
+const backing = { backs: "run-a" };
+/** Box a has to take over shard X. */
+const uneven = { a: "x z", b: "Y X", c: "Z y" };
+const failover = { kind: "begin", step: { kind: "failover", port: 7000 } };
+
+/** The keeper of box a. The other boxes back it, unless `details` say otherwise. */
+class Bench {
+  readonly keeper: Keeper;
+  nowMs = 0;
+
+  constructor(
+    public boxes: Boxes,
+    public details: Details = {},
+  ) {
+    const { nodes, absent, site } = reportsOf(boxes, details)[0]!;
+    const record = {
+      id: "a",
+      site: site!,
+      nodeCount: nodes.length + absent.length,
+      hasEnded: false,
+    };
+    this.keeper = new Keeper(settings, "run-a", record);
+    this.round();
+  }
+
+  round(afterMs = 0, ended?: Look["ended"]): KeeperEffect[] {
+    const { keeper, boxes } = this;
+    const details = { ...this.details, boxes: { b: backing, c: backing, ...this.details.boxes } };
+    const reports = reportsOf(boxes, details);
+    const { nodes, absent, freeBytes } = reports[0]!;
+    const own = nodes.map((node) => ({ ...node, view: viewOf(reports, node.id) }));
+    keeper.look({ nodes: own, absent, freeBytes, ended });
+    // The layout of the other nodes is that of ours.
+    const all = { layout: keeper.report().nodes[0]!.layout };
+    const others = answersOf(boxes, { ...details, nodes: { ...details.nodes, all } }).slice(1);
+    this.nowMs += afterMs;
+    const effects = keeper.round([answer(keeper.report()), ...others], this.nowMs);
+    return effects.filter(({ kind }) => kind !== "log");
+  }
+
+  /** Returns the effects of the round that asks for the turn after this time, and of the next. */
+  turn(afterMs = steadyMs): KeeperEffect[] {
+    return [...this.round(afterMs), ...this.round()];
+  }
+
+  get outlook(): string {
+    return `${this.keeper.outlook.state}: ${this.keeper.outlook.text}`;
+  }
+}
+
+describe("a box without a site", () => {
+  const id = "1".repeat(32);
+  const silent = (name: string): Answer => ({ contact: `${name}:7000`, silence: "is silent" });
+
+  test("waits visibly, stores nothing, and takes no wish", () => {
+    const keeper = new Keeper(settings, id, undefined);
+    expect(keeper.round([answer(keeper.report(), "a:7000"), silent("b"), silent("c")], 0)).toEqual(
+      [],
+    );
+    expect(keeper.outlook).toEqual({
+      state: "forming",
+      text: "1 of 3 boxes; b is silent; c is silent",
+    });
+    expect(keeper.wish({ kind: "leave" })).toEqual({ refusal: "this box is in no site yet" });
+  });
+
+  test("founds one in the round after all have proposed it", () => {
+    const keepers = [..."124"].map((digit) => new Keeper(settings, digit.repeat(32), undefined));
+    const round = (): KeeperEffect[][] => {
+      const answers = keepers.map((each, i) => answer(each.report(), settings.list[i]));
+      return keepers.map((each) => each.round(answers, 0));
+    };
+    expect(round()).toEqual([[], [], []]);
+    for (const effects of round()) {
+      expect(effects).toMatchObject([
+        { kind: "save", record: { site: { id: "7".repeat(32) }, nodeCount: 2 } },
+        { kind: "log", text: `Founded the site ${"7".repeat(32)}.` },
+      ]);
+    }
+  });
+
+  test("joins the site of a caller that has the same list", () => {
+    const keeper = new Keeper(settings, id, undefined);
+    const caller = emptyReport("d", { site: siteOf(usual) });
+    keeper.onCall({ ...caller, list: ["e:7000"] }, "10.0.0.4", 0);
+    expect(keeper.contacts()).toEqual(settings.list);
+    keeper.onCall(caller, "10.0.0.4", 0);
+    expect(keeper.contacts()).toContain("10.0.0.4:7000");
+    keeper.round([answer(keeper.report(), "a:7000"), answer(caller, "10.0.0.4:7000")], 0);
+    expect(keeper.record?.site.id).toBe("site");
+  });
+
+  test("joins under its address only when a silent entry has had time to be its own", () => {
+    const keeper = new Keeper(settings, id, undefined);
+    const answers = [silent("a"), answer(emptyReport("b", { site: siteOf(usual) })), silent("c")];
+    expect(keeper.round(answers, 100)).toEqual([]);
+    expect(keeper.round(answers, 5100)[1]).toEqual({ kind: "log", text: "Joined the site site." });
+    expect(keeper.report().name).toBe("10.0.0.1:7000");
+  });
+});
+
+describe("the record", () => {
+  test("is saved only when it changes", () => {
+    const bench = new Bench(usual);
+    expect(bench.turn()).toEqual([]);
+    expect(bench.outlook).toBe("healthy: nothing to do");
+    bench.boxes = { ...usual, d: "silent -" };
+    expect(bench.round()).toMatchObject([{ kind: "save", record: { site: siteOf(bench.boxes) } }]);
+    expect(bench.outlook).toBe("waiting: 3 of 4 boxes; d does not answer");
+    expect(bench.keeper.contacts()).toContain("d:7000");
+    expect(bench.keeper.lines().map(({ name, isOwn, silence }) => [name, isOwn, silence])).toEqual([
+      ["a:7000", true, undefined],
+      ["b:7000", false, undefined],
+      ["c:7000", false, undefined],
+      ["d:7000", false, "does not answer"],
+    ]);
+  });
+
+  test("takes nothing from another site, whose boxes get no turn", () => {
+    const bench = new Bench(usual);
+    const site = siteOf({ ...usual, d: "-" }, { id: "other" });
+    bench.details = { boxes: { c: { site } } };
+    expect(bench.round()).toEqual([]);
+    const stranger = emptyReport("d", { site, wantsTurn: true });
+    expect(bench.keeper.onCall(stranger, "10.0.0.4", 0).backs).toBeUndefined();
+    const own = { ...stranger, site: siteOf(usual) };
+    expect(bench.keeper.onCall(own, "10.0.0.4", 0).backs).toBe("run-d");
+  });
+
+  test("says that the founding is over when each shard has its replica", () => {
+    const bench = new Bench({ ...usual, b: "Y x?" }, { site: { wasWhole: false } });
+    expect(bench.outlook).toBe("forming: b:7001 synchronizes with a:7000");
+    bench.boxes = usual;
+    expect(bench.round()).toMatchObject([{ kind: "save", record: { site: { wasWhole: true } } }]);
+  });
+});
+
+describe("a step", () => {
+  test("waits until boxes and nodes have stopped coming and going", () => {
+    const bench = new Bench(uneven);
+    expect(bench.turn(steadyMs - 1)).toEqual([]);
+    expect(bench.outlook).toBe(
+      "working: next, after 10 s without a change: let a:7000 take over from b:7001",
+    );
+    bench.details = { boxes: { c: { runId: "again" } } };
+    expect(bench.turn(1)).toEqual([]);
+    expect(bench.turn()).toEqual([failover]);
+  });
+
+  test("for a missing box waits longer", () => {
+    const bench = new Bench({ a: "X z -", b: "Y Z x", c: "silent -" });
+    expect(bench.turn(59_999)).toEqual([]);
+    expect(bench.outlook).toStartWith("waiting: 2 of 3 boxes; c does not answer; next, after 60 s");
+    expect(bench.turn(1)).toMatchObject([{ step: { kind: "replicate", port: 7002 } }]);
+  });
+
+  test("that gives a new site its replicas does not wait", () => {
+    const bench = new Bench({ ...usual, a: "X -" }, { site: { wasWhole: false } });
+    expect(bench.round()).toMatchObject([{ step: { kind: "replicate", primaryId: "Z" } }]);
+  });
+
+  test("needs the backing of the majority, after asking for it", () => {
+    const bench = new Bench(uneven, { boxes: { b: {}, c: {} } });
+    expect(bench.turn()).toEqual([]);
+    expect(bench.keeper.report()).toMatchObject({ wantsTurn: true, backs: "run-a" });
+    bench.details = { boxes: { b: {} } };
+    expect(bench.round()).toEqual([failover]);
+    expect(new Bench(uneven).round(steadyMs)).toEqual([]);
+  });
+
+  test("gives way to a box with a smaller ID that asks, too", () => {
+    const bench = new Bench(uneven, { boxes: { b: { wantsTurn: true, runId: "0" }, c: {} } });
+    bench.turn();
+    expect(bench.keeper.report().wantsTurn).toBe(false);
+  });
+
+  test("is left to the box that it concerns", () => {
+    const bench = new Bench({ a: "X Z", b: "Y x", c: "z y" });
+    expect(bench.turn()).toEqual([]);
+    expect(bench.outlook).toBe("working: next: let c:7000 take over from a:7001");
+  });
+
+  test("does not begin during another one", () => {
+    const bench = new Bench(uneven, { boxes: { b: { ...backing, doing: "move slots" } } });
+    expect(bench.turn()).toEqual([]);
+    expect(bench.outlook).toBe("working: now: move slots");
+    bench.details = {};
+    expect(bench.turn()).toEqual([failover]);
+    expect(bench.turn()).toEqual([]);
+    expect(bench.keeper.report().wantsTurn).toBe(true);
+  });
+
+  test("that has failed is tried again, later each time", () => {
+    const bench = new Bench(uneven);
+    bench.turn();
+    for (const waitMs of [steadyMs, 2 * steadyMs, 4 * steadyMs]) {
+      bench.round(0, { problem: "no votes" });
+      expect(bench.turn(waitMs - 1)).toEqual([]);
+      expect(bench.outlook).toBe("waiting: could not let a:7000 take over from b:7001: no votes");
+      expect(bench.turn(1)).toEqual([failover]);
+    }
+  });
+
+  test("does not wait for another one that has failed", () => {
+    const bench = new Bench(uneven);
+    bench.turn();
+    bench.round(0, { problem: "no votes" });
+    bench.boxes = { ...uneven, a: "x -" };
+    expect(bench.turn(0)).toMatchObject([{ step: { kind: "replicate" } }]);
+  });
+
+  test("adds a node to the record at once, and takes one out when it has stopped", () => {
+    expect(new Bench({ ...usual, a: "X" }).turn()).toMatchObject([{ record: { nodeCount: 2 } }]);
+    const bench = new Bench({ ...usual, a: "X z -" });
+    expect(bench.turn()).toEqual([{ kind: "begin", step: { kind: "removeNode", port: 7002 } }]);
+    bench.boxes = usual;
+    expect(bench.round(0, {})).toMatchObject([{ record: { nodeCount: 2 } }]);
+  });
+});
+
+describe("the pause", () => {
+  const paused = { nodes: { "d:7000": { isPaused: true } } };
+  const pausedText = "paused by cluster-keeper-paused on d:7000";
+
+  test("holds up all steps, also while its node is silent", () => {
+    const bench = new Bench({ ...uneven, d: "witness -" }, paused);
+    expect(bench.turn()).toEqual([]);
+    expect(bench.outlook).toBe(`paused: ${pausedText}`);
+    for (const d of ["witness silent -", "witness down"]) {
+      bench.boxes = { ...uneven, d };
+      expect([...bench.turn(), ...bench.turn()]).toEqual([]);
+      expect(bench.outlook).toEndWith(pausedText);
+    }
+    bench.boxes = { ...uneven, d: "witness -" };
+    bench.details = {};
+    expect([...bench.turn(), ...bench.turn()]).toEqual([failover]);
+  });
+
+  test("does not hold up an operator's restart", () => {
+    const bench = new Bench({ ...usual, d: "witness -" }, paused);
+    bench.keeper.wish({ kind: "restart" });
+    expect(bench.turn()).toEqual([{ kind: "begin", step: { kind: "restart" } }]);
+  });
+});
+
+describe("wishes", () => {
+  const four = { a: "- -", b: "X z", c: "Y x", d: "Z y" };
+  const stateOf = ({ keeper }: Bench) => keeper.record?.site.members[0]?.state;
+
+  test("to leave and to restart are taken back", () => {
+    const bench = new Bench(four);
+    expect(bench.keeper.wish({ kind: "leave" })).toMatchObject({ effects: [{ kind: "save" }] });
+    bench.keeper.wish({ kind: "restart" });
+    expect([stateOf(bench), bench.keeper.report().wantsRestart]).toEqual(["leaving", true]);
+    bench.keeper.wish({ kind: "stay" });
+    expect([stateOf(bench), bench.keeper.report().wantsRestart]).toEqual(["member", false]);
+  });
+
+  test("are refused with a reason", () => {
+    const { keeper } = new Bench(usual);
+    expect(keeper.wish({ kind: "leave" })).toHaveProperty("refusal");
+    expect(keeper.wish({ kind: "dismiss", name: "b", losesData: false })).toHaveProperty("refusal");
+  });
+
+  test("a box that has left ends when another one knows that", () => {
+    const bench = new Bench(four);
+    bench.keeper.wish({ kind: "leave" });
+    bench.turn();
+    expect(stateOf(bench)).toBe("gone");
+    expect(bench.round()).toEqual([]);
+    expect(bench.outlook).toBe("working: telling the other boxes that this one has left");
+    expect(bench.keeper.wish({ kind: "stay" })).toEqual({ refusal: "this box has left its site" });
+    bench.details = { site: { members: [member("a", { state: "gone" })] } };
+    expect(bench.round()).toMatchObject([{ record: { hasEnded: true } }, { kind: "end" }]);
+  });
+});
