@@ -12,7 +12,7 @@ import type { SiteWorld } from "./world.ts";
 
 export const plentyBytes = 2 ** 34;
 /** The longest times for a look at the nodes, for a command, and until a node's process answers. */
-const lookMaxMs = 10;
+const lookMaxMs = 100;
 const commandMaxMs = 30;
 const nodeStartMaxMs = 200;
 
@@ -100,6 +100,13 @@ export class SimBox implements Machine {
     this.world.noteFault();
     node.crash();
     this.later(downMs, () => this.startNodes());
+  }
+
+  /** A node's folder is deleted, and a new node starts on its port. */
+  emptyNode(node: BoxNode): void {
+    this.world.noteFault();
+    this.removeNode(node);
+    this.later(0, () => this.startNodes());
   }
 
   removeNode(node: BoxNode): void {
@@ -234,6 +241,7 @@ export class SimBox implements Machine {
     world.note(`${this.name} STEP ${JSON.stringify(step)}`);
     world.rules.checkStep(this, step);
     this.step = step;
+    world.onStep(this);
     const onEnd = (problem?: string): void => {
       if (this.keeper !== keeper) return;
       if (problem !== undefined) world.note(`${this.name} step has failed: ${problem}`);

@@ -67,6 +67,13 @@ export const losses: Readonly<Record<string, Event>> = {
   },
 };
 
+export const nodeLosses: Readonly<Record<string, Event>> = {
+  "a node loses its folder": (site, box) => {
+    if (box.nodes.length > 0) box.emptyNode(site.world.prng.pick(box.nodes));
+    site.noteLoss();
+  },
+};
+
 export const deaths: Readonly<Record<string, Event>> = {
   "dies for good": (site, box) => {
     const name = box.keeper?.report().name;
@@ -124,6 +131,28 @@ export const wishes: Readonly<Record<string, Event>> = {
   },
   restarts: (_, box) => box.wish({ kind: "restart" }),
 };
+
+/** Until all is healed, some steps are hit by an outage as they run, mostly on their own box. */
+export function ambush(site: Site): void {
+  const { world } = site;
+  const strike = (box: SimBox): void => {
+    if (world.onStep !== onStep) return;
+    const [name, event] = world.prng.pick(Object.entries(outages));
+    const victim = world.prng.chance(0.5) && site.members.includes(box) ? box : other(site);
+    world.note(`--- ${victim.name}, during a step: ${name}`);
+    event(site, victim);
+    world.after(world.prng.below(3000), () => {
+      if (world.onStep !== onStep) return;
+      world.heal();
+      world.onStep = onStep;
+      for (const each of site.members) each.start();
+    });
+  };
+  const onStep = (box: SimBox): void => {
+    if (world.prng.chance(0.4)) world.after(world.prng.below(600), () => strike(box));
+  };
+  world.onStep = onStep;
+}
 
 /** Lets some of these events happen, each to a random box, and with a random time after it. */
 export function befall(

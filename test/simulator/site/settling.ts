@@ -20,8 +20,10 @@ export const running = (boxes: readonly SimBox[]): SimBox[] =>
 
 export function isHealthy(boxes: readonly SimBox[]): boolean {
   const members = running(boxes);
-  return members.every(
-    ({ keeper }) => keeper?.outlook.state === "healthy" && keeper.lines().length === members.length,
+  const keepers = members.map(({ keeper }) => keeper!);
+  return (
+    keepers.every(({ outlook }) => outlook.state === "healthy") &&
+    keepers.every((keeper) => keeper.lines().length === members.length)
   );
 }
 

@@ -1,14 +1,24 @@
 /** The kinds of schedules. */
 import { watchedSlots } from "../dataset.ts";
 import { plentyBytes, type SimBox } from "./box.ts";
-import { befall, deaths, losses, moves, outages, switchOff, wishes } from "./faults.ts";
+import {
+  ambush,
+  befall,
+  deaths,
+  losses,
+  moves,
+  nodeLosses,
+  outages,
+  switchOff,
+  wishes,
+} from "./faults.ts";
 import { slotBytes } from "./node.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
 import { Site } from "./site.ts";
 
 /** The boxes start in any order, and are disturbed from the first moment. */
-function founding(site: Site): void {
+function disturbFounding(site: Site): void {
   const { prng } = site.world;
   if (prng.chance(0.1)) site.add();
   for (const box of site.boxes) site.world.after(prng.below(600), () => box.start());
@@ -16,7 +26,23 @@ function founding(site: Site): void {
   for (let count = 1 + prng.below(5); count > 0; count--) {
     befall(site, prng.chance(0.35) ? losses : outages, 1, prng.pick([100, 400, 1000]));
   }
+}
+
+function founding(site: Site): void {
+  disturbFounding(site);
   site.recover();
+}
+
+/** Costs less than `founding`: it ends when all boxes have one site, and a first slot is taken. */
+function beginning(site: Site): void {
+  const { world, boxes } = site;
+  disturbFounding(site);
+  world.heal();
+  for (const box of boxes) box.start();
+  world.until("all boxes have one site", 10_000, () => {
+    const isOne = boxes.every(({ siteId }) => siteId !== undefined && siteId === boxes[0]?.siteId);
+    return isOne && world.nodes.some(({ slotCount }) => slotCount > 0);
+  });
 }
 
 function failures(site: Site): void {
@@ -29,7 +55,7 @@ function emptiedDisks(site: Site): void {
   const { prng } = site.world;
   site.found();
   for (let count = 1 + prng.below(3); count > 0; count--) {
-    befall(site, prng.chance(0.6) ? losses : outages, 1, 2000);
+    befall(site, prng.pick([losses, losses, nodeLosses, outages, outages]), 1, 2000);
   }
   site.recover();
 }
@@ -58,6 +84,28 @@ function longAbsence(site: Site): void {
     box.start();
     befall(site, { dies: () => deaths["dies for good"]?.(site, box) }, 1, 100);
   }
+  site.recover();
+}
+
+/** A box that the operator has given up returns with its files. It must end, and disturb nobody. */
+function ghost(site: Site): void {
+  const { world } = site;
+  site.found();
+  befall(site, deaths, 1, 100);
+  site.recover();
+  for (const box of site.dead.keys()) {
+    box.start();
+    world.until(`${box.name} ends`, 2000, () => box.hasEnded);
+  }
+  site.recover();
+}
+
+function disturbedSteps(site: Site): void {
+  const { world } = site;
+  site.found();
+  ambush(site);
+  befall(site, wishes, 1 + world.prng.below(3), 4000);
+  world.run(world.prng.below(15_000));
   site.recover();
 }
 
@@ -140,12 +188,15 @@ function neighbours(site: Site): void {
 
 /** With the number of times that each is drawn. */
 export const stories: readonly (readonly [weight: number, name: string, (site: Site) => void])[] = [
-  [50, "founding", founding],
+  [90, "beginning", beginning],
+  [22, "founding", founding],
   [12, "failures", failures],
-  [12, "disks", emptiedDisks],
-  [5, "addresses", otherAddresses],
+  [14, "disks", emptiedDisks],
+  [4, "addresses", otherAddresses],
   [2, "absence", longAbsence],
-  [6, "changes", changes],
+  [1, "ghost", ghost],
+  [4, "steps", disturbedSteps],
+  [4, "changes", changes],
   [8, "everything", everything],
   [2, "memory", littleMemory],
   [2, "pause", pause],

@@ -34,6 +34,8 @@ export class SiteWorld extends Timeline {
   readonly faults = { crashBetweenEffects: 0, stepFailure: 0 };
   readonly callTimeoutMs = nodeTimeoutMs / 4;
   readonly isQuick: boolean;
+  /** Called when a box begins a step. */
+  onStep: (box: SimBox) => void = () => {};
   /** When a process last died, or a disk was lost. */
   lastFaultMs = 0;
   /** Firewalls in front of box ports, as "caller callee". The nodes still reach each other. */
@@ -82,6 +84,7 @@ export class SiteWorld extends Timeline {
     this.network.heal();
     this.network.delayMaxMs = 20;
     this.walls.clear();
+    this.onStep = () => {};
     this.faults.crashBetweenEffects = 0;
     this.faults.stepFailure = 0;
   }

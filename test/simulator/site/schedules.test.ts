@@ -1,0 +1,158 @@
+/** A few of the schedules of `npm run simulate -- --site`. Faults planted into the keeper must make them fail. */
+import { expect, test } from "bun:test";
+import type { Keeper } from "../../../src/keeper/core.ts";
+import type { KeeperEffect, Step } from "../../../src/keeper/effects.ts";
+import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
+import { effort } from "../../support/effort.ts";
+import { runSiteSeed } from "./schedules.ts";
+
+test("the first seeds", () => {
+  for (let seed = 1; seed <= effort(2, 150); seed++) {
+    const { simulation, error } = runSiteSeed(seed);
+    if (error === undefined) continue;
+    console.error(`${simulation.transcript(120)}\nnpm run simulate -- --site --seed ${seed}`);
+    throw error;
+  }
+}, 600_000);
+
+type Sabotage = (keeper: Keeper) => void;
+
+/** Changes what the keeper hears, or what it does. */
+function around(
+  hear: (answer: Answer, keeper: Keeper) => Answer,
+  act = (effects: KeeperEffect[], _: Keeper): KeeperEffect[] => effects,
+): Sabotage {
+  return (keeper) => {
+    const round = keeper.round.bind(keeper);
+    keeper.round = (answers, nowMs) => {
+      const heard = answers.map((answer) => hear(answer, keeper));
+      return act(round(heard, nowMs), keeper);
+    };
+  };
+}
+
+const hearing = (change: (report: BoxReport, keeper: Keeper) => Partial<BoxReport>): Sabotage =>
+  around((answer, keeper) =>
+    "report" in answer
+      ? { ...answer, report: { ...answer.report, ...change(answer.report, keeper) } }
+      : answer,
+  );
+
+/** Adds a step whenever `choose` has one. */
+const stepping = (choose: (keeper: Keeper) => Step | false | undefined): Sabotage =>
+  around(
+    (answer) => answer,
+    (effects, keeper) => {
+      const step = effects.length === 0 && keeper.record?.site.wasWhole && choose(keeper);
+      return step ? [{ kind: "begin", step }] : effects;
+    },
+  );
+
+const replicaOf = (keeper: Keeper) =>
+  keeper.report().nodes.find(({ hasKeys, primaryId }) => hasKeys && primaryId);
+
+const releasing = (isDue: (outlook: string) => boolean): Sabotage =>
+  stepping((keeper) => {
+    const { port = 0, primaryId } = replicaOf(keeper) ?? {};
+    return (
+      primaryId !== undefined && isDue(keeper.outlook.text) && { kind: "release", port, primaryId }
+    );
+  });
+
+const dropping =
+  (kind: Step["kind"]): Sabotage =>
+  (keeper) => {
+    const judge = keeper["judge"].bind(keeper);
+    keeper["judge"] = (survey, nowMs) => {
+      const task = judge(survey, nowMs);
+      if (task?.action.kind !== kind) return task;
+      keeper.outlook = { state: "healthy", text: "" };
+      return undefined;
+    };
+  };
+
+const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabotage])[] = [
+  [
+    "founds a site although there is one",
+    "disks",
+    /two sites from one list/,
+    hearing((_, keeper) =>
+      keeper.record ? {} : { site: undefined, proposal: keeper.report().proposal },
+    ),
+  ],
+  [
+    "takes the boxes of another site for its own",
+    "neighbours",
+    /member of another site/,
+    hearing(({ site }, { record }) =>
+      site && record ? { site: { ...site, id: record.site.id } } : {},
+    ),
+  ],
+  [
+    "empties a needed replica",
+    "failures",
+    /too few replicas/,
+    releasing((text) => text === "nothing to do"),
+  ],
+  ["empties an heir", "disks", /last copy/, releasing((text) => text.includes("TAKEOVER"))],
+  [
+    "acts in a minority",
+    "failures",
+    /in a minority/,
+    releasing((text) => text.includes("majority")),
+  ],
+  ["acts during a step", "changes", /takes a step/, releasing((text) => text.includes("now: "))],
+  [
+    "overlooks the pause",
+    "pause",
+    /while the keeper is paused/,
+    hearing(({ nodes }) => ({ nodes: nodes.map((node) => ({ ...node, isPaused: false })) })),
+  ],
+  [
+    "overlooks the memory",
+    "memory",
+    /no memory/,
+    (keeper) => {
+      const look = keeper.look.bind(keeper);
+      keeper.look = (seen) => look({ ...seen, freeBytes: 2 ** 40 });
+    },
+  ],
+  [
+    "forgets a silent box",
+    "absence",
+    /which nobody has given up/,
+    around(
+      (answer) => answer,
+      (effects, keeper) => {
+        const { name } = keeper.lines().find(({ silence }) => silence) ?? {};
+        const member = keeper.record?.site.members.find((each) => each.name === name);
+        if (member === undefined || !keeper.record?.site.wasWhole) return effects;
+        keeper["changeMember"](member.id, { state: "gone" });
+        return [{ kind: "save", record: keeper.record }];
+      },
+    ),
+  ],
+  [
+    "puts a replica beside its primary",
+    "changes",
+    /joins the shard of/,
+    stepping((keeper) => {
+      const [primary, other] = keeper.report().nodes;
+      return other && { kind: "replicate", port: other.port, primaryId: primary!.id };
+    }),
+  ],
+  ["leaves primaries where they are", "absence", /primaries are not spread/, dropping("failover")],
+  ["moves no slots", "memory", /it has \d shards/, dropping("move")],
+];
+
+test.each(sabotages.slice(0, effort(1, sabotages.length)))(
+  "the rules catch a keeper that %s",
+  (_, story, breach, sabotage) => {
+    const errors: string[] = [];
+    for (let seed = 1; seed <= 30 && !breach.test(errors.join()); seed++) {
+      errors.push(String(runSiteSeed(seed, { story, sabotage }).error).split("\n")[0] as string);
+    }
+    expect(errors.join("\n")).toMatch(breach);
+  },
+  600_000,
+);
