@@ -304,6 +304,9 @@ export class Keeper {
     const isUnknown = (id: string): boolean =>
       silent.some(({ member }) => member.id === id) ||
       boxes.some(({ report }) => report.id === id && report.absent.length > 0);
+    // Where the pause was set on all nodes, a box that has died since must not keep the others from resuming.
+    const isResumed = [...this.pausers.keys()].some((id) => !isUnknown(id));
+    if (isResumed && !nodes.some(({ isPaused }) => isPaused)) this.pausers.clear();
     for (const id of this.pausers.keys()) if (!isUnknown(id)) this.pausers.delete(id);
     for (const { isPaused, box, shown } of nodes)
       if (isPaused) this.pausers.set(box.member.id, shown);

@@ -258,6 +258,15 @@ describe("the pause", () => {
     expect([...bench.turn(), ...bench.turn()]).toEqual([failover]);
   });
 
+  test("of a silent box ends when the boxes that answer are resumed", () => {
+    const nodes = { ...paused.nodes, "b:7000": { isPaused: true } };
+    const bench = new Bench({ ...uneven, d: "witness -" }, { nodes });
+    bench.boxes = { ...uneven, d: "witness silent -" };
+    expect([...bench.turn(), ...bench.turn()]).toEqual([]);
+    bench.details = {};
+    expect([...bench.turn(), ...bench.turn()]).toEqual([failover]);
+  });
+
   test("does not hold up an operator's restart", () => {
     const bench = new Bench({ ...usual, d: "witness -" }, paused);
     bench.keeper.wish({ kind: "restart" });
