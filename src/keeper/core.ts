@@ -7,11 +7,11 @@
  */
 import { farewells, firstSlots, meetings } from "./chores.ts";
 import { Contacts } from "./contacts.ts";
-import { decide, isWhole, restart } from "./decide.ts";
+import { isWhole } from "./decide.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
 import { isSameList, searchSite } from "./founding.ts";
+import { Judge } from "./judge.ts";
 import {
-  absenceTimeouts,
   busyPauseMs,
   idlePauseMs,
   retryDoublingsMax,
@@ -22,6 +22,7 @@ import {
 } from "./limits.ts";
 import { changeMember, dismissal, firstRecord, removalProblem, renamed } from "./membership.ts";
 import {
+  type AbsentNode,
   type Answer,
   type BoxReport,
   type BoxSettings,
@@ -47,6 +48,7 @@ export class Keeper {
   pauseMs = urgentPauseMs;
   private readonly book: Contacts;
   private readonly backing: Backing;
+  private readonly judge: Judge;
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
   private ownerIds: readonly string[] = [];
@@ -54,10 +56,6 @@ export class Keeper {
   private name: string | undefined;
   private proposal: string | undefined;
   private firstRoundMs: number | undefined;
-  /** The boxes that answer and the nodes that are down, and since when that is so. */
-  private steady = { presence: "", sinceMs: 0 };
-  /** A node that pauses the keeper, by the ID of its box. It still does while that box is silent. */
-  private readonly pausers = new Map<string, string>();
   private wantsRestart = false;
   /** The step for which this box asks for the turn. */
   private asked: string | undefined;
@@ -71,6 +69,7 @@ export class Keeper {
   ) {
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
+    this.judge = new Judge(settings.nodeTimeoutMs);
     this.name = this.member?.name;
   }
 
@@ -89,34 +88,33 @@ export class Keeper {
   }
 
   report(): BoxReport {
-    const { runId, name, proposal, nodes, wantsRestart, doing, record } = this;
+    const { runId, name, proposal, nodes, ownerIds, wantsRestart, doing, record, seen } = this;
     const { port, isWitness, list, shape } = this.settings;
     // The record may have nodes that the last look did not know.
-    const absent = Array.from({ length: record?.nodeCount ?? 0 }, (_, index) => port + index)
-      .filter((each) => !nodes.some((node) => node.port === each))
-      .map(
-        (each) =>
-          this.seen.absent.find((node) => node.port === each) ?? {
-            port: each,
-            reason: "starting" as const,
-          },
-      );
+    const absent: AbsentNode[] = [];
+    for (let each = port; each < port + (record?.nodeCount ?? 0); each++) {
+      if (nodes.some((node) => node.port === each)) continue;
+      const reason = seen.absent.find((node) => node.port === each)?.reason ?? "starting";
+      absent.push({ port: each, reason });
+    }
     return {
-      ...{
-        id: record?.id ?? runId,
-        runId,
-        name,
-        port,
-        isWitness,
-        list,
-        shape,
-        proposal,
-        site: record?.site,
-      },
-      ...{ nodes, absent, freeBytes: this.seen.freeBytes, wantsRestart, doing: doing?.text },
-      ownerIds: this.ownerIds,
+      id: record?.id ?? runId,
+      runId,
+      name,
+      port,
+      isWitness,
+      list,
+      shape,
+      proposal,
+      site: record?.site,
+      nodes,
+      absent,
+      freeBytes: seen.freeBytes,
+      ownerIds,
+      wantsRestart,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,
+      doing: doing?.text,
       problem: this.failure?.text,
     };
   }
@@ -164,26 +162,7 @@ export class Keeper {
   }
 
   lines(): BoxLine[] {
-    const { boxes = [], silent = [] } = this.survey ?? {};
-    const lineOf = ({ id, name, isWitness, state }: Member): Omit<BoxLine, "nodes" | "absent"> => ({
-      name,
-      isWitness,
-      isOwn: id === this.record?.id,
-      isLeaving: state === "leaving",
-    });
-    return [
-      ...boxes.map(({ member, report: { nodes, absent } }) => ({
-        ...lineOf(member),
-        nodes,
-        absent,
-      })),
-      ...silent.map(({ member, silence }) => ({
-        ...lineOf(member),
-        silence,
-        nodes: [],
-        absent: [],
-      })),
-    ].sort((left, right) => left.name.localeCompare(right.name, "en", { numeric: true }));
+    return this.survey?.lines() ?? [];
   }
 
   private get member(): Member | undefined {
@@ -240,15 +219,16 @@ export class Keeper {
     const survey = new Survey(this.record!.site, this.report(), answers);
     this.survey = survey;
     if (!site.wasWhole && isWhole(survey)) this.merge({ ...site, wasWhole: true });
-    this.observe(survey, nowMs);
+    const { outlook, due } = this.judge.judge(survey, nowMs);
+    this.outlook = outlook;
+    if (outlook.state === "healthy") this.failure = undefined;
     if (survey.twins === undefined) effects.push(...meetings(survey, this.seen.nodes));
-    if (this.pausers.size === 0 && survey.twins === undefined) {
+    if (survey.twins === undefined && !this.judge.isPaused) {
       effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
     }
-    const due = this.judge(survey, nowMs);
     effects.push(...this.take(due, survey, nowMs));
     const idleMs = Math.min(idlePauseMs, this.settings.nodeTimeoutMs / 5);
-    const isUrgent = this.asked !== undefined || (!site.wasWhole && survey.awaited.length === 0);
+    const isUrgent = this.asked !== undefined || (survey.isUnused && survey.awaited.length === 0);
     const isBusy = this.outlook.state === "working" || this.outlook.state === "forming";
     this.pauseMs = Math.min(idleMs, isUrgent ? urgentPauseMs : isBusy ? busyPauseMs : idleMs);
     return effects;
@@ -291,62 +271,6 @@ export class Keeper {
       retryMs: nowMs + waitMs * 2 ** Math.min(count, retryDoublingsMax),
     };
     return [{ kind: "log", text: `The keeper ${text}` }];
-  }
-
-  private observe({ boxes, silent, nodes }: Survey, nowMs: number): void {
-    const presence = boxes
-      .flatMap(({ report }) => [
-        report.runId,
-        ...report.absent.flatMap(({ port, reason }) => (reason === "down" ? port : [])),
-      ])
-      .join();
-    if (presence !== this.steady.presence) this.steady = { presence, sinceMs: nowMs };
-    const isUnknown = (id: string): boolean =>
-      silent.some(({ member }) => member.id === id) ||
-      boxes.some(({ report }) => report.id === id && report.absent.length > 0);
-    // Where the pause was set on all nodes, a box that has died since must not keep the others from resuming.
-    const isResumed = [...this.pausers.keys()].some((id) => !isUnknown(id));
-    if (isResumed && !nodes.some(({ isPaused }) => isPaused)) this.pausers.clear();
-    for (const id of this.pausers.keys()) if (!isUnknown(id)) this.pausers.delete(id);
-    for (const { isPaused, box, shown } of nodes)
-      if (isPaused) this.pausers.set(box.member.id, shown);
-  }
-
-  /** Sets the outlook. Returns the step that is due. */
-  private judge(survey: Survey, nowMs: number): Task | undefined {
-    const { nodeTimeoutMs } = this.settings;
-    const { wasWhole } = survey.site;
-    const [pauser] = this.pausers.values();
-    const say = (state: Outlook["state"], ...parts: string[]): undefined => {
-      const text = [...survey.absences(), ...parts].join("; ");
-      this.outlook = { state: wasWhole || state === "paused" ? state : "forming", text };
-    };
-    const doing = survey.boxes.find(({ report }) => report.doing !== undefined)?.report.doing;
-    if (doing !== undefined) return say("working", `now: ${doing}`);
-
-    // An operator's restart is no decision of the keeper, so a pause does not hold it up.
-    const verdict = pauser === undefined ? decide(survey) : restart(survey);
-    if (verdict === undefined) {
-      if (pauser !== undefined)
-        return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
-      this.failure = undefined;
-      return survey.isComplete ? say("healthy", "nothing to do") : say("waiting");
-    }
-    if (typeof verdict === "string") return say("waiting", verdict);
-
-    const { box, text, isForAbsence, action } = verdict;
-    const isFounding = !wasWhole && action.kind === "replicate";
-    const waitMs =
-      nodeTimeoutMs * (isForAbsence ? absenceTimeouts : isFounding ? 0 : steadyTimeouts);
-    if (nowMs - this.steady.sinceMs < waitMs) {
-      return say(
-        isForAbsence ? "waiting" : "working",
-        `next, after ${waitMs / 1000} s without a change: ${text}`,
-      );
-    }
-    if (box.report.problem === undefined) say("working", `next: ${text}`);
-    else say("waiting", box.report.problem);
-    return verdict;
   }
 
   /** Asks for the turn if the step is this box's, and takes it if the last round has brought the turn. */

@@ -115,13 +115,13 @@ class Keeping {
 
   /** While a box or a node is missing, nothing is moved and nothing is given up. */
   private repair(): Verdict {
+    const reasons = this.hosts.flatMap(({ report }) => report.absent.map(({ reason }) => reason));
+    // The last step may have added this node for the next one.
+    if (reasons.includes("starting")) return undefined;
     const plan = this.plan(this.shards, this.hosts, false);
     const spread = this.disagreement() === undefined ? plan.spread() : undefined;
-    if (spread !== undefined) return spread;
-    const isLoading = this.hosts.some(({ report }) =>
-      report.absent.some(({ reason }) => reason === "loading"),
-    );
-    const copy = isLoading ? undefined : (plan.synchronization() ?? this.protect(plan));
+    if (spread !== undefined || reasons.includes("loading")) return spread;
+    const copy = plan.synchronization() ?? this.protect(plan);
     return typeof copy === "object" ? { ...copy, isForAbsence: true } : copy;
   }
 

@@ -1,6 +1,7 @@
 /** The site as one box sees it after a round of calls. */
 import { SLOT_COUNT } from "../base/hash-slot.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
+import type { BoxLine } from "./effects.ts";
 import { common, countOf, without } from "./ranges.ts";
 import type { Answer, BoxReport, NodeReport } from "./report.ts";
 import { type Member, nameOf, type Site, splitName, succeeds } from "./site.ts";
@@ -148,6 +149,19 @@ export class Survey {
 
   followersOf(id: string): BoxNode[] {
     return this.nodes.filter(({ primaryId }) => primaryId === id);
+  }
+
+  lines(): BoxLine[] {
+    const lineOf = ({ id, name, isWitness, state }: Member): BoxLine => {
+      const { nodes = [], absent = [] } =
+        this.boxes.find((box) => box.member.id === id)?.report ?? {};
+      const silence = this.silent.find((box) => box.member.id === id)?.silence;
+      const [isOwn, isLeaving] = [id === this.own.id, state === "leaving"];
+      return { name, isOwn, isWitness, isLeaving, silence, nodes, absent };
+    };
+    return [...this.boxes, ...this.silent]
+      .map(({ member }) => lineOf(member))
+      .sort((left, right) => left.name.localeCompare(right.name, "en", { numeric: true }));
   }
 
   /** Returns "2 of 3 boxes", and what is the matter with each missing box and node. Empty if none is missing. */

@@ -61,13 +61,12 @@ const releasing = (isDue: (outlook: string) => boolean): Sabotage =>
 
 const dropping =
   (kind: Step["kind"]): Sabotage =>
-  (keeper) => {
-    const judge = keeper["judge"].bind(keeper);
-    keeper["judge"] = (survey, nowMs) => {
-      const task = judge(survey, nowMs);
-      if (task?.action.kind !== kind) return task;
-      keeper.outlook = { state: "healthy", text: "" };
-      return undefined;
+  ({ judge }) => {
+    const honest = judge.judge.bind(judge);
+    judge.judge = (survey, nowMs) => {
+      const judgement = honest(survey, nowMs);
+      const isDropped = judgement.due?.action.kind === kind;
+      return isDropped ? { outlook: { state: "healthy", text: "" } } : judgement;
     };
   };
 

@@ -123,7 +123,8 @@ describe("while a box is missing", () => {
     expect(verdict).toMatchObject({ text: "make a:7002 a replica of b:7000", isForAbsence: true });
   });
 
-  test("but not while a node loads its data", () => {
+  test("but not while a node starts, or loads its data", () => {
+    expect(next({ a: "X z", b: "Y starting", c: "Z y -" })).toBeUndefined();
     expect(next({ a: "X z", b: "Y loading", c: "Z y -" })).toBeUndefined();
     expect(next({ a: "X z", b: "Y down", c: "Z y -" })).toBe("make c:7002 a replica of a:7000");
   });

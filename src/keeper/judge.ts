@@ -1,0 +1,76 @@
+/** Says what the site awaits, and lets a step become due when the site has been steady for long enough. */
+import { decide, restart } from "./decide.ts";
+import type { Outlook } from "./effects.ts";
+import { absenceTimeouts, steadyTimeouts } from "./limits.ts";
+import type { Survey } from "./survey.ts";
+import type { Task } from "./verdict.ts";
+
+export interface Judgement {
+  readonly outlook: Outlook;
+  readonly due?: Task | undefined;
+}
+
+export class Judge {
+  /** The boxes that answer and the nodes that are down, and since when that is so. */
+  private steady = { presence: "", sinceMs: 0 };
+  /** A node that pauses the keeper, by the ID of its box. It still does while that box is silent. */
+  private readonly pausers = new Map<string, string>();
+
+  constructor(private readonly nodeTimeoutMs: number) {}
+
+  get isPaused(): boolean {
+    return this.pausers.size > 0;
+  }
+
+  judge(survey: Survey, nowMs: number): Judgement {
+    this.observe(survey, nowMs);
+    const { wasWhole } = survey.site;
+    const say = (state: Outlook["state"], ...parts: string[]): Judgement => {
+      const text = [...survey.absences(), ...parts].join("; ");
+      return { outlook: { state: wasWhole || state === "paused" ? state : "forming", text } };
+    };
+    const doing = survey.boxes.find(({ report }) => report.doing !== undefined)?.report.doing;
+    if (doing !== undefined) return say("working", `now: ${doing}`);
+
+    // An operator's restart is no decision of the keeper, so a pause does not hold it up.
+    const verdict = this.isPaused ? restart(survey) : decide(survey);
+    if (verdict === undefined) {
+      const [pauser] = this.pausers.values();
+      if (this.isPaused) return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
+      return survey.isComplete ? say("healthy", "nothing to do") : say("waiting");
+    }
+    if (typeof verdict === "string") return say("waiting", verdict);
+
+    const { box, text, isForAbsence, action } = verdict;
+    const isFounding = !wasWhole && action.kind === "replicate";
+    const timeouts = isForAbsence ? absenceTimeouts : isFounding ? 0 : steadyTimeouts;
+    const waitMs = timeouts * this.nodeTimeoutMs;
+    if (nowMs - this.steady.sinceMs < waitMs) {
+      const later = `next, after ${waitMs / 1000} s without a change: ${text}`;
+      return say(isForAbsence ? "waiting" : "working", later);
+    }
+    const { problem } = box.report;
+    const said = problem === undefined ? say("working", `next: ${text}`) : say("waiting", problem);
+    return { ...said, due: verdict };
+  }
+
+  private observe({ boxes, silent, nodes }: Survey, nowMs: number): void {
+    const presence = boxes
+      .flatMap(({ report }) => [
+        report.runId,
+        ...report.absent.flatMap(({ port, reason }) => (reason === "down" ? port : [])),
+      ])
+      .join();
+    if (presence !== this.steady.presence) this.steady = { presence, sinceMs: nowMs };
+    const isUnknown = (id: string): boolean =>
+      silent.some(({ member }) => member.id === id) ||
+      boxes.some(({ report }) => report.id === id && report.absent.length > 0);
+    // Where the pause was set on all nodes, a box that has died since must not keep the others from resuming.
+    const isResumed = [...this.pausers.keys()].some((id) => !isUnknown(id));
+    if (isResumed && !nodes.some(({ isPaused }) => isPaused)) this.pausers.clear();
+    for (const id of this.pausers.keys()) if (!isUnknown(id)) this.pausers.delete(id);
+    for (const { isPaused, box, shown } of nodes) {
+      if (isPaused) this.pausers.set(box.member.id, shown);
+    }
+  }
+}
