@@ -6,7 +6,7 @@ import type { AbsentNode, Answer, BoxSettings, Look } from "../../../src/keeper/
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import type { Machine } from "../network.ts";
 import { call } from "./calls.ts";
-import type { BoxNode } from "./node.ts";
+import type { Box, BoxNode } from "./node.ts";
 import { commandOf, performStep } from "./steps.ts";
 import type { SiteWorld } from "./world.ts";
 
@@ -16,7 +16,7 @@ const lookMaxMs = 100;
 const commandMaxMs = 30;
 const nodeStartMaxMs = 200;
 
-export class SimBox implements Machine {
+export class SimBox implements Box {
   isOff = false;
   memoryBytes = plentyBytes;
   /** `maxmemory`. */
@@ -178,7 +178,7 @@ export class SimBox implements Machine {
     const answers: Answer[] = [];
     let awaited = contacts.length;
     for (const [i, contact] of contacts.entries()) {
-      call(this, contact, report, (answer) => {
+      call(this.world, this, contact, report, (answer) => {
         answers[i] = answer;
         if (--awaited === 0) this.endRound(keeper, answers);
       });

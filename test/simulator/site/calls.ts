@@ -1,23 +1,25 @@
 /** A call from one box to another: the request and the answer take time, and either may get lost. */
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
 import { splitName } from "../../../src/keeper/site.ts";
-import type { SimBox } from "./box.ts";
+import type { Box } from "./node.ts";
+import type { SiteWorld } from "./world.ts";
 
 /** `onAnswer` is called once, unless the caller's process ends before. */
 export function call(
-  caller: SimBox,
+  world: SiteWorld,
+  caller: Box,
   contact: string,
   report: BoxReport,
   onAnswer: (answer: Answer) => void,
 ): void {
-  const { world, ip: ownIp } = caller;
+  const { ip: ownIp } = caller;
   const { network } = world;
   const deadlineMs = world.nowMs + world.callTimeoutMs;
   const timeOut = (): void =>
     caller.later(Math.max(0, deadlineMs - world.nowMs), () =>
       onAnswer({ contact, silence: "does not answer" }),
     );
-  const passes = (source: SimBox, target: SimBox): boolean =>
+  const passes = (source: Box, target: Box): boolean =>
     source === target || (network.connected(source, target) && !network.lost());
   const carry = (sent: BoxReport): BoxReport =>
     world.isQuick ? sent : JSON.parse(JSON.stringify(sent));

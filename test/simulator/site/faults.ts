@@ -1,5 +1,6 @@
 /** What may happen to a site, and what its operator may ask of it at any moment. */
 import type { SimBox } from "./box.ts";
+import type { Box } from "./node.ts";
 import type { Site } from "./site.ts";
 
 export type Event = (site: Site, box: SimBox) => void;
@@ -135,10 +136,11 @@ export const wishes: Readonly<Record<string, Event>> = {
 /** Until all is healed, some steps are hit by an outage as they run, mostly on their own box. */
 export function ambush(site: Site): void {
   const { world } = site;
-  const strike = (box: SimBox): void => {
+  const strike = (box: Box): void => {
     if (world.onStep !== onStep) return;
     const [name, event] = world.prng.pick(Object.entries(outages));
-    const victim = world.prng.chance(0.5) && site.members.includes(box) ? box : other(site);
+    const own = world.prng.chance(0.5) && site.members.find((each) => each === box);
+    const victim = own || other(site);
     world.note(`--- ${victim.name}, during a step: ${name}`);
     event(site, victim);
     world.after(world.prng.below(3000), () => {
@@ -148,7 +150,7 @@ export function ambush(site: Site): void {
       for (const each of site.members) each.start();
     });
   };
-  const onStep = (box: SimBox): void => {
+  const onStep = (box: Box): void => {
     if (world.prng.chance(0.4)) world.after(world.prng.below(600), () => strike(box));
   };
   world.onStep = onStep;

@@ -4,10 +4,13 @@ import type { AdminCommand } from "../../../src/cluster/events.ts";
 import { nodeFlagsText } from "../../../src/cluster/file/node-line.ts";
 import { slotRanges } from "../../../src/cluster/slots/slot-bitmap.ts";
 import type { ClusterNode, ClusterState } from "../../../src/cluster/state.ts";
-import type { OwnNode } from "../../../src/keeper/report.ts";
+import type { Keeper } from "../../../src/keeper/core.ts";
+import type { Step } from "../../../src/keeper/effects.ts";
+import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
+import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
+import type { Machine } from "../network.ts";
 import { firstPort, SimNode, type World } from "../sim-node.ts";
-import type { SimBox } from "./box.ts";
 
 /** The memory of a node without data, and that of a slot's keys. */
 const emptyBytes = 2 ** 20;
@@ -15,6 +18,23 @@ export const slotBytes = 2 ** 16;
 
 const knownRanges = new WeakMap<Uint8Array, SlotRange[]>();
 const knownFlags = new Map<number, string[]>();
+
+/** What nodes, rules and the world see of a box. `box.ts` has its process. */
+export interface Box extends Machine {
+  readonly machine: Machine;
+  readonly settings: BoxSettings;
+  readonly record: BoxRecord | undefined;
+  readonly nodes: readonly BoxNode[];
+  readonly keeper: Keeper | undefined;
+  readonly step: Step | undefined;
+  readonly answers: readonly Answer[];
+  readonly hasEnded: boolean;
+  readonly clockMs: number;
+  readonly freeBytes: number;
+  readonly nodeLimitBytes: number;
+  later(delayMs: number, action: () => void): void;
+  removeNode(node: BoxNode): void;
+}
 
 export class BoxNode extends SimNode {
   /** Its folder exists no more. */
@@ -28,7 +48,7 @@ export class BoxNode extends SimNode {
 
   constructor(
     name: string,
-    readonly box: SimBox,
+    readonly box: Box,
     readonly cluster: World,
     port: number,
   ) {
@@ -45,6 +65,11 @@ export class BoxNode extends SimNode {
   /** What it knows, or knew when it stopped. */
   get state(): ClusterState {
     return this.core["context"].state;
+  }
+
+  /** All nodes that its site ever had. */
+  get peers(): readonly BoxNode[] {
+    return this.cluster.nodes as readonly BoxNode[];
   }
 
   get slotCount(): number {

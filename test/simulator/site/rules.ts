@@ -9,12 +9,23 @@ import { countOf } from "../../../src/keeper/ranges.ts";
 import { sizeOf } from "../../../src/keeper/shape.ts";
 import type { BoxRecord, Member } from "../../../src/keeper/site.ts";
 import { BrokenInvariant } from "../checks.ts";
-import type { SimBox } from "./box.ts";
-import { type BoxNode, slotBytes } from "./node.ts";
-import type { SiteWorld } from "./world.ts";
+import type { Network } from "../network.ts";
+import { type Box, type BoxNode, slotBytes } from "./node.ts";
 
 /** The time in which news reaches every box that can be reached: two rounds with calls that time out. */
 const newsMs = 1000;
+
+/** The part of the world that the rules look at. */
+interface Scene {
+  readonly nowMs: number;
+  readonly lastFaultMs: number;
+  readonly network: Network;
+  readonly boxes: readonly Box[];
+  readonly nodes: readonly BoxNode[];
+  noteFault(): void;
+  boxAt(host: string): Box | undefined;
+  nodeOf(id: string | undefined): BoxNode | undefined;
+}
 
 export function demand(isKept: boolean, breach: () => string): void {
   if (!isKept) throw new BrokenInvariant(breach());
@@ -31,11 +42,11 @@ export class Rules {
   private readonly replaced = new Set<string>();
   private mayLoseData = false;
   /** By box: when the majority last answered it. */
-  private readonly heardMs = new Map<SimBox, number>();
+  private readonly heardMs = new Map<Box, number>();
 
-  constructor(private readonly world: SiteWorld) {}
+  constructor(private readonly world: Scene) {}
 
-  noteWish(box: SimBox, wish: Wish): void {
+  noteWish(box: Box, wish: Wish): void {
     const { id, site } = box.keeper!.record!;
     if (wish.kind === "leave") this.released.add(id);
     if (wish.kind === "stay") this.released.delete(id);
@@ -45,11 +56,11 @@ export class Rules {
     for (const member of site.members) if (member.state === "gone") this.released.add(member.id);
   }
 
-  noteRound(box: SimBox): void {
+  noteRound(box: Box): void {
     if (hearsMajority(box)) this.heardMs.set(box, this.world.nowMs);
   }
 
-  checkRecord(box: SimBox, record: BoxRecord): void {
+  checkRecord(box: Box, record: BoxRecord): void {
     const { boxes } = this.world;
     const { id, members } = record.site;
     demand((box.siteId ?? id) === id, () => `${box.name} changes its site`);
@@ -90,13 +101,13 @@ export class Rules {
   }
 
   /** A box that leaves takes nothing with it. */
-  checkEnd(box: SimBox): void {
+  checkEnd(box: Box): void {
     if (this.world.lastFaultMs > 0) return;
     const node = box.nodes.find(({ isEmptyPrimary }) => !isEmptyPrimary);
     demand(node === undefined, () => `${box.name} leaves with the data of ${node?.name}`);
   }
 
-  checkStep(box: SimBox, step: Step): void {
+  checkStep(box: Box, step: Step): void {
     const { boxes, nowMs } = this.world;
     const what = `${box.name} begins "${step.kind}"`;
     this.stepCount++;
@@ -140,14 +151,13 @@ export class Rules {
   }
 
   private checkRelease(node: BoxNode): void {
-    const { nodes } = node.cluster;
     const primary = this.world.nodeOf(node.primaryId);
     const slots = [...node.data.values.keys()].filter(
       (slot) => node.state.owners[slot]?.id === node.primaryId,
     );
     // A node that does not run has its keys on its disk.
     const isLast = (slot: number): boolean =>
-      !nodes.some((other) => other !== node && (other as BoxNode).holds(slot));
+      !node.peers.some((other) => other !== node && other.holds(slot));
     const isJustLost = this.world.nowMs - this.world.lastFaultMs <= newsMs;
     demand(!slots.some(isLast) || isJustLost, () => `${node.name} gives up the last copy`);
     if (primary === undefined || primary.slotCount === 0 || !node.isSynchronized) return;
@@ -178,7 +188,7 @@ export class Rules {
     demand(owner === undefined, () => `${node.name} claims slots of ${owner?.name}`);
   }
 
-  private checkRestart(box: SimBox): void {
+  private checkRestart(box: Box): void {
     for (const node of box.nodes) {
       const primary = this.world.nodeOf(node.primaryId) ?? node;
       const isEnough = primary.slotCount === 0 || copiesOf(primary).size > wantedReplicas(box);
@@ -188,15 +198,15 @@ export class Rules {
 }
 
 /** Returns the boxes that have the primary or a synchronized replica of it. */
-export function copiesOf(primary: BoxNode, except?: BoxNode): Set<SimBox> {
-  const replicas = primary.box.world.nodes.filter(
+export function copiesOf(primary: BoxNode, except?: BoxNode): Set<Box> {
+  const replicas = primary.peers.filter(
     (node) => node !== except && node.isSynchronized && node.primaryId === primary.id,
   );
   return new Set([primary, ...replicas].map(({ box }) => box));
 }
 
 /** Returns the number of replicas that the members want which are going to stay. */
-export function wantedReplicas({ record }: SimBox): number {
+export function wantedReplicas({ record }: Box): number {
   const { shape, members } = (record as BoxRecord).site;
   const staying = members.filter(
     (member) => member.state === "member" && !members.some((next) => hasTakenPlace(next, member)),
@@ -209,7 +219,7 @@ function hasTakenPlace(next: Member, old: Member): boolean {
 }
 
 /** The box has just had answers from more than half of the members that it knows. */
-function hearsMajority({ record, answers }: SimBox): boolean {
+function hearsMajority({ record, answers }: Box): boolean {
   if (record === undefined) return false;
   const ids = [record.id, ...answers.flatMap((each) => ("report" in each ? each.report.id : []))];
   const members = record.site.members.filter(({ state }) => state !== "gone");

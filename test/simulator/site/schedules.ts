@@ -8,12 +8,6 @@ import { type SiteOptions, SiteWorld } from "./world.ts";
 /** One of so many seeds encodes its messages. A prime, so that they include all kinds and sizes. */
 const encodedSeedPeriod = 31;
 
-export interface Layout {
-  readonly hosts: number;
-  readonly witnesses: number;
-  readonly shape: Shape;
-}
-
 /** With the number of times that each is drawn: small ones cost less, and are the usual ones. */
 const layouts: readonly (readonly [weight: number, hosts: number, witnesses: number, Shape])[] = [
   [10, 3, 0, {}],
@@ -49,6 +43,9 @@ export function runSiteSeed(seed: number, options: SiteSeedOptions = {}): SeedRe
   const [, hosts, witnesses, shape] = draw(world, layouts);
   const drawn = draw(world, stories);
   const [, name, tell] = stories.find(([, each]) => each === options.story) ?? drawn;
+  if (options.story !== undefined && name !== options.story) {
+    throw new Error(`--story must be one of ${stories.map(([, each]) => each).join(", ")}`);
+  }
   const title = `${name}, ${hosts} boxes, ${witnesses} witnesses, ${JSON.stringify(shape)}`;
   let error: unknown;
   try {

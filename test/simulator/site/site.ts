@@ -1,16 +1,24 @@
 /** The boxes of one list, and their operator. */
+
+import type { Shape } from "../../../src/keeper/site.ts";
 import { watchedSlots } from "../dataset.ts";
+import { firstPort } from "../sim-node.ts";
 import type { Write } from "../writes.ts";
-import type { SimBox } from "./box.ts";
+import { SimBox } from "./box.ts";
 import type { BoxNode } from "./node.ts";
 import { demand } from "./rules.ts";
-import type { Layout } from "./schedules.ts";
 import { checkKept, lastWrites, longQuietMs, running, settle } from "./settling.ts";
-import { nameOfBox, type SiteWorld } from "./world.ts";
+import { nameOfBox, nodeTimeoutMs, type SiteWorld } from "./world.ts";
 
 /** How long slots have no primary before the operator steps in: enough for two elections. */
 const patienceMs = 12_000;
 const boxesMax = 6;
+
+export interface Layout {
+  readonly hosts: number;
+  readonly witnesses: number;
+  readonly shape: Shape;
+}
 
 export class Site {
   readonly boxes: SimBox[] = [];
@@ -48,10 +56,13 @@ export class Site {
     return this.members.flatMap(({ nodes }) => nodes);
   }
 
-  /** Adds a box that does not run yet. It has the founders' list. */
+  /** Adds a box that does not run yet. It has the founders' list, and its name is also its name in the DNS. */
   add(isWitness = false): SimBox {
     const name = this.prefix + String.fromCharCode(97 + this.boxes.length);
-    const box = this.world.addBox(name, { list: this.list, shape: this.layout.shape, isWitness });
+    const { world, list, layout } = this;
+    const settings = { list, shape: layout.shape, isWitness, port: firstPort, nodeTimeoutMs };
+    const box = new SimBox(name, world.newAddress(), settings, world);
+    world.boxes.push(box);
     this.boxes.push(box);
     return box;
   }

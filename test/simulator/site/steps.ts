@@ -35,7 +35,7 @@ export function performStep(
       return;
     }
     case "move": {
-      const target = node.box.world.nodeOf(step.targetId);
+      const target = node.peers.find(({ id }) => id === step.targetId);
       if (target === undefined || node.state.find(target.id) === null) onEnd("Unknown node");
       else new Move(node, target, step.slots, onEnd).start();
       return;

@@ -1,14 +1,12 @@
 /** Simulated boxes, their names and addresses, and the network between them. Everything depends only on the seed. */
 import { Prng } from "../../../src/base/prng.ts";
 import type { Keeper } from "../../../src/keeper/core.ts";
-import type { BoxSettings } from "../../../src/keeper/report.ts";
 import { Invariants } from "../checks.ts";
 import { Network } from "../network.ts";
 import { firstPort, type SimNode, type World } from "../sim-node.ts";
 import { keptLines, Timeline } from "../timeline.ts";
 import { Writes } from "../writes.ts";
-import { SimBox } from "./box.ts";
-import { BoxNode } from "./node.ts";
+import { type Box, BoxNode } from "./node.ts";
 import { Rules } from "./rules.ts";
 
 export interface SiteOptions {
@@ -27,7 +25,7 @@ export class SiteWorld extends Timeline {
   readonly prng: Prng;
   readonly network: Network;
   readonly rules = new Rules(this);
-  readonly boxes: SimBox[] = [];
+  readonly boxes: Box[] = [];
   /** All nodes that there ever were. */
   readonly nodes: BoxNode[] = [];
   /** Probabilities. */
@@ -35,7 +33,7 @@ export class SiteWorld extends Timeline {
   readonly callTimeoutMs = nodeTimeoutMs / 4;
   readonly isQuick: boolean;
   /** Called when a box begins a step. */
-  onStep: (box: SimBox) => void = () => {};
+  onStep: (box: Box) => void = () => {};
   /** When a process last died, or a disk was lost. */
   lastFaultMs = 0;
   /** Firewalls in front of box ports, as "caller callee". The nodes still reach each other. */
@@ -50,27 +48,19 @@ export class SiteWorld extends Timeline {
     this.isQuick = options.isQuick ?? true;
   }
 
-  /** Adds a box that is switched off. Its name is also its name in the DNS. */
-  addBox(name: string, settings: Pick<BoxSettings, "list" | "shape" | "isWitness">): SimBox {
-    const all = { ...settings, port: firstPort, nodeTimeoutMs };
-    const box = new SimBox(name, this.newAddress(), all, this);
-    this.boxes.push(box);
-    return box;
-  }
-
   newAddress(): string {
     return `10.0.0.${++this.addressCount}`;
   }
 
-  boxAt(host: string): SimBox | undefined {
+  boxAt(host: string): Box | undefined {
     return this.boxes.find(({ name, ip }) => name === host || ip === host);
   }
 
-  wall(caller: SimBox, callee: SimBox): void {
+  wall(caller: Box, callee: Box): void {
     if (caller !== callee) this.walls.add(`${caller.name} ${callee.name}`);
   }
 
-  isWalled(caller: SimBox, callee: SimBox): boolean {
+  isWalled(caller: Box, callee: Box): boolean {
     return this.walls.size > 0 && this.walls.has(`${caller.name} ${callee.name}`);
   }
 
@@ -89,7 +79,7 @@ export class SiteWorld extends Timeline {
     this.faults.stepFailure = 0;
   }
 
-  newNode(box: SimBox, port: number): BoxNode {
+  newNode(box: Box, port: number): BoxNode {
     const cluster = this.clusterOf(box.siteId);
     const earlier = this.nodes.filter((node) => node.box === box);
     const node = new BoxNode(`${box.name}${earlier.length}`, box, cluster, port);
