@@ -193,6 +193,19 @@ describeWith(
       ["192.0.2.10", "it's a secret"],
     ])("the compose file makes a cluster once, on %s with the password '%s'", testCompose, SLOW_MS);
 
+    test.each([
+      ["--secret-file '/tmp/a b'", 600, "/run/atoll-secret/site.key"],
+      ["'--secret-file=../tmp/a b'", 600, "/run/atoll-secret/site.key"],
+      ["--secret-file '/tmp/a b'", 644, "/tmp/a b"],
+    ])("with %s of root and the mode %d, a box reads %s", async (option, mode, path) => {
+      await system.sh(
+        `rm -rf /run/atoll-secret; echo short > '/tmp/a b'; chmod ${mode} '/tmp/a b'`,
+      );
+      const run = await system.run(`cd /data; ${entryPoint} up --join 127.0.0.1 ${option}`);
+      await system.sh("rm -rf /run/atoll-secret");
+      expect(run.errors).toContain(`${path} has a secret of fewer`);
+    });
+
     test("the compose file's box forms a cluster with two others", testComposeBoxes, SLOW_MS);
   },
 );
