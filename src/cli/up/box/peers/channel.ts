@@ -31,6 +31,9 @@ const faultSilences: Readonly<Record<SealFault, Silence>> = {
 export class Channel {
   private readonly seal: SealedLink;
   private isEnded = false;
+  /** An idle site repeats its reports. To encode and check them again would be most of a box's work. */
+  private sent: { readonly text: string; readonly bytes: Uint8Array } | undefined;
+  private received: { readonly bytes: Buffer; readonly report: BoxReport | undefined } | undefined;
 
   constructor(
     role: Role,
@@ -48,7 +51,11 @@ export class Channel {
   }
 
   send(report: BoxReport): void {
-    this.owner.write(this.seal.seal(encode(report, { ignoreUndefined: true })));
+    const text = JSON.stringify(report);
+    if (text !== this.sent?.text) {
+      this.sent = { text, bytes: encode(report, { ignoreUndefined: true }) };
+    }
+    this.owner.write(this.seal.seal(this.sent.bytes));
   }
 
   receive(chunk: Uint8Array): void {
@@ -62,7 +69,10 @@ export class Channel {
     else if (!wasProven && seal.secret !== undefined) owner.onProven();
     for (const record of records) {
       if (this.isEnded) return;
-      const report = attempt(() => readReport(record));
+      if (!this.received?.bytes.equals(record)) {
+        this.received = { bytes: Buffer.from(record), report: attempt(() => readReport(record)) };
+      }
+      const { report } = this.received;
       if (report === undefined) owner.onFault(silences.unreadable);
       else owner.onReport(report);
     }
