@@ -57,3 +57,9 @@ export class StatusLine {
     return `\r${above > 0 ? `\x1b[${above}A` : ""}\x1b[J`;
   }
 }
+
+/** Returns the width of standard output, or undefined when that is not a terminal. */
+export function outputColumns(): number | undefined {
+  const { stdout } = process;
+  return stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined;
+}

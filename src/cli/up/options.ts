@@ -97,7 +97,7 @@ box that comes later.
   --bind ADDRESS       use only this address of the machine (default: all)
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
-  --replicas N         replicas of each primary, each on another box
+  --replicas N         replicas of each primary, each on another box (default as above)
   -d, --detach         continue in the background, with a log in the directory
 
 --port, --plain-port, --dashboard-port, --dir and --node-timeout are as above. The boxes talk to

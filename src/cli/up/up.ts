@@ -7,6 +7,7 @@ import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { serverCommand } from "../shared/environment.ts";
 import { errorText } from "../shared/own-options.ts";
+import { outputColumns } from "../shared/status-line.ts";
 import { writeText } from "../shared/visible.ts";
 import { BOX_FILE } from "./box/paths.ts";
 import {
@@ -109,7 +110,7 @@ function processModules(): UpModules {
       ? (text) => void attempt(() => writeSync(1, text))
       : undefined,
     writeError: (text) => writeText(2, text),
-    columns: () => (stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined),
+    columns: outputColumns,
     onStop: (stop) => {
       for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
       if (!ignoresHangup()) process.on("SIGHUP", stop);

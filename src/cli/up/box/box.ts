@@ -8,7 +8,7 @@ import { messageOf } from "../../../base/attempt.ts";
 import { atollVersion } from "../../../base/version.ts";
 import { availableMemory } from "../../../io/process/machine-memory.ts";
 import { Keeper } from "../../../keeper/core.ts";
-import type { KeeperEffect, Outlook, Step, Wish } from "../../../keeper/effects.ts";
+import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../../../keeper/effects.ts";
 import type { Look } from "../../../keeper/report.ts";
 import type { BoxRecord } from "../../../keeper/site.ts";
 import { readSecrets, type SecretWatcher } from "../../../secret/secret-file.ts";
@@ -33,8 +33,6 @@ export interface BoxStart {
   readonly secrets: SecretWatcher;
 }
 
-/** Nodes take an outlook that is not repeated for stale. */
-const TELL_EVERY_MS = 3_000;
 const IDLE_MEMORY_EVERY_MS = 30_000;
 const RETRY_MS = 1_000;
 /** News begins the next round early, but not sooner than this. */
@@ -56,7 +54,6 @@ export class Box {
   private ending: "stop" | "restart" | "gone" | undefined;
   private hasLooked = false;
   private restartProblem: string | undefined;
-  private told = { text: "", atMs: 0 };
   private free = { bytes: 0, atMs: 0 };
   private news = Promise.withResolvers<void>();
 
@@ -148,8 +145,8 @@ export class Box {
     if (this.obstacle === undefined) await this.round();
     if (this.ending !== undefined) return;
     this.hasLooked = true;
-    this.tellNodes();
-    this.output.show(this.outlook, this.keeper.lines(), () => [
+    this.nodes.tell(this.outlook);
+    this.output.show(this.outlook, this.boxes, () => [
       ...this.advice,
       ...this.nodes.dashboard.describe(this.nodes.running),
     ]);
@@ -270,19 +267,13 @@ export class Box {
     return obstacle === undefined ? this.keeper.outlook : { state: "waiting", text: obstacle };
   }
 
-  private get advice(): string[] {
-    return adviceOf(this.start.options, this.keeper.record, this.keeper.lines());
+  /** Without rounds, what the keeper knows is stale. */
+  private get boxes(): BoxLine[] {
+    return this.obstacle === undefined ? this.keeper.lines() : [];
   }
 
-  private tellNodes(): void {
-    const { state, text } = this.outlook;
-    const nowMs = performance.now();
-    const { links } = this.nodes;
-    // A node that has just begun to answer must be told, too.
-    const told = `${state} ${text} ${links.length}`;
-    if (told === this.told.text && nowMs < this.told.atMs + TELL_EVERY_MS) return;
-    this.told = { text: told, atMs: nowMs };
-    for (const link of links) link.call("CLUSTER", "KEEPER", state, text).catch(() => undefined);
+  private get advice(): string[] {
+    return adviceOf(this.start.options, this.keeper.record, this.keeper.lines());
   }
 
   private async answer(wish: Wish | undefined): Promise<ControlReply> {
@@ -311,7 +302,7 @@ export class Box {
       ...{ pid: process.pid, runId, version: atollVersion, port: this.start.options.port },
       phase: ending === undefined ? running : ending === "restart" ? "restarting" : "stopping",
       outlook: this.outlook,
-      boxes: keeper.lines(),
+      boxes: this.boxes,
       wantsRestart: keeper.report().wantsRestart,
       restartProblem,
       nodePids: nodes.running.map(({ pid }) => pid),

@@ -2,6 +2,7 @@
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../base/attempt.ts";
+import type { Outlook } from "../../../keeper/effects.ts";
 import type { AbsentNode, Look, OwnNode } from "../../../keeper/report.ts";
 import { sizeOf } from "../../../keeper/shape.ts";
 import type { BoxRecord, Site } from "../../../keeper/site.ts";
@@ -38,6 +39,7 @@ interface KeptNode {
 }
 
 const READY_WITHIN_MS = 60_000;
+const TELL_EVERY_MS = 3_000;
 /** A node's directory gets this name before it is deleted, so that no half of one remains. */
 const REMOVED = "removed-node";
 
@@ -90,6 +92,7 @@ export class BoxNodes {
   readonly processes = new Map<number, NodeProcess>();
   private readonly kept = new Map<number, KeptNode>();
   private record: BoxRecord | undefined;
+  private told = { text: "", atMs: 0 };
   private stopping: NodeStop | undefined;
 
   constructor(
@@ -97,11 +100,6 @@ export class BoxNodes {
     private readonly directory: string,
     private readonly modules: NodesModules,
   ) {}
-
-  /** Those of the nodes that have answered the last look. */
-  get links(): NodeLink[] {
-    return [...this.kept.values()].flatMap(({ link, answers }) => (answers ? link : []));
-  }
 
   get running(): NodeProcess[] {
     return [...this.processes.values()].filter(({ exit }) => exit === undefined);
@@ -158,6 +156,17 @@ export class BoxNodes {
     });
     await Promise.all(looks);
     return { nodes, absent: absent.sort((left, right) => left.port - right.port) };
+  }
+
+  /** Passes the outlook to the nodes that answer, when it or they have changed, and before it is stale. */
+  tell({ state, text }: Outlook): void {
+    const nowMs = performance.now();
+    const nodes = [...this.kept.values()].filter(({ answers }) => answers);
+    const told = `${nodes.length} ${state} ${text}`;
+    if (told === this.told.text && nowMs < this.told.atMs + TELL_EVERY_MS) return;
+    this.told = { text: told, atMs: nowMs };
+    for (const { link } of nodes)
+      link.call("CLUSTER", "KEEPER", state, text).catch(() => undefined);
   }
 
   /** The start and the end of a process are reported elsewhere. */

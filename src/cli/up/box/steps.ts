@@ -17,6 +17,7 @@ export interface StepModules {
 }
 
 const POLL_MS = 50;
+const KNOWN_WITHIN_MS = 3000;
 const SILENCE_MS_MAX = 10_000;
 /** The node gives up by itself; an election that has begun by then may still be won. */
 const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
@@ -24,13 +25,27 @@ const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
 /** Resolves when the step has ended, with the reason if it has failed. */
 export async function takeStep(step: NodeStep, modules: StepModules): Promise<string | undefined> {
   try {
-    const node = await modules.link.look();
+    const node = await lookFor(step, modules.link);
     if (node === "loading") return "the node is loading its data";
     if (node === "silent") return modules.link.failure;
     return await perform(step, reportOf(node), modules);
   } catch (error) {
     return messageOf(error);
   }
+}
+
+/** A new node needs a moment to learn of the other node of a step. If the step failed for that, the keeper would wait long. */
+async function lookFor(step: NodeStep, link: StepModules["link"]): ReturnType<NodeLink["look"]> {
+  const otherId =
+    step.kind === "replicate" ? step.primaryId : step.kind === "move" ? step.targetId : undefined;
+  let node!: Awaited<ReturnType<NodeLink["look"]>>;
+  const isKnown = async (): Promise<boolean> => {
+    node = await link.look();
+    if (typeof node === "string" || otherId === undefined) return true;
+    return node.view.some(({ id, isPrimary }) => id === otherId && isPrimary);
+  };
+  await poll(isKnown, KNOWN_WITHIN_MS, POLL_MS);
+  return node;
 }
 
 async function perform(

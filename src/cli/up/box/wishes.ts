@@ -1,6 +1,7 @@
 /** What `atoll leave` and `atoll restart` share: they hand a wish to the box, and follow it until it is fulfilled. */
 import type { Wish } from "../../../keeper/effects.ts";
 import { reportError } from "../../shared/own-options.ts";
+import { outputColumns } from "../../shared/status-line.ts";
 import { findLayout } from "../layout.ts";
 import { askBox, type BoxState } from "./control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "./folder.ts";
@@ -32,11 +33,7 @@ export async function makeWish(
 }
 
 export function newProgress(): Progress {
-  const { stdout } = process;
-  return new Progress({
-    write: (text) => void stdout.write(text),
-    columns: () => (stdout.isTTY ? stdout.getWindowSize()[0] || 80 : undefined),
-  });
+  return new Progress({ write: (text) => void process.stdout.write(text), columns: outputColumns });
 }
 
 /** From now on, the first Ctrl-C only makes the returned function return true. */

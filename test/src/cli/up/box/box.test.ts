@@ -238,6 +238,19 @@ describe("the life of a site", () => {
     expect(isRunning(node)).toBe(true);
   });
 
+  step("the nodes that stand in for a missing box are removed when it returns", async () => {
+    const extras = (): boolean[] =>
+      [0, 1].map((box) => existsSync(site.path(`box${box}`, site.port(box) + 2)));
+    await site.ask(2, "down");
+    await site.untilStatus(0, "3 primaries and 3 replicas | waiting: 2 of 3 boxes");
+    expect(extras()).toEqual([true, true]);
+    const node = site.pid(0, 2);
+    await site.up(2);
+    await site.healthy(0);
+    expect([...extras(), isRunning(node)]).toEqual([false, false, false]);
+    await site.expectKeys();
+  });
+
   step("a fourth box gets its share, and leaves again", async () => {
     expect((await site.ask(0, "leave")).errors).toContain("let another box join first");
     await site.up(3);

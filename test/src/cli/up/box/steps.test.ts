@@ -13,7 +13,7 @@ const job = (name: string, state: string, message = ""): Reply =>
   );
 
 function node(role: string, slots = "", more: Partial<OwnNode> = {}): OwnNode {
-  const line = `a :1@2 myself,${role} 0 0 1 connected ${slots}`;
+  const line = `a :1@2 myself,${role} 0 0 1 connected ${slots}\nb :3@4 master - 0 0 2 connected\nc :5@6 master - 0 0 3 connected`;
   return { ...ownNodeOf(1, "", line, list([])), ...more };
 }
 
@@ -60,6 +60,12 @@ test("a node that has got data or a role meanwhile is neither emptied nor remove
       expect(result).toEqual({ problem: expect.any(String), done: [] });
     }
   }
+});
+
+test("a step waits until the node knows the other one", async () => {
+  const looks = [{ ...empty, view: empty.view.slice(0, 1) }, empty];
+  expect((await run({ kind: "replicate", primaryId: "b" }, looks)).done).toEqual(["REPLICATE b"]);
+  expect(looks).toEqual([]);
 });
 
 test("a replica that is not in sync does not try to take over", async () => {
