@@ -32,7 +32,7 @@ export class NodeStop {
   async run(): Promise<boolean> {
     const running = this.nodes.filter(({ exit }) => exit === undefined);
     if (running.length === 0) return true;
-    this.print(`Stopping ${running.length} ${running.length === 1 ? "node" : "nodes"}...\n`);
+    this.print(`Stopping ${running.length} nodes...\n`);
     const timer = setInterval(() => this.printWaiting(), PRINT_EVERY_MS);
     // Sentinels end first, so that they begin no failover.
     const sentinels = running.filter(({ place }) => place.kind === "sentinel");
