@@ -134,11 +134,12 @@ export class ConfirmedWrites {
 
 async function ownersSeenBy(cluster: WrittenCluster): Promise<(slot: number) => WrittenNode> {
   const nodes = await cluster.runningMembers[0]!.clusterNodes();
+  const { members } = cluster;
   return (slot) => {
     const has = ({ first, last }: { first: number; last: number }): boolean =>
       slot >= first && slot <= last;
     const id = nodes.find(({ slots }) => slots.some(has))?.id;
-    const owner = cluster.members.find((member) => member.id === id);
+    const owner = members.find((member) => member.id === id);
     if (owner === undefined) throw new Error(`nobody has slot ${slot}`);
     return owner;
   };

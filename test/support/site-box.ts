@@ -68,7 +68,9 @@ export class TestBox {
 
   /** Those that have a folder. */
   get nodes(): BoxNode[] {
-    const names = attempt(() => readdirSync(this.directory)) ?? [];
+    const names = existsSync(this.directory)
+      ? (attempt(() => readdirSync(this.directory)) ?? [])
+      : [];
     const ports = names.filter((name) => /^\d+$/.test(name)).map(Number);
     return ports.sort().map((port) => {
       if (!this.nodesByPort.has(port)) this.nodesByPort.set(port, new BoxNode(this, port));
