@@ -137,6 +137,8 @@ export class ClusterContext {
    * a replica, or its primary asked to be replaced. 0: never.
    */
   dataCurrentMs = 0;
+  /** When our primary last counted as failed, or all voters that we reach missed it. */
+  primaryIdleMs = 0;
   /** The primary whose slots we took over, until it reports itself as a replica. */
   replacedPrimary: ClusterNode | null = null;
   /** The replica that has taken over from the primary of our shard, until we follow it or another one. */
@@ -208,15 +210,17 @@ export class ClusterContext {
     return state.heldData === "current" && !isLoading ? facts.offset : 0;
   }
 
-  /** True if this replica has not synchronized since its start, and may be elected with its file (`own-file.ts`). */
-  get standsWithFile(): boolean {
-    const { state, facts } = this;
-    if (!state.fileFollows || facts.lastContactMs !== 0) return false;
+  /** True if our primary has not gone on without this replica, however long ago their last contact was (`own-file.ts`). */
+  get hasMissedNothing(): boolean {
+    const { state } = this;
     // Nodes of Redis would not tell us that we have missed writes.
-    return (
-      facts.loadedOffset !== undefined &&
-      reachableVoters(state).every(({ stance }) => stance !== undefined)
-    );
+    return state.fileFollows && reachableVoters(state).every(({ stance }) => stance !== undefined);
+  }
+
+  /** True if this replica has not synchronized since its start, and may be elected with the data of its file. */
+  get standsWithFile(): boolean {
+    const { lastContactMs, loadedOffset } = this.facts;
+    return lastContactMs === 0 && loadedOffset !== undefined && this.hasMissedNothing;
   }
 
   log(level: LogLevel, text: string): void {

@@ -35,6 +35,9 @@ export const failReportNodeTimeouts = 2;
  */
 export const failUndoNodeTimeouts = 2;
 
+/** Within this many node timeouts, each voter reports a node that is silent. */
+export const failureAgreedNodeTimeouts = 3;
+
 /** A primary votes at most once in this many node timeouts for replicas of the same primary. */
 export const votePauseNodeTimeouts = 2;
 

@@ -75,3 +75,31 @@ scenario("nor is one that had only just changed its shard", options, (simulation
   simulation.run(8000);
   expect(replica.owns(100)).toBe(false);
 });
+
+scenario(
+  "a replica that kept running is elected when the majority is back",
+  options,
+  (simulation) => {
+    form(simulation);
+    for (const name of "ACEF") simulation.node(name).crash();
+    simulation.run(30_000);
+    start(simulation, "CE");
+    simulation.until("D takes over", 10_000, () => simulation.node("D").owns(100));
+    simulation.healAndAgree();
+  },
+);
+
+scenario(
+  "a replica that could not reach its primary for long is not elected",
+  options,
+  (simulation) => {
+    form(simulation);
+    const replica = simulation.node("D");
+    simulation.network.block(simulation.node("A"), replica);
+    simulation.run(25_000);
+    losePower(simulation);
+    start(simulation, "BCDE");
+    simulation.run(8000);
+    expect(replica.owns(100)).toBe(false);
+  },
+);

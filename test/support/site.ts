@@ -41,7 +41,6 @@ export class TestSite implements WrittenCluster {
   readonly program = join(this.directory, "atoll");
   readonly port: number;
   private readonly waitMs: number;
-  private readonly hostsFile = join(this.directory, "hosts");
 
   private constructor(
     executable: string,
@@ -136,6 +135,15 @@ export class TestSite implements WrittenCluster {
     this.writeHosts();
   }
 
+  /** Makes the names known, or unknown. As on Debian, a box's own name leads to the loopback interface. */
+  writeHosts(areKnown = true): void {
+    for (const [index, own] of this.boxes.entries()) {
+      const line = (box: TestBox): string =>
+        `${box === own ? "127.0.1.1" : box.host} ${box.name}\n`;
+      writeFileSync(this.hostsFile(index), areKnown ? this.boxes.map(line).join("") : "");
+    }
+  }
+
   /** Returns the states of the nodes that answer. */
   async look(): Promise<NodeState[]> {
     const states = await Promise.all(this.runningMembers.map((node) => node.look()));
@@ -191,13 +199,12 @@ export class TestSite implements WrittenCluster {
     const place = this.network?.places[index];
     if (place === undefined) return { host: `127.0.0.${index + 2}` };
     // `ip netns exec` gives the process its own mounts.
-    const names = ["sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', this.hostsFile];
+    const names = ["sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', this.hostsFile(index)];
     return { host: place.host, wrapper: [...place.wrapper!, ...names] };
   }
 
-  private writeHosts(): void {
-    const lines = this.boxes.map(({ host, name }) => `${host} ${name}\n`);
-    writeFileSync(this.hostsFile, `127.0.0.1 localhost\n${lines.join("")}`);
+  private hostsFile(index: number): string {
+    return join(this.directory, `hosts-${index}`);
   }
 }
 

@@ -132,7 +132,7 @@ function mayReplacePrimary(context: ClusterContext, manualReady: boolean): boole
  */
 function dataTooOld(context: ClusterContext): boolean {
   const { nodeTimeoutMs, replicaValidityFactor, replicaPingPeriodMs } = context.options;
-  if (replicaValidityFactor === 0 || context.standsWithFile) return false;
+  if (replicaValidityFactor === 0 || context.hasMissedNothing) return false;
   let ageMs = context.nowMs - Math.max(context.facts.lastContactMs, context.dataCurrentMs);
   if (ageMs > nodeTimeoutMs) ageMs -= nodeTimeoutMs;
   return ageMs > replicaPingPeriodMs + nodeTimeoutMs * replicaValidityFactor;

@@ -73,6 +73,12 @@ export const siteAccidents: Readonly<Record<string, Accident>> = {
       await randomMoment(random, OUTAGE_MS / 2);
     }
   },
+  "all lose power, and exchange their addresses": async (site, _, random) => {
+    const boxes = site.running;
+    await Promise.all(boxes.map((box) => box.losePower()));
+    site.move(new Map(inAnyOrder(site.boxes, random).map((box, index) => [box, index])));
+    for (const box of boxes) box.start();
+  },
   "all restart at once": async (site) => {
     await Promise.all(site.running.map((box) => box.must("restart")));
   },

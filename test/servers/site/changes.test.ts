@@ -1,8 +1,10 @@
 /** An operator changes a site of real boxes while clients write. No write may be lost, confirmed or not. */
+
 import { expect, test } from "bun:test";
 import { copyFileSync, readlinkSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { countOf } from "../../../src/keeper/ranges.ts";
+import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import type { NodeState } from "../../support/site-box.ts";
@@ -44,6 +46,8 @@ test(
   "a healthy site takes no step, nor does a paused one",
   async () => {
     await using site = await TestSite.create({ boxes: 4 });
+    const plainPort = site.port + 10;
+    for (const box of site.boxes) box.args = [...box.args, "--plain-port", String(plainPort)];
     await site.found();
     const [steps, before] = [site.steps, await site.look()];
     await elapse(STEADY_MS);
@@ -59,6 +63,12 @@ test(
     expect(ownersOf(await site.look()).map(({ slots }) => slots)).toEqual(
       ownersOf(before).map(({ slots }) => slots),
     );
+    // The new box has no slots yet, and serves all the same.
+    const { host, password } = site.box(3);
+    const client = await RespClient.connect({ host, port: plainPort });
+    await client.must("AUTH", password);
+    expect(await client.call("MSET", "a", 1, "b", 2)).toBe("OK");
+    client.close();
     await pauser.must("CONFIG", "SET", "cluster-keeper-paused", "no");
     expectShares(await site.untilHealthy(), 4);
   },

@@ -95,7 +95,11 @@ testWithNetwork(
       const writes = await writeToFiles(site);
       await Promise.all(site.boxes.map((box) => box.losePower()));
       site.move(new Map(places.map((place, index) => [site.box(index), place])));
+      // The name server has lost power, too.
+      site.writeHosts(false);
       for (const box of site.boxes) box.start();
+      await site.untilOutlook(/1 of 3 boxes/);
+      site.writeHosts();
       const states = await site.untilHealthy();
       await writes.expectKept(`at ${places}`);
       for (const { view } of states) {
