@@ -1,5 +1,6 @@
 /** A site of boxes with the default settings: its founding, a fourth box, a box that returns, and the cost of a box. */
 import { readFileSync } from "node:fs";
+import { Prng } from "../../../src/base/prng.ts";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { underLoad, withReplicasWatched } from "../../servers/site/scenarios.ts";
 import { connect } from "../../support/confirmed-writes.ts";
@@ -19,7 +20,8 @@ interface Plan {
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
 }
 
-const VALUE = "x".repeat(1000);
+/** Files and synchronizations cannot compress it. */
+const VALUE = Buffer.from(new Prng(1).hex(1500), "hex").toString("base64");
 const BATCH = 3000;
 const JOIN_MS_MAX = 60_000;
 const RETURN_MS_MAX = 30_000;
