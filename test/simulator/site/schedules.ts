@@ -6,19 +6,19 @@ import { stories } from "./stories.ts";
 import { type SiteOptions, SiteWorld } from "./world.ts";
 
 /** One of so many seeds encodes its messages. A prime, so that they include all kinds and sizes. */
-const encodedSeedPeriod = 31;
+const encodedSeedPeriod = 97;
 
 /** With the number of times that each is drawn: small ones cost less, and are the usual ones. */
 const layouts: readonly (readonly [weight: number, hosts: number, witnesses: number, Shape])[] = [
-  [10, 3, 0, {}],
-  [5, 2, 1, {}],
-  [3, 2, 1, { shards: 1 }],
-  [5, 3, 0, { shards: 1 }],
-  [2, 3, 0, { replicas: 0 }],
+  [22, 3, 0, {}],
+  [12, 2, 1, {}],
+  [7, 2, 1, { shards: 1 }],
+  [12, 3, 0, { shards: 1 }],
+  [4, 3, 0, { replicas: 0 }],
   [1, 3, 0, { replicas: 2 }],
   [1, 3, 0, { shards: 3 }],
   [1, 3, 0, { shards: 5 }],
-  [2, 4, 0, {}],
+  [3, 4, 0, {}],
   [1, 4, 0, { shards: 1 }],
   [1, 4, 0, { shards: 3 }],
   [1, 5, 0, {}],

@@ -28,7 +28,10 @@ export class Site {
   readonly hasNames: boolean;
   /** A write of each watched slot that all its replicas had when the site was first healthy. */
   private firstWrites: (Write | undefined)[] = [];
-  private hasLostDisk = false;
+  /** The number of disks, folders and whole boxes that were lost. */
+  private lossCount = 0;
+  /** So many of them must not need an operator. */
+  bearableLosses = 0;
   private readonly list: string[] = [];
 
   /** The names of the boxes begin with `prefix`. */
@@ -103,7 +106,7 @@ export class Site {
 
   /** Call it after a disk was lost. The keys of a slot that has no whole copy any more may be missing at the end. */
   noteLoss(): void {
-    this.hasLostDisk = true;
+    this.lossCount++;
     this.firstWrites = this.firstWrites.map((write, i) =>
       this.nodes.some((node) => node.holds(watchedSlots[i] as number)) ? write : undefined,
     );
@@ -131,8 +134,11 @@ export class Site {
   /** Only the loss of disks or whole boxes may need an operator, and then the boxes must say what to do. */
   private rescue(): void {
     const { world } = this;
-    const isLost = this.dead.size > 0 || this.hasLostDisk;
-    demand(isLost, () => `slots have no primary, but nothing is lost\n${world.describe()}`);
+    const mayNeed = this.lossCount > this.bearableLosses;
+    demand(
+      mayNeed,
+      () => `slots have no primary after ${this.lossCount} losses\n${world.describe()}`,
+    );
     const box = world.prng.pick(running(this.members));
     const advice = this.giveUpDead(true) ?? box.keeper?.outlook.text ?? "";
     const [, name] = /--box (\S+) --lose-data/.exec(advice) ?? [];

@@ -54,7 +54,9 @@ function failures(site: Site): void {
 function emptiedDisks(site: Site): void {
   const { prng } = site.world;
   site.found();
-  for (let count = 1 + prng.below(3); count > 0; count--) {
+  const events = 1 + prng.below(3);
+  if (events === 1 && site.layout.shape.replicas !== 0) site.bearableLosses = 1;
+  for (let count = events; count > 0; count--) {
     befall(site, prng.pick([losses, losses, nodeLosses, outages, outages]), 1, 2000);
   }
   site.recover();
@@ -91,6 +93,7 @@ function longAbsence(site: Site): void {
 function ghost(site: Site): void {
   const { world } = site;
   site.found();
+  if (site.layout.shape.replicas !== 0) site.bearableLosses = 1;
   befall(site, deaths, 1, 100);
   site.recover();
   for (const box of site.dead.keys()) {
