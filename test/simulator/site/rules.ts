@@ -124,7 +124,9 @@ export class Rules {
       if (this.isCalm) this.checkRestart(box);
       return;
     }
-    const node = box.nodes.find(({ port }) => port === step.port) as BoxNode;
+    const node = box.nodes.find(({ port }) => port === step.port);
+    // Its folder was deleted after the look, and the step is going to fail.
+    if (node === undefined) return;
     if (step.kind === "replicate") this.checkReplicate(node, step.primaryId);
     if (step.kind === "release") this.checkRelease(node);
     if (step.kind === "move" && this.isCalm) this.checkMove(node, step);

@@ -93,14 +93,29 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
     /too few replicas/,
     releasing((text) => text === "nothing to do"),
   ],
-  ["empties an heir", "disks", /last copy/, releasing((text) => text.includes("TAKEOVER"))],
+  [
+    "empties an heir",
+    "disks",
+    /last copy/,
+    stepping((keeper) => {
+      const { port = 0, primaryId = "", isOk } = replicaOf(keeper) ?? {};
+      const isHeir = isOk === false && keeper.outlook.text.includes("TAKEOVER");
+      const isLost = !keeper.lines().some(({ nodes }) => nodes.some(({ id }) => id === primaryId));
+      return isHeir && isLost && { kind: "release", port, primaryId };
+    }),
+  ],
   [
     "acts in a minority",
     "failures",
     /in a minority/,
     releasing((text) => text.includes("majority")),
   ],
-  ["acts during a step", "changes", /takes a step/, releasing((text) => text.includes("now: "))],
+  [
+    "acts during a step",
+    "changes",
+    /takes a step/,
+    stepping(({ outlook }) => outlook.text.includes("now: ") && { kind: "removeNode", port: 7000 }),
+  ],
   [
     "overlooks the pause",
     "pause",
@@ -144,7 +159,7 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
   ["moves no slots", "memory", /it has \d shards/, dropping("move")],
 ];
 
-test.each(sabotages.slice(0, effort(1, sabotages.length)))(
+test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
   "the rules catch a keeper that %s",
   (_, story, breach, sabotage) => {
     const errors: string[] = [];
