@@ -7,9 +7,13 @@ import type { OwnNode } from "./report.ts";
 import { sizeOf } from "./shape.ts";
 import type { Survey } from "./survey.ts";
 
+function isFailing({ flags }: NodeLine): boolean {
+  return flags.includes("fail") || flags.includes("fail?");
+}
+
 /** A node counts as connected while a connection is still being tried, as to a machine without power. */
-function isReached({ isConnected, flags }: NodeLine): boolean {
-  return isConnected && !flags.includes("fail") && !flags.includes("fail?");
+function isReached(line: NodeLine): boolean {
+  return line.isConnected && !isFailing(line);
 }
 
 /** Introduces new nodes, and those that have another address now. */
@@ -30,6 +34,9 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
 /** Forgets the nodes that no member runs any more. That is known only while all members answer. */
 export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   if (!survey.isComplete) return [];
+  // Gossip may bring the nodes of a new box before the box is known, and they are not connected at first.
+  const isLost = (line: NodeLine): boolean =>
+    isFailing(line) || (!line.isConnected && survey.boxes.some(({ ip }) => ip === line.host));
   const isForgettable = ({ id, flags, slots }: NodeLine): boolean =>
     !flags.includes("handshake") &&
     !survey.nodes.some((node) => node.id === id) &&
@@ -37,7 +44,7 @@ export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect
     (slots.length === 0 || isAbandoned(survey, id));
   return own.flatMap(({ port, view }) =>
     view
-      .filter((line) => !isReached(line) && isForgettable(line))
+      .filter((line) => isLost(line) && isForgettable(line))
       .map(({ id }) => ({ kind: "command", port, words: ["CLUSTER", "FORGET", id] })),
   );
 }
