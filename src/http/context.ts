@@ -18,7 +18,7 @@ export interface HttpModules<Parts = Node> {
 }
 
 /** Starts `atoll cluster` with these words. Throws if it cannot. */
-export type StartTool = (start: Omit<ToolStart, "input">) => RunningTool;
+export type StartTool = (start: ToolStart) => RunningTool;
 
 export interface NodeSocket extends LinkSocket {
   /** Known once it is open. */

@@ -11,7 +11,11 @@ export function clusterTool({ configuration, shutdown, system }: Node): StartToo
   return (start) => {
     if (shutdown.isWaiting) throw new Error("this node is shutting down");
     const { words, input } = tlsOptions(configuration);
-    const tool = startOwnTool({ ...start, words: ["cluster", ...start.words, ...words], input });
+    const tool = startOwnTool({
+      ...start,
+      words: ["cluster", ...start.words, ...words],
+      input: start.input + input,
+    });
     shutdown.endWork = (onEnd) => {
       tool.signal("SIGTERM");
       system.after(jobShutdownMsMax, () => tool.signal("SIGKILL"));
@@ -24,7 +28,7 @@ export function clusterTool({ configuration, shutdown, system }: Node): StartToo
   };
 }
 
-/** The tool reads the password of its key from its input. */
+/** The tool reads the password of its key from its input, after that of its user. */
 function tlsOptions(configuration: Configuration): { words: string[]; input: string } {
   if (!configuration.get("tls-cluster")) return { words: [], input: "" };
   const hasClientKey =

@@ -4,6 +4,8 @@ import { fromByteText, toByteText } from "../../../base/bytes.ts";
 import { jobLineLengthMax, jobResultBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
 import type { Job } from "../../../dashboard/protocol.ts";
+import type { ToolStart } from "../../../io/process/own-tool.ts";
+import type { Visitor } from "../visitor.ts";
 import { JobFailure, type Work } from "./work.ts";
 
 /** A line of `--progress`: the last one has the result. */
@@ -17,8 +19,7 @@ interface Report {
 /** Returns the tool's warnings. Throws if it has failed. */
 export async function runTool(work: Work, ...words: string[]): Promise<readonly string[]> {
   if (work.stopReason !== undefined) throw new JobFailure(work.stopReason);
-  const { user, password } = work.visitor;
-  const hasLogin = password !== "" || user !== "default";
+  const login = loginOf(work.visitor);
   let result: Report | undefined;
   const onReport = (line: string): void => {
     const report = parseReport(line);
@@ -31,8 +32,8 @@ export async function runTool(work: Work, ...words: string[]): Promise<readonly 
     if (line.trim() !== "") work.note(printableUnicode(line.trimEnd()));
   };
   const start = {
-    words: [...words, "--progress", ...(hasLogin ? ["--user", asText(user)] : [])],
-    variables: hasLogin ? { REDISCLI_AUTH: asText(password) } : {},
+    ...login,
+    words: [...words, "--progress", ...login.words],
     onOutput: byLines(jobResultBytesMax, onReport),
     onErrorOutput: byLines(jobLineLengthMax, onLine),
   };
@@ -45,6 +46,15 @@ export async function runTool(work: Work, ...words: string[]): Promise<readonly 
   work.tool = undefined;
   if (result?.ok) return result.warnings ?? [];
   throw new JobFailure(work.stopReason ?? causeOf(result?.errors ?? []));
+}
+
+/** The system shows a program's environment, so the password is its input, unless it has a line break. */
+function loginOf({ user, password }: Visitor): Pick<ToolStart, "words" | "variables" | "input"> {
+  if (password === "" && user === "default") return { words: [], variables: {}, input: "" };
+  const words = ["--user", asText(user)];
+  const variables = { REDISCLI_AUTH: asText(password) };
+  if (/[\r\n]/.test(password)) return { words, variables, input: "" };
+  return { words: [...words, "--askpass"], variables: {}, input: `${password}\n` };
 }
 
 /** The runtime passes only Unicode to another program. */

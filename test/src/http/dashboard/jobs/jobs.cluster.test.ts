@@ -214,11 +214,11 @@ describeWithRedis("slots that move one by one", () => {
       expect((await member.viewOf(member))?.openSlots).toEqual([]);
   }
 
-  test("the password is not in the tool's command line; a user stops it", async () => {
+  test("the password is not in the tool's command line or environment; a user stops it", async () => {
     const { client, id, toolPid } = await begin();
     expect(readFileSync(`/proc/${toolPid}/cmdline`, "latin1")).toMatch(/rebalance(?!.*pass w)/s);
     expect(readFileSync(`/proc/${toolPid}/environ`, "latin1")).not.toMatch(
-      /(?:^|\0)(?:PATH|HOME)=/,
+      /(?:^|\0)(?:PATH|HOME)=|pass w/,
     );
     expect(readFileSync(`/proc/${toolPid}/oom_score_adj`, "latin1")).toBe("1000\n");
     const ofNode = [...descriptorTargets(site.member(0).pid).values()];
@@ -311,6 +311,9 @@ test("with TLS the tool uses the node's certificate, and checks the names of pee
         primary: null,
       });
     expect(await add(1)).toStartWith("done: ");
+    // Now the tool reads two passwords.
+    await addOperator(cluster, "operator");
+    await client.logIn("operator", password);
     await cluster.member(2).must("CONFIG", "SET", ...stranger.map((it) => it.replace(/^--/, "")));
     expect(await add(2)).toMatch(/^failed: .*tls-expected-peer-name/);
   } finally {

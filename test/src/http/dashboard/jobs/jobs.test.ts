@@ -63,7 +63,17 @@ test("of two starts at the same moment one is refused", async () => {
   const rig = new Rig();
   const results = await Promise.allSettled([rig.start(), rig.start()]);
   expect(results).toMatchObject([{ status: "fulfilled" }, { reason: { status: 409 } }]);
-  expect(rig.tool.variables).toEqual({ REDISCLI_AUTH: "secret" });
+});
+
+test.each([
+  ["secret", "secret\n", {}],
+  ["secret\nword", "", { REDISCLI_AUTH: "secret\nword" }],
+  ["secret\r", "", { REDISCLI_AUTH: "secret\r" }],
+])("password %# is the tool's input if it fits a line", async (password, input, variables) => {
+  const rig = new Rig(password);
+  await rig.start();
+  expect([rig.tool.input, rig.tool.variables]).toEqual([input, variables]);
+  expect(rig.tool.words.includes("--askpass")).toBe(input !== "");
   expect(rig.tool.words.join(" ")).not.toContain("secret");
 });
 
