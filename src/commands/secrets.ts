@@ -1,9 +1,11 @@
 /** Which commands the history of `atoll cli` and of the dashboard's console must not keep. */
+import { containsSecret } from "../base/secret-text.ts";
 
 const secretSettings = /^(?:(?:master|primary)(?:auth|user)|requirepass|tls-.*-pass|http-.*token)$/;
 
-/** Returns true for commands that contain a password. They must not be in the history. */
+/** Returns true for commands that contain a password or the secret of a cluster. They must not be in the history. */
 export function hasSecret(args: readonly string[]): boolean {
+  if (args.some(containsSecret)) return true;
   const words = args.map((arg) => arg.toLowerCase());
   const [name, first = ""] = words;
   switch (name) {

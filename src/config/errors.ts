@@ -1,5 +1,6 @@
 /** Configuration errors as data, and their texts, which are those of Redis 7.0.15. */
 import { untilZero } from "../base/bytes.ts";
+import { hideSecrets } from "../base/secret-text.ts";
 
 export type ConfigError =
   | { readonly code: PlainCode }
@@ -143,7 +144,7 @@ export function loadFailureText(failure: LoadFailure): {
 } {
   const { advice = [] } = failure;
   if (failure.code === "unreadable") {
-    const text = `Fatal error, can't open config file '${failure.path}': ${failure.reason}`;
+    const text = `Fatal error, can't open config file '${hideSecrets(failure.path)}': ${failure.reason}`;
     return { sink: "log", text: advice.length === 0 ? text : `${text}. ${advice.join(" ")}` };
   }
   const isOption = failure.code === "line" && failure.origin === "options";
@@ -159,7 +160,7 @@ export function loadFailureText(failure: LoadFailure): {
     );
   }
   lines.push(configErrorText(failure.error), ...advice, "");
-  return { sink: "stderr", text: lines.join("\n") };
+  return { sink: "stderr", text: hideSecrets(lines.join("\n")) };
 }
 
 /** Why CONFIG SET has changed nothing. */

@@ -1,16 +1,16 @@
 /** Reads the file of secrets, and notices when it changes. No message quotes what is in the file. */
 import { readFileSync, statSync } from "node:fs";
-import { basename } from "node:path";
 import { messageOf } from "../base/attempt.ts";
 import { secretFileBytesMax, secretLengthMin, secretsMax } from "../base/limits.ts";
 import { cleanText } from "../base/saved-text.ts";
-import { KEY_BYTES, Secret, type Secrets, secretPrefix } from "./secret.ts";
+import { containsSecret, secretPrefix } from "../base/secret-text.ts";
+import { KEY_BYTES, Secret, type Secrets } from "./secret.ts";
 
 /** A problem is a whole sentence that names the file. */
 export type SecretsRead = { readonly secrets: Secrets } | { readonly problem: string };
 
 export function readSecrets(path: string): SecretsRead {
-  if (ownForm.test(basename(path))) return { problem: "A secret was given instead of its file." };
+  if (containsSecret(path)) return { problem: "A secret was given instead of its file." };
   const read = readText(path);
   const found = typeof read === "string" ? parseSecrets(read) : read;
   return "secrets" in found ? found : { problem: `The secret file ${path} ${found.problem}.` };

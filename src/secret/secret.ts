@@ -3,11 +3,9 @@
  * releases: nodes of different ones share a cluster, and clients store the password.
  */
 import { latin1 } from "../base/bytes.ts";
+import { secretPrefix } from "../base/secret-text.ts";
 
 export const KEY_BYTES = 32;
-
-/** Starts each secret that Atoll makes. It shows where one begins, and that it must have all its digits. */
-export const secretPrefix = "atoll1-";
 
 export class Secret {
   /** Tells secrets apart, and may be shown. */

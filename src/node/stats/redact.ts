@@ -1,5 +1,6 @@
 import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
+import { containsSecret } from "../../base/secret-text.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { findDirective } from "../../config/directives.ts";
 
@@ -70,7 +71,9 @@ function redactConfigSet(argv: readonly Uint8Array[]): Uint8Array[] {
   const shown = [...argv];
   for (let at = 2; at + 1 < shown.length; at += 2) {
     const entry = findDirective(latin1Text(shown[at] as Uint8Array));
-    if (entry?.directive.flags.sensitive === true) shown[at + 1] = hidden;
+    const isSensitive = entry?.directive.flags.sensitive === true;
+    if (isSensitive || containsSecret(latin1Text(shown[at + 1] as Uint8Array)))
+      shown[at + 1] = hidden;
   }
   return shown;
 }

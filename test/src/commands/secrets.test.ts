@@ -15,10 +15,12 @@ test("commands with passwords are not kept", () => {
     "acl resttoken u p",
     "hello 3 auth u p",
     "migrate h 1 k 0 1 auth x",
+    `config set cluster-bus-secret-file atoll1-${"5f".repeat(32)}`,
+    "config set cluster-bus-secret-file atoll1-5f.key",
     "config set maxmemory 1",
     "migrate h 1 k 0 1 keys auth",
     "get auth",
   ];
   const secret = lines.filter((line) => hasSecret(line.split(" ")));
-  expect(secret).toEqual(lines.slice(0, 11));
+  expect(secret).toEqual(lines.slice(0, 12));
 });

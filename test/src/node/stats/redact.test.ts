@@ -13,6 +13,7 @@ test.each([
   ["migrate", "MIGRATE host 1 auth 0 5 AUTH password! COPY"],
   ["migrate", "MIGRATE host 1 key 0 5 auth2 user! password! KEYS auth key"],
   ["config|set", "CONFIG SET hz 5 REQUIREPASS password! masterauth password!"],
+  ["config|set", `CONFIG SET cluster-bus-secret-file atoll1-${"5f".repeat(32)}! hz 5`],
   ["set", "SET auth value"],
 ])("%s: %s", (name, line) => {
   const row = rows.find(({ fullName }) => fullName === name)!;
