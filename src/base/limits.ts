@@ -1,4 +1,4 @@
-/** All limits of the host that no directive sets, with their units. */
+/** The limits of the host that no directive sets, with their units. A few folders have a `limits.ts` of their own. */
 import { Logged } from "../../assembly/abi.ts";
 
 /** Arguments that a slow log entry keeps. */
@@ -353,37 +353,6 @@ export const shortReplyLimits = { bytesMax: 64 * 1024 * 1024, depthMax: 32 };
 export const linkRequestsMax = 100_000;
 export const linkUnsentBytesMax = 256 * 1024 * 1024;
 
-// Links between boxes.
-
-/** Entries of one list in a report, such as the members that a site has ever had; and the characters of one text. */
-export const boxListLengthMax = 4096;
-export const boxTextLengthMax = 500;
-/** One report. A link ends when twice as much is unsent. */
-export const boxReportBytesMax = 4 * 1024 * 1024;
-/** Links from other boxes: those that have proved the secret, and those that have not yet. The oldest gives way. */
-export const boxCallersMax = 1024;
-export const boxUnprovenMax = 64;
-/** Addresses of refused callers that are remembered, so as to log each once. */
-export const boxRefusalsMax = 1024;
-/** Addresses of one name that are dialled. */
-export const boxAddressesMax = 8;
-export const boxLinkTimes = {
-  /** From the dial to the proof. The system needs three seconds to find that a neighbour is switched off. */
-  proofMs: 4000,
-  /** The head start of one address of a name before the next. */
-  headStartMs: 100,
-  /** For the answer to a call. The first call to a contact spends up to `firstWaitMs` of it on the dial. */
-  answerMs: 1000,
-  firstWaitMs: 250,
-  /** The pause after a failed dial, which doubles up to the maximum. */
-  redialMs: 100,
-  redialMsMax: 2000,
-  /** How often the name of an open link is resolved again. */
-  resolveMs: 3000,
-  /** A caller that has been silent this long may have lost its power. */
-  idleMs: 60_000,
-};
-
 // The control socket of a box.
 
 /** One request or reply. The longest lists the slots of all nodes. */
@@ -501,24 +470,6 @@ export const surveyRestMs = 5000;
 export const surveyMissedMs = 10 * 60_000;
 /** Servers that are found by following replication. */
 export const surveyServersMax = 128;
-
-// The secret of a cluster.
-
-/** The old and the new one. The handshake of `sealed.ts` has room for exactly so many. */
-export const secretsMax = 2;
-export const secretLengthMin = 32;
-export const secretFileBytesMax = 64 * 1024;
-/** The least time between two looks at the file. */
-export const secretCheckMs = 1500;
-/** A link ends if the other end has not proved the secret after this time. */
-export const sealHandshakeMsMax = 5000;
-/** Inbound links of the bus that have not proved the secret yet. */
-export const unprovenLinksMax = 256;
-/** A longer message is not copied into its record, so that the links of a broadcast share it. */
-export const sealedCopyBytesMax = 16 * 1024;
-/** The log names so many refused addresses, and one of them again only after it has been quiet for so long. */
-export const refusedAddressesMax = 1024;
-export const refusalQuietMs = 3_600_000;
 
 // TLS.
 

@@ -1,6 +1,6 @@
 /** The passwords that follow from a secret. None of them leads back to the secret, or opens a sealed link. */
 import { latin1 } from "../base/bytes.ts";
-import { secretsMax } from "../base/limits.ts";
+import { secretsMax } from "./limits.ts";
 import { hex, type Secret, type Secrets } from "./secret.ts";
 
 /** The user as which nodes and boxes log in to nodes. */

@@ -17,7 +17,7 @@
  */
 import { ByteSink } from "../base/byte-sink.ts";
 import { concat, latin1 } from "../base/bytes.ts";
-import { secretsMax } from "../base/limits.ts";
+import { secretsMax } from "./limits.ts";
 import { KEY_BYTES, randomBytes, type Secret, type Secrets } from "./secret.ts";
 
 export type Role = "connecting" | "listening";

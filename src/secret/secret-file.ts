@@ -1,9 +1,9 @@
 /** Reads the file of secrets, and notices when it changes. No message quotes what is in the file. */
 import { readFileSync, statSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
-import { secretFileBytesMax, secretLengthMin, secretsMax } from "../base/limits.ts";
 import { cleanText } from "../base/saved-text.ts";
 import { containsSecret, secretPrefix } from "../base/secret-text.ts";
+import { secretFileBytesMax, secretLengthMin, secretsMax } from "./limits.ts";
 import { KEY_BYTES, Secret, type Secrets } from "./secret.ts";
 
 /** A problem is a whole sentence that names the file. */

@@ -1,10 +1,10 @@
 /** Reads `cluster-bus-secret-file`, and passes its secrets to the bus and the users whenever file or directives change. */
 import { fromByteText, toByteText } from "../base/bytes.ts";
-import { secretCheckMs } from "../base/limits.ts";
 import { absolutePath } from "../io/files/path.ts";
 import type { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import { secretUsers } from "../node/access/secret-users.ts";
 import type { BareNode } from "../node/bare-node.ts";
+import { secretCheckMs } from "../secret/limits.ts";
 import { fingerprints, readSecrets, SecretWatcher } from "../secret/secret-file.ts";
 
 export class ClusterSecret {

@@ -1,11 +1,12 @@
 /** The rules of the closed bus: which links may stay, how many may wait for their proof, and what the log says. */
+
+import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
 import {
   refusalQuietMs,
   refusedAddressesMax,
   sealHandshakeMsMax,
   unprovenLinksMax,
-} from "../../base/limits.ts";
-import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
+} from "../../secret/limits.ts";
 import { faultTexts, type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret, type Secrets } from "../../secret/secret.ts";
 import type { BusLink } from "./bus-link.ts";

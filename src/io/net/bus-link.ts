@@ -1,7 +1,7 @@
-import { sealedCopyBytesMax } from "../../base/limits.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import { BusFramer } from "../../cluster/bus/framer.ts";
 import type { LinkId } from "../../cluster/effects.ts";
+import { sealedCopyBytesMax } from "../../secret/limits.ts";
 import type { SealedLink } from "../../secret/sealed.ts";
 import type { Channel } from "../../tls/runtime-socket.ts";
 

@@ -1,8 +1,8 @@
 /** Nodes without the secret, and messages that were tampered with, must change nothing in a closed cluster. */
 import { describe, expect, test } from "bun:test";
 import { connect, createServer, type Socket } from "node:net";
-import { unprovenLinksMax } from "../../../src/base/limits.ts";
 import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
+import { unprovenLinksMax } from "../../../src/secret/limits.ts";
 import { SealedLink } from "../../../src/secret/sealed.ts";
 import { Secret } from "../../../src/secret/secret.ts";
 import { untilPongs } from "../../support/barriers.ts";

@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
+import { BusGuard } from "../../../../src/io/net/bus-guard.ts";
+import { BusLink } from "../../../../src/io/net/bus-link.ts";
 import {
   refusalQuietMs,
   refusedAddressesMax,
   sealHandshakeMsMax,
   unprovenLinksMax,
-} from "../../../../src/base/limits.ts";
-import { BusGuard } from "../../../../src/io/net/bus-guard.ts";
-import { BusLink } from "../../../../src/io/net/bus-link.ts";
+} from "../../../../src/secret/limits.ts";
 
 function newGuard() {
   const world = { nowMs: 0, lines: [] as string[] };

@@ -1,8 +1,8 @@
 /** Finds the addresses at which the box of a name is dialled. */
 import { hostname } from "node:os";
 import { isLoopback, normalIp } from "../../../../base/ip.ts";
-import { boxAddressesMax } from "../../../../base/limits.ts";
 import { splitName } from "../../../../keeper/site.ts";
+import { boxAddressesMax } from "./limits.ts";
 import type { LinkSettings } from "./settings.ts";
 
 /** Returns the best address first, and none if the name cannot be resolved. */

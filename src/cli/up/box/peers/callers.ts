@@ -1,17 +1,12 @@
 /** Listens on the box port, and answers the boxes that call. */
 import type { Socket } from "bun";
-import {
-  boxCallersMax,
-  boxRefusalsMax,
-  boxReportBytesMax,
-  boxUnprovenMax,
-} from "../../../../base/limits.ts";
 import { SendQueue } from "../../../../base/send-queue.ts";
 import { type Listening, listenOnAll } from "../../../../io/net/listen.ts";
 import { isDisconnected, throwIfBug } from "../../../../io/net/socket.ts";
 import type { BoxReport } from "../../../../keeper/report.ts";
 import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
+import { boxCallersMax, boxRefusalsMax, boxReportBytesMax, boxUnprovenMax } from "./limits.ts";
 import { boxPortOf, type LinkSettings, type Silence, silences } from "./settings.ts";
 
 interface Caller {

@@ -4,11 +4,11 @@
  */
 import { decode, encode } from "@msgpack/msgpack";
 import { attempt } from "../../../../base/attempt.ts";
-import { boxReportBytesMax } from "../../../../base/limits.ts";
 import { surveyMessagePack } from "../../../../http/message-pack.ts";
 import type { BoxReport } from "../../../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../../../secret/sealed.ts";
 import { includesSecret, type Secrets } from "../../../../secret/secret.ts";
+import { boxReportBytesMax } from "./limits.ts";
 import { reportSchema } from "./schema.ts";
 import { type Silence, silences } from "./settings.ts";
 

@@ -2,12 +2,13 @@
  * The connections between boxes. The only request is "here is my report, give me yours". Each box dials the ones that it
  * calls and keeps these links, so two boxes have one for each direction.
  */
-import { boxLinkTimes } from "../../../../base/limits.ts";
+
 import { addressesOf } from "../../../../io/net/addresses.ts";
 import type { Answer, BoxReport } from "../../../../keeper/report.ts";
 import { plainIp } from "./addresses.ts";
 import { Callers } from "./callers.ts";
 import { Contact } from "./contact.ts";
+import { boxLinkTimes } from "./limits.ts";
 import { type LinkSettings, silences } from "./settings.ts";
 
 type ForTests = "resolve" | "times";

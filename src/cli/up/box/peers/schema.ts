@@ -6,10 +6,10 @@ import * as z from "zod/mini";
 import { toByteText } from "../../../../base/bytes.ts";
 import { SLOT_COUNT } from "../../../../base/hash-slot.ts";
 import { PORT_MAX } from "../../../../base/ip.ts";
-import { boxListLengthMax, boxTextLengthMax } from "../../../../base/limits.ts";
 import { printableUnicode } from "../../../../base/printable.ts";
 import type { AbsentNode, BoxReport, NodeReport } from "../../../../keeper/report.ts";
 import type { Member, Seat, Shape, Site } from "../../../../keeper/site.ts";
+import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
 /** Also demands the optional fields, which would otherwise be dropped without a word from the compiler. */
 function fields<Type>(

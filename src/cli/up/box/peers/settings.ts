@@ -1,9 +1,10 @@
 /** What the parts of `Peers` share. */
-import type { boxLinkTimes } from "../../../../base/limits.ts";
+
 import { busPortIncrement } from "../../../../cluster/limits.ts";
 import type { BoxReport } from "../../../../keeper/report.ts";
 import { faultTexts } from "../../../../secret/sealed.ts";
 import type { Secrets } from "../../../../secret/secret.ts";
+import type { boxLinkTimes } from "./limits.ts";
 
 export interface LinkSettings {
   /** The first client port. */

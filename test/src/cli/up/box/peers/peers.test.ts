@@ -1,12 +1,12 @@
 import { afterEach, describe, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { hostname } from "node:os";
+import { addressesFor } from "../../../../../../src/cli/up/box/peers/addresses.ts";
 import {
   boxLinkTimes,
   boxReportBytesMax,
   boxUnprovenMax,
-} from "../../../../../../src/base/limits.ts";
-import { addressesFor } from "../../../../../../src/cli/up/box/peers/addresses.ts";
+} from "../../../../../../src/cli/up/box/peers/limits.ts";
 import { Peers } from "../../../../../../src/cli/up/box/peers/peers.ts";
 import { SealedLink } from "../../../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../../../src/secret/secret.ts";

@@ -1,5 +1,8 @@
 import { expect, test } from "bun:test";
-import { boxListLengthMax, boxTextLengthMax } from "../../../../../../src/base/limits.ts";
+import {
+  boxListLengthMax,
+  boxTextLengthMax,
+} from "../../../../../../src/cli/up/box/peers/limits.ts";
 import { reportSchema, siteSchema } from "../../../../../../src/cli/up/box/peers/schema.ts";
 import { fullReport } from "./reports.ts";
 
