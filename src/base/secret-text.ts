@@ -4,7 +4,7 @@
 export const secretPrefix = "atoll1-";
 
 /** Also one that is cut off. A shorter match could be a name, such as that of a machine. */
-const secretForm = new RegExp(`${secretPrefix}[0-9a-f]{32,}`, "gi");
+const secretForm = new RegExp(`${secretPrefix}(?:(?!${secretPrefix})[0-9a-f]){32,}`, "gi");
 
 export function hideSecrets(text: string): string {
   return text.replace(secretForm, "(redacted)");
