@@ -3,7 +3,7 @@ import { Prng } from "../../../src/base/prng.ts";
 import { until } from "../../support/server.ts";
 import { SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import type { TestBox } from "../../support/site-box.ts";
-import { randomMoment } from "../../support/time.ts";
+import { elapse, randomMoment } from "../../support/time.ts";
 import { inAnyOrder, underLoad, untilMoreWrites } from "./scenarios.ts";
 
 type Accident = (site: TestSite, box: TestBox, random: Prng) => Promise<void>;
@@ -21,11 +21,8 @@ async function losePower(_: TestSite, box: TestBox, random: Prng): Promise<void>
 /** Kills any box while the keeper takes one of its next steps. */
 async function interruptSteps(site: TestSite, random: Prng): Promise<void> {
   const count = site.steps.length + 1 + random.below(5);
-  await until(
-    () => site.steps.length >= count,
-    60_000,
-    () => site.history,
-  );
+  // A site with one shard may need fewer steps.
+  await until(() => site.steps.length >= count, 3 * OUTAGE_MS).catch(() => undefined);
   await randomMoment(random, 200);
   const victim = random.pick(site.running);
   await victim.kill();
@@ -53,6 +50,19 @@ export const siteAccidents: Readonly<Record<string, Accident>> = {
     box.setup.plug(false);
     await randomMoment(random, 2 * OUTAGE_MS);
     box.setup.plug(true);
+  },
+  "two boxes cannot reach each other": async (site, box, random) => {
+    const other = random.pick(site.running.filter((each) => each !== box));
+    site.network!.cut(site.boxes.indexOf(box), site.boxes.indexOf(other));
+    // Long enough for the keeper to make new replicas.
+    await elapse(6 * OUTAGE_MS);
+    site.network!.heal();
+  },
+  "a box is frozen": async (_, box, random) => {
+    const pids = [box.pid, ...(await Promise.all(box.nodes.map((node) => node.pid())))];
+    for (const pid of pids) process.kill(pid, "SIGSTOP");
+    await randomMoment(random, 2 * OUTAGE_MS);
+    for (const pid of pids) process.kill(pid, "SIGCONT");
   },
   "a running box gets another address": async (site, box, random) => {
     const used = site.boxes.map(({ host }) => host);
@@ -124,6 +134,7 @@ export async function runSiteAccidents({ seed, names, args }: AccidentRun): Prom
       await siteAccidents[name]!(site, box, random);
       await site.untilHealthy();
       await untilMoreWrites(writes);
+      console.log(`  steps so far: ${site.steps.length}`);
     }
   });
 }
