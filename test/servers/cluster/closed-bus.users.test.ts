@@ -7,6 +7,7 @@ import { Secret } from "../../../src/secret/secret.ts";
 import { fingerprints } from "../../../src/secret/secret-file.ts";
 import { untilPongs } from "../../support/barriers.ts";
 import type { ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
+import { batchOf, DashboardClient, dashboardArgs } from "../../support/dashboard.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { startServer, until } from "../../support/server.ts";
@@ -197,5 +198,62 @@ test("no secret or password is stored or shown, and saved users leave the port c
       expect(shown.join() + server.log).not.toContain(hidden);
   } finally {
     await server.stop();
+  }
+});
+
+test("no port is open while the data is loaded, nor after any change of the users", async () => {
+  const [plainPort, httpPort] = [freePort(), freePort()];
+  const args = [
+    ...[...files.argumentsFor("ports", older), "--cluster-secret-users", "yes"],
+    ...["--aclfile", files.write("open-users", "user default on nopass ~* &* +@all")],
+    ...["--cluster-plain-port", String(plainPort), "--http-rest", "yes"],
+    ...[...dashboardArgs(httpPort), "--enable-debug-command", "yes"],
+  ];
+  const first = await startServer({ cluster: true, args });
+  const { directory } = first;
+  const writer = await first.connect();
+  await writer.must("AUTH", passwordOf(older));
+  await writer.must("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+  await writer.must("DEBUG", "POPULATE", 100_000);
+  await writer.call("SHUTDOWN", "SAVE").catch(() => undefined);
+  await first.outputEnded;
+  args.push("--key-load-delay", "1000", "--loading-process-events-interval-bytes", "1024");
+  const server = await startServer({ cluster: true, args, directory, whileLoading: true });
+  async function expectClosed(...ports: number[]): Promise<void> {
+    for (const port of ports) {
+      const client = await RespClient.connect({ port });
+      expect(String(await client.call("INFO"))).toContain("NOAUTH");
+      expect(String(await client.call("AUTH", "default", ""))).toContain("WRONGPASS");
+      await client.call("AUTH", passwordOf(older));
+      await client.must("RESET");
+      expect(String(await client.call("INFO"))).toContain("NOAUTH");
+      client.close();
+    }
+    for (const path of ["metrics", "info"])
+      expect((await fetch(`http://127.0.0.1:${httpPort}/${path}`)).status).toBe(401);
+    const page = new DashboardClient(httpPort);
+    expect((await page.post("run", [batchOf("", "INFO")])).status).toBe(401);
+  }
+  try {
+    const admin = await server.connect();
+    await admin.must("AUTH", nodesUser, nodesPassword(secretsOf([older]), ""));
+    // The plain port holds its clients until the cluster is up.
+    await expectClosed(server.port);
+    expect(await admin.must("INFO", "persistence")).toContain("\nloading:1");
+    await admin.must("CONFIG", "SET", "key-load-delay", 0);
+    await until(async () => (await replyTo(plainPort, "INFO")).includes("NOAUTH"), 30_000);
+    for (const line of [
+      "CONFIG SET requirepass own",
+      "CONFIG SET requirepass ",
+      "ACL SETUSER default reset",
+      "ACL SETUSER default on nopass +@all",
+      "ACL LOAD",
+    ]) {
+      await admin.must(...line.split(" "));
+      await expectClosed(server.port, plainPort);
+    }
+  } finally {
+    await server.stop();
+    await first.stop();
   }
 });
