@@ -3,7 +3,10 @@ import { readKeeperInfo, takesSteps } from "../../resp/keeper-info.ts";
 import type { ClusterManager } from "./manager.ts";
 
 /** Call it after `load`, which has read the INFO of the first node. */
-export async function warnOfKeeper(manager: ClusterManager): Promise<void> {
+export async function warnOfKeeper(
+  manager: ClusterManager,
+  risk = "undo this change",
+): Promise<void> {
   const [first, ...others] = manager.nodes;
   let state = first?.keeperState;
   // The process of one box may have ended, while those of the others run.
@@ -14,6 +17,6 @@ export async function warnOfKeeper(manager: ClusterManager): Promise<void> {
   }
   if (state === undefined || !takesSteps(state)) return;
   manager.output.printError(
-    "[WARNING] A keeper runs this cluster, and may undo this change. To pause it: CONFIG SET cluster-keeper-paused yes\n",
+    `[WARNING] A keeper runs this cluster, and may ${risk}. To pause it: CONFIG SET cluster-keeper-paused yes\n`,
   );
 }

@@ -16,6 +16,7 @@ import {
 } from "./backup-files.ts";
 import { checkCluster } from "./check.ts";
 import { forEachDatabase } from "./databases.ts";
+import { warnOfKeeper } from "./keeper.ts";
 import type { ClusterManager } from "./manager.ts";
 import type { ManagedNode } from "./node.ts";
 import { sendKeys, whyNoRestore } from "./restore-keys.ts";
@@ -38,6 +39,7 @@ export async function restore(manager: ClusterManager, args: readonly string[]):
   const opened = openBackup(directory);
   if (typeof opened === "string") return refuse(manager, opened);
   await manager.load({ host, port });
+  await warnOfKeeper(manager, "interrupt the restore by moving slots");
   if (!(await checkCluster(manager, { isQuiet: true }))) {
     return refuse(manager, "The cluster has problems, which 'fix' may repair");
   }

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { runAtollAs } from "../../../support/clients.ts";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { atollCommand, until } from "../../../support/server.ts";
 
@@ -168,4 +169,10 @@ test("`restore` gives the keys to today's primaries, and removes all others", as
   await owner.must("SELECT", 1);
   expect(await owner.must("PEXPIRETIME", `${tag}hash`)).toBe(4_000_000_000_000);
   expect(await owner.must("STRLEN", `${tag}large`)).toBe(1_500_000);
+}, 60_000);
+
+test("`restore` warns beside a keeper", async () => {
+  await cluster.member(0).must("CLUSTER", "KEEPER", "healthy", "nothing to do");
+  const words = ["cluster", "restore", cluster.member(0).address, backup];
+  expect((await runAtollAs("atoll", words)).errors).toContain("may interrupt the restore");
 }, 60_000);
