@@ -12,7 +12,7 @@ function isFailing({ flags }: NodeLine): boolean {
 }
 
 /** A node counts as connected while a connection is still being tried, as to a machine without power. */
-function isReached(line: NodeLine): boolean {
+export function isReached(line: NodeLine): boolean {
   return line.isConnected && !isFailing(line);
 }
 

@@ -5,7 +5,7 @@
  * One round is `look`, calling all `contacts` with the `report`, and `round` with their answers. The next begins after
  * `pauseMs`. `onCall` and `wish` may come at any time.
  */
-import { farewells, firstSlots, meetings } from "./chores.ts";
+import { farewells, firstSlots, isReached, meetings } from "./chores.ts";
 import { Contacts } from "./contacts.ts";
 import { isWhole } from "./decide.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
@@ -52,6 +52,7 @@ export class Keeper {
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
   private ownerIds: readonly string[] = [];
+  private reachedIds: readonly string[] = [];
   private survey: Survey | undefined;
   private name: string | undefined;
   private proposal: string | undefined;
@@ -78,6 +79,7 @@ export class Keeper {
     this.nodes = look.nodes.map(reportOf).sort((left, right) => left.port - right.port);
     const owners = look.nodes.flatMap(({ view }) => view.filter(({ slots }) => slots.length > 0));
     this.ownerIds = [...new Set(owners.map(({ id }) => id))];
+    this.reachedIds = [...new Set(owners.filter(isReached).map(({ id }) => id))];
   }
 
   contacts(): string[] {
@@ -89,7 +91,7 @@ export class Keeper {
 
   report(): BoxReport {
     const { runId, name, proposal, nodes, ownerIds, wantsRestart, doing, record, seen } = this;
-    const { port, isWitness, list, shape } = this.settings;
+    const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword } = this.settings;
     // The record may have nodes that the last look did not know.
     const absent: AbsentNode[] = [];
     for (let each = port; each < port + (record?.nodeCount ?? 0); each++) {
@@ -111,6 +113,9 @@ export class Keeper {
       absent,
       freeBytes: seen.freeBytes,
       ownerIds,
+      reachedIds: this.reachedIds,
+      nodeTimeoutMs,
+      hasOwnPassword,
       wantsRestart,
       wantsTurn: (this.asked ?? doing) !== undefined,
       backs: this.backing.runId,

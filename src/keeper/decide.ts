@@ -80,6 +80,9 @@ function loss(survey: Survey): string {
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
   // Just after a move, the source's report may be newer than the target's.
   if (lostOwnerIds.length === 0 && survey.isComplete) return `${slots} change their primary`;
+  if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
+    return `${slots} are still served, by nodes whose box is silent`;
+  }
   const fact = orphans.some(({ primaryId }) => lostOwnerIds.includes(primaryId!))
     ? `${slots} have no primary until a replica takes over`
     : `no answering node has a copy of ${slots}`;

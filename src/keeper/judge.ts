@@ -37,7 +37,9 @@ export class Judge {
     if (verdict === undefined) {
       const [pauser] = this.pausers.values();
       if (this.isPaused) return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
-      return survey.isComplete ? say("healthy", "nothing to do") : say("waiting");
+      return survey.isComplete
+        ? say("healthy", "nothing to do", ...survey.differences())
+        : say("waiting");
     }
     if (typeof verdict === "string") return say("waiting", verdict);
 

@@ -73,6 +73,9 @@ export function dismissal(survey: Survey, name: string, losesData: boolean): Sit
   if (problem !== undefined) return problem;
   const rest = box === undefined ? site : changeMember(site, box.member.id, { state: "gone" });
   if (survey.unserved.length === 0) return rest;
+  if (survey.unattendedIds.length > 0) {
+    return "the nodes of a silent box still serve slots; start that box again, or stop them there with atoll down";
+  }
   if (heir !== undefined) {
     return `${heir.shown} has the data of a lost primary; wait for its election, or send it CLUSTER FAILOVER TAKEOVER`;
   }

@@ -17,6 +17,8 @@ export interface BoxSettings {
   readonly shape: Shape;
   /** All waiting times of the keeper are multiples of it. */
   readonly nodeTimeoutMs: number;
+  /** The clients' password does not follow from the secret. */
+  readonly hasOwnPassword?: boolean | undefined;
 }
 
 /** What a node's INFO says. */
@@ -89,6 +91,11 @@ export interface BoxReport {
   readonly freeBytes: number;
   /** The IDs of the primaries with slots that its nodes know. The nodes of a new box know no lost ones. */
   readonly ownerIds?: readonly string[] | undefined;
+  /** Those of them that its nodes reach. A primary continues when only the process of its box has ended. */
+  readonly reachedIds?: readonly string[] | undefined;
+  /** Settings that should be the same on all boxes. */
+  readonly nodeTimeoutMs?: number | undefined;
+  readonly hasOwnPassword?: boolean | undefined;
   /** `atoll restart` waits for its turn. */
   readonly wantsRestart: boolean;
   /** It asks for the turn to take a step, or is taking one. */

@@ -139,6 +139,12 @@ export class Survey {
     return [...known].filter((id) => !this.nodes.some((node) => node.id === id));
   }
 
+  /** Those of them that still run in the cluster, although their box is silent. */
+  get unattendedIds(): string[] {
+    const reached = this.boxes.flatMap(({ report }) => report.reachedIds ?? []);
+    return this.awaited.length === 0 ? [] : this.lostOwnerIds.filter((id) => reached.includes(id));
+  }
+
   /** A replica that has keys of a primary with slots that does not answer. */
   get heir(): BoxNode | undefined {
     const { lostOwnerIds } = this;
@@ -162,6 +168,23 @@ export class Survey {
     return [...this.boxes, ...this.silent]
       .map(({ member }) => lineOf(member))
       .sort((left, right) => left.name.localeCompare(right.name, "en", { numeric: true }));
+  }
+
+  /** Returns the settings in which another box differs from this one. They change box by box, so that is no error. */
+  differences(): string[] {
+    const { own } = this;
+    return this.boxes.flatMap(({ report, shown }) => {
+      const { nodeTimeoutMs = own.nodeTimeoutMs, hasOwnPassword = own.hasOwnPassword } = report;
+      const hasClients = !report.isWitness && !own.isWitness;
+      return [
+        nodeTimeoutMs === own.nodeTimeoutMs
+          ? []
+          : `${shown} has --node-timeout ${nodeTimeoutMs}, but this box has ${own.nodeTimeoutMs}`,
+        hasClients && hasOwnPassword !== own.hasOwnPassword
+          ? `clients need another password on ${shown} than on this box`
+          : [],
+      ].flat();
+    });
   }
 
   /** Returns "2 of 3 boxes", and what is the matter with each missing box and node. Empty if none is missing. */

@@ -305,3 +305,19 @@ describe("wishes", () => {
     expect(bench.round()).toMatchObject([{ record: { hasEnded: true } }, { kind: "end" }]);
   });
 });
+
+test("a box whose nodes still serve is not called lost, and cannot be given up", () => {
+  const { keeper } = new Bench({ a: "X w", b: "Y x", c: "silent Z y", d: "W z" });
+  expect(keeper.outlook.text).toEndWith("are still served, by nodes whose box is silent");
+  expect(keeper.wish({ kind: "dismiss", name: "c", losesData: true })).toEqual({
+    refusal: expect.stringContaining("still serve slots"),
+  });
+});
+
+test("settings that differ between the boxes are named", () => {
+  const boxes = { b: { nodeTimeoutMs: 900 }, c: { nodeTimeoutMs: 5000, hasOwnPassword: true } };
+  expect(new Bench(usual, { boxes }).keeper.outlook).toEqual({
+    state: "healthy",
+    text: "nothing to do; b has --node-timeout 900, but this box has 5000; clients need another password on c than on this box",
+  });
+});
