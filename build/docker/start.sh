@@ -55,9 +55,10 @@ data_files() {
   find /data/ -mindepth 1 -maxdepth 2 \( -type f -o -type d \) \
     \( -name '*.rdb' -o -name '*.aof' -o -name '*.manifest' -o -name 'nodes*.conf' \
     -o -name appendonlydir \) "$@" 2>/dev/null || true
-  # All in a box's directory is its own, except for the settings, which may be mounted.
+  # All in a box's directory is its own, except for settings that are mounted.
   if [ -f /data/atoll-data/atoll-box.json ]; then
-    find /data/atoll-data \( -type f -o -type d \) ! -name site.conf "$@" 2>/dev/null || true
+    mounted=$(grep -o ' /data/atoll-data/site\.conf ' /proc/self/mountinfo | head -n 1 | tr -d ' ')
+    find /data/atoll-data \( -type f -o -type d \) ! -path "$mounted" "$@" 2>/dev/null || true
   fi
 }
 

@@ -359,6 +359,9 @@ export const linkUnsentBytesMax = 256 * 1024 * 1024;
 export const boxControlBytesMax = 16 * 1024 * 1024;
 export const boxControlLinksMax = 64;
 
+/** A box begins its log, or that of a node, anew beyond this size. */
+export const boxLogBytesMax = 8 * 1024 * 1024;
+
 // HTTP.
 
 /** The URL and the headers of a request. */

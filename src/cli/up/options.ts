@@ -98,7 +98,7 @@ box that comes later.
   --witness            this box holds no data and only votes, as the third beside two others
   --shards N           number of primaries (default: one for each box)
   --replicas N         replicas of each primary, each on another box (default as above)
-  -d, --detach         continue in the background, with a log in the directory
+  -d, --detach         continue in the background; if all boxes answer, wait for the cluster first
 
 --port, --plain-port, --dashboard-port, --dir and --node-timeout are as above. The boxes talk to
 each other on --port + ${BOX_PORT_DISTANCE}. Permanent settings of a box's nodes belong in <dir>/site.conf.

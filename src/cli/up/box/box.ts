@@ -3,6 +3,7 @@
  * other boxes, and performs what the keeper asks for.
  */
 import { randomBytes } from "node:crypto";
+import { join } from "node:path";
 import { unreachable } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import { atollVersion } from "../../../base/version.ts";
@@ -17,12 +18,15 @@ import { fail, type UpModules } from "../session.ts";
 import { directoryProblem } from "../suggestion.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
+import { findTwin } from "./first-calls.ts";
 import { rejoinText, writeBoxFile } from "./folder.ts";
-import { settingsProblem } from "./node-config.ts";
+import { LogTrimmer } from "./logs.ts";
 import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput } from "./output.ts";
+import { BOX_LOG } from "./paths.ts";
 import { Peers } from "./peers/peers.ts";
+import { hasOwnPassword, settingsProblem } from "./settings.ts";
 import { takeStep } from "./steps.ts";
 
 export interface BoxStart {
@@ -44,6 +48,7 @@ export class Box {
   private readonly nodes: BoxNodes;
   private readonly output: BoxOutput;
   private readonly executable: Executable;
+  private readonly logs = new LogTrimmer();
   /** Undefined while the box must not answer. */
   private peers: Peers | undefined;
   /** Effects that wait behind a record which cannot be saved. */
@@ -53,6 +58,7 @@ export class Box {
   private ended: Look["ended"];
   private ending: "stop" | "restart" | "gone" | undefined;
   private hasLooked = false;
+  private isAnswered = false;
   private restartProblem: string | undefined;
   private free = { bytes: 0, atMs: 0 };
   private news = Promise.withResolvers<void>();
@@ -62,7 +68,11 @@ export class Box {
     private readonly modules: UpModules,
   ) {
     const { options, directory, record, secrets } = start;
-    this.keeper = new Keeper(options, this.runId, record);
+    this.keeper = new Keeper(
+      { ...options, hasOwnPassword: hasOwnPassword(options) },
+      this.runId,
+      record,
+    );
     this.output = new BoxOutput(options, directory, modules);
     this.executable = new Executable(modules.serverCommand);
     this.nodes = new BoxNodes(options, directory, {
@@ -90,6 +100,12 @@ export class Box {
     try {
       const problem = this.openPeers();
       if (problem !== undefined) return fail(this.modules, problem);
+      const twin = await findTwin(this.peers!, this.keeper);
+      if (twin !== undefined) {
+        this.closePeers();
+        const remedy = "stop that one, or give this one an empty --dir";
+        return fail(this.modules, `the box on ${twin} runs with a copy of ${directory}; ${remedy}`);
+      }
       this.output.greet(record);
       if (record !== undefined) this.nodes.follow(record);
       while (this.ending === undefined) await this.roundAndPause();
@@ -138,6 +154,8 @@ export class Box {
     const news = Promise.withResolvers<void>();
     this.news = news;
     this.checkSecrets();
+    const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
+    this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
     if (this.obstacle !== undefined) {
       this.perform([]);
       if (this.effects.length === 0) this.obstacle = this.openPeers();
@@ -160,6 +178,7 @@ export class Box {
     this.ended = undefined;
     keeper.look({ ...(await this.nodes.look()), freeBytes: this.freeBytes(), ended });
     const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
+    this.isAnswered = answers.every((answer) => "report" in answer);
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
   }
 
@@ -303,6 +322,7 @@ export class Box {
       phase: ending === undefined ? running : ending === "restart" ? "restarting" : "stopping",
       outlook: this.outlook,
       boxes: this.boxes,
+      isAnswered: this.isAnswered && this.obstacle === undefined,
       wantsRestart: keeper.report().wantsRestart,
       restartProblem,
       nodePids: nodes.running.map(({ pid }) => pid),

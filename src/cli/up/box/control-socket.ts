@@ -21,6 +21,8 @@ export interface BoxState {
   readonly port: number;
   readonly outlook: Outlook;
   readonly boxes: readonly BoxLine[];
+  /** All boxes that it has called in the last round have answered. */
+  readonly isAnswered?: boolean | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;

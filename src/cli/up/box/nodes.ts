@@ -16,8 +16,9 @@ import { addedPortsProblem, type Shape } from "../shape.ts";
 import { NodeStop } from "../stop.ts";
 import { readBoxFile } from "./folder.ts";
 import { type Login, loginOf, NodeLink } from "./look.ts";
-import { siteConfigLines, writeNodeConfig } from "./node-config.ts";
+import { writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions } from "./options.ts";
+import { argumentsOf, siteConfigLines } from "./settings.ts";
 
 export interface NodesModules {
   readonly serverCommand: () => readonly string[];
@@ -257,7 +258,8 @@ export class BoxNodes {
     const shares = options.isWitness ? 1 : Math.max(nodeCount, usual.nodesPerHost);
     const variables = this.dashboard.environmentOf(place);
     const command = this.modules.serverCommand();
-    return NodeProcess.start(place, command, options.serverArguments, shares, variables);
+    const words = argumentsOf(this.directory, options, place.port);
+    return NodeProcess.start(place, command, words, shares, variables);
   }
 
   private watch(node: NodeProcess): NodeProcess {

@@ -14,6 +14,8 @@ import {
 
 /** From the first client port to the port on which the boxes talk: the one below the first bus port. */
 export const BOX_PORT_DISTANCE = busPortIncrement - 1;
+/** The length of each range of ports that a box should have to itself. */
+export const PORTS_PER_BOX = 10;
 const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
 
 export interface BoxOptions extends BoxSettings {

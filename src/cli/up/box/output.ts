@@ -9,9 +9,9 @@ import { visibleText } from "../../shared/visible.ts";
 import type { UpModules } from "../session.ts";
 import { describeRoles } from "../status.ts";
 import { commandLine } from "../suggestion.ts";
-import { hasOwnPassword } from "./node-config.ts";
-import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
+import { hasOwnPassword } from "./settings.ts";
 
 /** Returns true if clients can use all nodes that answer. */
 export function isServed(boxes: readonly BoxLine[]): boolean {
@@ -32,9 +32,6 @@ export function summaryOf(outlook: Outlook, boxes: readonly BoxLine[]): string {
   return `cluster ${cluster} | ${describeRoles(primaries, replicas)} | ${outlookText(outlook)}`;
 }
 
-/** The firewall's ranges are multiples of it. */
-const PORTS_STEP = 10;
-
 /** Returns how to connect, and which ports to open. */
 export function adviceOf(
   options: BoxOptions,
@@ -43,7 +40,9 @@ export function adviceOf(
 ): string[] {
   const { port, plainPort, bind, isWitness, secretFile } = options;
   // A box runs more nodes while it stands in for another one.
-  const count = isWitness ? 1 : PORTS_STEP * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_STEP);
+  const count = isWitness
+    ? 1
+    : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_PER_BOX);
   const password = hasOwnPassword(options)
     ? "the one that your settings give"
     : `export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`;

@@ -16,9 +16,10 @@ import { NodeStop } from "../stop.ts";
 import { Box } from "./box.ts";
 import { detach } from "./detach.ts";
 import { endedText, matchFolder, writeBoxFile } from "./folder.ts";
-import { ensureSiteConfig, settingsProblem } from "./node-config.ts";
+import { ensureSiteConfig } from "./node-config.ts";
 import { listenProblem, placesOf, portsOf, withoutOtherPort } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
+import { settingsProblem } from "./settings.ts";
 
 /** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
 export async function startBox(options: BoxOptions, modules: UpModules): Promise<number> {

@@ -9,9 +9,11 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  truncateSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { boxLogBytesMax } from "../../../../../src/base/limits.ts";
 import { folders } from "../../../../support/box-folder.ts";
 import { BUS_PORT_OFFSET, freePorts } from "../../../../support/ports.ts";
 import { runProgram } from "../../../../support/programs.ts";
@@ -189,7 +191,10 @@ describe("the life of a site", () => {
     },
   );
 
-  step("a node that dies is restarted, and one that is suspended is named", async () => {
+  step("a long log is cut, a dead node is restarted, and a suspended one is named", async () => {
+    const log = site.path("box2", site.port(2), "atoll.log");
+    truncateSync(log, boxLogBytesMax + 1);
+    await until(() => existsSync(`${log}.1`), TIMEOUT_MS / 2);
     await kill(site.pid(2, 1));
     await until(() => site.log(2).includes("is running again"), TIMEOUT_MS / 2);
     await site.healthy(2);
@@ -288,7 +293,7 @@ step("two boxes and a witness run one shard, with the operator's password", asyn
   await site.newSecret();
   await site.up(0, "--", "--requirepass", "own");
   await site.up(1, "--", "--requirepass", "own");
-  await site.up(2, "--witness");
+  expect((await site.up(2, "--witness")).output).toMatch(/^cluster ok .*Connect with/ms);
   expect(await site.healthy(0, "1 primary and 1 replica")).toMatch(/^Witness .*\n.* votes$/m);
   const ping = await site.run("cli", "-p", String(site.port(0)), "-a", "own", "PING");
   expect(ping.output).toBe("PONG\n");

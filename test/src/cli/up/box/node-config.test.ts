@@ -1,11 +1,7 @@
 import { expect, test } from "bun:test";
-import { appendFileSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  hasOwnPassword,
-  settingsProblem,
-  writeNodeConfig,
-} from "../../../../../src/cli/up/box/node-config.ts";
+import { writeNodeConfig } from "../../../../../src/cli/up/box/node-config.ts";
 import { placesOf } from "../../../../../src/cli/up/box/nodes.ts";
 import { boxOptions, boxRecord, folders } from "../../../../support/box-folder.ts";
 
@@ -56,36 +52,18 @@ test("after a move and with other options, only the added lines remain", () => {
   expect(write(moved)).toEqual(lines);
 });
 
-test.each([
-  ["--port 1", 'port cannot be set in the options after "--": use --port of atoll up'],
-  ["--maxmemory 1gb --DIR /", "dir cannot be set"],
-  ["--cluster-bus-secret-file x", "follows from --secret-file"],
-  ["--daemonize yes", "use --detach"],
-  ["--maxmemory lots", "argument must be a memory value"],
-  ["--maxmemoyr 1", "Did you mean '--maxmemory'?"],
-  ["my.conf", "a file's lines belong in"],
-])("the server option %s is refused", (words, reason) => {
-  expect(settingsProblem(newFolder(), boxOptions("--", ...words.split(" ")))).toContain(reason);
+test("only the owner can read the settings and a node's files", () => {
+  const directory = newFolder();
+  write(directory);
+  const modes = ["site.conf", "7001"].map((name) => statSync(join(directory, name)).mode & 0o777);
+  expect(modes).toEqual([0o600, 0o700]);
 });
 
-test("site.conf and what it includes are checked as a node would read them", () => {
+test("what CONFIG REWRITE has copied from the box's settings goes when they go", () => {
   const directory = newFolder();
-  const problem = (text: string): string | undefined => {
-    writeFileSync(join(directory, "site.conf"), text);
-    return settingsProblem(directory, boxOptions("--", "--requirepass", "--port"));
-  };
-  expect(problem("maxmemory 1gb\n# port 1\nlogfile own.log\n")).toBeUndefined();
-  expect(problem("\nmaxmemory lots\n")).toContain("at line 2");
-  writeFileSync(join(directory, "more.conf"), "  BIND 127.0.0.1\r\n");
-  expect(problem("include ../more.conf")).toStartWith(
-    `bind cannot be set in ${directory}/more.conf`,
-  );
-});
-
-test("the operator's own password is noticed", () => {
-  const directory = newFolder();
-  expect(hasOwnPassword(boxOptions("--dir", directory))).toBe(false);
-  expect(hasOwnPassword(boxOptions("--dir", directory, "--", "--requirepass", "p"))).toBe(true);
-  writeFileSync(join(directory, "site.conf"), "user default on >p ~* +@all\n");
-  expect(hasOwnPassword(boxOptions("--dir", directory))).toBe(true);
+  const path = join(directory, "7001", "redis.conf");
+  const old = write(directory, "--", "--requirepass", "old", "--appendonly", "no").join("\n");
+  writeFileSync(path, `${old.replace("appendonly yes", "appendonly no")}requirepass old\nhz 20\n`);
+  const lines = write(directory).filter((line) => /^(?:requirepass|appendonly|hz)/.test(line));
+  expect(lines).toEqual(["appendonly yes", "hz 20"]);
 });
