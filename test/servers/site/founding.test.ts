@@ -39,12 +39,14 @@ test.each([0, 1, 2, 3])(
 testWithNetwork(
   "the two commands of the README",
   async () => {
+    const readme = readFileSync(join(import.meta.dir, "../../../README.md"), "utf8");
+    const [, file, options] = /^atoll secret > (\S+).*\natoll up ([^#\n]+)/m.exec(readme)!;
     await using site = await TestSite.create();
     const secret = await site.box(0).must("secret");
     for (const [index, box] of site.boxes.entries()) {
       site.network!.addAddress(index, `192.0.2.${10 + index}/24`);
-      await Bun.write(join(box.setup.home, SECRET_FILE), secret);
-      box.args = "--join 192.0.2.10,192.0.2.11,192.0.2.12 --secret-file site.key".split(" ");
+      await Bun.write(join(box.setup.home, file!), secret);
+      box.args = options!.trim().split(" ");
     }
     const [first, second, third] = site.boxes as [TestBox, TestBox, TestBox];
     first.start();
