@@ -34,9 +34,12 @@ export function meetings(survey: Survey, own: readonly OwnNode[]): KeeperEffect[
 /** Forgets the nodes that no member runs any more. That is known only while all members answer. */
 export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect[] {
   if (!survey.isComplete) return [];
-  // Gossip may bring the nodes of a new box before the box is known, and they are not connected at first.
+  // Gossip may bring a new node before its box or its box's report names it, and it is not connected at first.
+  const isRemoved = ({ host, port }: NodeLine): boolean =>
+    survey.boxes.some(({ ip }) => ip === host) &&
+    !survey.nodes.some((node) => node.box.ip === host && node.port === port);
   const isLost = (line: NodeLine): boolean =>
-    isFailing(line) || (!line.isConnected && survey.boxes.some(({ ip }) => ip === line.host));
+    isFailing(line) || (!line.isConnected && isRemoved(line));
   const isForgettable = ({ id, flags, slots }: NodeLine): boolean =>
     !flags.includes("handshake") &&
     !survey.nodes.some((node) => node.id === id) &&

@@ -1,6 +1,6 @@
 /** The boxes of one list, and their operator. */
 
-import type { Shape } from "../../../src/keeper/site.ts";
+import type { Member, Shape } from "../../../src/keeper/site.ts";
 import { watchedSlots } from "../dataset.ts";
 import { firstPort } from "../sim-node.ts";
 import type { Write } from "../writes.ts";
@@ -120,7 +120,7 @@ export class Site {
   private giveUpDead(losesData = false): string | undefined {
     const box = this.world.prng.pick(running(this.members));
     const lines = box.keeper?.lines() ?? [];
-    const names = [...this.dead.values()];
+    const names = [...this.dead.values(), ...this.vacatedNames(box)];
     const line = lines.find(({ name, silence }) => silence && names.includes(name));
     const refusal = line && box.wish({ kind: "dismiss", name: line.name, losesData });
     const isTooSmall = /join first|cannot leave before/.test(
@@ -129,6 +129,14 @@ export class Site {
     const answering = lines.filter(({ silence }) => silence === undefined);
     if (isTooSmall && answering.length === this.members.length) this.add().start();
     return refusal;
+  }
+
+  /** A box that is known only by its address, and returns at another one with an empty disk, looks like a new box. */
+  private vacatedNames({ record }: SimBox): string[] {
+    if (this.members.some((box) => box.record === undefined)) return [];
+    const isVacated = ({ id, name }: Member): boolean =>
+      !this.boxes.some((box) => box.record?.id === id || box.keeper?.report().name === name);
+    return (record?.site.members ?? []).filter(isVacated).map(({ name }) => name);
   }
 
   /** Only the loss of disks or whole boxes may need an operator, and then the boxes must say what to do. */

@@ -51,7 +51,7 @@ describe("meetings", () => {
 });
 
 describe("farewells", () => {
-  const lost = line("W", { host: "10.0.0.2", isConnected: false });
+  const lost = line("W", { host: "10.0.0.2", port: 7005, isConnected: false });
   const owner = { ...lost, slots: [{ first: 0, last: 9 }] };
   const founding = { site: { wasWhole: false } };
   const noKeys = { all: { hasKeys: false } };
@@ -69,6 +69,11 @@ describe("farewells", () => {
   test.each([
     ["a node that is reached", usual, line("W")],
     ["a new node of a box that is not known yet", usual, { ...lost, host: "10.0.0.5" }],
+    [
+      "a new node on a port for which the report still has the old one",
+      usual,
+      { ...lost, port: 7001 },
+    ],
     ["a handshake", usual, { ...lost, flags: ["handshake"] }],
     ["a node that a box runs", usual, { ...lost, id: "Y" }],
     ["a node with slots", usual, owner],
