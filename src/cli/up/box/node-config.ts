@@ -22,6 +22,8 @@ const GIVEN_MARK = "# Set for the whole box:";
 const DEFAULTS = [
   `# Created by atoll up. Nodes come and go: your settings belong in ../${SITE_CONFIG}.`,
   "appendonly yes",
+  "# Snapshots beside that file would wear the disk, and hold up moves of slots.",
+  'save ""',
   "# A replica takes over before its primary stops, so that no write is lost.",
   "shutdown-on-sigterm failover",
   "# Synchronize new replicas at once: until then they cannot take over.",

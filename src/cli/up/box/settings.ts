@@ -125,6 +125,9 @@ function readSettings(directory: string, options: BoxOptions): Settings | string
       certificateProblem(settings));
   if (problem !== undefined) return `the nodes would not start: ${fromByteText(problem)}`;
   const names = lines.map(({ name }) => name).filter((name) => findDirective(name) !== undefined);
+  if (names.includes("appendonly") && !settings.get("appendonly") && !names.includes("save")) {
+    return 'with appendonly no the nodes would store nothing; also set save, such as save 60 1, or save "" if you mean that';
+  }
   return { settings, names: [...new Set(names)] };
 }
 

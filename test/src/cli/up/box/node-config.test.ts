@@ -18,7 +18,7 @@ test("the defaults come before site.conf, and what the site needs after it", () 
   const lines = write(newFolder());
   const at = lines.indexOf("include ../site.conf");
   expect(lines.slice(0, at)).toEqual(
-    expect.arrayContaining(["appendonly yes", "shutdown-on-sigterm failover"]),
+    expect.arrayContaining(["appendonly yes", 'save ""', "shutdown-on-sigterm failover"]),
   );
   expect(lines.slice(at)).toEqual(
     expect.arrayContaining([
@@ -62,7 +62,16 @@ test("only the owner can read the settings and a node's files", () => {
 test("what CONFIG REWRITE has copied from the box's settings goes when they go", () => {
   const directory = newFolder();
   const path = join(directory, "7001", "redis.conf");
-  const old = write(directory, "--", "--requirepass", "old", "--appendonly", "no").join("\n");
+  const old = write(
+    directory,
+    "--",
+    "--requirepass",
+    "old",
+    "--appendonly",
+    "no",
+    "--save",
+    "",
+  ).join("\n");
   writeFileSync(path, `${old.replace("appendonly yes", "appendonly no")}requirepass old\nhz 20\n`);
   const lines = write(directory).filter((line) => /^(?:requirepass|appendonly|hz)/.test(line));
   expect(lines).toEqual(["appendonly yes", "hz 20"]);

@@ -14,6 +14,7 @@ test.each([
   ["--port 1", 'port cannot be set in the options after "--": use --port of atoll up'],
   ["--maxmemory 1gb --DIR /", "dir cannot be set"],
   ["--cluster-bus-secret-file x", "follows from --secret-file"],
+  ["--appendonly no", "would store nothing; also set save"],
   ["--daemonize yes", "use --detach"],
   ["--maxmemory lots", "argument must be a memory value"],
   ["--maxmemoyr 1", "Did you mean '--maxmemory'?"],
