@@ -2,7 +2,6 @@
  * The process of a box: the shell around its keeper. In each round it looks at its nodes, exchanges reports with the
  * other boxes, and performs what the keeper asks for.
  */
-import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { unreachable } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/attempt.ts";
@@ -12,6 +11,7 @@ import { Keeper } from "../../../keeper/core.ts";
 import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../../../keeper/effects.ts";
 import type { Look } from "../../../keeper/report.ts";
 import type { BoxRecord } from "../../../keeper/site.ts";
+import { hex, randomBytes } from "../../../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../../../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../dashboard.ts";
 import { fail, type UpModules } from "../session.ts";
@@ -43,7 +43,7 @@ const RETRY_MS = 1_000;
 const PAUSE_MS_MIN = 10;
 
 export class Box {
-  private readonly runId = randomBytes(16).toString("hex");
+  private readonly runId = hex(randomBytes(16));
   private readonly keeper: Keeper;
   private readonly nodes: BoxNodes;
   private readonly output: BoxOutput;

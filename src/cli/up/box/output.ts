@@ -1,9 +1,8 @@
 /** What a box prints, and the texts that the commands around it share. */
-import { isIPv6 } from "node:net";
 import { join } from "node:path";
 import { busPortIncrement } from "../../../cluster/limits.ts";
 import type { BoxLine, Outlook } from "../../../keeper/effects.ts";
-import { type BoxRecord, splitName } from "../../../keeper/site.ts";
+import { type BoxRecord, nameOf, splitName } from "../../../keeper/site.ts";
 import { StatusLine } from "../../shared/status-line.ts";
 import { visibleText } from "../../shared/visible.ts";
 import type { UpModules } from "../session.ts";
@@ -62,9 +61,7 @@ export function adviceOf(
     `or any client    ${names.join(", ")}, in cluster mode`,
     ...(plainPort === undefined || isWitness
       ? []
-      : [
-          `Plain port       redis://${isIPv6(host) ? `[${host}]` : host}:${plainPort}, like a single server`,
-        ]),
+      : [`Plain port       redis://${nameOf(host, plainPort)}, like a single server`]),
     `Firewall         allow TCP ${clients.join(" and ")} from clients and boxes, ${between} from boxes`,
   ];
 }

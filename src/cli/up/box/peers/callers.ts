@@ -4,10 +4,11 @@ import { SendQueue } from "../../../../base/send-queue.ts";
 import { type Listening, listenOnAll } from "../../../../io/net/listen.ts";
 import { isDisconnected, throwIfBug } from "../../../../io/net/socket.ts";
 import type { BoxReport } from "../../../../keeper/report.ts";
+import { BOX_PORT_DISTANCE } from "../options.ts";
 import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
 import { boxCallersMax, boxRefusalsMax, boxReportBytesMax, boxUnprovenMax } from "./limits.ts";
-import { boxPortOf, type LinkSettings, type Silence, silences } from "./settings.ts";
+import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
 interface Caller {
   readonly socket: Socket<Caller | undefined>;
@@ -38,7 +39,7 @@ export class Callers {
     let problem = "";
     const listeners = listenOnAll(
       bind === undefined ? ["*", "-::*"] : [bind],
-      boxPortOf(port),
+      port + BOX_PORT_DISTANCE,
       (options) =>
         Bun.listen<Caller | undefined>({
           ...options,
@@ -52,7 +53,7 @@ export class Callers {
           },
         }),
       (address, reason) => {
-        problem = `cannot listen for other boxes on ${address} (--port + 9999): ${reason}`;
+        problem = `cannot listen for other boxes on ${address} (--port + ${BOX_PORT_DISTANCE}): ${reason}`;
       },
     );
     this.listeners = listeners ?? [];

@@ -1,9 +1,10 @@
 /** Keeps a link to the box of one name. Dialling runs in the background, so that no round waits for it. */
 import type { Answer, BoxReport } from "../../../../keeper/report.ts";
 import { splitName } from "../../../../keeper/site.ts";
+import { BOX_PORT_DISTANCE } from "../options.ts";
 import { addressesFor } from "./addresses.ts";
 import { OutgoingLink } from "./outgoing.ts";
-import { boxPortOf, type LinkSettings, type Silence, silences } from "./settings.ts";
+import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
 /** When the addresses of a name fail in different ways, the first of these says the most. */
 const byWeight: readonly Silence[] = Object.values(silences);
@@ -74,7 +75,7 @@ export class Contact {
   private async dial(): Promise<void> {
     this.stopDialling();
     const { attempts, settings } = this;
-    const port = boxPortOf(splitName(this.name).port);
+    const port = splitName(this.name).port + BOX_PORT_DISTANCE;
     for (const address of await this.resolve()) {
       if (attempts !== this.attempts) return;
       const link = new OutgoingLink(address, port, settings, () => this.onProven(link));

@@ -1,6 +1,5 @@
 /** What the parts of `Peers` share. */
 
-import { busPortIncrement } from "../../../../cluster/limits.ts";
 import type { BoxReport } from "../../../../keeper/report.ts";
 import { faultTexts } from "../../../../secret/sealed.ts";
 import type { Secrets } from "../../../../secret/secret.ts";
@@ -34,8 +33,3 @@ export const silences = {
 } as const;
 
 export type Silence = (typeof silences)[keyof typeof silences];
-
-/** Returns the port for other boxes: the one below the bus ports of the nodes, however many there are. */
-export function boxPortOf(firstClientPort: number): number {
-  return firstClientPort + busPortIncrement - 1;
-}
