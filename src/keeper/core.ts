@@ -166,6 +166,11 @@ export class Keeper {
     return { effects: this.saving(before) };
   }
 
+  /** For so long, a refusal to give up a box may end by itself. */
+  get settlesInMs(): number {
+    return this.judge.settlesInMs;
+  }
+
   lines(): BoxLine[] {
     return this.survey?.lines() ?? [];
   }

@@ -1,7 +1,7 @@
 /** Says what the site awaits, and lets a step become due when the site has been steady for long enough. */
 import { decide, restart } from "./decide.ts";
 import type { Outlook } from "./effects.ts";
-import { absenceTimeouts, steadyTimeouts } from "./limits.ts";
+import { absenceTimeouts, electionTimeouts, steadyTimeouts } from "./limits.ts";
 import type { Survey } from "./survey.ts";
 import type { Task } from "./verdict.ts";
 
@@ -11,6 +11,8 @@ export interface Judgement {
 }
 
 export class Judge {
+  /** How much longer slots without a primary may just be changing hands, because a box has come or gone. */
+  settlesInMs = 0;
   /** The boxes that answer and the nodes that are down, and since when that is so. */
   private steady = { presence: "", sinceMs: 0 };
   /** A node that pauses the keeper, by the ID of its box. It still does while that box is silent. */
@@ -56,7 +58,7 @@ export class Judge {
     return { ...said, due: verdict };
   }
 
-  private observe({ boxes, silent, nodes }: Survey, nowMs: number): void {
+  private observe({ boxes, silent, nodes, unserved }: Survey, nowMs: number): void {
     const presence = boxes
       .flatMap(({ report }) => [
         report.runId,
@@ -64,6 +66,8 @@ export class Judge {
       ])
       .join();
     if (presence !== this.steady.presence) this.steady = { presence, sinceMs: nowMs };
+    const settledMs = this.steady.sinceMs + electionTimeouts * this.nodeTimeoutMs;
+    this.settlesInMs = unserved.length === 0 ? 0 : Math.max(0, settledMs - nowMs);
     const isUnknown = (id: string): boolean =>
       silent.some(({ member }) => member.id === id) ||
       boxes.some(({ report }) => report.id === id && report.absent.length > 0);

@@ -2,6 +2,8 @@
 
 /** After a box or a node has come or gone, the cluster gets this long to settle by itself. */
 export const steadyTimeouts = 2;
+/** Enough for the nodes to notice a failure, and for an election that has to be repeated. */
+export const electionTimeouts = 7;
 /** A missing box may only be restarting. Its replicas are made again elsewhere after this time. */
 export const absenceTimeouts = 12;
 /** The wait after a failed step begins at `steadyTimeouts`, and doubles so many times. */

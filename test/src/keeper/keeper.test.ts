@@ -314,6 +314,17 @@ test("a box whose nodes still serve is not called lost, and cannot be given up",
   });
 });
 
+test("slots without a primary get the time for an election after a box has fallen silent", () => {
+  const bench = new Bench({ a: "X w", b: "Y x", c: "Z y", d: "W z" });
+  const settlesInMs = (afterMs: number): number => {
+    bench.round(afterMs);
+    return bench.keeper.settlesInMs;
+  };
+  expect(settlesInMs(0)).toBe(0);
+  bench.boxes = { ...bench.boxes, c: "silent Z y" };
+  expect([60_000, 4000, 32_000].map(settlesInMs)).toEqual([35_000, 31_000, 0]);
+});
+
 test("settings that differ between the boxes are named", () => {
   const boxes = { b: { nodeTimeoutMs: 900 }, c: { nodeTimeoutMs: 5000, hasOwnPassword: true } };
   expect(new Bench(usual, { boxes }).keeper.outlook).toEqual({

@@ -62,6 +62,8 @@ export class Box {
   private restartProblem: string | undefined;
   private free = { bytes: 0, atMs: 0 };
   private news = Promise.withResolvers<void>();
+  /** Settles when a round that has not begun yet has ended, or the box ends. */
+  private nextRound = Promise.withResolvers<void>();
 
   constructor(
     private readonly start: BoxStart,
@@ -111,11 +113,14 @@ export class Box {
       while (this.ending === undefined) await this.roundAndPause();
       return await this.end();
     } finally {
+      this.ending ??= "stop";
+      this.nextRound.resolve();
       closeControl();
     }
   }
 
   private async end(): Promise<number | Executable> {
+    this.nextRound.resolve();
     this.closePeers();
     const isStopped = await this.nodes.stop();
     if (this.ending === "restart") {
@@ -153,6 +158,8 @@ export class Box {
   private async roundAndPause(): Promise<void> {
     const news = Promise.withResolvers<void>();
     this.news = news;
+    const thisRound = this.nextRound;
+    this.nextRound = Promise.withResolvers<void>();
     this.checkSecrets();
     const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
     this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
@@ -161,6 +168,7 @@ export class Box {
       if (this.effects.length === 0) this.obstacle = this.openPeers();
     }
     if (this.obstacle === undefined) await this.round();
+    thisRound.resolve();
     if (this.ending !== undefined) return;
     this.hasLooked = true;
     this.nodes.tell(this.outlook);
@@ -301,6 +309,11 @@ export class Box {
   }
 
   private async grant(wish: Wish): Promise<string | undefined> {
+    if (wish.kind === "leave" || wish.kind === "dismiss") {
+      // The operator may have just stopped or started a box, which the last round did not see.
+      this.news.resolve();
+      await this.nextRound.promise;
+    }
     const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
     if (obstacle !== undefined) return `${obstacle}\nThe box continues as it is.`;
     if (this.ending === "restart") return "the box is restarting";
@@ -323,6 +336,7 @@ export class Box {
       outlook: this.outlook,
       boxes: this.boxes,
       isAnswered: this.isAnswered && this.obstacle === undefined,
+      settlesInMs: keeper.settlesInMs,
       wantsRestart: keeper.report().wantsRestart,
       restartProblem,
       nodePids: nodes.running.map(({ pid }) => pid),

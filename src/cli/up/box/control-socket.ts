@@ -23,6 +23,8 @@ export interface BoxState {
   readonly boxes: readonly BoxLine[];
   /** All boxes that it has called in the last round have answered. */
   readonly isAnswered?: boolean | undefined;
+  /** For so long, a refusal to give up a box may end by itself. */
+  readonly settlesInMs?: number | undefined;
   readonly wantsRestart: boolean;
   /** Why the last restart did not take place. */
   readonly restartProblem?: string | undefined;

@@ -3,7 +3,7 @@ import type { Wish } from "../../../keeper/effects.ts";
 import { reportError } from "../../shared/own-options.ts";
 import { outputColumns } from "../../shared/status-line.ts";
 import { findLayout } from "../layout.ts";
-import { askBox, type BoxState } from "./control-socket.ts";
+import { askBox, type BoxState, type ControlReply, type NoReply } from "./control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "./folder.ts";
 import { Progress } from "./output.ts";
 import { holdsBox } from "./paths.ts";
@@ -24,12 +24,30 @@ export async function makeWish(
       : `there is no box in ${directory}; set its directory with --dir`;
     return reportError(tool, reason);
   }
-  const reply = await askBox(directory, wish);
+  const reply = await askPatiently(directory, wish);
   if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply.state;
   const file = reply.isDown ? readBoxFile(directory) : undefined;
   if (typeof file !== "object") return reportError(tool, reply.problem);
   if (file.record.hasEnded) return reportError(tool, endedText(directory));
   return reportError(tool, `${reply.problem}. This starts it:\n${startCommand(directory, file)}`);
+}
+
+/** The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box. */
+async function askPatiently(directory: string, wish: Wish): Promise<ControlReply | NoReply> {
+  const patienceMs = (reply: ControlReply | NoReply): number =>
+    wish.kind === "dismiss" && "state" in reply && reply.refusal
+      ? (reply.state.settlesInMs ?? 0)
+      : 0;
+  let reply = await askBox(directory, wish);
+  const deadlineMs = performance.now() + patienceMs(reply);
+  const progress = newProgress();
+  while (patienceMs(reply) > 0 && performance.now() < deadlineMs) {
+    progress.show("waiting until all slots have a primary again");
+    await Bun.sleep(FOLLOW_EVERY_MS);
+    reply = await askBox(directory, wish);
+  }
+  progress.clear();
+  return reply;
 }
 
 export function newProgress(): Progress {

@@ -67,6 +67,10 @@ class Site {
     });
   }
 
+  giveUp(box: number) {
+    return this.ask(0, "leave", "--box", `127.0.0.1:${this.port(box)}`);
+  }
+
   pid(box: number, node?: number): number {
     const file = node === undefined ? ["atoll-up.lock"] : [this.port(box) + node, "atoll.pid"];
     return Number(readFileSync(this.path(`box${box}`, ...file), "utf8"));
@@ -278,11 +282,22 @@ describe("the life of a site", () => {
     await site.healthy(3, "4 primaries and 4 replicas");
     await site.ask(3, "down");
     await site.untilStatus(0, "3 of 4 boxes");
-    const { code } = await site.ask(0, "leave", "--box", `127.0.0.1:${site.port(3)}`);
-    expect(code).toBe(0);
+    expect(await site.giveUp(3)).toMatchObject({ code: 0, errors: "" });
     await site.healthy(0);
     await site.up(3);
     await site.untilStatus(3, "no longer a member");
+    await site.expectKeys();
+  });
+
+  step("a box is given up at once after its death, when its replica has taken over", async () => {
+    rmSync(site.path("box3"), { recursive: true });
+    await site.up(3);
+    await site.healthy(3, "4 primaries and 4 replicas");
+    expect((await site.giveUp(3)).errors).toContain("answers; run atoll leave on that box");
+    const nodes = readdirSync(site.path("box3")).filter((name) => /^\d+$/.test(name));
+    await kill(site.pid(3), ...nodes.map((port) => site.pid(3, Number(port) - site.port(3))));
+    expect(await site.giveUp(3)).toMatchObject({ code: 0, errors: "" });
+    await site.healthy(0);
     await site.expectKeys();
     await site.stop();
   });
