@@ -4,7 +4,7 @@
  *
  * This class defines the order of effects. The save of nodes.conf comes first, if anything durable has changed in this
  * event. Then come the effects on this node itself, then the ones that other nodes and clients see. So no message and
- * no reply is sent before the state that it reports is on disk.
+ * no reply is sent before the state that it reports is on disk. Only `saveBeforeEmptying` puts the save in between.
  */
 
 import type { Prng } from "../base/prng.ts";
@@ -179,6 +179,7 @@ export class ClusterContext {
   private savedFileFollows = false;
   private promisedData = "";
   private nextLinkId: LinkId = 1;
+  private savesLast = false;
   private localEffects: ClusterEffect[] = [];
   private outgoingEffects: ClusterEffect[] = [];
 
@@ -237,13 +238,27 @@ export class ClusterContext {
     this.outgoingEffects.push(effect);
   }
 
+  /**
+   * For a replica that is about to become an empty primary. nodes.conf says so only when the data files are empty. Until
+   * then it has a replica that lacks its data, so that a crash leaves neither old keys on a primary nor an empty candidate.
+   */
+  saveBeforeEmptying(): void {
+    const config = toConfig(this);
+    config.heldData = "foreign";
+    delete config.fileFollows;
+    this.localEffects.unshift({ kind: "saveConfig", config, need: "durable" });
+    this.savesLast = true;
+  }
+
   /** Ends the event. Returns the effects in their order. */
   takeEffects(): ClusterEffect[] {
     const effects = this.localEffects;
     if (this.due.save) {
       this.changedMs = this.nowMs;
-      effects.unshift(this.saveEffect());
+      if (this.savesLast) effects.push(this.saveEffect());
+      else effects.unshift(this.saveEffect());
     }
+    this.savesLast = false;
     this.due.save = false;
     this.due.durable = false;
     for (const effect of this.outgoingEffects) effects.push(effect);

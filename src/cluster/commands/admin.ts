@@ -129,13 +129,20 @@ function replicateNode(context: ClusterContext, nodeId: string, dbEmpty: boolean
 function replicateNoOne(context: ClusterContext): AdminReply {
   if (context.myself.isPrimary) return okReply;
   context.log("notice", "Leaving the shard to become an empty primary (user request).");
+  leaveShard(context);
+  resetManualFailover(context);
+  broadcastPong(context, "all");
+  return okReply;
+}
+
+/** The other nodes of the shard keep its ID. */
+function leaveShard(context: ClusterContext): void {
+  context.saveBeforeEmptying();
   context.state.shardId = context.makeNodeId();
   dropList(context);
   becomePrimary(context);
   context.addLocalEffect({ kind: "flushData" });
-  resetManualFailover(context);
-  broadcastPong(context, "all");
-  return okReply;
+  context.due.save = true;
 }
 
 function failover(context: ClusterContext, mode: "normal" | "force" | "takeover"): AdminReply {
@@ -178,12 +185,8 @@ function reset(context: ClusterContext, hard: boolean, dbEmpty: boolean): AdminR
   if (myself.isPrimary && !dbEmpty) {
     return refuse("CLUSTER RESET can't be called with master nodes containing keys");
   }
-  // The other nodes of our shard keep its ID.
-  if (myself.isReplica || state.shardId !== "") state.shardId = context.makeNodeId();
-  if (myself.isReplica) {
-    becomePrimary(context);
-    context.addLocalEffect({ kind: "flushData" });
-  }
+  if (myself.isReplica) leaveShard(context);
+  else if (state.shardId !== "") state.shardId = context.makeNodeId();
   dropList(context);
   state.closeAllSlots();
   resetManualFailover(context);

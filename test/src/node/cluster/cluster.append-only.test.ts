@@ -1,6 +1,9 @@
 /** What the nodes of a cluster find in their append-only files after `kill -9`. */
 import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
+import { here } from "../../../support/member.ts";
 import { until } from "../../../support/server.ts";
 
 const args = ["--appendonly", "yes", "--cluster-allow-replica-migration", "no"];
@@ -23,6 +26,38 @@ test("a replica that was emptied stays empty", async () => {
     await cluster.stop();
   }
 }, 60_000);
+
+test.each([
+  ["REPLICATE NO ONE", "before"],
+  ["REPLICATE NO ONE", "after"],
+  ["RESET HARD", "before"],
+])(
+  "CLUSTER %s: a replica that dies %s its file is emptied stays one, and is no candidate",
+  async (words, moment) => {
+    const preload = join(import.meta.dir, "../../../support/dies-when-emptied.ts");
+    const places = [here, { ...here, preload }];
+    const cluster = await TestCluster.start({ kinds: ["atoll", "atoll"], args, places });
+    try {
+      const [primary, replica] = [cluster.member(0), cluster.member(1)];
+      await cluster.form(1);
+      await until(() => replica.nodesConf.includes("fileFollows 1"));
+      await primary.must("SET", "key", "value");
+      await primary.must("WAITAOF", 0, 1, 0);
+      writeFileSync(join(replica.directory, `die-${moment}`), "");
+      await expect(replica.must("CLUSTER", ...words.split(" "))).rejects.toThrow();
+      await replica.kill();
+      expect(replica.nodesConf).toContain(`myself,slave ${primary.id}`);
+      expect(replica.nodesConf).toContain("heldData foreign");
+      expect(replica.nodesConf).not.toContain("fileFollows");
+      await replica.start();
+      await until(() => replica.nodesConf.includes("fileFollows 1"));
+      expect(await replica.must("DBSIZE")).toBe(1);
+    } finally {
+      await cluster.stop();
+    }
+  },
+  60_000,
+);
 
 test("after all have lost power, a replica replaces the primary that does not return", async () => {
   const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll", "atoll"], args });
