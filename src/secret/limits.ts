@@ -8,7 +8,7 @@ export const secretFileBytesMax = 64 * 1024;
 export const secretCheckMs = 1500;
 /** A link ends if the other end has not proved the secret after this time. */
 export const sealHandshakeMsMax = 5000;
-/** Inbound links of the bus that have not proved the secret yet. */
+/** Inbound links of the bus, or of a box port, that have not proved the secret yet. */
 export const unprovenLinksMax = 256;
 /** A longer message is not copied into its record, so that the links of a broadcast share it. */
 export const sealedCopyBytesMax = 16 * 1024;

@@ -1,14 +1,10 @@
 /** The rules of the closed bus: which links may stay, how many may wait for their proof, and what the log says. */
 
 import { busMessageBytesMax } from "../../cluster/bus/framer.ts";
-import {
-  refusalQuietMs,
-  refusedAddressesMax,
-  sealHandshakeMsMax,
-  unprovenLinksMax,
-} from "../../secret/limits.ts";
+import { sealHandshakeMsMax, unprovenLinksMax } from "../../secret/limits.ts";
 import { faultTexts, type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret, type Secrets } from "../../secret/secret.ts";
+import { linkToClose, RefusalLog } from "../../secret/strangers.ts";
 import type { BusLink } from "./bus-link.ts";
 
 export interface BusRules {
@@ -35,13 +31,14 @@ export class BusGuard {
   refusedCount = 0;
   /** Connected links that wait for a proof, the oldest first, with the time at which each began. */
   private readonly unproven = new Map<BusLink, number>();
-  /** When each pair of address and cause was last refused, the longest ago first. */
-  private readonly refused = new Map<string, number>();
+  private readonly refusals: RefusalLog;
 
   constructor(
-    private readonly warn: (line: string) => void,
+    warn: (line: string) => void,
     private readonly nowMs: () => number,
-  ) {}
+  ) {
+    this.refusals = new RefusalLog("cluster bus", warn, nowMs);
+  }
 
   get hasSecret(): boolean {
     return this.rules.secrets.length > 0;
@@ -64,17 +61,12 @@ export class BusGuard {
     return includesSecret(secrets, seal.secret);
   }
 
-  /**
-   * Starts the wait for a proof. If too many inbound links wait, returns the one to close: the oldest of the address
-   * that has the most. So strangers push out their own links first, and a new link always gets its chance.
-   */
+  /** Starts the wait for a proof. If too many inbound links wait, returns the one to close. */
   beginWait(link: BusLink): BusLink | undefined {
     this.unproven.set(link, this.nowMs());
     if (this.unproven.size <= unprovenLinksMax) return undefined;
     const inbound = this.unprovenLinks.filter(({ target }) => target === undefined);
-    if (inbound.length <= unprovenLinksMax) return undefined;
-    const groups = [...Map.groupBy(inbound, ({ remoteIp }) => remoteIp).values()];
-    return groups.reduce((most, group) => (group.length > most.length ? group : most))[0];
+    return linkToClose(inbound, ({ remoteIp }) => remoteIp);
   }
 
   endWait(link: BusLink): void {
@@ -88,25 +80,13 @@ export class BusGuard {
     return [...this.unproven].filter(([, sinceMs]) => sinceMs < beforeMs).map(([link]) => link);
   }
 
-  /** Counts a refusal, and logs it unless this address has had the same one lately. Returns the reason for the core. */
+  /** Counts and logs a refusal. Returns the reason for the core. */
   refuse(ip: string, refusal: Refusal): string {
-    const { refused } = this;
-    const nowMs = this.nowMs();
     const reason = `it ${refusalTexts[refusal]}`;
     this.refusedCount++;
-    for (const [key, lastMs] of refused) {
-      if (nowMs - lastMs < refusalQuietMs) break;
-      refused.delete(key);
-    }
     // A node without a secret causes both: one on its links, and one on ours.
-    const key = `${ip} ${refusal === "no-answer" ? "no-secret" : refusal}`;
-    const isNew = !refused.delete(key);
-    if (isNew && refused.size === refusedAddressesMax) return reason;
-    refused.set(key, nowMs);
-    if (!isNew) return reason;
-    this.warn(`No link of the cluster bus with ${ip}: ${reason}.`);
-    if (refused.size === refusedAddressesMax)
-      this.warn("The cluster bus has refused so many addresses that it names no more for now.");
+    const cause = refusal === "no-answer" ? "no-secret" : refusal;
+    this.refusals.note(ip, cause, `No link of the cluster bus with ${ip}: ${reason}.`);
     return reason;
   }
 }

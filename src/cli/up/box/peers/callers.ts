@@ -4,10 +4,11 @@ import { SendQueue } from "../../../../base/send-queue.ts";
 import { type Listening, listenOnAll } from "../../../../io/net/listen.ts";
 import { isDisconnected, throwIfBug } from "../../../../io/net/socket.ts";
 import type { BoxReport } from "../../../../keeper/report.ts";
+import { linkToClose, RefusalLog } from "../../../../secret/strangers.ts";
 import { BOX_PORT_DISTANCE } from "../options.ts";
 import { plainIp } from "./addresses.ts";
 import { Channel } from "./channel.ts";
-import { boxCallersMax, boxRefusalsMax, boxReportBytesMax, boxUnprovenMax } from "./limits.ts";
+import { boxCallersMax, boxReportBytesMax } from "./limits.ts";
 import { type LinkSettings, type Silence, silences } from "./settings.ts";
 
 interface Caller {
@@ -25,13 +26,15 @@ export class Callers {
   /** In both, the one that has been silent longest comes first. */
   private readonly unproven = new Set<Caller>();
   private readonly proven = new Set<Caller>();
-  private readonly refusals = new Set<string>();
+  private readonly refusals: RefusalLog;
 
   /** `onArrival` follows the first call on each link. */
   constructor(
     private readonly settings: LinkSettings,
     private readonly onArrival: () => void,
-  ) {}
+  ) {
+    this.refusals = new RefusalLog("box port", settings.log, () => performance.now());
+  }
 
   /** Returns the reason if the port cannot be opened. */
   listen(): string | undefined {
@@ -73,7 +76,7 @@ export class Callers {
         caller.unsent.send(socket, bytes);
         if (caller.unsent.bytes > 2 * boxReportBytesMax) this.drop(caller);
       },
-      onProven: () => this.keep(caller, this.proven, boxCallersMax, times.idleMs),
+      onProven: () => this.keepProven(caller),
       onReport: (report) => this.answer(caller, report),
       onFault: (silence) => this.refuse(caller, silence),
     });
@@ -82,35 +85,36 @@ export class Callers {
     const caller: Caller = { socket, ip, channel, unsent, timer: undefined, hasCalled: false };
     socket.data = caller;
     socket.setNoDelay(true);
-    this.keep(caller, this.unproven, boxUnprovenMax, times.proofMs);
+    this.keep(caller, this.unproven, times.proofMs);
+    const surplus = linkToClose([...this.unproven], (each) => each.ip);
+    if (surplus !== undefined) this.drop(surplus);
   }
 
   private answer(caller: Caller, report: BoxReport): void {
-    this.keep(caller, this.proven, boxCallersMax, this.settings.times.idleMs);
+    this.keepProven(caller);
     caller.channel.send(this.settings.onCall(report, caller.ip));
     if (caller.hasCalled) return;
     caller.hasCalled = true;
     this.onArrival();
   }
 
-  /** Puts the caller last in `group`. If that is full, its first gives way: strangers must not lock the boxes out. */
-  private keep(caller: Caller, group: Set<Caller>, countMax: number, forMs: number): void {
+  private keepProven(caller: Caller): void {
+    this.keep(caller, this.proven, this.settings.times.idleMs);
+    const [first] = this.proven;
+    if (this.proven.size > boxCallersMax) this.drop(first!);
+  }
+
+  /** Puts the caller last in `group`. */
+  private keep(caller: Caller, group: Set<Caller>, forMs: number): void {
     this.forget(caller);
-    const [first] = group;
-    if (first !== undefined && group.size >= countMax) this.drop(first);
     group.add(caller);
     caller.timer = setTimeout(() => this.drop(caller), forMs);
   }
 
   private refuse(caller: Caller, silence: Silence): void {
     this.drop(caller);
-    const { refusals } = this;
-    const text = `A call from ${caller.ip} is refused: it ${silence}`;
-    if (silence === silences.mute || refusals.has(text)) return;
-    const [oldest = ""] = refusals;
-    if (refusals.size >= boxRefusalsMax) refusals.delete(oldest);
-    refusals.add(text);
-    this.settings.log(text);
+    if (silence === silences.mute) return;
+    this.refusals.note(caller.ip, silence, `A call from ${caller.ip} is refused: it ${silence}`);
   }
 
   private drop(caller: Caller): void {

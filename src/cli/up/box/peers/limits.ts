@@ -5,11 +5,8 @@ export const boxListLengthMax = 4096;
 export const boxTextLengthMax = 500;
 /** One report. A link ends when twice as much is unsent. */
 export const boxReportBytesMax = 4 * 1024 * 1024;
-/** Links from other boxes: those that have proved the secret, and those that have not yet. The oldest gives way. */
+/** Links from other boxes that have proved the secret. The one that has been silent longest gives way. */
 export const boxCallersMax = 1024;
-export const boxUnprovenMax = 64;
-/** Addresses of refused callers that are remembered, so as to log each once. */
-export const boxRefusalsMax = 1024;
 /** Addresses of one name that are dialled. */
 export const boxAddressesMax = 8;
 export const boxLinkTimes = {

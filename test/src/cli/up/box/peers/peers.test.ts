@@ -2,12 +2,9 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { connect } from "node:net";
 import { hostname } from "node:os";
 import { addressesFor } from "../../../../../../src/cli/up/box/peers/addresses.ts";
-import {
-  boxLinkTimes,
-  boxReportBytesMax,
-  boxUnprovenMax,
-} from "../../../../../../src/cli/up/box/peers/limits.ts";
+import { boxLinkTimes, boxReportBytesMax } from "../../../../../../src/cli/up/box/peers/limits.ts";
 import { Peers } from "../../../../../../src/cli/up/box/peers/peers.ts";
+import { unprovenLinksMax } from "../../../../../../src/secret/limits.ts";
 import { SealedLink } from "../../../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../../../src/secret/secret.ts";
 import { freePorts } from "../../../../../support/ports.ts";
@@ -95,8 +92,8 @@ function openSealedMock(
   });
 }
 
-function dial({ port }: { port: number }) {
-  const socket = connect(port + 9999, "127.0.0.1")
+function dial({ port }: { port: number }, localAddress = "127.0.0.1") {
+  const socket = connect({ port: port + 9999, host: "127.0.0.1", localAddress })
     .on("error", () => {})
     .resume();
   cleanUps.push(() => socket.destroy());
@@ -326,14 +323,17 @@ describe("the box port", () => {
     );
   });
 
-  test("closes the oldest of too many unproven links, and still serves boxes", async () => {
+  test("closes the oldest unproven link of the address that has too many, and still serves boxes", async () => {
     const [a, b, c] = [openBox("a"), openBox("b"), openBox("c")];
     await a.call(b.name);
+    const other = dial(b, "127.0.0.2");
+    await other.opened;
     const first = dial(b);
     await first.opened;
-    await Promise.all(Array.from({ length: boxUnprovenMax }, () => dial(b).opened));
+    await Promise.all(Array.from({ length: unprovenLinksMax }, () => dial(b).opened));
     await first.closed;
     expect([await a.ask(b.name), await c.ask(b.name)]).toEqual(["b", "b"]);
+    expect(other.socket.destroyed).toBe(false);
   });
 
   test("closes a link that proves nothing, and one that calls no more", async () => {
