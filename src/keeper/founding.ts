@@ -7,8 +7,7 @@
 import { boxesMax, membersMax } from "./limits.ts";
 import type { Answer, BoxReport } from "./report.ts";
 import { shapeProblem, shapeText } from "./shape.ts";
-import { mergeSites, type Site } from "./site.ts";
-import { shortName } from "./survey.ts";
+import { mergeSites, type Site, shortName } from "./site.ts";
 
 export type Search =
   | { readonly site: Site; readonly isNew: boolean }

@@ -90,3 +90,9 @@ export function splitName(name: string): { host: string; port: number } {
 export function nameOf(host: string, port: number): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
+
+/** Leaves out the port if it is the one that the list has by default. */
+export function shortName(name: string, ownPort: number): string {
+  const { host, port } = splitName(name);
+  return port === ownPort ? host : name;
+}

@@ -4,7 +4,7 @@ import type { SlotRange } from "../resp/node-lines.ts";
 import type { BoxLine } from "./effects.ts";
 import { common, countOf, without } from "./ranges.ts";
 import type { Answer, BoxReport, NodeReport } from "./report.ts";
-import { type Member, nameOf, type Site, splitName, succeeds } from "./site.ts";
+import { type Member, nameOf, type Site, shortName, splitName, succeeds } from "./site.ts";
 
 /** A member that answers. */
 export interface Box {
@@ -211,12 +211,6 @@ function silenceOf(answer: Answer | undefined, site: Site): string {
   const other = answer.report.site;
   if (other === undefined) return "has come back with an empty disk";
   return other.id === site.id ? "is now another box" : "belongs to another site";
-}
-
-/** Leaves out the port if it is the one that the list has by default. */
-export function shortName(name: string, ownPort: number): string {
-  const { host, port } = splitName(name);
-  return port === ownPort ? host : name;
 }
 
 function nodeName({ member }: Box, port: number): string {

@@ -6,12 +6,12 @@ import { attempt, messageOf } from "../../../base/attempt.ts";
 import { toByteText } from "../../../base/bytes.ts";
 import { PORT_MAX } from "../../../base/ip.ts";
 import { codeOf } from "../../../io/system-error.ts";
-import type { BoxRecord } from "../../../keeper/site.ts";
+import { type BoxRecord, shortName } from "../../../keeper/site.ts";
 import { writeAtomically } from "../config-file.ts";
 import { RECORD } from "../layout.ts";
 import { NODES_MAX } from "../option-values.ts";
 import { suggest } from "../suggestion.ts";
-import { type BoxOptions, shortName } from "./options.ts";
+import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { siteSchema } from "./peers/schema.ts";
 

@@ -90,8 +90,3 @@ function parseEntry(entry: string, ownPort: number): string {
   const port = parseCount(`the port of "${entry}" in --join`, portText, 1, FIRST_PORT_MAX);
   return nameOf(address, port ?? ownPort);
 }
-
-/** Returns a name as the user would write it on a box with this first port. */
-export function shortName(name: string, port: number): string {
-  return name.endsWith(`:${port}`) ? name.slice(0, name.lastIndexOf(":")) : name;
-}

@@ -1,8 +1,9 @@
 import { expect, test } from "bun:test";
 import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { matchFolder, writeBoxFile } from "../../../../../src/cli/up/box/folder.ts";
+import { matchFolder, readBoxFile, writeBoxFile } from "../../../../../src/cli/up/box/folder.ts";
 import { defaultDirectory } from "../../../../../src/cli/up/command.ts";
+import { parseUpArguments } from "../../../../../src/cli/up/options.ts";
 import { up } from "../../../../../src/cli/up/up.ts";
 import { boxOptions, boxRecord, folders } from "../../../../support/box-folder.ts";
 
@@ -32,6 +33,12 @@ test("a record is read as it was written, also with another list and address", (
   const options = boxOptions("--join", "d", "--bind", "::1", "--plain-port", "6379");
   expect(matchFolder(directory, options)).toEqual(boxRecord({ shards: 3 }));
   expect(matchFolder(join(directory, "new"), options)).toBeUndefined();
+});
+
+test("the stored command has the same list, also with IPv6 addresses", () => {
+  const words = ["--join", "[2001:db8::1],[2001:db8::2]:7100"];
+  const { options } = readBoxFile(member(boxRecord(), ...words));
+  expect(parseUpArguments(options)).toMatchObject({ options: { list: boxOptions(...words).list } });
 });
 
 test.each([
