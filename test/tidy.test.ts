@@ -9,13 +9,31 @@ const root = dirname(import.meta.dir);
 const HOST_ORDER: readonly (readonly string[])[] = [
   ["base"],
   ["resp"],
-  ["config", "commands", "tls", "secret", "dashboard"],
+  ["config", "commands", "tls", "secret"],
   ["acl", "engine", "lua"],
   ["cluster", "replication", "persistence", "sentinel", "keeper"],
   ["node"],
+  ["proxy", "dashboard"],
   ["io", "http"],
+  ["terminal", "remote"],
+  ["supervisor"],
+  ["box"],
   ["server", "cli"],
   ["main"],
+];
+
+/** Folders that run in other processes than a server. */
+const TOOLS = ["terminal", "remote", "supervisor", "box", "cli"];
+/** What only a server runs. */
+const SERVERS = ["node", "proxy", "dashboard", "http", "server"];
+
+/** The same for the folders of src/cli/cluster. The files directly in it choose the command, and come last. */
+const MANAGER_ORDER: readonly (readonly string[])[] = [
+  ["manager"],
+  ["move"],
+  ["check"],
+  ["members", "reshard", "backup"],
+  ["call", "cluster", "commands", "help", "json-result", "short-options"],
 ];
 
 /** The same for the folders and files of src/node. */
@@ -38,7 +56,7 @@ const NODE_ORDER: readonly (readonly string[])[] = [
   ["data-node"],
   ["migration"],
   ["cluster"],
-  ["shutdown", "forwarding", "history"],
+  ["shutdown", "front", "history"],
   ["node"],
   ["info"],
   ["commands", "crash-report"],
@@ -204,7 +222,7 @@ function wayBack(path: string, graph: ReadonlyMap<string, readonly string[]>): s
  * from outside.
  */
 function mayLeave(top: string, target: string): boolean {
-  if (top === "src/node") return true; // The order of src/ covers these imports.
+  if (top.startsWith("src/")) return true; // The order of src/ covers these imports.
   if (top !== "src") return false;
   return (
     /^assembly\/(?:abi|command-ids|lua-abi|settings)(\.ts)?$/.test(target) ||
@@ -222,7 +240,29 @@ const everyFile = ["src", "assembly", "test", "build"].flatMap((top) =>
 describe("folders import only from lower layers", () => {
   test("in src/", () => expect(orderViolations("src", HOST_ORDER)).toEqual([]));
   test("in src/node/", () => expect(orderViolations("src/node", NODE_ORDER)).toEqual([]));
+  test("in src/cli/cluster/", () =>
+    expect(orderViolations("src/cli/cluster", MANAGER_ORDER)).toEqual([]));
   test("in assembly/", () => expect(orderViolations("assembly", ENGINE_ORDER)).toEqual([]));
+});
+
+/** Returns the imports from some folders of src/ into others. */
+function crossings(from: readonly string[], into: readonly string[]): string[] {
+  return from
+    .flatMap((folder) => sources(`src/${folder}/**/*.{ts,tsx}`))
+    .flatMap(({ path, code }) =>
+      imports(code)
+        .map((specifier) => resolveFrom(path, specifier))
+        .filter((target) => into.some((folder) => target.startsWith(`src/${folder}/`)))
+        .map((target) => `${path}: imports ${target}`),
+    );
+}
+
+describe("parts that stay apart", () => {
+  test("a tool imports nothing of a server", () => expect(crossings(TOOLS, SERVERS)).toEqual([]));
+  test("a server imports nothing of a tool", () => expect(crossings(SERVERS, TOOLS)).toEqual([]));
+  test("only the routes of HTTP import the dashboard", () => {
+    expect(crossings(["proxy", "io", "server"], ["dashboard"])).toEqual([]);
+  });
 });
 
 describe("no import cycles, not even for types", () => {
@@ -255,7 +295,16 @@ describe("the cores use no I/O", () => {
 test("only the event loop has timers", () => {
   // The runtime's timers do not wake up the loop that has the clients' sockets: see docs/contributing/engine.md, "Sockets".
   const loops = ["src/io/event-loop.ts", "src/io/epoll/loop.ts"];
-  const servers = ["node", "io", "server", "replication", "cluster", "persistence", "engine"];
+  const servers = [
+    "node",
+    "proxy",
+    "io",
+    "server",
+    "replication",
+    "cluster",
+    "persistence",
+    "engine",
+  ];
   const found = servers
     .flatMap((folder) => sources(`src/${folder}/**/*.ts`))
     .filter(

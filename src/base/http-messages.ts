@@ -3,6 +3,9 @@
  * build and to read than all the rest of a REST request, so these stand in for them.
  */
 
+/** Where the calls of the dashboard begin. The port allows them a longer body. */
+export const apiPath = "/dashboard/api/";
+
 /** The part of `Request` that the port provides, and that routes may use. */
 export interface HttpRequest {
   /** As it was sent. A path may hold keys, and `/del/a/%2e%2e/b` is not `/del/b`. */

@@ -5,13 +5,13 @@
 
 import { messageOf } from "../base/attempt.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
+import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
 import type { Reply } from "../resp/reply.ts";
+import { clientVariable } from "../terminal/environment.ts";
+import { writeBytes } from "../terminal/visible.ts";
 import { ServerConnection } from "./client/connection.ts";
-import { parseAddress } from "./cluster/addresses.ts";
-import { clientVariable } from "./shared/environment.ts";
+import { parseAddress } from "./cluster/manager/addresses.ts";
 import { reportError } from "./shared/own-options.ts";
-import { TlsOptions, tlsUsage } from "./shared/tls-options.ts";
-import { writeBytes } from "./shared/visible.ts";
 
 const usage = `Usage: atoll consistency-test <host>:<port> [-a <password>] [--tls ...]
 

@@ -5,10 +5,10 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { didYouMean } from "../base/spelling.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
+import { poll } from "../remote/poll.ts";
+import { currentDirectory, serverCommand } from "../terminal/environment.ts";
 import { cli } from "./client/client.ts";
-import { currentDirectory, serverCommand } from "./shared/environment.ts";
 import { reportError } from "./shared/own-options.ts";
-import { poll } from "./shared/poll.ts";
 
 interface Settings {
   /** A folder with another `redis-server`, or "". */

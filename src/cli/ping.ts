@@ -4,11 +4,11 @@ import { writeSync } from "node:fs";
 import { messageOf } from "../base/attempt.ts";
 import { fromByteText } from "../base/bytes.ts";
 import { PORT_MAX } from "../base/ip.ts";
+import { RespClient } from "../remote/resp-client.ts";
+import { TlsOptions, tlsOptionNames, tlsUsage } from "../remote/tls-options.ts";
 import { isStatus } from "../resp/reply.ts";
-import { clientVariable } from "./shared/environment.ts";
+import { clientVariable } from "../terminal/environment.ts";
 import { errorText, isBad, readOptions, reportError } from "./shared/own-options.ts";
-import { RespClient } from "./shared/resp-client.ts";
-import { TlsOptions, tlsOptionNames, tlsUsage } from "./shared/tls-options.ts";
 
 const TIMEOUT_MS = 3_000;
 
@@ -57,7 +57,7 @@ export async function ping(argv: readonly string[]): Promise<number> {
   const problem =
     values.dir === undefined
       ? await ask(values.host, port, credentials, tls)
-      : await (await import("./up/box/health.ts")).healthProblem(values.dir);
+      : await (await import("../box/health.ts")).healthProblem(values.dir);
   if (problem !== undefined) return reportError("ping", problem);
   // To create `process.stdout` takes as long as all the rest.
   writeSync(1, "PONG\n");

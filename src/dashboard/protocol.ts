@@ -2,10 +2,9 @@
  * What the page and its node say to each other. Each call is a POST to `/dashboard/api/<name>`, with MessagePack both
  * ways. Words of commands, names of users and passwords have one character for each byte; all other text is Unicode.
  */
-import type { SiteEvent } from "./history.ts";
+import type { SiteEvent } from "../resp/history.ts";
 import type { Site } from "./site.ts";
 
-export const apiPath = "/dashboard/api/";
 export const apiType = "application/msgpack";
 
 export interface Calls {

@@ -1,6 +1,6 @@
 import type { HttpPeer } from "../base/http-peer.ts";
 import type { ClientLink } from "../node/clients/client.ts";
-import type { PlainClient } from "../node/forwarding/plain-client.ts";
+import type { PlainClient } from "../node/clients/plain-client.ts";
 import type { AnyNode } from "../node/node.ts";
 
 /** The connection of a client that has no socket: a request or an event stream takes its replies. */

@@ -41,7 +41,7 @@ export interface HostCommand {
 
 type Runner = (command: HostCommand) => HostReply;
 
-/** The function of each host command. `src/server/commands.ts` sets them. */
+/** The function of each host command. `src/server/assemble.ts` sets them. */
 export class HostHandlers {
   private readonly runners: (Runner | undefined)[] = [];
 

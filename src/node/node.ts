@@ -1,8 +1,7 @@
 import type { BareNode } from "./bare-node.ts";
 import type { ClusterRuntime } from "./cluster/cluster.ts";
 import type { DataNode } from "./data-node.ts";
-import { PlainFront, type RemoteWays } from "./forwarding/front.ts";
-import { layoutOf } from "./forwarding/layout.ts";
+import type { Front } from "./front.ts";
 import { type History, startHistory } from "./history/history.ts";
 import { Shutdown, type ShutdownSystem } from "./shutdown.ts";
 
@@ -11,7 +10,7 @@ export interface Node extends DataNode {
   /** Undefined without cluster mode. */
   readonly cluster: ClusterRuntime | undefined;
   readonly history: History;
-  readonly plain: PlainFront;
+  readonly plain: Front;
   readonly shutdown: Shutdown;
 }
 
@@ -22,8 +21,8 @@ export type AnyNode = BareNode & Partial<Node>;
 export function createNode(
   node: DataNode,
   cluster: ClusterRuntime | undefined,
+  plain: Front,
   ending: ShutdownSystem,
-  ways?: RemoteWays,
 ): Node {
   const { replication, persistence, appendOnly, cron, clients, clock, system } = node;
   const shutdown = new Shutdown(node, cluster, ending);
@@ -41,7 +40,6 @@ export function createNode(
     if (isInsideExec || replication.isReplica) system.soon(() => persistence.onFlushed());
     else persistence.onFlushed();
   });
-  const plain = new PlainFront(node, cluster && layoutOf(cluster), ways);
   cron.add(plain);
   return { ...node, cluster, history: startHistory(node, cluster), plain, shutdown };
 }

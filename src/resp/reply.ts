@@ -38,3 +38,14 @@ export function fieldsOf({ items }: Reply): Map<string, Reply> {
   for (let at = 0; at + 1 < items.length; at += 2) fields.set(items[at]!.text, items[at + 1]!);
   return fields;
 }
+
+/** Returns the maps in an array, each with its fields by name. */
+export function recordsIn(reply: Reply | undefined): Map<string, string>[] {
+  return (reply?.items ?? []).map(({ items }) => {
+    const fields = new Map<string, string>();
+    for (let at = 0; at + 1 < items.length; at += 2) {
+      fields.set(items[at]!.text, items[at + 1]!.text);
+    }
+    return fields;
+  });
+}

@@ -3,10 +3,10 @@ import type { Configuration } from "../config/configuration.ts";
 import type { ClientHost } from "../io/net/client-host.ts";
 import { Listener, plainPorts } from "../io/net/listener.ts";
 import type { ClientLink } from "../node/clients/client.ts";
+import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 import { clusterOptions } from "../node/cluster/options.ts";
-import { noSession } from "../node/forwarding/front.ts";
-import type { Login, PlainClient } from "../node/forwarding/plain-client.ts";
 import type { Node } from "../node/node.ts";
+import { noSession } from "../proxy/front.ts";
 import { certificateUser, nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
 

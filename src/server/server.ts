@@ -3,12 +3,10 @@ import { startDaemon } from "../io/process/daemon.ts";
 import { OomScore } from "../io/process/oom-score.ts";
 import { keepAddressesForStacks } from "../io/wasm/start-engine.ts";
 import type { Client } from "../node/clients/client.ts";
-import { remoteWays } from "../node/forwarding/remote-ways.ts";
 import { sections } from "../node/info/sections.ts";
-import { createNode } from "../node/node.ts";
 import { watchIgnoredDirectives } from "../node/unsupported-settings.ts";
+import { assembleNode } from "./assemble.ts";
 import { clusterTool } from "./cluster-tool.ts";
-import { addCommands } from "./commands.ts";
 import { logCrashes } from "./crash-log.ts";
 import { openDataServices } from "./data-services.ts";
 import { loadData } from "./load-data.ts";
@@ -56,9 +54,7 @@ function start(server: ServerProcess): number | undefined {
     },
     exit: (code: number) => process.exit(code),
   };
-  const ways = joined && remoteWays(joined.cluster, data.forward);
-  const node = createNode(data.node, joined?.cluster, ending, ways);
-  addCommands(node, data.connect);
+  const node = assembleNode(data, joined?.cluster, ending);
   plainPort = new PlainPort(node, server, others);
   if (!plainPort.open()) return 1;
   const routeModules = {

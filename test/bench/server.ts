@@ -3,8 +3,8 @@ import { FFIType, ptr } from "bun:ffi";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { RespClient } from "../../src/cli/shared/resp-client.ts";
 import { systemFunctions } from "../../src/io/system-library.ts";
+import { RespClient } from "../../src/remote/resp-client.ts";
 import { freePort } from "../support/ports.ts";
 import { pace, within } from "../support/time.ts";
 

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
-import { RespClient } from "../../src/cli/shared/resp-client.ts";
+import { RespClient } from "../../src/remote/resp-client.ts";
 import { requireTool, testWithTools } from "../support/oracle.ts";
 import { freePort } from "../support/ports.ts";
 import { pace } from "../support/time.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { fromByteText } from "../../src/base/bytes.ts";
-import { RespClient } from "../../src/cli/shared/resp-client.ts";
+import { RespClient } from "../../src/remote/resp-client.ts";
 import { freePorts } from "../support/ports.ts";
 import { outputOf } from "../support/programs.ts";
 import { until } from "../support/server.ts";

@@ -13,9 +13,9 @@ import { loadLogSystem } from "../../src/io/process/log-system.ts";
 import { nodeSystem } from "../../src/io/process/process.ts";
 import { type BareNode, createBareNode } from "../../src/node/bare-node.ts";
 import type { Client } from "../../src/node/clients/client.ts";
-import { createNode, type Node } from "../../src/node/node.ts";
+import type { Node } from "../../src/node/node.ts";
 import { applySettings } from "../../src/node/settings.ts";
-import { addCommands } from "../../src/server/commands.ts";
+import { assembleNode } from "../../src/server/assemble.ts";
 import { openDataServices } from "../../src/server/data-services.ts";
 
 let engineModule: WebAssembly.Module | undefined;
@@ -55,8 +55,7 @@ export function wholeNode(soon: (action: () => void) => void = () => undefined):
   bare.configuration.overwrite("save", []);
   applySettings(bare);
   const data = openDataServices(bare);
-  const node = createNode(data.node, undefined, { closeEverything() {}, exit() {} });
-  addCommands(node, data.connect);
+  const node = assembleNode(data, undefined, { closeEverything() {}, exit() {} });
   node.replication.begin(null);
   return node;
 }

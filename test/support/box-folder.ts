@@ -3,7 +3,7 @@ import { afterAll } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { BoxOptions } from "../../src/cli/up/box/options.ts";
+import type { BoxOptions } from "../../src/box/options.ts";
 import { parseUpArguments } from "../../src/cli/up/options.ts";
 import type { BoxRecord, Shape } from "../../src/keeper/site.ts";
 

@@ -1,7 +1,7 @@
 /** Servers with the dashboard on, and a client for its calls. */
 import { decode, encode } from "@msgpack/msgpack";
+import { apiPath } from "../../src/base/http-messages.ts";
 import {
-  apiPath,
   apiType,
   type Batch,
   type BatchResult,

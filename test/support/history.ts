@@ -1,7 +1,7 @@
 /** What the tests of events share. */
 import { decode } from "@msgpack/msgpack";
 import { latin1 } from "../../src/base/bytes.ts";
-import type { SiteEvent } from "../../src/dashboard/history.ts";
+import type { SiteEvent } from "../../src/resp/history.ts";
 
 /** `failover b a`, `slots b a 5`, the oldest first. A node's name for itself is `me`. */
 export function eventLines(events: readonly SiteEvent[]): string[] {

@@ -2,10 +2,10 @@
 import { Setting } from "../../assembly/settings.ts";
 import { latin1, latin1Text } from "../../src/base/bytes.ts";
 import type { ClientLink } from "../../src/node/clients/client.ts";
-import { PlainFront, type RemoteWays } from "../../src/node/forwarding/front.ts";
-import type { Route } from "../../src/node/forwarding/layout.ts";
-import type { Login, PlainClient } from "../../src/node/forwarding/plain-client.ts";
+import type { Login, PlainClient } from "../../src/node/clients/plain-client.ts";
 import { Observers } from "../../src/node/observers.ts";
+import { PlainFront, type RemoteWays } from "../../src/proxy/front.ts";
+import type { Route } from "../../src/proxy/layout.ts";
 import { wholeNode } from "./bare-node.ts";
 
 /** A link that accepts everything, and reports its end as a connection does. */

@@ -1,6 +1,6 @@
 /** A tool for clusters whose nodes are a script: it records what is printed. */
-import { ManagedNode } from "../../src/cli/cluster/node.ts";
-import type { ClusterTool, Level } from "../../src/cli/cluster/tool.ts";
+import { ManagedNode } from "../../src/cli/cluster/manager/node.ts";
+import type { ClusterTool, Level } from "../../src/cli/cluster/manager/tool.ts";
 
 export class ScriptedTool implements ClusterTool {
   readonly nodes: ManagedNode[];

@@ -1,9 +1,9 @@
 import { concat, latin1 } from "../../base/bytes.ts";
+import { systemText } from "../../remote/system-text.ts";
+import type { TlsOptions } from "../../remote/tls-options.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import { writeBytes } from "../../terminal/visible.ts";
 import { type Channel, socketHandler } from "../../tls/runtime-socket.ts";
-import { systemText } from "../shared/system-text.ts";
-import type { TlsOptions } from "../shared/tls-options.ts";
-import { writeBytes } from "../shared/visible.ts";
 import { LatencyHistogram } from "./histogram.ts";
 import type { BenchmarkOptions } from "./options.ts";
 import { ReplyCounter } from "./reply-counter.ts";

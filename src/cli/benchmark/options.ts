@@ -3,9 +3,9 @@
 import { messageOf } from "../../base/attempt.ts";
 import { Prng } from "../../base/prng.ts";
 import { didYouMean } from "../../base/spelling.ts";
+import { TlsOptions, tlsOptionNames } from "../../remote/tls-options.ts";
 import { integerOf } from "../client/options.ts";
 import { parseUri } from "../client/uri.ts";
-import { TlsOptions, tlsOptionNames } from "../shared/tls-options.ts";
 
 export interface BenchmarkOptions {
   host: string;

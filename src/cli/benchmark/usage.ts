@@ -1,5 +1,5 @@
 /** The text of `--help`. */
-import { tlsUsage } from "../shared/tls-options.ts";
+import { tlsUsage } from "../../remote/tls-options.ts";
 
 export const benchmarkUsage = (
   program: string,

@@ -13,7 +13,7 @@ import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import { pathBytes } from "../../io/files/path.ts";
 import { errorCodeText, systemErrorText } from "../../io/system-error.ts";
-import { writeBytes, writeText } from "../shared/visible.ts";
+import { writeBytes, writeText } from "../../terminal/visible.ts";
 
 const chunkBytes = 1024 * 1024;
 

@@ -2,8 +2,8 @@
 
 import { toByteText } from "../../base/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
-import { clientVariable } from "../shared/environment.ts";
-import { isTerminal } from "../shared/terminal.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { isTerminal } from "../../terminal/terminal.ts";
 import { byteArguments } from "./arguments.ts";
 import { Exit } from "./exit.ts";
 import { readLine } from "./input.ts";

@@ -1,8 +1,9 @@
 /** The connection of `atoll cli` and `atoll cluster`: texts are bytes, and failures have the words of redis-cli. */
+
+import { type Address, openLink } from "../../remote/open-link.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Link } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { type Address, openLink } from "../shared/open-link.ts";
 
 export interface Target extends Address {
   /** The version of IP to prefer for a host name. */

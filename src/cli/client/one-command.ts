@@ -1,7 +1,7 @@
 /** Runs the command of the command line, or the script of --eval. */
 import { readFileSync } from "node:fs";
 import { latin1Text } from "../../base/bytes.ts";
-import { systemText } from "../shared/system-text.ts";
+import { systemText } from "../../remote/system-text.ts";
 import { Exit } from "./exit.ts";
 import { printHelp } from "./help.ts";
 import { readAll } from "./input.ts";

@@ -1,6 +1,6 @@
 /** The options of the client, and their defaults. */
 import { splitArguments } from "../../config/quoting.ts";
-import { TlsOptions } from "../shared/tls-options.ts";
+import { TlsOptions } from "../../remote/tls-options.ts";
 import type { OutputFormat } from "./format.ts";
 
 /** What the client does instead of sending the given command. */

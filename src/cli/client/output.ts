@@ -4,9 +4,9 @@
  */
 import { writeSync } from "node:fs";
 import { latin1 } from "../../base/bytes.ts";
-import { systemText } from "../shared/system-text.ts";
-import { isTerminal } from "../shared/terminal.ts";
-import { visible } from "../shared/visible.ts";
+import { systemText } from "../../remote/system-text.ts";
+import { isTerminal } from "../../terminal/terminal.ts";
+import { visible } from "../../terminal/visible.ts";
 import { Exit } from "./exit.ts";
 import type { OutputFormat } from "./format.ts";
 

@@ -1,6 +1,6 @@
 /** Reads the command line of the client. */
 import { didYouMean } from "../../base/spelling.ts";
-import { tlsOptionNames } from "../shared/tls-options.ts";
+import { tlsOptionNames } from "../../remote/tls-options.ts";
 import { Exit } from "./exit.ts";
 import { optionsWithValue, plainOptions } from "./option-table.ts";
 import { type ClusterOptions, defaultOptions, type Options } from "./options.ts";

@@ -1,6 +1,6 @@
 /** The text of `--help`. */
 import { redisVersion } from "../../base/version.ts";
-import { tlsUsage } from "../shared/tls-options.ts";
+import { tlsUsage } from "../../remote/tls-options.ts";
 
 export const usage = (program: string): string => `redis-cli ${redisVersion} (Atoll)
 

@@ -1,8 +1,8 @@
 /** `call` and `set-timeout`: commands for all nodes. */
 import { formatRaw } from "../client/format.ts";
 import { integerOf } from "../client/options.ts";
-import { addressIn } from "./addresses.ts";
-import type { ClusterManager } from "./manager.ts";
+import { addressIn } from "./manager/addresses.ts";
+import type { ClusterManager } from "./manager/manager.ts";
 
 const TIMEOUT_MIN_MS = 100;
 

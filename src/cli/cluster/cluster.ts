@@ -1,8 +1,8 @@
 /** `atoll cluster`, also called `redis-trib.rb`: help and typing errors. The client runs the commands. */
 
 import { didYouMean } from "../../base/spelling.ts";
+import { writeText } from "../../terminal/visible.ts";
 import { cli } from "../client/client.ts";
-import { writeText } from "../shared/visible.ts";
 import { commands } from "./commands.ts";
 import { commandHelp, overview } from "./help.ts";
 import { clusterArguments } from "./short-options.ts";

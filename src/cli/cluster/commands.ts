@@ -1,23 +1,23 @@
 /** `--cluster <command>` and `atoll cluster <command>`: the cluster manager of redis-cli 7.0. */
 
 import { didYouMean } from "../../base/spelling.ts";
+import { clientVariable } from "../../terminal/environment.ts";
 import { Exit } from "../client/exit.ts";
 import type { Options } from "../client/options.ts";
 import { Output } from "../client/output.ts";
-import { clientVariable } from "../shared/environment.ts";
-import { backup } from "./backup.ts";
+import { backup } from "./backup/backup.ts";
+import { importKeys } from "./backup/import.ts";
 import { call, setTimeoutOfAll } from "./call.ts";
-import { create } from "./create.ts";
-import { failover } from "./failover.ts";
+import { check, fix, info } from "./check/info.ts";
 import { type CommandFacts, idleOptions, usageLine } from "./help.ts";
-import { importKeys } from "./import.ts";
-import { check, fix, info } from "./info.ts";
 import { jsonResult } from "./json-result.ts";
-import { ClusterManager } from "./manager.ts";
-import { addNode, deleteNode } from "./members.ts";
-import { ProgressLines } from "./progress-lines.ts";
-import { rebalance } from "./rebalance.ts";
-import { reshard } from "./reshard.ts";
+import { ClusterManager } from "./manager/manager.ts";
+import { ProgressLines } from "./manager/progress-lines.ts";
+import { create } from "./members/create.ts";
+import { failover } from "./members/failover.ts";
+import { addNode, deleteNode } from "./members/members.ts";
+import { rebalance } from "./reshard/rebalance.ts";
+import { reshard } from "./reshard/reshard.ts";
 
 interface ClusterCommand extends CommandFacts {
   readonly run: (manager: ClusterManager, args: readonly string[]) => Promise<boolean>;
@@ -150,7 +150,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
   },
   restore: {
     // It needs the engine, which the other commands need not load.
-    run: async (manager, args) => (await import("./restore.ts")).restore(manager, args),
+    run: async (manager, args) => (await import("./backup/restore.ts")).restore(manager, args),
     arity: 2,
     args: "host:port backup_directory",
     options: [],

@@ -1,8 +1,8 @@
 /** `--json` for cluster commands: one object on standard output. What people read goes to standard error. */
 import { fromByteText, toByteText } from "../../base/bytes.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { describeAsJson } from "./backup.ts";
-import type { ClusterManager } from "./manager.ts";
+import { describeAsJson } from "./backup/backup.ts";
+import type { ClusterManager } from "./manager/manager.ts";
 
 export function jsonResult(manager: ClusterManager, isOk: boolean): string {
   const { nodes, messages, replies } = manager;

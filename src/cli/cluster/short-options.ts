@@ -1,7 +1,8 @@
 /** The options of `atoll cluster` and of Redis 4's `redis-trib.rb`: `--replicas` stands for `--cluster-replicas`. */
+
+import { TlsOptions } from "../../remote/tls-options.ts";
 import { optionsWithValue } from "../client/option-table.ts";
 import { clusterAliases, clusterOptions } from "../client/parse-options.ts";
-import { TlsOptions } from "../shared/tls-options.ts";
 
 /** Returns the arguments of `redis-cli` for those after `atoll cluster`. */
 export function clusterArguments(words: readonly string[]): string[] {

@@ -4,10 +4,10 @@ import { networkInterfaces } from "node:os";
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes.ts";
 import { isLoopback, normalIp } from "../../base/ip.ts";
+import { RespClient } from "../../remote/resp-client.ts";
+import type { TlsOptions } from "../../remote/tls-options.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
 import type { Address } from "../../sentinel/address.ts";
-import { RespClient } from "../shared/resp-client.ts";
-import type { TlsOptions } from "../shared/tls-options.ts";
 import type { Missing, Place } from "./facts.ts";
 
 export interface Login {

@@ -2,9 +2,9 @@
 
 import { fromByteText } from "../../base/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
+import type { RespClient } from "../../remote/resp-client.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import { fieldsOf, isError, type Reply } from "../../resp/reply.ts";
-import type { RespClient } from "../shared/resp-client.ts";
 import type { Access } from "./access.ts";
 import {
   distinct,

@@ -2,11 +2,11 @@
 
 import { fromByteText } from "../../base/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
+import type { RespClient } from "../../remote/resp-client.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import { fieldsOf, isError, isStatus, type Reply } from "../../resp/reply.ts";
 import { parseServerInfo } from "../../sentinel/watch/server-info.ts";
 import { passwordHash } from "../shared/password-hash.ts";
-import type { RespClient } from "../shared/resp-client.ts";
 import { type Access, refusal } from "./access.ts";
 import {
   distinct,

@@ -1,12 +1,12 @@
 /** `atoll sentinel check`: says whether a failover would succeed now, and if not, why. */
 import { messageOf } from "../../base/attempt.ts";
 import { PORT_MAX } from "../../base/ip.ts";
+import { TlsOptions, tlsOptionNames, tlsUsage } from "../../remote/tls-options.ts";
 import type { Address } from "../../sentinel/address.ts";
-import { parseAddress } from "../cluster/addresses.ts";
-import { clientVariable } from "../shared/environment.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { parseAddress } from "../cluster/manager/addresses.ts";
 import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
-import { TlsOptions, tlsOptionNames, tlsUsage } from "../shared/tls-options.ts";
-import { writeText } from "../shared/visible.ts";
 import { Access, type AccessOptions } from "./access.ts";
 import { askNames, askSentinels } from "./ask-sentinels.ts";
 import { askServers } from "./ask-servers.ts";

@@ -1,7 +1,7 @@
 /** Reads the options of Atoll's own tools, with errors that are shorter than those of `parseArgs`. */
 import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { didYouMean } from "../../base/spelling.ts";
-import { writeText } from "./visible.ts";
+import { writeText } from "../../terminal/visible.ts";
 
 export interface BadArguments {
   readonly reason: string;

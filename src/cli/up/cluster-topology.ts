@@ -1,20 +1,20 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
 import { isIPv6 } from "node:net";
+import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
-import { TWO_SHARDS } from "../cluster/formation.ts";
-import { failoverOf, untilProtected, untilServed } from "../cluster/join.ts";
-import { ManagedNode } from "../cluster/node.ts";
-import { VOTERS_MIN } from "../cluster/single-shard.ts";
-import { RespClient } from "../shared/resp-client.ts";
+import type { NodePlace } from "../../supervisor/node.ts";
+import { describeRoles } from "../../supervisor/roles.ts";
+import { commandLine, suggest } from "../../supervisor/suggestion.ts";
+import { failoverOf, untilProtected, untilServed } from "../cluster/manager/join.ts";
+import { ManagedNode } from "../cluster/manager/node.ts";
+import { VOTERS_MIN } from "../cluster/manager/single-shard.ts";
+import { TWO_SHARDS } from "../cluster/members/formation.ts";
 import { UpCluster } from "./cluster.ts";
 import { plainDirective } from "./config-file.ts";
 import { placesOf } from "./layout.ts";
-import type { NodePlace } from "./node.ts";
 import { passwordOf } from "./options.ts";
 import { primariesOf } from "./shape.ts";
-import { describeRoles } from "./status.ts";
-import { commandLine, suggest } from "./suggestion.ts";
 import { connectTo, promoteFreshest, TAKEOVER_POLL_MS, TAKEOVER_TIMEOUTS_MAX } from "./takeover.ts";
 import { OK_WITHIN_MS, type Topology, type UpContext } from "./topology.ts";
 

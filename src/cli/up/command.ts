@@ -2,11 +2,11 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import type { ParseArgsOptionsConfig } from "node:util";
+import { accessProblem, holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { DIRECTORY } from "../../supervisor/directory.ts";
+import { directoryProblem } from "../../supervisor/suggestion.ts";
+import { writeText } from "../../terminal/visible.ts";
 import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
-import { writeText } from "../shared/visible.ts";
-import { accessProblem, holdsBox, SERVICE_DIRECTORY } from "./box/paths.ts";
-import { DIRECTORY } from "./option-values.ts";
-import { directoryProblem } from "./suggestion.ts";
 
 const COMMON = { dir: { type: "string" }, help: { type: "boolean", short: "h" } } as const;
 

@@ -1,13 +1,9 @@
-/** The configuration files of the nodes of `atoll up`. Lines have one character per byte. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { toByteText } from "../../base/bytes.ts";
+/** What `atoll up` writes into the configuration files of its nodes. Lines have one character per byte. */
+
 import { isLoopback } from "../../base/ip.ts";
-import { cleanText } from "../../base/saved-text.ts";
-import { quote, splitArguments } from "../../config/quoting.ts";
-import { runNow } from "../../io/files/disk-steps.ts";
-import { replaceContent } from "../../io/files/replace-file.ts";
-import { configName, type NodePlace } from "./node.ts";
+import { splitArguments } from "../../config/quoting.ts";
+import { directoryLine, readConfig, writeConfig } from "../../supervisor/config-file.ts";
+import type { NodePlace } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 import type { Shape } from "./shape.ts";
 import { tlsDirectives } from "./tls.ts";
@@ -74,22 +70,4 @@ function sentinelLines(host: string, primaryPort: number, downAfterMs: number): 
     `sentinel down-after-milliseconds ${name} ${downAfterMs}`,
     `sentinel failover-timeout ${name} ${FAILOVER_TIMEOUT_MS}`,
   ];
-}
-
-export function directoryLine(place: NodePlace): string {
-  return `dir ${quote(toByteText(place.directory))}`;
-}
-
-export function readConfig(place: NodePlace): string[] {
-  const text = cleanText(readFileSync(join(place.directory, configName(place)), "latin1"));
-  return text.replace(/\n$/, "").split("\n");
-}
-
-export function writeConfig(place: NodePlace, lines: readonly string[]): void {
-  writeAtomically(join(place.directory, configName(place)), `${lines.join("\n")}\n`);
-}
-
-/** Writes a file completely or not at all, so that it is readable after a crash. */
-export function writeAtomically(path: string, text: string): void {
-  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
 }

@@ -1,20 +1,20 @@
 /** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
 
-import { judgeFailover } from "../cluster/single-shard.ts";
-import { clientVariable } from "../shared/environment.ts";
+import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
+import { DIRECTORY } from "../../supervisor/directory.ts";
+import { type DirectoryLock, lockDirectory } from "../../supervisor/lock.ts";
+import { NodeProcess, suspension } from "../../supervisor/node.ts";
+import { NodeStop } from "../../supervisor/stop.ts";
+import { suggest } from "../../supervisor/suggestion.ts";
+import { clientVariable } from "../../terminal/environment.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { judgeFailover } from "../cluster/manager/single-shard.ts";
 import { reportError } from "../shared/own-options.ts";
-import { writeText } from "../shared/visible.ts";
-import { holdsBox, SERVICE_DIRECTORY } from "./box/paths.ts";
 import { readCommand } from "./command.ts";
-import { addressLines, servedPorts } from "./dashboard.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
-import { type DirectoryLock, lockDirectory } from "./lock.ts";
-import { NodeProcess, suspension } from "./node.ts";
-import { DIRECTORY } from "./option-values.ts";
 import { storedPassword } from "./sentinel/files.ts";
 import { describeNode, StatusProbe } from "./status.ts";
-import { NodeStop } from "./stop.ts";
-import { suggest } from "./suggestion.ts";
 import { summarize } from "./summary.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
@@ -48,7 +48,7 @@ interface FoundCluster {
 export async function status(argv: readonly string[]): Promise<number> {
   const found = findCluster("status", argv, STATUS_HELP);
   if (typeof found === "number") return found;
-  if ("box" in found) return (await import("./box/status.ts")).boxStatus(found.box);
+  if ("box" in found) return (await import("./box-status.ts")).boxStatus(found.box);
   const password = passwordFor(found);
   const nodes = await Promise.all(
     placesOf(found.directory, found.layout).map(async (place) => {
@@ -92,7 +92,7 @@ export async function down(argv: readonly string[]): Promise<number> {
   try {
     const left =
       "box" in found
-        ? (await import("./box/nodes.ts")).leftNodes(found.box)
+        ? (await import("../../box/nodes.ts")).leftNodes(found.box)
         : {
             places: placesOf(found.directory, found.layout),
             login: { password: passwordFor(found) },

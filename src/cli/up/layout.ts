@@ -2,22 +2,24 @@
  * The directory of an `atoll up` cluster. `atoll-up.json` describes the cluster. Each node has a directory with its
  * port as the name, which contains `redis.conf` or `sentinel.conf`, its data, `atoll.log` and `atoll.pid`.
  */
+
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import { toByteText } from "../../base/bytes.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import {
-  configText,
   directoryLine,
   readConfig,
   writeAtomically,
   writeConfig,
-  writePlainPort,
-} from "./config-file.ts";
-import { configName, type NodePlace } from "./node.ts";
+} from "../../supervisor/config-file.ts";
+import { probeDisk, RECORD } from "../../supervisor/directory.ts";
+import { configName, type NodePlace } from "../../supervisor/node.ts";
+import { addedPortsProblem } from "../../supervisor/port-ranges.ts";
+import { configText, writePlainPort } from "./config-file.ts";
 import { layoutProblem, type UpOptions } from "./options.ts";
-import { addedPortsProblem, primariesOf, type Shape } from "./shape.ts";
+import { primariesOf, type Shape } from "./shape.ts";
 import { clientOptions, writeCertificates } from "./tls.ts";
 
 export interface Layout extends Shape {
@@ -43,8 +45,6 @@ export type LayoutResult =
       readonly isUnfinished: boolean;
     }
   | { readonly ok: false; readonly reason: string };
-
-export const RECORD = "atoll-up.json";
 
 export function nounOf({ sentinel }: Pick<Layout, "sentinel">): string {
   return sentinel ? "Sentinel setup" : "cluster";
@@ -248,27 +248,3 @@ function parseRecord(text: string): Layout | undefined {
 function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
-
-/** Creates the directory and writes a test file. Returns the reason when that fails. */
-export function probeDisk(directory: string): string | undefined {
-  const probe = join(directory, `.atoll-probe-${process.pid}`);
-  try {
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(probe, Buffer.alloc(4096), { flush: true });
-    rmSync(probe);
-    return undefined;
-  } catch (error) {
-    const { code, message } = error as NodeJS.ErrnoException;
-    return `cannot write to ${directory}: ${WRITE_ERRORS[code ?? ""] ?? message}`;
-  }
-}
-
-const WRITE_ERRORS: Record<string, string> = {
-  EACCES: "permission denied",
-  EDQUOT: "the disk quota is exceeded",
-  EEXIST: "a file with this name exists",
-  ENOSPC: "no space left on the device",
-  ENOTDIR: "a part of the path is not a directory",
-  EPERM: "operation not permitted",
-  EROFS: "the file system is read-only",
-};

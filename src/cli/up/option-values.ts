@@ -1,12 +1,10 @@
 /** The options of `atoll up`, and the values that mean the same with and without --join. */
+
 import { isIP } from "node:net";
 import type { parseArgs } from "node:util";
 import { PORT_MAX } from "../../base/ip.ts";
+import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
 
-/** The default of --dir. */
-export const DIRECTORY = "atoll-data";
-
-export const NODES_MAX = 100;
 const REPLICAS_MAX = 10;
 const NODE_TIMEOUT_MS_MAX = 600_000;
 

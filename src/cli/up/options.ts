@@ -1,13 +1,13 @@
 /** Parses the arguments of `atoll up`. */
 import { PORT_MAX } from "../../base/ip.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
-import { PRIMARIES_MIN } from "../cluster/formation.ts";
+import { DIRECTORY, NODES_MAX } from "../../supervisor/directory.ts";
+import { PRIMARIES_MIN } from "../cluster/members/formation.ts";
 import { type BadArguments, isBad, readOptions } from "../shared/own-options.ts";
-import { BOX_PORT_DISTANCE, type BoxOptions, boxOptionsOf } from "./box/options.ts";
+import { boxOptionsOf } from "./box-options.ts";
 import {
   BadArgument,
-  DIRECTORY,
-  NODES_MAX,
   OPTIONS,
   type OptionValues,
   parseAddress,

@@ -1,19 +1,11 @@
 /** The numbers that describe what `atoll up` starts, and which of them are possible together. */
-import { PORT_MAX } from "../../base/ip.ts";
-import { busPortIncrement } from "../../cluster/limits.ts";
-import { countPrimaries, PRIMARIES_MIN, replicasOfShard } from "../cluster/formation.ts";
+import { busPortsProblem, type PortRanges } from "../../supervisor/port-ranges.ts";
+import { countPrimaries, PRIMARIES_MIN, replicasOfShard } from "../cluster/members/formation.ts";
 
-export interface Shape {
-  readonly nodes: number;
+export interface Shape extends PortRanges {
   readonly replicas: number;
   /** The number of primaries, if --shards has set it. */
   readonly shards?: number | undefined;
-  /** The port of the first node. The others have the following ports. */
-  readonly port: number;
-  /** The same for the plain ports. Undefined or 0: there are none. */
-  readonly plainPort?: number | undefined;
-  /** The same for the dashboard, if --dashboard-port has set it. 0: it is off. */
-  readonly dashboardPort?: number | undefined;
 }
 
 export function primariesOf({ nodes, replicas, shards }: Shape): number {
@@ -33,14 +25,7 @@ export function sizeForShards(
 
 /** Returns why no such cluster is possible, or undefined. */
 export function clusterProblem(shape: Shape): string | undefined {
-  const { nodes, port } = shape;
-  const problem = sizeProblem(shape);
-  if (problem !== undefined) return problem;
-  const lastBusPort = port + nodes - 1 + busPortIncrement;
-  if (lastBusPort > PORT_MAX) {
-    return `${nodes} nodes starting at port ${port} need bus ports up to ${lastBusPort}; the last port is ${PORT_MAX}`;
-  }
-  return nodes > busPortIncrement ? "too many nodes" : undefined;
+  return sizeProblem(shape) ?? busPortsProblem(shape);
 }
 
 function sizeProblem({ nodes, replicas, shards }: Shape): string | undefined {
@@ -57,26 +42,4 @@ function sizeProblem({ nodes, replicas, shards }: Shape): string | undefined {
     `${nodes} nodes with ${replicas} replicas for each primary make ${primaries} primaries; ` +
     `a cluster needs ${PRIMARIES_MIN}, so at least ${needed} nodes${remedy}`
   );
-}
-
-/** Returns why the plain ports or those of the dashboard do not go with the other ports, or undefined. */
-export function addedPortsProblem(shape: Shape & { readonly sentinel?: true }): string | undefined {
-  const { nodes, port, plainPort, dashboardPort, sentinel } = shape;
-  const range = (first: number): string => `${first} to ${first + nodes - 1}`;
-  const taken = new Map([["ports", port]]);
-  if (!sentinel) taken.set("bus ports", port + busPortIncrement);
-  for (const [use, wanted] of [
-    ["plain", plainPort],
-    ["dashboard", dashboardPort],
-  ] as const) {
-    if (!wanted) continue;
-    const need = `${nodes} nodes need the ${use} ports ${range(wanted)}`;
-    if (wanted + nodes - 1 > PORT_MAX) return `${need}; the last port is ${PORT_MAX}`;
-    for (const [name, first] of taken) {
-      if (Math.abs(first - wanted) >= nodes) continue;
-      return `${need}, but their ${name} are ${range(first)}; choose another --${use}-port`;
-    }
-    taken.set(`${use} ports`, wanted);
-  }
-  return undefined;
 }

@@ -1,9 +1,9 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 
 import { messageOf } from "../../base/attempt.ts";
+import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber, infoText } from "../../resp/info-fields.ts";
-import { RespClient } from "../shared/resp-client.ts";
-import { type NodePlace, suspension } from "./node.ts";
+import { type NodePlace, suspension } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 
 /** What a sentinel says about the primary. */
@@ -112,10 +112,6 @@ export function describeHealth(status: ClusterStatus): string {
     `cluster ${status.state} | ${primaries} primaries, ${replicas} replicas${lag}${loss}` +
     ` | ${status.slotsOk} slots`
   );
-}
-
-export function describeRoles(primaries: number, replicas: number): string {
-  return `${primaries} ${primaries === 1 ? "primary" : "primaries"} and ${replicas} ${replicas === 1 ? "replica" : "replicas"}`;
 }
 
 /** Returns a node's line of `atoll status`. `pid` is undefined when its process was not found. `failure`: see `StatusProbe`. */

@@ -1,7 +1,8 @@
 /** What both topologies of `atoll up` need to replace a dead primary. */
+
+import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
-import { RespClient } from "../shared/resp-client.ts";
-import type { NodePlace } from "./node.ts";
+import type { NodePlace } from "../../supervisor/node.ts";
 
 type Target = Pick<NodePlace, "host" | "port" | "tls">;
 

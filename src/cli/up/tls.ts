@@ -1,8 +1,8 @@
 /** The folder `tls` of a cluster of `atoll up --tls`: an authority, one certificate for all nodes, and one for clients. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { TlsOptions } from "../../remote/tls-options.ts";
 import { createIdentity } from "../../tls/certificates.ts";
-import { TlsOptions } from "../shared/tls-options.ts";
 
 const validDays = 3650;
 

@@ -1,6 +1,7 @@
 /** What differs between the two things that `atoll up` starts: a cluster, and a primary with replicas and sentinels. */
+
+import type { NodePlace, NodeProcess } from "../../supervisor/node.ts";
 import type { Layout } from "./layout.ts";
-import type { NodePlace, NodeProcess } from "./node.ts";
 import type { UpOptions } from "./options.ts";
 
 /** The part of a run of `atoll up` that a topology uses. */

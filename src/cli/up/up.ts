@@ -5,11 +5,16 @@
 import { existsSync, fstatSync, readFileSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../base/attempt.ts";
-import { serverCommand } from "../shared/environment.ts";
+import { BOX_FILE } from "../../box/paths.ts";
+import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
+import { fail, type UpModules } from "../../supervisor/modules.ts";
+import { NodeProcess } from "../../supervisor/node.ts";
+import { plainPortProblem, portProblem } from "../../supervisor/ports.ts";
+import { directoryProblem, suggest } from "../../supervisor/suggestion.ts";
+import { serverCommand } from "../../terminal/environment.ts";
+import { outputColumns } from "../../terminal/status-line.ts";
+import { writeText } from "../../terminal/visible.ts";
 import { errorText } from "../shared/own-options.ts";
-import { outputColumns } from "../shared/status-line.ts";
-import { writeText } from "../shared/visible.ts";
-import { BOX_FILE } from "./box/paths.ts";
 import {
   clearUnfinished,
   findLayout,
@@ -21,12 +26,8 @@ import {
   updatePlainPorts,
   writeLayout,
 } from "./layout.ts";
-import { lockDirectory, lockedText } from "./lock.ts";
-import { NodeProcess } from "./node.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
-import { plainPortProblem, portProblem } from "./ports.ts";
-import { fail, type UpModules, UpSession } from "./session.ts";
-import { directoryProblem, suggest } from "./suggestion.ts";
+import { UpSession } from "./run.ts";
 
 /**
  * Returns the exit code: 0 after the user has stopped the cluster, 1 after an error, 130 when stopped before the
@@ -46,9 +47,9 @@ export async function up(
   const problem = directoryProblem(options.directory);
   if (problem !== undefined) return fail(modules, problem);
   if (parsed.kind === "box")
-    return (await import("./box/start.ts")).startBox(parsed.options, modules);
+    return (await import("../../box/start.ts")).startBox(parsed.options, modules);
   if (existsSync(join(options.directory, BOX_FILE))) {
-    return fail(modules, (await import("./box/folder.ts")).plainUpRefusal(options.directory));
+    return fail(modules, (await import("../../box/folder.ts")).plainUpRefusal(options.directory));
   }
   const lock = lockDirectory(resolve(options.directory));
   if (!lock.held)

@@ -2,7 +2,7 @@
 import { isLoopback } from "../../base/ip.ts";
 import { dashboardLoginMsMax } from "../../base/limits.ts";
 import { type Failure, type Words, wholeSite } from "../../dashboard/protocol.ts";
-import type { PlainClient } from "../../node/forwarding/plain-client.ts";
+import type { PlainClient } from "../../node/clients/plain-client.ts";
 import type { AnyNode } from "../../node/node.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import type { DashboardModules } from "../context.ts";

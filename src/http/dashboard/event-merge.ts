@@ -1,6 +1,6 @@
 /** Makes one list of the events that several nodes remember. */
 import { catchUpMs, historyEventsMax, sameEventMs } from "../../base/limits.ts";
-import type { SiteEvent } from "../../dashboard/history.ts";
+import type { SiteEvent } from "../../resp/history.ts";
 
 /** The events of one node, with addresses of the site and times of one clock. */
 export interface Testimony {

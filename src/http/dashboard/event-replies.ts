@@ -3,10 +3,10 @@ import { decode } from "@msgpack/msgpack";
 import { latin1 } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { eventListBytesMax, historyEventsMax, keeperTextBytesMax } from "../../base/limits.ts";
-import { type EventList, eventKinds, ownName, type SiteEvent } from "../../dashboard/history.ts";
+import { surveyMessagePack } from "../../base/message-pack.ts";
+import { type EventList, eventKinds, ownName, type SiteEvent } from "../../resp/history.ts";
 import { keeperStates } from "../../resp/keeper-info.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { surveyMessagePack } from "../message-pack.ts";
 
 /** An older event is a mistake, and might not even be a date. */
 const ageMsMax = 100 * 365 * 86_400_000;

@@ -1,10 +1,10 @@
 /** The call `events`: what this node remembers, and what only the other nodes know. */
 import { catchUpMs, eventNodesPerCall, eventsRetryMs, eventsWaitMs } from "../../base/limits.ts";
-import type { SiteEvent } from "../../dashboard/history.ts";
 import type { Words } from "../../dashboard/protocol.ts";
 import type { Site, SiteNode } from "../../dashboard/site.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { EventLog } from "../../node/history/event-log.ts";
+import type { SiteEvent } from "../../resp/history.ts";
 import { eldestOf, mergeEvents, type Testimony } from "./event-merge.ts";
 import { placeEvents, readEventList } from "./event-replies.ts";
 import { CallRefusal, type Visitor } from "./visitor.ts";

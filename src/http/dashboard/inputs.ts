@@ -3,8 +3,8 @@ import { decode } from "@msgpack/msgpack";
 import * as z from "zod/mini";
 import type { HttpRequest } from "../../base/http-messages.ts";
 import { dashboardBatchesMax, dashboardElementsMax, httpBodyBytesMax } from "../../base/limits.ts";
+import { surveyMessagePack } from "../../base/message-pack.ts";
 import type { Action, Batch, Words } from "../../dashboard/protocol.ts";
-import { surveyMessagePack } from "../message-pack.ts";
 import { CallRefusal } from "./visitor.ts";
 
 export type Schema<Value> = z.ZodMiniType<Value>;

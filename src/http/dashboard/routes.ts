@@ -1,10 +1,10 @@
 /** The routes of `http-dashboard`: the page, and the calls of `src/dashboard/protocol.ts`. */
 import { encode } from "@msgpack/msgpack";
 import { Hono } from "hono/tiny";
-import { WholeResponse } from "../../base/http-messages.ts";
+import { apiPath, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { atollVersion } from "../../base/version.ts";
-import { apiPath, apiType, type OutputOf } from "../../dashboard/protocol.ts";
+import { apiType, type OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules, HttpEnv } from "../context.ts";
 import { createCalls, type Handler } from "./calls.ts";
 import { bodyOf, credentials, inputIn } from "./inputs.ts";

@@ -5,7 +5,7 @@ import type { HttpPeer } from "../../base/http-peer.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { restCallersMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import type { Login } from "../../node/forwarding/plain-client.ts";
+import type { Login } from "../../node/clients/plain-client.ts";
 import {
   admitsAnyone,
   isProtected,

@@ -2,7 +2,7 @@
 import { decode } from "@msgpack/msgpack";
 import { array, type core, custom, minLength, safeParse } from "zod/mini";
 import { restArgumentsMax } from "../../base/limits.ts";
-import { surveyMessagePack } from "../message-pack.ts";
+import { surveyMessagePack } from "../../base/message-pack.ts";
 import { badRequest, Refusal } from "./refusal.ts";
 import { type Words, wordOf } from "./words.ts";
 

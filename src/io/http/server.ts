@@ -2,7 +2,7 @@
  * HTTP/1.1 over the same sockets as the client ports: keeps the connections within their limits, and passes their
  * requests to the routes. The runtime's own server can neither count connections nor answer during a script.
  */
-import { type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
+import { apiPath, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import {
   httpBodyBytesMax,
@@ -13,7 +13,6 @@ import {
 } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { apiPath } from "../../dashboard/protocol.ts";
 import type { NodeSystem } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";

@@ -1,7 +1,7 @@
 /** HISTORY, which only Atoll has. */
 import { latin1 } from "../../base/bytes.ts";
 import { bulk, error, type ReplyValue } from "../../base/reply.ts";
-import type { Curves, EventList } from "../../dashboard/history.ts";
+import type { Curves, EventList } from "../../resp/history.ts";
 import { container, type Handler, type HostCall } from "./host-call.ts";
 
 export const historyHandler: Handler = container({

@@ -1,22 +1,25 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
-import { error, ok, type ReplyValue } from "../../base/reply.ts";
+import { error, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
-import { type ExitHost, TunnelExit } from "../forwarding/tunnel/exit.ts";
-import { tunnelOption, tunnelVersion } from "../forwarding/tunnel/frames.ts";
-import { cannotVouch, mayVouch, userOption } from "../forwarding/vouching.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { NodeReplication } from "../replication/replication.ts";
 import { type Handler, type HostCall, notAnInteger, syntaxError } from "./host-call.ts";
 
-/** REPLICAOF SLAVEOF FAILOVER REPLCONF PSYNC SYNC. The replication core writes their replies. */
-export function replicationHandlers(replication: NodeReplication): ReadonlyMap<Command, Handler> {
+/**
+ * REPLICAOF SLAVEOF FAILOVER REPLCONF PSYNC SYNC. The replication core writes their replies.
+ * `otherOptions` has the options of REPLCONF that are not about replication.
+ */
+export function replicationHandlers(
+  replication: NodeReplication,
+  otherOptions: ReadonlyMap<string, Handler> = new Map(),
+): ReadonlyMap<Command, Handler> {
   return new Map<Command, Handler>([
     [Command.ReplicaOf, (call) => replicaof(replication, call)],
     [Command.SlaveOf, (call) => replicaof(replication, call)],
     [Command.Failover, (call) => failover(replication, call)],
-    [Command.ReplConf, (call) => replconf(replication, call)],
+    [Command.ReplConf, (call) => replconf(replication, otherOptions, call)],
     [Command.PSync, (call) => psync(replication, call)],
     [Command.Sync, (call) => sync(replication, call, null)],
   ]);
@@ -37,46 +40,19 @@ function replicaof(replication: NodeReplication, call: HostCall): HostReply {
   return reply;
 }
 
-function replconf(replication: NodeReplication, call: HostCall): HostReply {
+function replconf(
+  replication: NodeReplication,
+  otherOptions: ReadonlyMap<string, Handler>,
+  call: HostCall,
+): HostReply {
   if (replication.upstream.isStreamClient(call.client)) {
     if (call.word(1) === "getack") replication.upstream.acknowledge();
     return noReply;
   }
-  const isInCluster = call.node.configuration.get("cluster-enabled");
-  if (isInCluster && call.word(1) === tunnelOption) return openTunnel(call);
-  if (isInCluster && call.word(1) === userOption) return becomeUser(call);
+  const other = otherOptions.get(call.word(1));
+  if (other !== undefined) return other(call);
   const args = call.argv.slice(1).map(latin1Text);
   return replication.downstream.onCall(call, { kind: "replconf", clientId: call.client.id, args });
-}
-
-function becomeUser(call: HostCall): HostReply {
-  const { client, node } = call;
-  if (call.count !== 3) return syntaxError;
-  if (!mayVouch(node, client)) return error(cannotVouch);
-  if (node.access.logInWithoutPassword(client, call.text(2))) return ok;
-  return error("WRONGPASS the user is unknown or disabled");
-}
-
-/** `REPLCONF atoll-tunnel <version>`: from now on the connection carries the plain clients of another node. */
-function openTunnel(call: HostCall): HostReply {
-  const { client, node } = call;
-  if (call.count !== 3) return syntaxError;
-  if (call.text(2) !== tunnelVersion) return error("ERR unsupported version of the tunnel");
-  if (call.insideExec) return error("ERR a tunnel cannot be opened inside a transaction");
-  if (client.plain !== undefined) return error("ERR a plain client cannot open a tunnel");
-  // Messages for the client would land between the frames.
-  if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
-    return error("ERR a tunnel needs a connection in RESP2 that receives no messages");
-  }
-  const { way } = node.plain;
-  if (way === "spread")
-    return error("ERR the slots are not all at one primary, or are being moved");
-  if (way !== "direct") return error("TRYAGAIN this node is not the primary of a working cluster");
-  const host: ExitHost = {
-    openDirect: (link) => node.plain.openDirect(link),
-    connectionCount: () => node.clients.size + (node.cluster?.router.linkCount ?? 0),
-  };
-  return { kind: "later", begin: () => new TunnelExit(node, client, host) };
 }
 
 function psync(replication: NodeReplication, call: HostCall): HostReply {

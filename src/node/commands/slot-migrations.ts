@@ -4,9 +4,9 @@
  */
 import { untilZero } from "../../base/bytes.ts";
 import { array, bulks, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { keepsLibraries } from "../../resp/capabilities.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { type HostReply, noReply } from "../host-command.ts";
-import { keepsLibraries } from "../migration/libraries.ts";
 import { jobReply, parseRanges } from "../migration/slot-job.ts";
 import type { SlotMove } from "../migration/slot-migrations.ts";
 import { type HostCall, syntaxError } from "./host-call.ts";

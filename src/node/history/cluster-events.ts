@@ -8,8 +8,8 @@ import {
   emptySlots,
   withoutSlots,
 } from "../../cluster/slots/slot-bitmap.ts";
-import { ownName } from "../../dashboard/history.ts";
 import { addressText } from "../../replication/context.ts";
+import { ownName } from "../../resp/history.ts";
 import type { EventLog } from "./event-log.ts";
 
 interface Member {

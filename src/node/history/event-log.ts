@@ -5,7 +5,7 @@ import {
   keeperPassingMs,
   slotEventsMergeMs,
 } from "../../base/limits.ts";
-import { type EventList, ownName, type SiteEvent } from "../../dashboard/history.ts";
+import { type EventList, ownName, type SiteEvent } from "../../resp/history.ts";
 import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
 

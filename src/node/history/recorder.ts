@@ -5,7 +5,7 @@ import {
   levelNames,
   type RateName,
   rateNames,
-} from "../../dashboard/history.ts";
+} from "../../resp/history.ts";
 import type { Clock } from "../clock.ts";
 import { Ring } from "./ring.ts";
 

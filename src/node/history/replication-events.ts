@@ -1,6 +1,6 @@
-import { ownName } from "../../dashboard/history.ts";
 import { addressText } from "../../replication/context.ts";
 import type { ReplicationEffect } from "../../replication/events.ts";
+import { ownName } from "../../resp/history.ts";
 import type { Client } from "../clients/client.ts";
 import type { DataNode } from "../data-node.ts";
 import type { EventLog } from "./event-log.ts";

@@ -1,4 +1,4 @@
-import { type Curves, levelNames, rateNames, type SeriesName } from "../../dashboard/history.ts";
+import { type Curves, levelNames, rateNames, type SeriesName } from "../../resp/history.ts";
 
 /** The order of the values in a sample. */
 const names: readonly SeriesName[] = [...levelNames, ...rateNames];

@@ -1,6 +1,6 @@
 import { joinsQuietMs, sentinelDiscoveryMs } from "../../base/limits.ts";
-import type { SiteEvent } from "../../dashboard/history.ts";
 import { addressText } from "../../replication/context.ts";
+import type { SiteEvent } from "../../resp/history.ts";
 import type { Clock } from "../clock.ts";
 import { EventLog } from "./event-log.ts";
 

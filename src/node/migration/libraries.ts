@@ -7,9 +7,6 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Peer } from "./peer.ts";
 import type { SlotJob } from "./slot-job.ts";
 
-/** In the reply to CLUSTER SYNCSLOTS CAPABILITIES. A source without it replaces the target's libraries. */
-export const keepsLibraries = "keeps-libraries";
-
 /** Returns true for the errors of FUNCTION LOAD about a name that a library or function has already. */
 export function isNameTaken(error: string): boolean {
   return /^(?:ERR )?(?:Library|Function) \S+ already exists/.test(error);

@@ -3,7 +3,7 @@
  * from the load generator, and users have it on another machine.
  */
 import type { Locator } from "playwright-core";
-import { apiPath } from "../../../src/dashboard/protocol.ts";
+import { apiPath } from "../../../src/base/http-messages.ts";
 import { TestBrowser } from "../../support/browser.ts";
 import { DashboardClient } from "../../support/dashboard.ts";
 import { elapse } from "../../support/time.ts";

@@ -12,10 +12,10 @@ import { Connection } from "../../../src/io/net/connection.ts";
 import { loadLogSystem } from "../../../src/io/process/log-system.ts";
 import { createBareNode } from "../../../src/node/bare-node.ts";
 import type { Clock } from "../../../src/node/clock.ts";
-import { createNode, type Node } from "../../../src/node/node.ts";
+import type { Node } from "../../../src/node/node.ts";
 import { applySettings } from "../../../src/node/settings.ts";
 import type { NodeSystem } from "../../../src/node/system.ts";
-import { addCommands } from "../../../src/server/commands.ts";
+import { assembleNode } from "../../../src/server/assemble.ts";
 import { type DataServices, openDataServices } from "../../../src/server/data-services.ts";
 import { nodeClients } from "../../../src/server/node-clients.ts";
 import { encodeCommand, parseReply, type Reply } from "../../support/resp-client.ts";
@@ -108,8 +108,7 @@ export function createServer(
     system: system as NodeSystem,
   });
   const services = openDataServices(bare);
-  const node = createNode(services.node, undefined, { closeEverything() {}, exit() {} });
-  addCommands(node, services.connect);
+  const node = assembleNode(services, undefined, { closeEverything() {}, exit() {} });
   applySettings(node);
   const cron = (): void => {
     node.cron.tick();

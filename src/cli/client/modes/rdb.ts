@@ -1,6 +1,6 @@
 /** `--rdb` and `--functions-rdb`: writes an RDB file of the server to a file or to standard output. */
 import { closeSync, fsyncSync, openSync } from "node:fs";
-import { systemText } from "../../shared/system-text.ts";
+import { systemText } from "../../../remote/system-text.ts";
 import type { ServerConnection } from "../connection.ts";
 import { Exit } from "../exit.ts";
 import { type Output, writeAll } from "../output.ts";

@@ -2,7 +2,7 @@
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../base/attempt.ts";
-import { clientVariable } from "../../shared/environment.ts";
+import { clientVariable } from "../../../terminal/environment.ts";
 
 const LINES_MAX = 100;
 

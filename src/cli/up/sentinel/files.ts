@@ -7,9 +7,9 @@ import { fromByteText, toByteText } from "../../../base/bytes.ts";
 import { quote, splitArguments } from "../../../config/quoting.ts";
 import { type Address, addressOf } from "../../../sentinel/address.ts";
 import { defaultPeriods } from "../../../sentinel/periods.ts";
+import { readConfig, writeConfig } from "../../../supervisor/config-file.ts";
+import type { NodePlace } from "../../../supervisor/node.ts";
 import { passwordHash } from "../../shared/password-hash.ts";
-import { readConfig, writeConfig } from "../config-file.ts";
-import type { NodePlace } from "../node.ts";
 import { SENTINEL_SETUP } from "../options.ts";
 
 const { name } = SENTINEL_SETUP;

@@ -1,13 +1,13 @@
 /** The primary, replicas and sentinels of `atoll up --sentinel`. */
 import { messageOf } from "../../../base/attempt.ts";
+import { poll } from "../../../remote/poll.ts";
+import { RespClient } from "../../../remote/resp-client.ts";
 import { infoNumber, infoText } from "../../../resp/info-fields.ts";
-import { poll } from "../../shared/poll.ts";
-import { RespClient } from "../../shared/resp-client.ts";
+import type { NodePlace } from "../../../supervisor/node.ts";
+import { commandLine, suggest } from "../../../supervisor/suggestion.ts";
 import { placesOf } from "../layout.ts";
-import type { NodePlace } from "../node.ts";
 import { passwordOf, SENTINEL_SETUP } from "../options.ts";
 import { StatusProbe } from "../status.ts";
-import { commandLine, suggest } from "../suggestion.ts";
 import { summarize } from "../summary.ts";
 import {
   promoteFreshest,

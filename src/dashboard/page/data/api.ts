@@ -1,8 +1,8 @@
 /** The page's calls to its node. */
 import { decode, encode } from "@msgpack/msgpack";
+import { apiPath } from "../../../base/http-messages.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import {
-  apiPath,
   apiType,
   type Batch,
   type CallError,

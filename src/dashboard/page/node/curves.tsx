@@ -2,7 +2,7 @@
 import { decode } from "@msgpack/msgpack";
 import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import type { Curves } from "../../history.ts";
+import type { Curves } from "../../../resp/history.ts";
 import type { SiteNode } from "../../site.ts";
 import { run } from "../data/api.ts";
 import { useKept, useLoaded } from "../data/hooks.ts";

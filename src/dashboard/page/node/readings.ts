@@ -1,5 +1,5 @@
 /** Replies to INFO, and the curves that follow from them for a node that keeps no history. */
-import type { RateName, SeriesName } from "../../history.ts";
+import type { RateName, SeriesName } from "../../../resp/history.ts";
 
 export interface Reading {
   /** By the browser's clock. */

@@ -1,8 +1,8 @@
 /** What has happened lately, as sentences. */
 
 import type { JSX } from "preact";
+import type { SiteEvent } from "../../../resp/history.ts";
 import { counted } from "../../format.ts";
-import type { SiteEvent } from "../../history.ts";
 import { call, pollMsMax } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";

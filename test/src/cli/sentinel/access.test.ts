@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { Access } from "../../../../src/cli/sentinel/access.ts";
-import { TlsOptions } from "../../../../src/cli/shared/tls-options.ts";
+import { TlsOptions } from "../../../../src/remote/tls-options.ts";
 
 const login = { user: undefined, password: "secret", option: "--password" };
 const accessWithin = (timeoutMs: number) => new Access({ tls: new TlsOptions(), timeoutMs });

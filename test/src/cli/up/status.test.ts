@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { StatusLine } from "../../../../src/cli/shared/status-line.ts";
 import {
   commandRate,
   describeHealth,
@@ -8,6 +7,7 @@ import {
   readNodeStatus,
   sumStatus,
 } from "../../../../src/cli/up/status.ts";
+import { StatusLine } from "../../../../src/terminal/status-line.ts";
 
 const info = [
   "# Stats",

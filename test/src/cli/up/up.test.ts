@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildExecutable } from "../../../../build/executable.ts";
-import { RespClient } from "../../../../src/cli/shared/resp-client.ts";
-import { suspension } from "../../../../src/cli/up/node.ts";
+import { RespClient } from "../../../../src/remote/resp-client.ts";
 import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
+import { suspension } from "../../../../src/supervisor/node.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
 import { until } from "../../../support/server.ts";

@@ -1,7 +1,7 @@
 /** Requests as clients: reuse, limits, and ends without a reply. */
 import { expect, test } from "bun:test";
 import { restReplyBytesMax, restWaitSecondsMax } from "../../../../src/base/limits.ts";
-import { noSession } from "../../../../src/node/forwarding/front.ts";
+import { noSession } from "../../../../src/proxy/front.ts";
 import { basic, nextTurn, RestNode } from "./support.ts";
 
 /** Starts requests that wait until CLIENT UNPAUSE. */

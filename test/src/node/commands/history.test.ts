@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Gate } from "../../../../assembly/settings.ts";
-import type { Curves, EventList } from "../../../../src/dashboard/history.ts";
+import type { Curves, EventList } from "../../../../src/resp/history.ts";
 import { linkClient, wholeNode } from "../../../support/bare-node.ts";
 import { eventLines, unpack } from "../../../support/history.ts";
 

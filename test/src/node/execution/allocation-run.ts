@@ -3,14 +3,15 @@
  * Between the lines COMMANDS BEGIN and COMMANDS END only commands run, and between IDLE and CANARY BEGINS only the cron.
  * Between CANARY BEGINS and CANARY the script allocates on purpose.
  */
+
 import { readFileSync, writeSync } from "node:fs";
 import { serverEnginePath } from "../../../../build/wasm.ts";
 import { Engine } from "../../../../src/engine/engine.ts";
 import { instantiate } from "../../../../src/engine/instantiate.ts";
 import { runtimeLoop } from "../../../../src/io/event-loop.ts";
 import type { ClientLink } from "../../../../src/node/clients/client.ts";
-import { createNode } from "../../../../src/node/node.ts";
 import { applySettings } from "../../../../src/node/settings.ts";
+import { assembleNode } from "../../../../src/server/assemble.ts";
 import { openDataServices } from "../../../../src/server/data-services.ts";
 import { bareNode } from "../../../support/bare-node.ts";
 
@@ -20,7 +21,7 @@ const wasm = new WebAssembly.Module(readFileSync(serverEnginePath()));
 const dueActions: (() => void)[] = [];
 const engine = new Engine({ databases: 16, seed: [1, 2] }, { wasm: instantiate(wasm) });
 const bare = bareNode(engine, { ...runtimeLoop, soon: (action) => void dueActions.push(action) });
-const node = createNode(openDataServices(bare).node, undefined, {
+const node = assembleNode(openDataServices(bare), undefined, {
   closeEverything() {},
   exit() {},
 });

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { joinsQuietMs } from "../../../../src/base/limits.ts";
-import type { EventList } from "../../../../src/dashboard/history.ts";
+import type { EventList } from "../../../../src/resp/history.ts";
 import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { DashboardCluster } from "../../../support/dashboard.ts";
 import { eventLines, unpack } from "../../../support/history.ts";

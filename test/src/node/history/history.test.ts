@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import type { EventList } from "../../../../src/dashboard/history.ts";
+import type { EventList } from "../../../../src/resp/history.ts";
 import { eventLines, unpack } from "../../../support/history.ts";
 import { startServer, until } from "../../../support/server.ts";
 

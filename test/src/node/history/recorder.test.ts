@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { levelNames, rateNames } from "../../../../src/dashboard/history.ts";
 import { Recorder } from "../../../../src/node/history/recorder.ts";
+import { levelNames, rateNames } from "../../../../src/resp/history.ts";
 import { steppedClock } from "../../../support/history.ts";
 
 function rig() {

@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { passwordHash } from "../../../../../src/cli/shared/password-hash.ts";
-import { readConfig, writeConfig } from "../../../../../src/cli/up/config-file.ts";
 import { placesOf, writeLayout } from "../../../../../src/cli/up/layout.ts";
 import {
   correctFile,
   storedPassword,
   storedPrimary,
 } from "../../../../../src/cli/up/sentinel/files.ts";
+import { readConfig, writeConfig } from "../../../../../src/supervisor/config-file.ts";
 
 const host = "127.0.0.1";
 const layout = { nodes: 6, replicas: 2, port: 7050, host, formed: true, sentinel: true };

@@ -1,6 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
-import { apiPath, apiType } from "../../../../../src/dashboard/protocol.ts";
+import { apiPath } from "../../../../../src/base/http-messages.ts";
+import { apiType } from "../../../../../src/dashboard/protocol.ts";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
 import { testWithLater } from "../../../../support/later-servers.ts";

@@ -1,0 +1,347 @@
+/**
+ * The process of a box: the shell around its keeper. In each round it looks at its nodes, exchanges reports with the
+ * other boxes, and performs what the keeper asks for.
+ */
+import { join } from "node:path";
+import { unreachable } from "../base/assert.ts";
+import { messageOf } from "../base/attempt.ts";
+import { atollVersion } from "../base/version.ts";
+import { availableMemory } from "../io/process/machine-memory.ts";
+import { Keeper } from "../keeper/core.ts";
+import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
+import type { Look } from "../keeper/report.ts";
+import type { BoxRecord } from "../keeper/site.ts";
+import { hex, randomBytes } from "../secret/secret.ts";
+import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
+import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
+import { fail, type UpModules } from "../supervisor/modules.ts";
+import { directoryProblem } from "../supervisor/suggestion.ts";
+import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
+import { Executable } from "./executable.ts";
+import { findTwin } from "./first-calls.ts";
+import { rejoinText, writeBoxFile } from "./folder.ts";
+import { LogTrimmer } from "./logs.ts";
+import { BoxNodes } from "./nodes.ts";
+import type { BoxOptions } from "./options.ts";
+import { adviceOf, BoxOutput } from "./output.ts";
+import { BOX_LOG } from "./paths.ts";
+import { Peers } from "./peers/peers.ts";
+import { hasOwnPassword, settingsProblem } from "./settings.ts";
+import { takeStep } from "./steps.ts";
+
+export interface BoxStart {
+  readonly options: BoxOptions;
+  /** An absolute path. The caller holds its lock. */
+  readonly directory: string;
+  readonly record: BoxRecord | undefined;
+  readonly secrets: SecretWatcher;
+}
+
+const IDLE_MEMORY_EVERY_MS = 30_000;
+const RETRY_MS = 1_000;
+/** News begins the next round early, but not sooner than this. */
+const PAUSE_MS_MIN = 10;
+
+export class Box {
+  private readonly runId = hex(randomBytes(16));
+  private readonly keeper: Keeper;
+  private readonly nodes: BoxNodes;
+  private readonly output: BoxOutput;
+  private readonly executable: Executable;
+  private readonly logs = new LogTrimmer();
+  /** Undefined while the box must not answer. */
+  private peers: Peers | undefined;
+  /** Effects that wait behind a record which cannot be saved. */
+  private readonly effects: KeeperEffect[] = [];
+  /** Why the keeper cannot continue. */
+  private obstacle: string | undefined;
+  private ended: Look["ended"];
+  private ending: "stop" | "restart" | "gone" | undefined;
+  private hasLooked = false;
+  private isAnswered = false;
+  private restartProblem: string | undefined;
+  private free = { bytes: 0, atMs: 0 };
+  private news = Promise.withResolvers<void>();
+  /** Settles when a round that has not begun yet has ended, or the box ends. */
+  private nextRound = Promise.withResolvers<void>();
+
+  constructor(
+    private readonly start: BoxStart,
+    private readonly modules: UpModules,
+  ) {
+    const { options, directory, record, secrets } = start;
+    this.keeper = new Keeper(
+      { ...options, hasOwnPassword: hasOwnPassword(options) },
+      this.runId,
+      record,
+    );
+    this.output = new BoxOutput(options, directory, modules);
+    this.executable = new Executable(modules.serverCommand);
+    this.nodes = new BoxNodes(options, directory, {
+      serverCommand: () => this.executable.nodeCommand,
+      secrets: () => secrets.secrets,
+      print: (text) => this.output.log(text),
+      onNews: () => this.news.resolve(),
+    });
+  }
+
+  /** Returns the exit code, or the executable that must replace this process. */
+  async run(): Promise<number | Executable> {
+    const { directory, record } = this.start;
+    this.modules.onStop(() => {
+      if (this.ending !== "gone") this.ending = "stop";
+      this.news.resolve();
+      this.nodes.printWaiting();
+    });
+    const closeControl = await serveControl(directory, (wish) => this.answer(wish)).catch(
+      messageOf,
+    );
+    if (typeof closeControl === "string") {
+      return fail(this.modules, `cannot create a socket in ${directory}: ${closeControl}`);
+    }
+    try {
+      const problem = this.openPeers();
+      if (problem !== undefined) return fail(this.modules, problem);
+      const twin = await findTwin(this.peers!, this.keeper);
+      if (twin !== undefined) {
+        this.closePeers();
+        const remedy = "stop that one, or give this one an empty --dir";
+        return fail(this.modules, `the box on ${twin} runs with a copy of ${directory}; ${remedy}`);
+      }
+      this.output.greet(record);
+      if (record !== undefined) this.nodes.follow(record);
+      while (this.ending === undefined) await this.roundAndPause();
+      return await this.end();
+    } finally {
+      this.ending ??= "stop";
+      this.nextRound.resolve();
+      closeControl();
+    }
+  }
+
+  private async end(): Promise<number | Executable> {
+    this.nextRound.resolve();
+    this.closePeers();
+    const isStopped = await this.nodes.stop();
+    if (this.ending === "restart") {
+      this.output.log(`Running ${this.executable.path} again.`);
+      return this.executable;
+    }
+    this.output.log(
+      this.ending === "gone"
+        ? `The box has stopped. ${rejoinText(this.start.directory)}`
+        : "The box has stopped.",
+    );
+    return isStopped ? 0 : 1;
+  }
+
+  private openPeers(): string | undefined {
+    const { options, secrets } = this.start;
+    const peers = Peers.open({
+      port: options.port,
+      ...(options.bind !== undefined && { bind: options.bind }),
+      secrets: () => secrets.secrets,
+      onCall: (report, ip) => this.keeper.onCall(report, ip, performance.now()),
+      onNews: () => this.news.resolve(),
+      log: (text) => this.output.log(text),
+    });
+    if (typeof peers === "string") return peers;
+    this.peers = peers;
+    return undefined;
+  }
+
+  private closePeers(): void {
+    this.peers?.close();
+    this.peers = undefined;
+  }
+
+  private async roundAndPause(): Promise<void> {
+    const news = Promise.withResolvers<void>();
+    this.news = news;
+    const thisRound = this.nextRound;
+    this.nextRound = Promise.withResolvers<void>();
+    this.checkSecrets();
+    const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
+    this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
+    if (this.obstacle !== undefined) {
+      this.perform([]);
+      if (this.effects.length === 0) this.obstacle = this.openPeers();
+    }
+    if (this.obstacle === undefined) await this.round();
+    thisRound.resolve();
+    if (this.ending !== undefined) return;
+    this.hasLooked = true;
+    this.nodes.tell(this.outlook);
+    this.output.show(this.outlook, this.boxes, () => [
+      ...this.advice,
+      ...this.nodes.dashboard.describe(this.nodes.running),
+    ]);
+    const timer = setTimeout(news.resolve, this.obstacle ? RETRY_MS : this.keeper.pauseMs);
+    await Promise.all([news.promise, Bun.sleep(PAUSE_MS_MIN)]);
+    clearTimeout(timer);
+  }
+
+  private async round(): Promise<void> {
+    const { keeper, ended } = this;
+    this.ended = undefined;
+    keeper.look({ ...(await this.nodes.look()), freeBytes: this.freeBytes(), ended });
+    const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
+    this.isAnswered = answers.every((answer) => "report" in answer);
+    if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
+  }
+
+  /** It takes a dozen files to find out, and matters only when there is something to do. */
+  private freeBytes(): number {
+    const nowMs = performance.now();
+    if (this.keeper.outlook.state !== "healthy" || nowMs > this.free.atMs + IDLE_MEMORY_EVERY_MS) {
+      this.free = { bytes: availableMemory(), atMs: nowMs };
+    }
+    return this.free.bytes;
+  }
+
+  private checkSecrets(): void {
+    const read = this.start.secrets.check();
+    if (read === undefined) return;
+    if ("problem" in read) this.output.log(read.problem);
+    else
+      this.output.log(
+        `The secret file has changed: ${read.secrets.length === 1 ? "one secret is" : "two secrets are"} valid now.`,
+      );
+  }
+
+  private perform(added: readonly KeeperEffect[]): void {
+    const { effects } = this;
+    effects.push(...added);
+    for (let effect = effects[0]; effect !== undefined; effect = effects[0]) {
+      if (effect.kind === "save" && !this.save(effect.record)) return;
+      effects.shift();
+      this.performOne(effect);
+    }
+  }
+
+  /** The nodes continue if it fails. But no other box may hear of what this one could forget. */
+  private save(record: BoxRecord): boolean {
+    const { directory, options } = this.start;
+    try {
+      writeBoxFile(directory, options, record);
+      return true;
+    } catch (error) {
+      this.obstacle = `cannot write to ${directory}: ${messageOf(error)}`;
+      this.closePeers();
+      return false;
+    }
+  }
+
+  private performOne(effect: KeeperEffect): void {
+    switch (effect.kind) {
+      case "save":
+        this.nodes.follow(effect.record);
+        break;
+      case "command":
+        this.nodes
+          .linkOf(effect.port)
+          ?.call(...effect.words)
+          .catch(() => undefined);
+        break;
+      case "begin":
+        void this.take(effect.step).then((problem) => {
+          this.ended = { problem };
+          this.news.resolve();
+        });
+        break;
+      case "log":
+        this.output.log(effect.text);
+        break;
+      case "end":
+        this.output.log(effect.text);
+        this.ending = "gone";
+        break;
+      default:
+        unreachable(effect);
+    }
+  }
+
+  /** Returns why the step has failed. */
+  private async take(step: Step): Promise<string | undefined> {
+    if (step.kind === "restart") {
+      this.restartProblem = await this.restartObstacle();
+      const isWanted = this.keeper.report().wantsRestart;
+      if (this.restartProblem === undefined && isWanted) this.ending ??= "restart";
+      return this.restartProblem;
+    }
+    const link = this.nodes.linkOf(step.port);
+    if (link === undefined) return "the node does not exist";
+    return takeStep(step, { link, remove: () => this.nodes.remove(step.port) });
+  }
+
+  /** Returns why the box would not come back. */
+  private async restartObstacle(): Promise<string | undefined> {
+    const { directory, options, secrets } = this.start;
+    const read = readSecrets(secrets.path);
+    if ("problem" in read) return read.problem;
+    if (this.keeper.lines().some(({ isOwn, isLeaving }) => isOwn && isLeaving)) {
+      return "this box is leaving";
+    }
+    return (
+      directoryProblem(options.directory) ??
+      settingsProblem(directory, options) ??
+      (await this.executable.problem())
+    );
+  }
+
+  private get outlook(): Outlook {
+    const { obstacle } = this;
+    return obstacle === undefined ? this.keeper.outlook : { state: "waiting", text: obstacle };
+  }
+
+  /** Without rounds, what the keeper knows is stale. */
+  private get boxes(): BoxLine[] {
+    return this.obstacle === undefined ? this.keeper.lines() : [];
+  }
+
+  private get advice(): string[] {
+    return adviceOf(this.start.options, this.keeper.record, this.keeper.lines());
+  }
+
+  private async answer(wish: Wish | undefined): Promise<ControlReply> {
+    const refusal = wish && (await this.grant(wish));
+    return { refusal, state: this.state() };
+  }
+
+  private async grant(wish: Wish): Promise<string | undefined> {
+    if (wish.kind === "leave" || wish.kind === "dismiss") {
+      // The operator may have just stopped or started a box, which the last round did not see.
+      this.news.resolve();
+      await this.nextRound.promise;
+    }
+    const obstacle = wish.kind === "restart" ? await this.restartObstacle() : undefined;
+    if (obstacle !== undefined) return `${obstacle}\nThe box continues as it is.`;
+    if (this.ending === "restart") return "the box is restarting";
+    if (this.ending !== undefined) return "the box is stopping";
+    if (this.obstacle !== undefined) return this.obstacle;
+    const result = this.keeper.wish(wish);
+    if ("refusal" in result) return result.refusal;
+    this.restartProblem = undefined;
+    this.perform(result.effects);
+    this.news.resolve();
+    return undefined;
+  }
+
+  private state(): BoxState {
+    const { ending, keeper, nodes, runId, restartProblem } = this;
+    const running = this.hasLooked ? "running" : "starting";
+    return {
+      ...{ pid: process.pid, runId, version: atollVersion, port: this.start.options.port },
+      phase: ending === undefined ? running : ending === "restart" ? "restarting" : "stopping",
+      outlook: this.outlook,
+      boxes: this.boxes,
+      isAnswered: this.isAnswered && this.obstacle === undefined,
+      settlesInMs: keeper.settlesInMs,
+      wantsRestart: keeper.report().wantsRestart,
+      restartProblem,
+      nodePids: nodes.running.map(({ pid }) => pid),
+      advice: this.advice,
+      dashboard: addressLines(servedPorts(nodes.running), 17),
+    };
+  }
+}

@@ -1,0 +1,79 @@
+/** `atoll up --join --detach`: runs the same command in the background, and returns when the cluster is served, or a box is missing. */
+import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { attempt, messageOf } from "../base/attempt.ts";
+import { fail, type UpModules } from "../supervisor/modules.ts";
+import { suggest } from "../supervisor/suggestion.ts";
+import { askBox, type BoxState } from "./control-socket.ts";
+import { Executable } from "./executable.ts";
+import { isWell, summaryOf } from "./output.ts";
+import { BOX_LOG } from "./paths.ts";
+
+const POLL_MS = 50;
+/** Boxes that answer and have no site by then disagree about their options. */
+const FOUNDED_WITHIN_MS = 5_000;
+const SERVED_WITHIN_MS = 30_000;
+
+/** Returns true if the cluster is not served yet, but nothing is known to prevent that. */
+export function isWorthWaiting(
+  { outlook, boxes, isAnswered }: Pick<BoxState, "outlook" | "boxes" | "isAnswered">,
+  waitedMs: number,
+): boolean {
+  if (boxes.length === 0) return isAnswered === true && waitedMs < FOUNDED_WITHIN_MS;
+  const isForming = outlook.state === "forming";
+  // Later, the list may still name a box that has left.
+  const isMissing = isForming ? !isAnswered : boxes.some(({ silence }) => silence !== undefined);
+  const isDown = boxes.some(({ absent }) => absent.some(({ reason }) => reason === "down"));
+  return !isMissing && !isDown && (isForming || !isWell(boxes)) && waitedMs < SERVED_WITHIN_MS;
+}
+
+export function withoutDetach(words: readonly string[]): string[] {
+  const end = words.includes("--") ? words.indexOf("--") : words.length;
+  return words.filter((word, at) => at > end || !/^(?:-d+|--detach)$/.test(word));
+}
+
+export async function detach(given: string, modules: UpModules): Promise<number> {
+  const directory = resolve(given);
+  const path = join(directory, BOX_LOG);
+  let child: Bun.Subprocess;
+  let offset: number;
+  try {
+    const log = openSync(path, "a");
+    offset = fstatSync(log).size;
+    const command = new Executable().command(withoutDetach(process.argv.slice(2)));
+    child = Bun.spawn(command, {
+      detached: true,
+      stdio: ["ignore", log, log],
+      argv0: process.argv0,
+    });
+    closeSync(log);
+  } catch (error) {
+    return fail(modules, `cannot start the box in the background: ${messageOf(error)}`);
+  }
+  let sinceMs: number | undefined;
+  while (child.exitCode === null && child.signalCode === null) {
+    const reply = await askBox(directory);
+    const state = "state" in reply ? reply.state : undefined;
+    const isRunning = state?.pid === child.pid && state.phase === "running";
+    if (isRunning) sinceMs ??= performance.now();
+    if (isRunning && !isWorthWaiting(state, performance.now() - sinceMs!)) {
+      const { outlook, boxes, advice, dashboard } = state;
+      const lines = [
+        `The box runs in the background (process ${child.pid}).`,
+        summaryOf(outlook, boxes),
+        "",
+        ...advice,
+        ...dashboard,
+        `Log              ${path}`,
+        `Show the boxes   ${suggest("status", given)}`,
+        `Stop this one    ${suggest("down", given)}`,
+      ];
+      modules.write(`${lines.join("\n")}\n`);
+      return 0;
+    }
+    await Bun.sleep(POLL_MS);
+  }
+  const output = attempt(() => readFileSync(path).subarray(offset).toString()) ?? "";
+  (child.exitCode === 0 ? modules.write : modules.writeError)(output);
+  return child.exitCode ?? fail(modules, `the box was killed by ${child.signalCode}`);
+}

@@ -1,0 +1,162 @@
+/** `atoll-box.json`, and whether a directory may be used for a box. */
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import * as z from "zod/mini";
+import { attempt, messageOf } from "../base/attempt.ts";
+import { toByteText } from "../base/bytes.ts";
+import { PORT_MAX } from "../base/ip.ts";
+import { codeOf } from "../io/system-error.ts";
+import { type BoxRecord, shortName } from "../keeper/site.ts";
+import { writeAtomically } from "../supervisor/config-file.ts";
+import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
+import { suggest } from "../supervisor/suggestion.ts";
+import type { BoxOptions } from "./options.ts";
+import { BOX_FILE } from "./paths.ts";
+import { siteSchema } from "./peers/schema.ts";
+
+/** Raised only by a change that earlier versions must not read. */
+const FORMAT = 1;
+
+const fileSchema = z.object({
+  format: z.literal(FORMAT),
+  record: z.object({
+    id: z.string().check(z.regex(/^[0-9a-f]{32}$/)),
+    site: siteSchema,
+    nodeCount: z.int().check(z.gte(0), z.lte(NODES_MAX)),
+    hasEnded: z.boolean(),
+  }),
+  port: z.int().check(z.gte(1), z.lte(PORT_MAX)),
+  isWitness: z.boolean(),
+  // The rest is from the last start. It serves the commands that run while the box does not.
+  bind: z.optional(z.string()),
+  secretFile: z.string(),
+  /** Without the servers' options, which may contain passwords. */
+  options: z.array(z.string()),
+  hadServerOptions: z.boolean(),
+});
+
+export type BoxFile = z.infer<typeof fileSchema>;
+
+/** Returns undefined if there is none, and the reason if it cannot be used. */
+export function readBoxFile(directory: string): BoxFile | string | undefined {
+  const path = join(directory, BOX_FILE);
+  let text: string;
+  try {
+    text = readFileSync(path, "utf8");
+  } catch (error) {
+    const isMissing = ["ENOENT", "ENOTDIR"].includes(codeOf(error));
+    return isMissing ? undefined : `cannot read ${path}: ${messageOf(error)}`;
+  }
+  const value = attempt(() => JSON.parse(text));
+  if (value?.format > FORMAT) return `${path} is from a later version of Atoll; use that version`;
+  const { data } = z.safeParse(fileSchema, value);
+  if (data?.record.site.members.some(({ id }) => id === data.record.id)) return data;
+  return (
+    `${path} is damaged. Restore it from a backup. Or, if the other boxes have all data, ` +
+    `move ${directory} away: the box then returns with an empty disk`
+  );
+}
+
+/** The file is on disk when this returns. Throws the file system's errors. */
+export function writeBoxFile(directory: string, options: BoxOptions, record: BoxRecord): void {
+  const { port, isWitness, bind, serverArguments } = options;
+  const file = {
+    format: FORMAT,
+    record,
+    port,
+    isWitness,
+    bind,
+    secretFile: resolve(options.secretFile),
+    options: wordsOf(options),
+    hadServerOptions: serverArguments.length > 0,
+  };
+  const path = join(directory, BOX_FILE);
+  const text = toByteText(`${JSON.stringify(file, null, 2)}\n`);
+  if (attempt(() => readFileSync(path, "latin1")) !== text) writeAtomically(path, text);
+}
+
+function wordsOf(options: BoxOptions): string[] {
+  const { list, port, shape, nodeTimeoutMs } = options;
+  const values = {
+    join: list.map((name) => shortName(name, port)).join(),
+    "secret-file": resolve(options.secretFile),
+    ...shape,
+    port: port === 7000 ? undefined : port,
+    "plain-port": options.plainPort,
+    "dashboard-port": options.dashboardPort,
+    bind: options.bind,
+    "node-timeout": nodeTimeoutMs === 5000 ? undefined : nodeTimeoutMs,
+  };
+  const words = Object.entries(values).flatMap(([name, value]) =>
+    value === undefined ? [] : [`--${name}`, String(value)],
+  );
+  return options.isWitness ? [...words, "--witness"] : words;
+}
+
+/** Returns the command that starts the box again. */
+export function startCommand(directory: string, file: BoxFile): string {
+  const rest = file.hadServerOptions ? " -- <your server options>" : "";
+  return suggest("up", directory, ...file.options) + rest;
+}
+
+/** Returns why `atoll up` without --join does not start in a box's directory. */
+export function plainUpRefusal(directory: string): string {
+  const file = readBoxFile(resolve(directory));
+  const contains = `${resolve(directory)} contains a box of a cluster on several machines`;
+  if (typeof file !== "object") return file ?? contains;
+  return `${contains}. For a cluster on this machine, choose another --dir. This starts the box:\n${startCommand(directory, file)}`;
+}
+
+/** Returns the directory's record, undefined for a new box, or why the box must not start there. Writes nothing. */
+export function matchFolder(
+  directory: string,
+  options: BoxOptions,
+): BoxRecord | string | undefined {
+  const file = readBoxFile(directory);
+  if (file === undefined) return foreignData(directory);
+  if (typeof file === "string") return file;
+  const contains = `${directory} contains a box`;
+  // Files that root would create here could not be changed by the owner, such as the user of a service.
+  const { uid } = statSync(join(directory, BOX_FILE));
+  if (uid !== 0 && process.geteuid?.() === 0) {
+    return `${contains} of user ${uid}; start it as that user, or make root the owner of its files`;
+  }
+  if (file.port !== options.port) {
+    return `${contains} with --port ${file.port}, not ${options.port}; the ports of a box cannot change`;
+  }
+  if (file.isWitness !== options.isWitness) {
+    const remedy = file.isWitness ? "is a witness; add --witness" : "holds data; omit --witness";
+    return `${contains} that ${remedy}. To change that, let it leave, and join with an empty directory`;
+  }
+  for (const name of ["shards", "replicas"] as const) {
+    const [was, wanted] = [file.record.site.shape[name], options.shape[name]];
+    if (wanted === undefined || wanted === was) continue;
+    const founded = was === undefined ? `without --${name}` : `with --${name} ${was}`;
+    return `${contains} of a cluster that was founded ${founded}, which cannot change; omit --${name} ${wanted}`;
+  }
+  return file.record;
+}
+
+function foreignData(directory: string): string | undefined {
+  const remedy = "A box is never emptied to join: choose another --dir";
+  if (existsSync(join(directory, RECORD))) {
+    return `${directory} contains what atoll up has created without --join. ${remedy}`;
+  }
+  const names = attempt(() => readdirSync(directory)) ?? [];
+  const data = names
+    .sort()
+    .find((name) => /^(?:\d+|appendonlydir|nodes\.conf|.*\.(?:rdb|aof))$/.test(name));
+  return (
+    data &&
+    `${join(directory, data)} may hold data, but there is no ${BOX_FILE} beside it. ${remedy}`
+  );
+}
+
+/** Returns what a box says that has left its site, or was replaced. */
+export function endedText(directory: string): string {
+  return `This box is no longer a member of its cluster. ${rejoinText(directory)}`;
+}
+
+export function rejoinText(directory: string): string {
+  return `To join as a new box, move ${directory} away or choose another --dir.`;
+}

@@ -1,0 +1,26 @@
+/** Bounds the logs of a box and its nodes, on a machine that nobody looks after. */
+import { copyFileSync, statSync, truncateSync } from "node:fs";
+import { attempt } from "../base/attempt.ts";
+import { boxLogBytesMax } from "../base/limits.ts";
+
+const EVERY_MS = 10_000;
+
+export class LogTrimmer {
+  private nextMs = 0;
+
+  /**
+   * Moves the text of each long log to `<log>.1`. The file itself stays, because its process keeps it open. A line that
+   * is written between the copy and the cut is lost.
+   */
+  trim(paths: readonly string[], nowMs: number): void {
+    if (nowMs < this.nextMs) return;
+    this.nextMs = nowMs + EVERY_MS;
+    for (const path of paths) {
+      attempt(() => {
+        if (statSync(path).size <= boxLogBytesMax) return;
+        copyFileSync(path, `${path}.1`);
+        truncateSync(path);
+      });
+    }
+  }
+}

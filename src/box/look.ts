@@ -1,0 +1,95 @@
+/** A box's connection to one of its nodes, and what it reads there in each round. */
+import { messageOf } from "../base/attempt.ts";
+import type { OwnNode } from "../keeper/report.ts";
+import type { Site } from "../keeper/site.ts";
+import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
+import { infoNumber, infoText } from "../resp/info-fields.ts";
+import { parseClusterNodes } from "../resp/node-lines.ts";
+import type { Reply } from "../resp/reply.ts";
+import { recordsIn } from "../resp/reply.ts";
+import { nodesPassword, nodesUser } from "../secret/derived.ts";
+import type { Secrets } from "../secret/secret.ts";
+import type { NodePlace } from "../supervisor/node.ts";
+
+export type Login = Pick<RespClientOptions, "user" | "password">;
+
+export function loginOf(secrets: Secrets, site: Site): Login {
+  return { user: nodesUser, password: nodesPassword(secrets, site.id) };
+}
+
+const TIMEOUT_MS = 2_000;
+const SECTIONS = ["memory", "persistence", "replication", "cluster", "keyspace"];
+
+export function isRunningJob(job: ReadonlyMap<string, string>): boolean {
+  return !["success", "failed", "cancelled"].includes(job.get("state") ?? "");
+}
+
+/** `info` has the replies to INFO and CLUSTER INFO, `jobs` is that to CLUSTER GETSLOTMIGRATIONS. */
+export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply): OwnNode {
+  const view = parseClusterNodes(nodes);
+  const own = view.find(({ flags }) => flags.includes("myself"));
+  const primary = view.find(({ id }) => id === own?.primaryId);
+  return {
+    port,
+    view,
+    isOk: infoText(info, "cluster_state") === "ok",
+    isSynchronized:
+      infoText(info, "master_link_status") === "up" &&
+      infoText(info, "replica_lacks_data") === undefined &&
+      infoText(info, "master_host") === primary?.host &&
+      infoNumber(info, "master_port") === primary?.port,
+    hasKeys: /^db\d+:keys=[1-9]/m.test(info),
+    isMoving: recordsIn(jobs).some(isRunningJob),
+    usedBytes: infoNumber(info, "used_memory") ?? 0,
+    limitBytes: infoNumber(info, "maxmemory") ?? 0,
+    evicts: infoText(info, "maxmemory_policy") !== "noeviction",
+    isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
+  };
+}
+
+export class NodeLink {
+  /** Why the last look has failed. */
+  failure = "";
+  private client: Promise<RespClient> | undefined;
+
+  constructor(
+    readonly place: NodePlace,
+    private readonly login: () => Login,
+  ) {}
+
+  async look(): Promise<OwnNode | "loading" | "silent"> {
+    try {
+      const client = await this.open();
+      const [info, clusterInfo, nodes, jobs] = await Promise.all([
+        client.text("INFO", ...SECTIONS),
+        client.text("CLUSTER", "INFO"),
+        client.text("CLUSTER", "NODES"),
+        client.call("CLUSTER", "GETSLOTMIGRATIONS"),
+      ]);
+      if (infoNumber(info, "loading") === 1) return "loading";
+      return ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
+    } catch (error) {
+      this.failure = messageOf(error);
+      return this.failure.includes("LOADING") ? "loading" : "silent";
+    }
+  }
+
+  /** Rejects on an error reply, too. */
+  async call(...words: string[]): Promise<Reply> {
+    return (await this.open()).call(...words);
+  }
+
+  close(): void {
+    this.client?.then((client) => client.close()).catch(() => undefined);
+    this.client = undefined;
+  }
+
+  private async open(): Promise<RespClient> {
+    const known = this.client;
+    const client = await known?.catch(() => undefined);
+    if (client?.isOpen) return client;
+    if (this.client === known) this.client = undefined;
+    this.client ??= RespClient.connect({ ...this.place, ...this.login(), timeoutMs: TIMEOUT_MS });
+    return this.client;
+  }
+}

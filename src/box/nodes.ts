@@ -1,0 +1,276 @@
+/** The processes of a box's nodes: starts them or takes them over, restarts those that die, and removes the last one. */
+import { renameSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import type { Outlook } from "../keeper/effects.ts";
+import type { AbsentNode, Look, OwnNode } from "../keeper/report.ts";
+import { sizeOf } from "../keeper/shape.ts";
+import type { BoxRecord, Site } from "../keeper/site.ts";
+import type { Secrets } from "../secret/secret.ts";
+import { readSecrets } from "../secret/secret-file.ts";
+import { UpDashboard } from "../supervisor/dashboard.ts";
+import { type NodePlace, NodeProcess, suspension } from "../supervisor/node.ts";
+import type { PortRanges } from "../supervisor/port-ranges.ts";
+import { addedPortsProblem } from "../supervisor/port-ranges.ts";
+import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
+import { NodeRestarter } from "../supervisor/restarter.ts";
+import { NodeStop } from "../supervisor/stop.ts";
+import { readBoxFile } from "./folder.ts";
+import { type Login, loginOf, NodeLink } from "./look.ts";
+import { writeNodeConfig } from "./node-config.ts";
+import type { BoxOptions } from "./options.ts";
+import { argumentsOf, siteConfigLines } from "./settings.ts";
+
+export interface NodesModules {
+  readonly serverCommand: () => readonly string[];
+  readonly secrets: () => Secrets;
+  readonly print: (text: string) => void;
+  /** A node has begun to answer, or has ended. */
+  readonly onNews: () => void;
+}
+
+interface KeptNode {
+  readonly link: NodeLink;
+  restarter: NodeRestarter;
+  /** It has not answered yet, and has not died. */
+  isNew: boolean;
+  /** It has answered the last look. */
+  answers: boolean;
+  /** Its present silence is in the log. */
+  isReported: boolean;
+}
+
+const READY_WITHIN_MS = 60_000;
+const TELL_EVERY_MS = 3_000;
+/** A node's directory gets this name before it is deleted, so that no half of one remains. */
+const REMOVED = "removed-node";
+
+interface Ports {
+  readonly port: number;
+  readonly bind?: string | undefined;
+  readonly plainPort?: number | undefined;
+}
+
+export function placesOf(directory: string, ports: Ports, count: number): NodePlace[] {
+  return Array.from({ length: count }, (_, index) => ({
+    host: ports.bind ?? "127.0.0.1",
+    port: ports.port + index,
+    plainPort: ports.plainPort && ports.plainPort + index,
+    directory: join(directory, String(ports.port + index)),
+  }));
+}
+
+/** Returns why these nodes cannot listen. */
+export function listenProblem(places: readonly NodePlace[], bind = "0.0.0.0"): string | undefined {
+  const ports = places.map(({ port }) => port);
+  return (
+    portProblem(bind, ports, true) ??
+    plainPortProblem(places.map((place) => ({ ...place, host: bind })))
+  );
+}
+
+/** A member cannot change its ports. */
+export function withoutOtherPort(problem: string): string {
+  return problem.replace(/, or choose (?:another )?--port.*/, "");
+}
+
+export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): PortRanges {
+  return { nodes, port, plainPort, dashboardPort };
+}
+
+/** Returns the nodes that may still run although their box does not, or why they are not known. */
+export function leftNodes(directory: string): { places: NodePlace[]; login: Login } | string {
+  const file = readBoxFile(directory);
+  if (typeof file !== "object") return file ?? { places: [], login: {} };
+  const read = readSecrets(file.secretFile);
+  return {
+    places: placesOf(directory, file, file.record.nodeCount),
+    login: "secrets" in read ? loginOf(read.secrets, file.record.site) : {},
+  };
+}
+
+export class BoxNodes {
+  /** The last process of each node, by port. */
+  readonly processes = new Map<number, NodeProcess>();
+  private readonly kept = new Map<number, KeptNode>();
+  private record: BoxRecord | undefined;
+  private told = { text: "", atMs: 0 };
+  private stopping: NodeStop | undefined;
+
+  constructor(
+    private readonly options: BoxOptions,
+    private readonly directory: string,
+    private readonly modules: NodesModules,
+  ) {}
+
+  get running(): NodeProcess[] {
+    return [...this.processes.values()].filter(({ exit }) => exit === undefined);
+  }
+
+  private get site(): Site {
+    return this.record!.site;
+  }
+
+  private get login(): Login {
+    return loginOf(this.modules.secrets(), this.site);
+  }
+
+  linkOf(port: number): NodeLink | undefined {
+    return this.kept.get(port)?.link;
+  }
+
+  /** Starts the nodes that the record adds. It must be on disk. */
+  follow(record: BoxRecord): void {
+    const before = this.record?.nodeCount ?? 0;
+    if (this.record === undefined) this.deleteRemoved();
+    this.record = record;
+    for (const place of placesOf(this.directory, this.options, record.nodeCount).slice(before)) {
+      const link = new NodeLink(place, () => this.login);
+      const node = {
+        link,
+        restarter: this.newRestarter(),
+        isNew: true,
+        answers: false,
+        isReported: false,
+      };
+      this.kept.set(place.port, node);
+      node.restarter.add(place);
+      node.isNew = this.processes.has(place.port);
+    }
+  }
+
+  async look(): Promise<Pick<Look, "nodes" | "absent">> {
+    const nodes: OwnNode[] = [];
+    const absent: AbsentNode[] = [];
+    const looks = [...this.kept].map(async ([port, node]) => {
+      // Another program may listen on the port of a node that does not run.
+      const process = this.running.find(({ place }) => place.port === port);
+      const seen = process === undefined ? "silent" : await node.link.look();
+      node.answers = typeof seen === "object";
+      if (seen === "silent") {
+        if (process !== undefined) this.explainSilence(node, process);
+        absent.push({ port, reason: node.isNew ? "starting" : "down" });
+      } else if (seen === "loading") absent.push({ port, reason: "loading" });
+      else {
+        node.isNew = node.isReported = false;
+        nodes.push(seen);
+      }
+    });
+    await Promise.all(looks);
+    return { nodes, absent: absent.sort((left, right) => left.port - right.port) };
+  }
+
+  /** Passes the outlook to the nodes that answer, when it or they have changed, and before it is stale. */
+  tell({ state, text }: Outlook): void {
+    const nowMs = performance.now();
+    const nodes = [...this.kept.values()].filter(({ answers }) => answers);
+    const told = `${nodes.length} ${state} ${text}`;
+    if (told === this.told.text && nowMs < this.told.atMs + TELL_EVERY_MS) return;
+    this.told = { text: told, atMs: nowMs };
+    for (const { link } of nodes)
+      link.call("CLUSTER", "KEEPER", state, text).catch(() => undefined);
+  }
+
+  /** The start and the end of a process are reported elsewhere. */
+  private explainSilence(node: KeptNode, { name, pid, logPath }: NodeProcess): void {
+    const { failure } = node.link;
+    if (node.isReported || !/ repl(?:y|ied) to /.test(failure)) return;
+    const isRefused = failure.includes(" replied to ");
+    if (node.isNew && !isRefused) return;
+    node.isNew = false;
+    node.isReported = true;
+    this.modules.print(`Node ${name} ${suspension(pid) ?? `runs, but ${failure}; see ${logPath}`}`);
+  }
+
+  /** Stops a node and deletes its directory. If that fails, it throws, and the node continues. */
+  async remove(port: number): Promise<void> {
+    const node = this.kept.get(port)!;
+    const { place } = node.link;
+    node.restarter.stop();
+    try {
+      const running = this.running.filter((each) => each.place.port === port);
+      if (!(await new NodeStop(running, () => undefined, this.login).run())) {
+        throw new Error("the node does not stop; see its log");
+      }
+      this.deleteRemoved();
+      renameSync(place.directory, join(this.directory, REMOVED));
+    } catch (error) {
+      node.restarter = this.newRestarter();
+      if (this.stopping === undefined) node.restarter.add(place);
+      throw error;
+    }
+    node.link.close();
+    this.kept.delete(port);
+    this.processes.delete(port);
+    this.deleteRemoved();
+  }
+
+  /** Returns false when some are still running because they cannot save. */
+  async stop(): Promise<boolean> {
+    for (const { restarter, link } of this.kept.values()) {
+      restarter.stop();
+      link.close();
+    }
+    this.stopping = new NodeStop(this.running, this.modules.print, this.record && this.login);
+    return this.stopping.run();
+  }
+
+  printWaiting(): void {
+    this.stopping?.printWaiting();
+  }
+
+  get dashboard(): UpDashboard {
+    const { options, directory } = this;
+    const count = this.record?.nodeCount ?? 0;
+    const siteLines = siteConfigLines(directory);
+    return new UpDashboard(
+      portsOf(options, count),
+      placesOf(directory, options, count),
+      options.serverArguments,
+      siteLines,
+    );
+  }
+
+  private deleteRemoved(): void {
+    attempt(() => rmSync(join(this.directory, REMOVED), { recursive: true, force: true }));
+  }
+
+  private newRestarter(): NodeRestarter {
+    return new NodeRestarter({
+      nodes: this.processes,
+      start: (place) => this.watch(NodeProcess.search(place) ?? this.start(place)),
+      print: this.modules.print,
+      warnings: (node) => this.dashboard.warnings([node]),
+    });
+  }
+
+  private start(place: NodePlace): NodeProcess {
+    const { options, site } = this;
+    const { nodeCount } = this.record!;
+    const problem =
+      addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
+      listenProblem([place], options.bind);
+    if (problem !== undefined) throw new Error(withoutOtherPort(problem));
+    writeNodeConfig(place, options, site);
+    // A new box gets its nodes one by one, and the first must leave memory for the others.
+    const boxes = site.members.filter(({ state }) => state !== "gone");
+    const usual = sizeOf(site.shape, boxes.length > site.seats.length ? boxes : site.seats);
+    const shares = options.isWitness ? 1 : Math.max(nodeCount, usual.nodesPerHost);
+    const variables = this.dashboard.environmentOf(place);
+    const command = this.modules.serverCommand();
+    const words = argumentsOf(this.directory, options, place.port);
+    return NodeProcess.start(place, command, words, shares, variables);
+  }
+
+  private watch(node: NodeProcess): NodeProcess {
+    const kept = this.kept.get(node.place.port)!;
+    const onLoss = (): void => {
+      kept.isNew = false;
+      this.modules.onNews();
+    };
+    this.processes.set(node.place.port, node);
+    node.ready(READY_WITHIN_MS).then(this.modules.onNews, onLoss);
+    void node.exited.then(onLoss);
+    return node;
+  }
+}

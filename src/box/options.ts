@@ -1,0 +1,20 @@
+/** How a box was asked to run: the options of `atoll up --join`. */
+import { busPortIncrement } from "../cluster/limits.ts";
+import type { BoxSettings } from "../keeper/report.ts";
+
+/** From the first client port to the port on which the boxes talk: the one below the first bus port. */
+export const BOX_PORT_DISTANCE = busPortIncrement - 1;
+/** The length of each range of ports that a box should have to itself. */
+export const PORTS_PER_BOX = 10;
+
+export interface BoxOptions extends BoxSettings {
+  readonly secretFile: string;
+  /** Undefined: all addresses of the machine. */
+  readonly bind: string | undefined;
+  readonly plainPort: number | undefined;
+  /** 0: the dashboard is off. */
+  readonly dashboardPort: number | undefined;
+  readonly directory: string;
+  readonly detach: boolean;
+  readonly serverArguments: readonly string[];
+}

@@ -1,0 +1,146 @@
+/** What a box prints, and the texts that the commands around it share. */
+import { join } from "node:path";
+import { busPortIncrement } from "../cluster/limits.ts";
+import type { BoxLine, Outlook } from "../keeper/effects.ts";
+import { type BoxRecord, nameOf, splitName } from "../keeper/site.ts";
+import type { UpModules } from "../supervisor/modules.ts";
+import { describeRoles } from "../supervisor/roles.ts";
+import { commandLine } from "../supervisor/suggestion.ts";
+import { StatusLine } from "../terminal/status-line.ts";
+import { visibleText } from "../terminal/visible.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
+import { SITE_CONFIG } from "./paths.ts";
+import { hasOwnPassword } from "./settings.ts";
+
+/** Returns true if clients can use all nodes that answer. */
+export function isServed(boxes: readonly BoxLine[]): boolean {
+  const nodes = boxes.flatMap(({ nodes }) => nodes);
+  return nodes.length > 0 && nodes.every(({ isOk }) => isOk);
+}
+
+export function isWell(boxes: readonly BoxLine[]): boolean {
+  const doAnswer = boxes.every(({ silence, absent }) => !silence && absent.length === 0);
+  return doAnswer && isServed(boxes);
+}
+
+export function outlookText({ state, text }: Outlook): string {
+  return `${state}: ${text}`;
+}
+
+export function summaryOf(outlook: Outlook, boxes: readonly BoxLine[]): string {
+  if (outlook.state === "forming" || boxes.length === 0) return outlookText(outlook);
+  const nodes = boxes.flatMap(({ nodes }) => nodes);
+  const primaries = nodes.filter(({ slots }) => slots.length > 0).length;
+  const replicas = nodes.filter(({ primaryId }) => primaryId !== undefined).length;
+  const cluster = isServed(boxes) ? "ok" : nodes.some(({ isOk }) => isOk) ? "partly ok" : "down";
+  return `cluster ${cluster} | ${describeRoles(primaries, replicas)} | ${outlookText(outlook)}`;
+}
+
+/** Returns how to connect, and which ports to open. */
+export function adviceOf(
+  options: BoxOptions,
+  record: BoxRecord | undefined,
+  boxes: readonly BoxLine[],
+): string[] {
+  const { port, plainPort, bind, isWitness, secretFile } = options;
+  // A box runs more nodes while it stands in for another one.
+  const count = isWitness
+    ? 1
+    : PORTS_PER_BOX * Math.ceil((2 * (record?.nodeCount ?? 1)) / PORTS_PER_BOX);
+  const password = hasOwnPassword(options)
+    ? "the one that your settings give"
+    : `export REDISCLI_AUTH=$(${commandLine("secret", "--password", secretFile)})`;
+  const range = (first: number, length = count): string =>
+    length === 1 ? `${first}` : `${first}-${first + length - 1}`;
+  const hosts = boxes.filter((box) => !box.isWitness);
+  const names = hosts.length > 0 ? hosts.map(({ name }) => name) : options.list;
+  const own = boxes.find(({ isOwn }) => isOwn)?.name;
+  const target = isWitness ? splitName(names[0]!) : { host: bind, port };
+  const address = [...(target.host ? ["-h", target.host] : []), "-p", String(target.port)];
+  const host = own === undefined ? (bind ?? "127.0.0.1") : splitName(own).host;
+  const clients = [range(port), ...(plainPort === undefined ? [] : [range(plainPort)])];
+  const between = range(port + BOX_PORT_DISTANCE, count + busPortIncrement - BOX_PORT_DISTANCE);
+  return [
+    `Password         ${password}`,
+    `Connect with     ${commandLine("cli", "-c", ...address)}`,
+    `or any client    ${names.join(", ")}, in cluster mode`,
+    ...(plainPort === undefined || isWitness
+      ? []
+      : [`Plain port       redis://${nameOf(host, plainPort)}, like a single server`]),
+    `Firewall         allow TCP ${clients.join(" and ")} from clients and boxes, ${between} from boxes`,
+  ];
+}
+
+/** Shows a text that changes: in place on a terminal, and otherwise as a line for each change. */
+export class Progress {
+  private readonly line: StatusLine;
+  private last = "";
+
+  constructor(
+    { write, columns }: Pick<UpModules, "write" | "columns">,
+    private readonly stamp = () => "",
+  ) {
+    this.line = new StatusLine(write, columns);
+  }
+
+  show(text: string): void {
+    if (text === this.last) return;
+    this.last = text;
+    this.line.set(this.line.isTerminal ? visibleText(text) : this.stamp() + text);
+  }
+
+  print(text: string): void {
+    this.line.print(`${text.replace(/\n$/, "").replace(/^(?=.)/gm, this.stamp())}\n`);
+    this.clear();
+  }
+
+  clear(): void {
+    this.line.clear();
+    if (this.line.isTerminal) this.last = "";
+  }
+}
+
+export class BoxOutput {
+  private readonly progress: Progress;
+  private hasAdvised = false;
+
+  constructor(
+    private readonly options: BoxOptions,
+    private readonly directory: string,
+    modules: Pick<UpModules, "write" | "writeToFile" | "columns">,
+  ) {
+    const { write, writeToFile, columns } = modules;
+    // The journal and Docker add the time themselves.
+    const stamp = (): string => (writeToFile ? `${new Date().toISOString()} ` : "");
+    this.progress = new Progress({ write: writeToFile ?? write, columns }, stamp);
+  }
+
+  log(text: string): void {
+    this.progress.print(text);
+  }
+
+  greet(record: BoxRecord | undefined): void {
+    const { list, port, bind, isWitness } = this.options;
+    const what = isWitness ? "witness" : "box";
+    const where = `port ${port + BOX_PORT_DISTANCE}${bind === undefined ? "" : ` of ${bind}`}`;
+    const names = list.join(", ");
+    const start = record === undefined ? `A new ${what} starts` : `The ${what} starts again`;
+    this.log(`${start} in ${this.directory}. It listens on ${where}, and looks for ${names}.`);
+  }
+
+  /** `advice` is printed once, when the cluster is served. */
+  show(outlook: Outlook, boxes: readonly BoxLine[], advice: () => readonly string[]): void {
+    const isWhole =
+      outlook.state !== "forming" &&
+      boxes.some(({ isOwn, absent }) => isOwn && absent.length === 0);
+    if (!this.hasAdvised && isWhole && isServed(boxes)) {
+      this.hasAdvised = true;
+      const files = [
+        `Settings         ${join(this.directory, SITE_CONFIG)}`,
+        `Files and logs   ${this.directory}/<port>/`,
+      ];
+      this.log(["The cluster is running.", "", ...advice(), ...files, "", ""].join("\n"));
+    }
+    this.progress.show(summaryOf(outlook, boxes));
+  }
+}

@@ -1,0 +1,37 @@
+/** Finds the addresses at which the box of a name is dialled. */
+import { hostname } from "node:os";
+import { isLoopback, normalIp } from "../../base/ip.ts";
+import { splitName } from "../../keeper/site.ts";
+import { boxAddressesMax } from "./limits.ts";
+import type { LinkSettings } from "./settings.ts";
+
+/** Returns the best address first, and none if the name cannot be resolved. */
+export async function addressesFor(
+  name: string,
+  own: Pick<LinkSettings, "port" | "bind" | "resolve">,
+): Promise<string[]> {
+  const { host, port } = splitName(name);
+  if (normalIp(host) !== null) return [plainIp(host)];
+  const found = (await own.resolve(host).catch(() => [])).map(plainIp);
+  const { bind } = own;
+  // Debian gives the machine's own name the address 127.0.1.1, where a box with `--bind` does not listen. But boxes
+  // that share a machine through addresses of the loopback network may have names, too.
+  if (bind !== undefined && port === own.port && found.some(isLoopback)) {
+    if (!isLoopback(bind) || (found.includes("127.0.1.1") && isMachineName(host))) return [bind];
+  }
+  const isIpv6 = (address = ""): boolean => address.includes(":");
+  const rank = (address: string): number => Number(isIpv6(address) !== isIpv6(bind));
+  return [...new Set(found)]
+    .sort((left, right) => rank(left) - rank(right))
+    .slice(0, boxAddressesMax);
+}
+
+function isMachineName(host: string): boolean {
+  const firstLabel = (name: string): string => name.toLowerCase().replace(/\..*/, "");
+  return firstLabel(host) === firstLabel(hostname());
+}
+
+/** Returns the normal form, and an IPv4 address without `::ffff:`. */
+export function plainIp(address: string): string {
+  return (normalIp(address) ?? address).replace(/^::ffff:(?=\d+\.)/, "");
+}

@@ -1,0 +1,121 @@
+/** Keeps a link to the box of one name. Dialling runs in the background, so that no round waits for it. */
+import type { Answer, BoxReport } from "../../keeper/report.ts";
+import { splitName } from "../../keeper/site.ts";
+import { BOX_PORT_DISTANCE } from "../options.ts";
+import { addressesFor } from "./addresses.ts";
+import { OutgoingLink } from "./outgoing.ts";
+import { type LinkSettings, type Silence, silences } from "./settings.ts";
+
+/** When the addresses of a name fail in different ways, the first of these says the most. */
+const byWeight: readonly Silence[] = Object.values(silences);
+
+export class Contact {
+  private link: OutgoingLink | undefined;
+  private silence: Silence = silences.mute;
+  /** The links of the running dial, one for each address. A new array ends that dial. */
+  private attempts: OutgoingLink[] = [];
+  private timer: Timer | undefined;
+  private pauseMs: number;
+  private lookup: Promise<string[]> | undefined;
+  private resolvedAtMs = 0;
+  /** Settles when the first dial has ended, or has taken too long. */
+  private readonly firstDial = Promise.withResolvers<void>();
+  private isAwaited = true;
+
+  constructor(
+    private readonly name: string,
+    private readonly settings: LinkSettings,
+  ) {
+    this.pauseMs = settings.times.redialMs;
+    setTimeout(this.firstDial.resolve, settings.times.firstWaitMs).unref();
+    void this.dial();
+  }
+
+  get hasRemovedSecret(): boolean {
+    return this.link?.hasRemovedSecret ?? false;
+  }
+
+  async call(own: BoxReport): Promise<Answer> {
+    const { answerMs, redialMs } = this.settings.times;
+    const deadlineMs = performance.now() + answerMs;
+    if (this.isAwaited) await this.firstDial.promise;
+    this.isAwaited = false;
+    const { link, name: contact } = this;
+    if (link === undefined) return { contact, silence: this.silence };
+    void this.checkAddress(link);
+    const report = await link.call(own, deadlineMs - performance.now());
+    if (typeof report === "string") return { contact, silence: report };
+    // Not at the proof already: a box whose answers are useless would be dialled without a pause.
+    this.pauseMs = redialMs;
+    return { contact, report, ip: link.ip, ownIp: link.ownIp };
+  }
+
+  /** Dials now, unless the link is open. A running dial may be waiting for a packet that was lost. */
+  hurry(): void {
+    if (this.link !== undefined) return;
+    this.pauseMs = this.settings.times.redialMs;
+    void this.dial();
+  }
+
+  close(): void {
+    const { link } = this;
+    this.link = undefined;
+    link?.close();
+    this.stopDialling();
+    this.firstDial.resolve();
+  }
+
+  private stopDialling(): void {
+    clearTimeout(this.timer);
+    const { attempts } = this;
+    this.attempts = [];
+    for (const each of attempts) if (each !== this.link) each.close();
+  }
+
+  private async dial(): Promise<void> {
+    this.stopDialling();
+    const { attempts, settings } = this;
+    const port = splitName(this.name).port + BOX_PORT_DISTANCE;
+    for (const address of await this.resolve()) {
+      if (attempts !== this.attempts) return;
+      const link = new OutgoingLink(address, port, settings, () => this.onProven(link));
+      attempts.push(link);
+      void link.ended.then((silence) => link === this.link && this.onFailure(silence));
+      await Promise.race([link.ended, Bun.sleep(settings.times.headStartMs)]);
+    }
+    const reasons = await Promise.all(attempts.map(({ ended }) => ended));
+    if (attempts !== this.attempts) return;
+    this.onFailure(byWeight.find((each) => reasons.includes(each)) ?? silences.unresolved);
+  }
+
+  private onProven(link: OutgoingLink): void {
+    this.link = link;
+    this.stopDialling();
+    this.firstDial.resolve();
+    if (!this.isAwaited) this.settings.onNews();
+  }
+
+  private onFailure(silence: Silence): void {
+    this.link = undefined;
+    this.silence = silence;
+    this.firstDial.resolve();
+    this.timer = setTimeout(() => void this.dial(), this.pauseMs);
+    this.pauseMs = Math.min(2 * this.pauseMs, this.settings.times.redialMsMax);
+  }
+
+  /** Never two lookups at once: each occupies one of the runtime's few threads while the name server is silent. */
+  private resolve(): Promise<string[]> {
+    this.lookup ??= addressesFor(this.name, this.settings).finally(() => {
+      this.lookup = undefined;
+      this.resolvedAtMs = performance.now();
+    });
+    return this.lookup;
+  }
+
+  /** Ends a link to an address that the name no longer has. A failure of the name server ends none. */
+  private async checkAddress(link: OutgoingLink): Promise<void> {
+    if (performance.now() - this.resolvedAtMs < this.settings.times.resolveMs) return;
+    const addresses = await this.resolve();
+    if (addresses.length > 0 && !addresses.includes(link.ip)) link.close();
+  }
+}

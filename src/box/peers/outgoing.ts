@@ -1,0 +1,106 @@
+/** A link that this box has dialled, to one address. It uses `node:net`, because `Bun.connect` cannot be called off. */
+import { Socket } from "node:net";
+import { codeOf } from "../../io/system-error.ts";
+import type { BoxReport } from "../../keeper/report.ts";
+import { plainIp } from "./addresses.ts";
+import { Channel } from "./channel.ts";
+import { type LinkSettings, type Silence, silences } from "./settings.ts";
+
+/** A refusal takes one round trip. The search for a neighbour that is switched off takes longer. */
+const refusalMsMax = 900;
+
+export class OutgoingLink {
+  ownIp = "";
+  private readonly end = Promise.withResolvers<Silence>();
+  readonly ended = this.end.promise;
+  private readonly socket = new Socket();
+  private channel: Channel | undefined;
+  /** The calls that wait for their answers, in order. */
+  private readonly waiting: ((answer: BoxReport | Silence) => void)[] = [];
+  private silence: Silence | undefined;
+  private readonly proofTimer: Timer;
+
+  constructor(
+    readonly ip: string,
+    port: number,
+    { bind, secrets, times }: LinkSettings,
+    onProven: () => void,
+  ) {
+    const { socket } = this;
+    const startMs = performance.now();
+    const localAddress = bind?.includes(":") === ip.includes(":") ? bind : undefined;
+    this.proofTimer = setTimeout(() => this.close(), times.proofMs);
+    socket.on("connect", () => {
+      this.ownIp = plainIp(socket.localAddress ?? "");
+      socket.setNoDelay(true);
+      this.channel = new Channel("connecting", secrets, {
+        write: (bytes) => socket.write(bytes),
+        onProven: () => {
+          clearTimeout(this.proofTimer);
+          onProven();
+        },
+        onReport: (report) => this.onReport(report),
+        onFault: (silence) => this.close(silence),
+      });
+    });
+    socket.on("data", (chunk: Buffer) => this.channel?.receive(chunk));
+    socket.on("end", () => this.close());
+    socket.on("error", async (error) => {
+      if (this.channel !== undefined || codeOf(error) === "ECONNRESET") return this.close();
+      // The runtime reports most failures as a refusal.
+      const mayBeRefusal =
+        codeOf(error) === "ECONNREFUSED" && performance.now() - startMs < refusalMsMax;
+      const isRefusal = mayBeRefusal && (await hasRoute(ip, port));
+      this.close(isRefusal ? silences.refused : silences.unreachable);
+    });
+    try {
+      socket.connect({ host: ip, port, ...(localAddress && { localAddress }) });
+    } catch {
+      // The port does not exist.
+      this.close(silences.unreachable);
+    }
+  }
+
+  get hasRemovedSecret(): boolean {
+    return this.channel?.hasRemovedSecret ?? false;
+  }
+
+  /** Only for a proven link. It ends when the answer is late, so no later call can get that answer. */
+  call(report: BoxReport, withinMs: number): Promise<BoxReport | Silence> {
+    if (this.silence !== undefined) return Promise.resolve(this.silence);
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => this.close(), withinMs);
+      this.waiting.push((answer) => {
+        clearTimeout(timer);
+        resolve(answer);
+      });
+      this.channel?.send(report);
+    });
+  }
+
+  close(silence: Silence = silences.mute): void {
+    this.silence ??= silence;
+    clearTimeout(this.proofTimer);
+    this.channel?.end();
+    this.socket.destroy();
+    this.end.resolve(silence);
+    for (const waiting of this.waiting.splice(0)) waiting(silence);
+  }
+
+  private onReport(report: BoxReport): void {
+    const waiting = this.waiting.shift();
+    if (waiting === undefined) this.close(silences.stranger);
+    else waiting(report);
+  }
+}
+
+/** Connecting a datagram socket asks the table of routes, and sends nothing. */
+async function hasRoute(ip: string, port: number): Promise<boolean> {
+  try {
+    const hostname = ip.includes(":") ? "::" : "0.0.0.0";
+    (await Bun.udpSocket({ hostname, connect: { hostname: ip, port } })).close();
+    return true;
+  } catch {
+    return false;
+  }
+}

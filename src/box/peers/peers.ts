@@ -1,0 +1,68 @@
+/**
+ * The connections between boxes. The only request is "here is my report, give me yours". Each box dials the ones that it
+ * calls and keeps these links, so two boxes have one for each direction.
+ */
+
+import { addressesOf } from "../../io/net/addresses.ts";
+import type { Answer, BoxReport } from "../../keeper/report.ts";
+import { plainIp } from "./addresses.ts";
+import { Callers } from "./callers.ts";
+import { Contact } from "./contact.ts";
+import { boxLinkTimes } from "./limits.ts";
+import { type LinkSettings, silences } from "./settings.ts";
+
+type ForTests = "resolve" | "times";
+export type PeersOptions = Omit<LinkSettings, ForTests> & Partial<Pick<LinkSettings, ForTests>>;
+
+const allAddresses: readonly string[] = ["*", "0.0.0.0", "::"];
+
+export class Peers {
+  private readonly contacts = new Map<string, Contact>();
+  private readonly callers: Callers;
+  private isClosed = false;
+
+  /** Returns the reason if the box port cannot be opened. */
+  static open(options: PeersOptions): Peers | string {
+    const bind = plainIp(options.bind ?? "*");
+    const peers = new Peers({
+      resolve: addressesOf,
+      times: boxLinkTimes,
+      ...options,
+      bind: allAddresses.includes(bind) ? undefined : bind,
+    });
+    return peers.callers.listen() ?? peers;
+  }
+
+  private constructor(private readonly settings: LinkSettings) {
+    this.callers = new Callers(settings, () => {
+      // The caller may have just started. Which of the names is its own is not known.
+      for (const contact of this.contacts.values()) contact.hurry();
+      settings.onNews();
+    });
+  }
+
+  /** Returns an answer for each name, in their order, within a second. Links to other names are closed. */
+  async call(names: readonly string[], report: BoxReport): Promise<Answer[]> {
+    if (this.isClosed) return names.map((contact) => ({ contact, silence: silences.mute }));
+    const { contacts, settings } = this;
+    for (const [name, contact] of contacts) {
+      if (names.includes(name) && !contact.hasRemovedSecret) continue;
+      contact.close();
+      contacts.delete(name);
+    }
+    return await Promise.all(
+      names.map((name) => {
+        const contact = contacts.get(name) ?? new Contact(name, settings);
+        contacts.set(name, contact);
+        return contact.call(report);
+      }),
+    );
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.callers.close();
+    for (const contact of this.contacts.values()) contact.close();
+    this.contacts.clear();
+  }
+}

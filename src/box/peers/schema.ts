@@ -1,0 +1,110 @@
+/**
+ * Checks what another box has sent, or what this one has stored. Unknown fields are dropped, because a later release may
+ * have added them.
+ */
+import * as z from "zod/mini";
+import { toByteText } from "../../base/bytes.ts";
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { PORT_MAX } from "../../base/ip.ts";
+import { printableUnicode } from "../../base/printable.ts";
+import type { AbsentNode, BoxReport, NodeReport } from "../../keeper/report.ts";
+import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
+import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
+
+/** Also demands the optional fields, which would otherwise be dropped without a word from the compiler. */
+function fields<Type>(
+  shape: { [Key in keyof Required<Type>]: z.ZodMiniType<Type[Key]> },
+): z.ZodMiniType<Type> {
+  return z.object(shape as z.core.$ZodShape) as z.ZodMiniType<Type>;
+}
+
+function listOf<Type>(item: z.ZodMiniType<Type>, most = boxListLengthMax): z.ZodMiniType<Type[]> {
+  return z.array(item).check(z.maxLength(most));
+}
+
+const count = z.int().check(z.gte(0));
+const port = count.check(z.lte(PORT_MAX));
+const slot = count.check(z.lt(SLOT_COUNT));
+const bytes = z.custom<number>((value) => typeof value === "number" && !Number.isNaN(value));
+const flag = z.boolean();
+
+/** Names and IDs are compared, so a bad one cannot be repaired. */
+const word = z.string().check(z.maxLength(boxTextLengthMax), z.regex(/^[^\p{C}\p{Z}]*$/u));
+/** A sentence is only shown. It may quote any error, which is no reason to refuse the report. */
+const sentence = z.pipe(
+  z.string(),
+  z.transform((text) => printableUnicode(toByteText(text.slice(0, boxTextLengthMax)))),
+);
+
+const ranges = listOf(
+  z.object({ first: slot, last: slot }).check(z.refine(({ first, last }) => first <= last)),
+  SLOT_COUNT,
+);
+
+const shape = fields<Shape>({ shards: z.optional(count), replicas: z.optional(count) });
+
+const member = fields<Member>({
+  id: word,
+  name: word,
+  joinedAs: word,
+  generation: count,
+  isWitness: flag,
+  version: count,
+  state: z.enum(["member", "leaving", "gone"]),
+});
+
+export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
+  id: word,
+  shape,
+  seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
+  members: listOf(member),
+  wasWhole: flag,
+  abandoned: listOf(word),
+});
+
+const node = fields<NodeReport>({
+  id: word,
+  port,
+  isOk: flag,
+  isSynchronized: flag,
+  hasKeys: flag,
+  isMoving: flag,
+  usedBytes: bytes,
+  limitBytes: bytes,
+  evicts: flag,
+  isPaused: flag,
+  primaryId: z.optional(word),
+  slots: ranges,
+  hasOpenSlots: flag,
+  unowned: ranges,
+  layout: z.number(),
+});
+
+const absentNode = fields<AbsentNode>({
+  port,
+  reason: z.catch(z.enum(["starting", "loading", "down"]), "down"),
+});
+
+export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
+  id: word,
+  runId: word,
+  name: z.optional(word),
+  port,
+  isWitness: flag,
+  list: listOf(word),
+  shape,
+  proposal: z.optional(word),
+  site: z.optional(siteSchema),
+  nodes: listOf(node),
+  absent: listOf(absentNode),
+  freeBytes: bytes,
+  ownerIds: z.optional(listOf(word)),
+  reachedIds: z.optional(listOf(word)),
+  nodeTimeoutMs: z.optional(count),
+  hasOwnPassword: z.optional(flag),
+  wantsRestart: flag,
+  wantsTurn: flag,
+  backs: z.optional(word),
+  doing: z.optional(sentence),
+  problem: z.optional(sentence),
+});

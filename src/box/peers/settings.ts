@@ -1,0 +1,35 @@
+/** What the parts of `Peers` share. */
+
+import type { BoxReport } from "../../keeper/report.ts";
+import { faultTexts } from "../../secret/sealed.ts";
+import type { Secrets } from "../../secret/secret.ts";
+import type { boxLinkTimes } from "./limits.ts";
+
+export interface LinkSettings {
+  /** The first client port. */
+  readonly port: number;
+  /** The address to listen on and to dial from. Without it, all addresses. */
+  readonly bind?: string | undefined;
+  readonly secrets: () => Secrets;
+  /** Answers the call of a box at `ip`. */
+  readonly onCall: (report: BoxReport, ip: string) => BoxReport;
+  /** A link has come up, so the next round should begin early. */
+  readonly onNews: () => void;
+  readonly log: (text: string) => void;
+  readonly resolve: (host: string) => Promise<readonly string[]>;
+  readonly times: typeof boxLinkTimes;
+}
+
+/** Each follows the name of a box in a sentence. The earlier ones say more. */
+export const silences = {
+  otherSecret: faultTexts["wrong-secret"],
+  unreadable: "sends a report that this version of Atoll cannot read",
+  altered: faultTexts.altered,
+  stranger: "is not an Atoll box",
+  refused: "refuses the connection",
+  mute: "does not answer",
+  unreachable: "cannot be reached",
+  unresolved: "cannot be resolved",
+} as const;
+
+export type Silence = (typeof silences)[keyof typeof silences];

@@ -1,0 +1,219 @@
+/**
+ * The operator's settings for the nodes of a box: `site.conf`, and the options after "--". They are checked early, because
+ * a new box starts its nodes only when all boxes are there, and a restart must not stop nodes that cannot return.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { parseAclFile } from "../acl/files.ts";
+import { attempt } from "../base/attempt.ts";
+import { fromByteText, toByteText } from "../base/bytes.ts";
+import { PORT_MAX } from "../base/ip.ts";
+import { cleanText } from "../base/saved-text.ts";
+import { busPortIncrement } from "../cluster/limits.ts";
+import { parseCommandLine } from "../config/command-line.ts";
+import { Configuration } from "../config/configuration.ts";
+import { type ConfigEnvironment, success } from "../config/directive.ts";
+import { findDirective } from "../config/directives.ts";
+import { loadFailureText } from "../config/errors.ts";
+import { loadConfiguration } from "../config/load.ts";
+import { splitArguments } from "../config/quoting.ts";
+import { configEnvironment } from "../io/files/disk.ts";
+import { lineThatExplains } from "../supervisor/node.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";
+import { SITE_CONFIG } from "./paths.ts";
+
+const ITS_OWN = "the box sets it";
+const FROM_SECRET = "it follows from --secret-file";
+const SAME_FOR_ALL = "all nodes of the box would get the same port";
+const NO_TLS = "a site has no TLS, except for http-tls; use a private network or a VPN";
+
+/** Directives that would break the site, each with what to do instead. */
+const RESERVED: ReadonlyMap<string, string> = new Map([
+  ...["port", "dir", "bind"].map((name) => [name, `use --${name} of atoll up`] as const),
+  ["bind-source-addr", "use --bind of atoll up"],
+  ["cluster-plain-port", "use --plain-port of atoll up"],
+  ["cluster-node-timeout", "use --node-timeout of atoll up"],
+  ["cluster-witness", "use --witness of atoll up"],
+  ["daemonize", "use --detach of atoll up"],
+  ...reserve(FROM_SECRET, "cluster-bus-secret-file cluster-secret-users"),
+  ...reserve(FROM_SECRET, "masterauth masteruser primaryauth primaryuser"),
+  ...reserve(SAME_FOR_ALL, "cluster-port cluster-announce-port cluster-announce-bus-port"),
+  ...reserve(SAME_FOR_ALL, "cluster-announce-client-port"),
+  ...reserve(NO_TLS, "tls-port tls-cluster tls-replication cluster-plain-tls-port"),
+  ...reserve(NO_TLS, "cluster-announce-tls-port cluster-announce-client-tls-port"),
+  ["cluster-bus-accept-open", "the bus of a site is always closed"],
+  [
+    "rename-command",
+    "boxes and replicas need the usual names; an ACL rule such as -flushall forbids a command",
+  ],
+  ...reserve(ITS_OWN, "cluster-enabled cluster-config-file cluster-bus-site cluster-replicas-vote"),
+  ...reserve(ITS_OWN, "cluster-allow-replica-migration pidfile supervised"),
+  ...reserve("the boxes choose the replicas", "replicaof slaveof"),
+  ...reserve("a box runs no sentinel", "sentinel"),
+]);
+
+function reserve(reason: string, names: string): [string, string][] {
+  return names.split(" ").map((name) => [name, reason]);
+}
+
+export function directiveOf(line: string): string {
+  return splitArguments(line.trim())?.[0]?.toLowerCase() ?? "";
+}
+
+export function isReserved(line: string): boolean {
+  return RESERVED.has(directiveOf(line));
+}
+
+export function siteConfigLines(directory: string): string[] {
+  return cleanText(attempt(() => readFileSync(join(directory, SITE_CONFIG), "latin1")) ?? "").split(
+    "\n",
+  );
+}
+
+interface Settings {
+  readonly settings: Configuration;
+  /** The directives that they name. */
+  readonly names: readonly string[];
+}
+
+/** Returns the settings as the first node would read them, or what is wrong with them. */
+function readSettings(directory: string, options: BoxOptions): Settings | string {
+  const line = parseCommandLine(options.serverArguments.map(toByteText));
+  if (line.path !== undefined || line.readsStandardInput) {
+    return `only options such as --maxmemory 1gb may follow "--"; a file's lines belong in ${join(directory, SITE_CONFIG)}`;
+  }
+  const texts = new Map([['the options after "--"', line.options]]);
+  const real = configEnvironment(() => true);
+  const nodeDirectory = toByteText(resolve(directory, String(options.port)));
+  const environment: ConfigEnvironment = {
+    ...real,
+    changeDirectory: success,
+    // The directories of the box and of the node may not exist yet.
+    logFileFault: (path) => {
+      const file = resolve(nodeDirectory, path);
+      const isOwn = [nodeDirectory, dirname(nodeDirectory)].includes(dirname(file));
+      return isOwn ? undefined : real.logFileFault(file);
+    },
+    expandPattern: (pattern) => real.expandPattern(resolve(nodeDirectory, pattern)),
+    readFile: (path) => {
+      const file = real.readFile(resolve(nodeDirectory, path));
+      if (file.ok) texts.set(fromByteText(resolve(nodeDirectory, path)), cleanText(file.value));
+      return file;
+    },
+  };
+  const path = resolve(directory, SITE_CONFIG);
+  const settings = new Configuration(
+    { directory: nodeDirectory, isSentinel: false },
+    { environment },
+  );
+  const failure = loadConfiguration(settings, {
+    path: existsSync(path) ? toByteText(path) : undefined,
+    options: line.options,
+  });
+  const lines = [...texts].flatMap(([source, text]) =>
+    text.split("\n").map((each) => ({ source, name: directiveOf(each) })),
+  );
+  for (const { source, name } of lines) {
+    const isIdle = name.startsWith("tls-") && !settings.get("http-tls");
+    const reason = RESERVED.get(name) ?? (isIdle ? NO_TLS : undefined);
+    if (reason !== undefined) return `${name} cannot be set in ${source}: ${reason}`;
+  }
+  const problem = failure
+    ? lineThatExplains(loadFailureText(failure).text)
+    : (socketProblem(settings, nodeDirectory) ??
+      usersProblem(settings, nodeDirectory) ??
+      certificateProblem(settings));
+  if (problem !== undefined) return `the nodes would not start: ${fromByteText(problem)}`;
+  const names = lines.map(({ name }) => name).filter((name) => findDirective(name) !== undefined);
+  if (names.includes("appendonly") && !settings.get("appendonly") && !names.includes("save")) {
+    return 'with appendonly no the nodes would store nothing; also set save, such as save 60 1, or save "" if you mean that';
+  }
+  return { settings, names: [...new Set(names)] };
+}
+
+function socketProblem(settings: Configuration, nodeDirectory: string): string | undefined {
+  const path = settings.get("unixsocket");
+  return path === "" ||
+    (dirname(resolve(nodeDirectory, path)) === nodeDirectory && !path.startsWith("/"))
+    ? undefined
+    : "they cannot share one unixsocket; a name without a directory gives each its own";
+}
+
+function usersProblem(settings: Configuration, nodeDirectory: string): string | undefined {
+  const path = settings.get("aclfile");
+  if (path === "") return undefined;
+  const { users, includedUsers } = settings.fileOnly;
+  if (users.length + includedUsers.length > 0) return "there are both user lines and an aclfile";
+  if (dirname(resolve(nodeDirectory, path)) === nodeDirectory) {
+    return `the aclfile must be outside their directories, which come and go; for example ../users.acl`;
+  }
+  const file = settings.environment.readFile(path);
+  if (!file.ok) return `cannot read the aclfile ${resolve(nodeDirectory, path)}: ${file.error}`;
+  const parsed = parseAclFile(
+    path,
+    file.value,
+    settings.get("acl-pubsub-default"),
+    () => undefined,
+  );
+  return parsed.ok ? undefined : parsed.error;
+}
+
+function certificateProblem(settings: Configuration): string | undefined {
+  if (!settings.get("http-tls")) return undefined;
+  const name = (["tls-cert-file", "tls-key-file"] as const).find(
+    (each) => !settings.environment.readFile(settings.get(each)).ok,
+  );
+  return name && `http-tls needs a ${name} that can be read`;
+}
+
+export function settingsProblem(directory: string, options: BoxOptions): string | undefined {
+  const read = readSettings(directory, options);
+  return typeof read === "string"
+    ? read
+    : httpPortsProblem(read.settings.get("http-port"), options);
+}
+
+function httpPortsProblem(first: number, options: BoxOptions): string | undefined {
+  if (first === 0) return undefined;
+  const { port, plainPort, dashboardPort } = options;
+  const last = first + PORTS_PER_BOX - 1;
+  const others = [
+    port,
+    port + BOX_PORT_DISTANCE,
+    port + busPortIncrement,
+    plainPort,
+    dashboardPort,
+  ];
+  const isTaken = others.some((other) => other && Math.abs(other - first) < PORTS_PER_BOX);
+  if (last <= PORT_MAX && !isTaken) return undefined;
+  const reason = isTaken ? "the box needs some of them" : `the last port is ${PORT_MAX}`;
+  return `http-port counts up from ${first} to ${last} for the nodes, but ${reason}`;
+}
+
+/** Returns the options for the node on this port. Throws if the settings have become wrong since the box has started. */
+export function argumentsOf(directory: string, options: BoxOptions, port: number): string[] {
+  const read = readSettings(directory, options);
+  if (typeof read === "string") throw new Error(read);
+  const first = read.settings.get("http-port");
+  const own = first === 0 ? [] : ["--http-port", String(first + port - options.port)];
+  return [...options.serverArguments, ...own];
+}
+
+/** Returns true if the password of `default` does not follow from the secret. */
+export function hasOwnPassword(options: BoxOptions): boolean {
+  const read = readSettings(options.directory, options);
+  if (typeof read === "string") return false;
+  const { settings } = read;
+  const { users, includedUsers } = settings.fileOnly;
+  const file = settings.environment.readFile(settings.get("aclfile"));
+  const lines = [...users, ...includedUsers].map((words) => `user ${words.join(" ")}`);
+  const text = [...lines, file.ok ? cleanText(file.value) : ""].join("\n");
+  return (
+    settings.get("requirepass") !== "" || /^\s*user\s+default\s(?:.*\s)?(?:[>#]|off\b)/m.test(text)
+  );
+}
+
+export function givenDirectives(directory: string, options: BoxOptions): readonly string[] {
+  const read = readSettings(directory, options);
+  return typeof read === "string" ? [] : read.names;
+}

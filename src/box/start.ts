@@ -1,0 +1,108 @@
+/** `atoll up --join`: checks everything that can be checked before the box runs. `box.ts` does the rest. */
+import { resolve } from "node:path";
+import { attempt, messageOf } from "../base/attempt.ts";
+import { PORT_MAX } from "../base/ip.ts";
+import { compileHostCode } from "../io/process/compiler-policy.ts";
+import { sizeOf } from "../keeper/shape.ts";
+import type { BoxRecord } from "../keeper/site.ts";
+import { readSecrets, SecretWatcher } from "../secret/secret-file.ts";
+import { probeDisk } from "../supervisor/directory.ts";
+import { lockDirectory, lockedText } from "../supervisor/lock.ts";
+import { fail, type UpModules } from "../supervisor/modules.ts";
+import { NodeProcess } from "../supervisor/node.ts";
+import { addedPortsProblem, busPortsProblem } from "../supervisor/port-ranges.ts";
+import { boxPortProblem } from "../supervisor/ports.ts";
+import { NodeStop } from "../supervisor/stop.ts";
+import { Box } from "./box.ts";
+import { detach } from "./detach.ts";
+import { endedText, matchFolder, writeBoxFile } from "./folder.ts";
+import { ensureSiteConfig } from "./node-config.ts";
+import { listenProblem, placesOf, portsOf, withoutOtherPort } from "./nodes.ts";
+import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
+import { settingsProblem } from "./settings.ts";
+
+/** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
+export async function startBox(options: BoxOptions, modules: UpModules): Promise<number> {
+  const directory = resolve(options.directory);
+  // This comes before the lock, which would leave a file in a directory that is refused.
+  const early = matchFolder(directory, options);
+  if (typeof early === "string") return fail(modules, early);
+  if (early?.hasEnded) return await endAgain(directory, options, early, modules);
+  const secretFile = resolve(options.secretFile);
+  const read = readSecrets(secretFile);
+  if ("problem" in read) return fail(modules, read.problem);
+  // A member must return also with a full disk: its nodes may still run, or serve reads.
+  const problem = settingsProblem(directory, options) ?? (early ? undefined : probeDisk(directory));
+  if (problem !== undefined) return fail(modules, problem);
+
+  const lock = lockDirectory(directory);
+  if (!lock.held) return fail(modules, lockedText(options.directory, lock.holder, "box"));
+  const record = prepare(directory, options);
+  if (typeof record === "string" || options.detach) {
+    lock.release();
+    return typeof record === "string"
+      ? fail(modules, record)
+      : await detach(options.directory, modules);
+  }
+  // Each round runs the same code, for months.
+  compileHostCode();
+  const secrets = new SecretWatcher(secretFile, read.secrets);
+  const box = new Box({ options, directory, record, secrets }, modules);
+  const outcome = await box.run().finally(lock.release);
+  return typeof outcome === "number" ? outcome : fail(modules, outcome.runAgain());
+}
+
+/** Returns the record, undefined for a new box, or why the box cannot start. The caller holds the lock. */
+function prepare(directory: string, options: BoxOptions): BoxRecord | string | undefined {
+  const record = matchFolder(directory, options);
+  if (typeof record === "string") return record;
+  try {
+    const problem = portsProblem(directory, options, record);
+    if (problem !== undefined) return record ? withoutOtherPort(problem) : problem;
+    ensureSiteConfig(directory);
+  } catch (error) {
+    return `cannot write to ${directory}: ${messageOf(error)}`;
+  }
+  if (record !== undefined) attempt(() => writeBoxFile(directory, options, record));
+  return record;
+}
+
+function portsProblem(
+  directory: string,
+  options: BoxOptions,
+  record: BoxRecord | undefined,
+): string | undefined {
+  const { bind, port, shape, isWitness } = options;
+  const boxes = Array.from({ length: Math.max(3, options.list.length) }, () => ({
+    isWitness: false,
+  }));
+  const count = record?.nodeCount ?? (isWitness ? 1 : sizeOf(shape, boxes).nodesPerHost);
+  const ports = portsOf(options, count);
+  const boxPort = port + BOX_PORT_DISTANCE;
+  for (const use of ["plain", "dashboard"] as const) {
+    const first = options[`${use}Port`] || PORT_MAX + 1;
+    if (first > boxPort || boxPort >= first + count) continue;
+    return `port ${boxPort} is for the other boxes; choose another --${use}-port`;
+  }
+  const idle = placesOf(directory, options, count).filter((place) => !NodeProcess.search(place));
+  return (
+    busPortsProblem(ports) ??
+    addedPortsProblem(ports) ??
+    listenProblem(idle, bind) ??
+    boxPortProblem(bind ?? "0.0.0.0", boxPort)
+  );
+}
+
+/** The box may have been killed before it had stopped its nodes. */
+async function endAgain(
+  directory: string,
+  options: BoxOptions,
+  record: BoxRecord,
+  modules: UpModules,
+): Promise<number> {
+  const places = placesOf(directory, options, record.nodeCount);
+  const running = places.flatMap((place) => NodeProcess.search(place) ?? []);
+  const isStopped = await new NodeStop(running, modules.write).run();
+  modules.write(`${endedText(directory)}\n`);
+  return isStopped ? 0 : 1;
+}

@@ -1,0 +1,116 @@
+/** Performs the keeper's steps on a node of this box. The keeper has decided on an earlier look, so each looks again. */
+import { messageOf } from "../base/attempt.ts";
+import { manualFailoverTimeoutMs } from "../cluster/limits.ts";
+import type { Step } from "../keeper/effects.ts";
+import { type NodeReport, reportOf } from "../keeper/report.ts";
+import { poll } from "../remote/poll.ts";
+import type { SlotRange } from "../resp/node-lines.ts";
+import { recordsIn } from "../resp/reply.ts";
+import { isRunningJob, type NodeLink } from "./look.ts";
+
+export type NodeStep = Exclude<Step, { kind: "restart" }>;
+
+export interface StepModules {
+  readonly link: Pick<NodeLink, "look" | "call" | "failure">;
+  /** Stops the node and deletes its directory. */
+  readonly remove: () => Promise<void>;
+}
+
+const POLL_MS = 50;
+const KNOWN_WITHIN_MS = 3000;
+const SILENCE_MS_MAX = 10_000;
+/** The node gives up by itself; an election that has begun by then may still be won. */
+const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
+
+/** Resolves when the step has ended, with the reason if it has failed. */
+export async function takeStep(step: NodeStep, modules: StepModules): Promise<string | undefined> {
+  try {
+    const node = await lookFor(step, modules.link);
+    if (node === "loading") return "the node is loading its data";
+    if (node === "silent") return modules.link.failure;
+    return await perform(step, reportOf(node), modules);
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/** A new node needs a moment to learn of the other node of a step. If the step failed for that, the keeper would wait long. */
+async function lookFor(step: NodeStep, link: StepModules["link"]): ReturnType<NodeLink["look"]> {
+  const otherId =
+    step.kind === "replicate" ? step.primaryId : step.kind === "move" ? step.targetId : undefined;
+  let node!: Awaited<ReturnType<NodeLink["look"]>>;
+  const isKnown = async (): Promise<boolean> => {
+    node = await link.look();
+    if (typeof node === "string" || otherId === undefined) return true;
+    return node.view.some(({ id, isPrimary }) => id === otherId && isPrimary);
+  };
+  await poll(isKnown, KNOWN_WITHIN_MS, POLL_MS);
+  return node;
+}
+
+async function perform(
+  step: NodeStep,
+  node: NodeReport,
+  { link, remove }: StepModules,
+): Promise<string | undefined> {
+  const send = (...words: string[]): Promise<undefined> =>
+    link.call("CLUSTER", ...words).then(() => undefined);
+  const isEmpty =
+    node.primaryId === undefined && node.slots.length === 0 && !node.hasKeys && !node.isMoving;
+  const notEmpty = "the node is no longer an empty primary";
+  switch (step.kind) {
+    case "replicate":
+      return isEmpty ? send("REPLICATE", step.primaryId) : notEmpty;
+    case "release":
+      if (node.primaryId !== step.primaryId) return "the node no longer follows that primary";
+      return send("REPLICATE", "NO", "ONE");
+    case "failover":
+      return node.primaryId === undefined ? undefined : failOver(node, link);
+    case "move":
+      return move(step.slots, step.targetId, link);
+    case "claim":
+      return send("ADDSLOTSRANGE", ...rangeWords(step.slots));
+    case "removeNode":
+      return isEmpty ? remove().then(() => undefined) : notEmpty;
+  }
+}
+
+function rangeWords(slots: readonly SlotRange[]): string[] {
+  return slots.flatMap(({ first, last }) => [String(first), String(last)]);
+}
+
+async function failOver(node: NodeReport, link: StepModules["link"]): Promise<string | undefined> {
+  // It would pause its primary's writes for seconds, and then give up.
+  if (!node.isSynchronized) return "the replica is not in sync with its primary";
+  await link.call("CLUSTER", "FAILOVER");
+  const isPrimary = async (): Promise<boolean> => {
+    const now = await link.look();
+    return typeof now === "object" && reportOf(now).primaryId === undefined;
+  };
+  if (await poll(isPrimary, PROMOTED_WITHIN_MS, POLL_MS)) return undefined;
+  return "the replica did not catch up with its primary in time, or got too few votes";
+}
+
+async function move(
+  slots: readonly SlotRange[],
+  targetId: string,
+  link: StepModules["link"],
+): Promise<string | undefined> {
+  const jobs = async () => recordsIn(await link.call("CLUSTER", "GETSLOTMIGRATIONS"));
+  const earlier = new Set((await jobs()).map((job) => job.get("name")));
+  await link.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...rangeWords(slots), "NODE", targetId);
+  for (;;) {
+    // The job continues while a busy node does not reply.
+    let list: Map<string, string>[] | undefined;
+    const isAnswered = async (): Promise<boolean> => {
+      list = await jobs().catch(() => undefined);
+      return list !== undefined;
+    };
+    if (!(await poll(isAnswered, SILENCE_MS_MAX, POLL_MS))) return "the node does not reply";
+    const job = list?.findLast((each) => !earlier.has(each.get("name")));
+    if (job === undefined) return "the node has restarted";
+    if (job.get("state") === "success") return undefined;
+    if (!isRunningJob(job)) return job.get("message") || job.get("state");
+    await Bun.sleep(POLL_MS);
+  }
+}

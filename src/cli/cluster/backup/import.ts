@@ -1,0 +1,115 @@
+/** `import`: moves or copies all keys of a single server into the cluster. */
+
+import { messageOf } from "../../../base/attempt.ts";
+import { keyHashSlot } from "../../../base/hash-slot.ts";
+import { infoNumber } from "../../../resp/info-fields.ts";
+import type { Reply } from "../../../resp/reply.ts";
+import { ServerConnection } from "../../client/connection.ts";
+import { checkCluster } from "../check/check.ts";
+import { addressIn, parseAddress } from "../manager/addresses.ts";
+import type { ClusterManager } from "../manager/manager.ts";
+import { isPlainPort, ManagedNode } from "../manager/node.ts";
+import { reportAllDifferences } from "../move/libraries.ts";
+import { loginFor, MIGRATE_TIMEOUT_MS } from "../move/move-slot.ts";
+
+const KEYS_PER_SCAN = "1000";
+
+export async function importKeys(
+  manager: ClusterManager,
+  args: readonly string[],
+): Promise<boolean> {
+  const { clusterOptions } = manager;
+  const { host, port } = addressIn(manager, args);
+  const from =
+    clusterOptions.get("from") ??
+    manager.fail("[ERR] Option '--cluster-from' is required for subcommand 'import'.\n");
+  const address =
+    parseAddress(from) ??
+    manager.fail(
+      "[ERR] Invalid --cluster-from host. You need to pass a valid address (ie. 120.0.0.1:7000).\n",
+    );
+  const source = new ManagedNode(address.host, address.port);
+  manager.log("info", `>>> Importing data from ${source.address} to cluster ${host}:${port}\n`);
+  await manager.load({ host, port });
+  if (!(await checkCluster(manager)) || !(await connectSource(manager, source))) return false;
+  const info = await callSource(manager, source, "INFO");
+  if (info === undefined) return false;
+  if (infoNumber(info.text, "cluster_enabled") === 1) {
+    return manager.refuse("[ERR] The source node should not be a cluster node.\n");
+  }
+  if (isPlainPort(info.text)) {
+    return manager.refuse(
+      "[ERR] The source is the plain port of a cluster node, not a single server.\n",
+    );
+  }
+  const size = await callSource(manager, source, "DBSIZE");
+  if (size === undefined) return false;
+  for (const primary of manager.primaries) await reportAllDifferences(manager, source, primary);
+  manager.log("warning", `*** Importing ${size.text} keys from DB 0\n`);
+  manager.beginProgress("Importing", Number(size.text), "keys");
+  const isDone = await moveAll(manager, source);
+  if (isDone) manager.progress?.finish();
+  manager.progress = undefined;
+  return isDone;
+}
+
+async function connectSource(manager: ClusterManager, source: ManagedNode): Promise<boolean> {
+  const { clusterOptions, options } = manager;
+  const { host, port } = source;
+  try {
+    source.connection = await ServerConnection.open({ host, port, family: options.family });
+  } catch (error) {
+    const reason = messageOf(error);
+    manager.printError(`Could not connect to Redis at ${source.address}: ${reason}.\n`);
+    return false;
+  }
+  const user = clusterOptions.get("from-user");
+  const password = clusterOptions.get("from-pass");
+  if (password === undefined) return true;
+  const login = user === undefined ? [password] : [user, password];
+  const reply = await manager.tryCall(source, "AUTH", ...login);
+  if (reply?.type === "status") return true;
+  manager.printError(`AUTH failed: ${reply?.text}\n`);
+  return false;
+}
+
+async function callSource(
+  manager: ClusterManager,
+  source: ManagedNode,
+  ...args: string[]
+): Promise<Reply | undefined> {
+  const reply = await manager.tryCall(source, ...args);
+  if (reply?.type !== "error") return reply;
+  manager.log("error", `Source ${source.address} replied with error:\n${reply.text}\n`);
+  return undefined;
+}
+
+/** Prints a line for each key, or shows the progress on a terminal. */
+async function moveAll(manager: ClusterManager, source: ManagedNode): Promise<boolean> {
+  const { clusterOptions, output, primaries, progress } = manager;
+  const timeout = String(Math.trunc(manager.number("timeout", MIGRATE_TIMEOUT_MS)));
+  const options = [
+    ...loginFor(manager),
+    ...(clusterOptions.has("copy") ? ["COPY"] : []),
+    ...(clusterOptions.has("replace") ? ["REPLACE"] : []),
+  ];
+  let cursor = "0";
+  do {
+    const found = await callSource(manager, source, "SCAN", cursor, "COUNT", KEYS_PER_SCAN);
+    if (found === undefined) return false;
+    cursor = found.items[0]?.text ?? "0";
+    for (const { text: key } of found.items[1]?.items ?? []) {
+      const slot = keyHashSlot(key);
+      const target = primaries.find(({ slots }) => slots.has(slot));
+      if (target === undefined) return false;
+      if (progress === undefined) output.print(`Migrating ${key} to ${target.address}: `);
+      const place = [target.host, String(target.port), key, "0", timeout];
+      if ((await callSource(manager, source, "MIGRATE", ...place, ...options)) === undefined) {
+        return false;
+      }
+      if (progress === undefined) manager.log("success", "OK\n");
+      else progress.advance(1);
+    }
+  } while (cursor !== "0");
+  return true;
+}

@@ -1,0 +1,74 @@
+/**
+ * `--progress`: lines of JSON for a program that follows a command. That program ends the command by SIGINT or SIGTERM,
+ * or by its own end; the slot that is moving is then completed first. A second SIGINT ends it at once.
+ */
+import { toolStopMsMax } from "../../../base/limits.ts";
+import { writeAll } from "../../client/output.ts";
+import type { Progress } from "./progress-bar.ts";
+
+const REPORT_MS = 100;
+/** Only a write shows that the reader has gone. */
+const REPEAT_MS = 1000;
+
+export class ProgressLines implements Progress {
+  isStopping = false;
+  private state = { step: "", done: 0, total: 0, unit: "" };
+  private finishedCount = 0;
+  private reportedAt = 0;
+  private readonly timer = setInterval(() => this.report(), REPEAT_MS);
+
+  constructor() {
+    process.once("SIGINT", () => this.stop());
+    // It may come twice: from the program, and from a supervisor that ends all processes of a service.
+    process.on("SIGTERM", () => this.stop());
+  }
+
+  /** Announces the units of all steps together. */
+  expect(total: number): void {
+    this.state.total = total;
+  }
+
+  begin(step: string, count: number, unit: string): this {
+    const total = Math.max(this.state.total, this.finishedCount + count);
+    this.state = { step, done: this.finishedCount, total, unit };
+    this.report();
+    return this;
+  }
+
+  advance(count: number): void {
+    this.finishedCount += count;
+    this.showPart(0, 0);
+  }
+
+  showPart(count: number, part: number): void {
+    const { state } = this;
+    const done = this.finishedCount + Math.floor(count * Math.min(part, 1));
+    state.done = Math.min(state.total, Math.max(state.done, done));
+    if (performance.now() - this.reportedAt >= REPORT_MS) this.report();
+  }
+
+  finish(): void {
+    this.report();
+  }
+
+  clear(): void {}
+
+  end(): void {
+    clearInterval(this.timer);
+  }
+
+  private stop(): void {
+    this.isStopping = true;
+    // A node may not answer.
+    setTimeout(() => process.exit(1), toolStopMsMax);
+  }
+
+  private report(): void {
+    this.reportedAt = performance.now();
+    try {
+      writeAll(1, Buffer.from(`${JSON.stringify({ progress: this.state })}\n`));
+    } catch {
+      if (!this.isStopping) this.stop();
+    }
+  }
+}

@@ -1,0 +1,13 @@
+import { infoText } from "../../../resp/info-fields.ts";
+import type { ClusterManager } from "./manager.ts";
+import type { ManagedNode } from "./node.ts";
+
+/** Returns the primaries that can have slots and replicas. In CLUSTER NODES a witness looks like an empty primary. */
+export async function dataPrimaries(manager: ClusterManager): Promise<ManagedNode[]> {
+  const found: ManagedNode[] = [];
+  for (const node of manager.primaries) {
+    const info = node.slots.size === 0 ? await manager.view(node, "INFO") : undefined;
+    if (!infoText(info ?? "", "cluster_witnesses")?.includes(node.id)) found.push(node);
+  }
+  return found;
+}

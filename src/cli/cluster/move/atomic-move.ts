@@ -1,0 +1,191 @@
+/** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
+
+import { keepsLibraries } from "../../../resp/capabilities.ts";
+import { infoNumber } from "../../../resp/info-fields.ts";
+import { recordsIn } from "../../../resp/reply.ts";
+import { forEachDatabase } from "../manager/databases.ts";
+import type { ClusterManager } from "../manager/manager.ts";
+import { type ManagedNode, slotRanges } from "../manager/node.ts";
+
+/** Between two nodes of one family, slots can move in one step. */
+type Family = "atoll" | "valkey" | "redis";
+
+export interface AtomicMove {
+  readonly family: Family;
+  readonly source: ManagedNode;
+  readonly target: ManagedNode;
+  readonly slots: readonly number[];
+}
+
+const POLL_MS = 100;
+/** Errors of a login (a password that is wrong, missing or not needed), and of missing rights. */
+const DENIED = /auth|WRONGPASS|NOPERM/i;
+
+/** Returns undefined if the two nodes can only move key by key. */
+export async function commonFamily(
+  manager: ClusterManager,
+  source: ManagedNode,
+  target: ManagedNode,
+): Promise<Family | undefined> {
+  const [from, to] = [await familyOf(manager, source), await familyOf(manager, target)];
+  return from === to ? from : undefined;
+}
+
+async function familyOf(manager: ClusterManager, node: ManagedNode): Promise<Family | undefined> {
+  const info = (await manager.tryCall(node, "INFO", "server"))?.text ?? "";
+  if (/^atoll_version:/m.test(info)) return "atoll";
+  const valkey = /^valkey_version:(\d+)/m.exec(info);
+  if (valkey !== null) return Number(valkey[1]) >= 9 ? "valkey" : undefined;
+  const [, major = 0, minor = 0] = /^redis_version:(\d+)\.(\d+)/m.exec(info) ?? [];
+  return Number(major) * 100 + Number(minor) >= 804 ? "redis" : undefined;
+}
+
+/** Returns true if a move in one step would overwrite the target's function libraries with the source's. */
+export async function replacesLibraries(
+  manager: ClusterManager,
+  { family, source }: AtomicMove,
+): Promise<boolean> {
+  if (family !== "atoll") return family === "redis";
+  const reply = await manager.tryCall(source, "CLUSTER", "SYNCSLOTS", "CAPABILITIES");
+  return !reply?.items.some(({ text }) => text === keepsLibraries);
+}
+
+/**
+ * Returns when the target owns the slots. Ctrl-C cancels the move: nothing has changed then. "denied": one node cannot
+ * log in to the other, or lacks rights there.
+ */
+export async function moveAtOnce(
+  manager: ClusterManager,
+  move: AtomicMove,
+): Promise<"moved" | "failed" | "denied"> {
+  const { source, target, slots } = move;
+  let isCancelled = false;
+  const cancel = (): void => {
+    isCancelled = true;
+  };
+  // This comes first: otherwise an early Ctrl-C would end the tool and leave the migration running.
+  // A second one does end it, because the node may not answer.
+  process.once("SIGINT", cancel);
+  try {
+    const job = await (move.family === "redis" ? startImport : startExport)(manager, move);
+    if (typeof job === "string") return failure(manager, source, job);
+    const keysBefore = await countKeys(manager, target);
+    const keysToMove = manager.progress === undefined ? 0 : await countKeysOf(manager, move);
+    for (;;) {
+      const { state, reason } = await job.status();
+      if (state === "done") break;
+      if (state === "failed") return failure(manager, source, reason);
+      if (isCancelled || manager.progressLines?.isStopping) await job.cancel();
+      else if (keysToMove > 0) {
+        const moved = (await countKeys(manager, target)) - keysBefore;
+        manager.progress?.showPart(slots.length, moved / keysToMove);
+      }
+      await Bun.sleep(POLL_MS);
+    }
+  } finally {
+    process.off("SIGINT", cancel);
+  }
+  for (const slot of slots) {
+    source.slots.delete(slot);
+    target.slots.add(slot);
+  }
+  return "moved";
+}
+
+function failure(
+  manager: ClusterManager,
+  source: ManagedNode,
+  reason: string,
+): "failed" | "denied" {
+  const isDenied = DENIED.test(reason);
+  const text = `*** Moving slots from ${source.address} has failed: ${reason}\n`;
+  manager.log(isDenied ? "warning" : "error", text);
+  return isDenied ? "denied" : "failed";
+}
+
+interface Job {
+  readonly status: () => Promise<{
+    readonly state: "running" | "done" | "failed";
+    readonly reason: string;
+  }>;
+  readonly cancel: () => Promise<unknown>;
+}
+
+/** CLUSTER MIGRATESLOTS of Valkey 9. It is sent to the source, and does not return a name. Returns the job or an error. */
+async function startExport(manager: ClusterManager, move: AtomicMove): Promise<Job | string> {
+  const { source, target, slots } = move;
+  const jobs = async (): Promise<Map<string, string>[]> =>
+    recordsIn(await manager.call(source, "CLUSTER", "GETSLOTMIGRATIONS"));
+  const known = await manager.tryCall(source, "CLUSTER", "GETSLOTMIGRATIONS");
+  if (known?.type === "error") return known.text;
+  const earlier = new Set(recordsIn(known).map((job) => job.get("name")));
+  const args = ["SLOTSRANGE", ...rangeWords(slots), "NODE", target.id];
+  const started = await manager.tryCall(source, "CLUSTER", "MIGRATESLOTS", ...args);
+  if (started?.type !== "status") return started?.text ?? "no reply";
+  return {
+    status: async () => {
+      const job = (await jobs()).find((each) => !earlier.has(each.get("name")));
+      return describe(job, "success", "message");
+    },
+    cancel: () => manager.tryCall(source, "CLUSTER", "CANCELSLOTMIGRATIONS"),
+  };
+}
+
+/** CLUSTER MIGRATION of Redis 8.4. It is sent to the target. Returns the job or an error. */
+async function startImport(manager: ClusterManager, move: AtomicMove): Promise<Job | string> {
+  const { source, target, slots } = move;
+  const started = await manager.tryCall(
+    target,
+    ...["CLUSTER", "MIGRATION", "IMPORT", ...rangeWords(slots)],
+  );
+  if (started === undefined || started.type === "error") return started?.text ?? "no reply";
+  const id = started.text;
+  const ask = async (node: ManagedNode) => {
+    const reply = await manager.tryCall(node, "CLUSTER", "MIGRATION", "STATUS", "ID", id);
+    return describe(recordsIn(reply)[0], "completed", "last_error");
+  };
+  return {
+    status: async () => {
+      const status = await ask(target);
+      // The source deletes the keys when it knows of the end.
+      return status.state === "done" && (await ask(source)).state === "running"
+        ? { state: "running", reason: "" }
+        : status;
+    },
+    cancel: () => manager.tryCall(target, "CLUSTER", "MIGRATION", "CANCEL", "ID", id),
+  };
+}
+
+function describe(
+  job: ReadonlyMap<string, string> | undefined,
+  success: string,
+  reasonField: string,
+): Awaited<ReturnType<Job["status"]>> {
+  const state = job?.get("state");
+  if (state === success) return { state: "done", reason: "" };
+  if (state !== undefined && !["failed", "cancelled", "canceled"].includes(state)) {
+    return { state: "running", reason: "" };
+  }
+  return { state: "failed", reason: job?.get(reasonField) || state || "the migration is unknown" };
+}
+
+function rangeWords(slots: readonly number[]): string[] {
+  return slotRanges(slots).flatMap(({ first, last }) => [String(first), String(last)]);
+}
+
+/** Unlike DBSIZE, INFO counts keys that have arrived but are not served yet. */
+async function countKeys(manager: ClusterManager, node: ManagedNode): Promise<number> {
+  const info = (await manager.tryCall(node, "INFO", "keyspace"))?.text ?? "";
+  const databases = info.match(/^db\d+/gm) ?? [];
+  return databases.reduce((sum, name) => sum + (infoNumber(info, `${name}:keys`) ?? 0), 0);
+}
+
+async function countKeysOf(
+  manager: ClusterManager,
+  { source, slots }: AtomicMove,
+): Promise<number> {
+  const counts = await forEachDatabase(manager, source, () =>
+    manager.callForEach(source, ["CLUSTER", "COUNTKEYSINSLOT"], slots.map(String)),
+  );
+  return counts?.flat().reduce((sum, { text }) => sum + Number(text), 0) ?? 0;
+}

@@ -1,0 +1,40 @@
+/** The warning before a second primary gets slots, which takes much from the clients of plain ports. */
+import type { ClusterManager } from "../manager/manager.ts";
+import type { ManagedNode } from "../manager/node.ts";
+
+const CONSEQUENCES =
+  "Once a second primary has slots, commands, transactions and scripts with keys of several slots fail " +
+  "with CROSSSLOT there; only MGET, MSET, DEL and the like are split. Job queues such as Sidekiq, " +
+  "Celery and RQ stop working.";
+
+/** Returns the only primary with slots, if it can be reached and some node has a plain port. */
+export async function soleOwnerForPlainClients(
+  manager: ClusterManager,
+): Promise<ManagedNode | undefined> {
+  const all = [...manager.nodes, ...manager.unreachable];
+  const [owner, second] = all.filter(({ slots }) => slots.size > 0);
+  if (owner === undefined || second !== undefined || !manager.nodes.includes(owner))
+    return undefined;
+  for (const node of manager.nodes) {
+    node.hasPlainPort ??= await hasPlainPort(manager, node);
+    if (node.hasPlainPort) return owner;
+  }
+  return undefined;
+}
+
+/** Call it before `target` gets slots. It warns once, and only if that ends a single shard with plain ports. */
+export async function warnOfSecondShard(
+  manager: ClusterManager,
+  target: ManagedNode,
+): Promise<void> {
+  const owner = await soleOwnerForPlainClients(manager);
+  if (owner === undefined || owner === target) return;
+  manager.warnOnce(
+    `${owner.address} is the only primary with slots, so clients of the plain ports can use any keys together. ${CONSEQUENCES}`,
+  );
+}
+
+async function hasPlainPort(manager: ClusterManager, node: ManagedNode): Promise<boolean> {
+  const reply = await manager.tryCall(node, "INFO", "cluster");
+  return /^cluster_plain_(?:tls_)?port:[1-9]/m.test(reply?.text ?? "");
+}

@@ -1,0 +1,77 @@
+/** Parses the options of `atoll up --join`. */
+
+import { isIP } from "node:net";
+import { normalIp, PORT_MAX } from "../../base/ip.ts";
+import type { BoxOptions } from "../../box/options.ts";
+import { busPortIncrement } from "../../cluster/limits.ts";
+import { nameOf } from "../../keeper/site.ts";
+import {
+  BadArgument,
+  type OptionValues,
+  parseAddress,
+  parseCount,
+  parseShared,
+} from "./option-values.ts";
+
+const FIRST_PORT_MAX = PORT_MAX - busPortIncrement;
+
+const REFUSED = {
+  tls: "the secret proves who a box is, but nothing is encrypted; use a private network or a VPN",
+  sentinel: "boxes form a cluster; for a single primary, use --shards 1",
+  nodes: "each box runs as many nodes as --shards and --replicas need",
+  host: "--bind chooses the address of a box",
+} as const;
+
+/** Throws `BadArgument`. Does not check ports and files. */
+export function boxOptionsOf(values: OptionValues, serverArguments: readonly string[]): BoxOptions {
+  for (const [name, reason] of Object.entries(REFUSED)) {
+    if (name in values) throw new BadArgument(`--${name} does not go with --join: ${reason}`);
+  }
+  const { shards, replicas, plainPort, ...shared } = parseShared(values);
+  const port = parseCount("--port", values.port, 1, FIRST_PORT_MAX) ?? 7000;
+  const list = parseList(values.join ?? [], port);
+  const secretFile = values["secret-file"];
+  if (!secretFile) {
+    throw new BadArgument(
+      "--join needs --secret-file. Create one with atoll secret > site.key, and copy it to each box",
+    );
+  }
+  const bind = values.bind === undefined ? undefined : parseAddress("--bind", values.bind);
+  return {
+    ...shared,
+    list,
+    port,
+    isWitness: values.witness ?? false,
+    shape: { shards, replicas },
+    secretFile,
+    bind: bind && (normalIp(bind) ?? bind),
+    plainPort: plainPort || undefined,
+    serverArguments,
+  };
+}
+
+function parseList(texts: readonly string[], port: number): string[] {
+  const entries = texts.flatMap((text) => text.split(/[\s,]+/)).filter((entry) => entry !== "");
+  const names = entries.map((entry) => parseEntry(entry, port));
+  if (names.length === 0) throw new BadArgument("--join needs the names or addresses of the boxes");
+  const twice = names.find((name, at) => names.indexOf(name) !== at);
+  if (twice !== undefined) throw new BadArgument(`--join names ${twice} twice`);
+  return names;
+}
+
+function parseEntry(entry: string, ownPort: number): string {
+  const [, inBrackets, bare, portText] =
+    /^(?:\[(.*)\]|([^:]*))(?::([^:]*))?$/.exec(isIP(entry) === 6 ? `[${entry}]` : entry) ?? [];
+  const host = (inBrackets ?? bare ?? "").toLowerCase();
+  // A name does not end in a number: that is a mistyped address.
+  const isName = /^(?:\w[\w-]*\.)*(?!\d+\.?$)\w[\w-]*\.?$/.test(host) && host.length <= 253;
+  const isValid = inBrackets === undefined ? isName || isIP(host) === 4 : isIP(host) === 6;
+  const address = normalIp(host) ?? host;
+  if (!isValid || address === "0.0.0.0" || address === "::") {
+    throw new BadArgument(
+      `"${entry}" in --join is not the name or address of a box, such as box1, 192.0.2.10:7000 or [2001:db8::1]`,
+    );
+  }
+  const port = parseCount(`the port of "${entry}" in --join`, portText, 1, FIRST_PORT_MAX);
+  return nameOf(address, port ?? ownPort);
+}

@@ -1,0 +1,120 @@
+/** `atoll status` for a box. */
+
+import { askBox, type NoReply } from "../../box/control-socket.ts";
+import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
+import { NodeLink } from "../../box/look.ts";
+import { leftNodes } from "../../box/nodes.ts";
+import { isWell, summaryOf } from "../../box/output.ts";
+import type { BoxLine } from "../../keeper/effects.ts";
+import { countOf } from "../../keeper/ranges.ts";
+import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
+import { nameOf, splitName } from "../../keeper/site.ts";
+import { rangesText } from "../../resp/node-lines.ts";
+import { NodeProcess } from "../../supervisor/node.ts";
+import { writeText } from "../../terminal/visible.ts";
+import { reportError } from "../shared/own-options.ts";
+import { megabytes } from "./status.ts";
+
+/** More ranges than this are only counted. */
+const RANGES_SHOWN_MAX = 4;
+
+const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
+  starting: "is starting",
+  loading: "is loading its data",
+  down: "is down",
+};
+
+/** Returns the exit code: 0 when all boxes and nodes answer, and the cluster is ok. */
+export async function boxStatus(directory: string): Promise<number> {
+  const reply = await askBox(directory);
+  if (!("state" in reply)) return statusWithoutBox(directory, reply);
+  const { boxes, outlook, phase, pid, version, dashboard } = reply.state;
+  const isRunning = phase === "running";
+  const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
+  print([...boxLines(boxes, `process ${pid}, Atoll ${version}`), ...dashboard, last]);
+  return isRunning && outlook.state !== "forming" && isWell(boxes) ? 0 : 1;
+}
+
+/** `ownText` describes this box. */
+export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
+  const names = new Map(
+    boxes.flatMap(({ name, nodes }) =>
+      nodes.map(({ id, port }) => [id, nameOf(splitName(name).host, port)] as const),
+    ),
+  );
+  return boxes.flatMap((box) => {
+    const notes = [
+      box.isOwn ? `this box (${ownText})` : [],
+      box.isLeaving ? "is leaving" : [],
+      box.silence ?? [],
+    ].flat();
+    const nodes = [
+      ...box.nodes.map((node) => [node.port, nodeText(node, box.isWitness, names)] as const),
+      ...box.absent.map(({ port, reason }) => [port, ABSENCES[reason]] as const),
+    ].sort(([left], [right]) => left - right);
+    return [
+      `${box.isWitness ? "Witness" : "Box"} ${box.name}${notes.length > 0 ? `  ${notes.join(", ")}` : ""}`,
+      ...nodes.map(([port, text]) => `  ${port}  ${text}`),
+    ];
+  });
+}
+
+function nodeText(
+  node: NodeReport,
+  isWitness: boolean,
+  names: ReadonlyMap<string, string>,
+): string {
+  const { primaryId, slots } = node;
+  if (isWitness) return "votes";
+  const ranges = slots.length > RANGES_SHOWN_MAX ? `in ${slots.length} ranges` : rangesText(slots);
+  const role =
+    primaryId !== undefined
+      ? `replica of ${names.get(primaryId) ?? `node ${primaryId.slice(0, 8)}`}${node.isSynchronized ? "" : " (not in sync)"}`
+      : slots.length > 0
+        ? `primary, ${countOf(slots)} slots ${ranges}`
+        : "no role yet";
+  const notes = [node.isMoving ? "slots are moving" : [], node.isOk ? [] : "cluster down"].flat();
+  return [role, megabytes(node.usedBytes), ...notes].join(" | ");
+}
+
+/** Shows what the files and the nodes that still run can tell. */
+async function statusWithoutBox(directory: string, { problem, isDown }: NoReply): Promise<number> {
+  const [file, left] = [readBoxFile(directory), leftNodes(directory)];
+  if (typeof file !== "object" || typeof left === "string") {
+    return reportError("status", typeof file === "string" ? file : problem);
+  }
+  const { id, site, hasEnded } = file.record;
+  if (hasEnded) {
+    print([endedText(directory)]);
+    return 1;
+  }
+  const nodes: NodeReport[] = [];
+  const absent: AbsentNode[] = [];
+  const looks = left.places.map(async (place) => {
+    const link = new NodeLink(place, () => left.login);
+    const seen = NodeProcess.search(place) && (await link.look());
+    link.close();
+    if (typeof seen === "object") nodes.push(reportOf(seen));
+    else absent.push({ port: place.port, reason: seen === "loading" ? seen : "down" });
+  });
+  await Promise.all(looks);
+  const boxes = site.members
+    .filter(({ state }) => state !== "gone")
+    .map(({ name, isWitness, state, ...member }): BoxLine => {
+      const line = { name, isWitness, isLeaving: state === "leaving", isOwn: member.id === id };
+      return line.isOwn
+        ? { ...line, nodes, absent }
+        : { ...line, silence: "was not asked", nodes: [], absent: [] };
+    })
+    .sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
+  print([
+    ...boxLines(boxes, isDown ? "not running" : "no reply"),
+    `T${problem.slice(1)}.`,
+    ...(isDown ? [`This starts it: ${startCommand(directory, file)}`] : []),
+  ]);
+  return 1;
+}
+
+function print(lines: readonly string[]): void {
+  writeText(1, `${lines.join("\n")}\n`);
+}

@@ -1,0 +1,100 @@
+/** `atoll leave`: takes this box out of its site, or gives up another one that is silent. */
+
+import { askBox } from "../../box/control-socket.ts";
+import { readBoxFile } from "../../box/folder.ts";
+import { outlookText } from "../../box/output.ts";
+import { SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { DIRECTORY } from "../../supervisor/directory.ts";
+import { suggest } from "../../supervisor/suggestion.ts";
+import { reportError } from "../shared/own-options.ts";
+import { readCommand } from "./command.ts";
+import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+
+const HELP = `usage: atoll leave [--cancel] [--dir PATH]
+       atoll leave --box NAME [--lose-data] [--dir PATH]
+
+Takes this box out of its cluster. Its slots and replicas first move to the other boxes. The command
+returns when the box has left and stopped. After Ctrl-C the box continues to leave.
+
+  --cancel      the box stays after all
+  --box NAME    instead give up another box, which is silent and will not return; atoll status
+                shows the names
+  --lose-data   with --box: also if no other box has a copy of its slots, which then start empty
+  --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
+`;
+
+/** Returns the exit code: 0 when the box has left. */
+export async function leave(argv: readonly string[]): Promise<number> {
+  const command = readCommand("leave", argv, HELP, {
+    cancel: { type: "boolean" },
+    box: { type: "string" },
+    "lose-data": { type: "boolean" },
+  });
+  if (typeof command === "number") return command;
+  const { directory } = command;
+  const { cancel, box, "lose-data": losesData = false } = command.values;
+  if (losesData && box === undefined) {
+    return reportError("leave", "--lose-data needs --box; a box that runs leaves without a loss");
+  }
+  if (cancel && box !== undefined) {
+    return reportError(
+      "leave",
+      "--cancel does not go with --box: a box that was given up cannot return with its data",
+    );
+  }
+  if (cancel) return stay(directory);
+  return box === undefined ? leaveSite(directory) : dismiss(directory, box, losesData);
+}
+
+async function stay(directory: string): Promise<number> {
+  const state = await makeWish("leave", directory, { kind: "stay" });
+  if (typeof state === "number") return state;
+  newProgress().print("This box stays. If it has given slots away, it gets its share again.");
+  return 0;
+}
+
+async function dismiss(directory: string, name: string, losesData: boolean): Promise<number> {
+  const state = await makeWish("leave", directory, { kind: "dismiss", name, losesData });
+  if (typeof state === "number") return state;
+  newProgress().print(
+    `${name} is given up. The other boxes replace its nodes; ${suggest("status", directory)} shows how far they are.`,
+  );
+  return 0;
+}
+
+async function leaveSite(directory: string): Promise<number> {
+  const isInterrupted = watchInterrupt();
+  const first = await makeWish("leave", directory, { kind: "leave" });
+  if (typeof first === "number") return first;
+  const progress = newProgress();
+  progress.print("This box is leaving. Its data moves to the other boxes first.");
+  while (!isInterrupted()) {
+    await Bun.sleep(FOLLOW_EVERY_MS);
+    const reply = await askBox(directory);
+    if ("state" in reply) {
+      progress.show(outlookText(reply.state.outlook));
+      if (ownState(directory) !== "member") continue;
+      progress.print("The box stays: its leaving was cancelled.");
+      return 1;
+    }
+    if (!reply.isDown) continue;
+    const hasLeft = ownState(directory) === "ended";
+    progress.print(
+      hasLeft
+        ? `This box has left, and has stopped. ${directory} is not needed any more.`
+        : "The box has stopped before it had left. It continues to leave at its next start.",
+    );
+    return hasLeft ? 0 : 1;
+  }
+  progress.print(
+    `The box continues to leave; ${suggest("leave", directory, "--cancel")} lets it stay.`,
+  );
+  return INTERRUPTED;
+}
+
+function ownState(directory: string): string | undefined {
+  const file = readBoxFile(directory);
+  if (typeof file !== "object") return undefined;
+  const { id, site, hasEnded } = file.record;
+  return hasEnded ? "ended" : site.members.find((member) => member.id === id)?.state;
+}

@@ -1,0 +1,97 @@
+/** `atoll restart`: restarts a box when the site can do without it, and waits until the next box may follow. */
+import { readFileSync } from "node:fs";
+import { attempt } from "../../base/attempt.ts";
+import { askBox, type BoxState } from "../../box/control-socket.ts";
+import { isWell, outlookText, type Progress } from "../../box/output.ts";
+import { SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { DIRECTORY } from "../../supervisor/directory.ts";
+import { suggest } from "../../supervisor/suggestion.ts";
+import { reportError } from "../shared/own-options.ts";
+import { readCommand } from "./command.ts";
+import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";
+
+const HELP = `usage: atoll restart [--dir PATH]
+
+Restarts this box of a cluster on several machines, without a lost write. It waits until the other
+boxes can do without this one, and lets their replicas take over. Then the box runs the executable
+that is now at its path, with the same options and process ID, and its nodes read site.conf again.
+
+The command returns when the cluster is healthy again, so that the next box can follow. To upgrade,
+replace the executable and run it on one box after the other. Ctrl-C takes back a restart that has
+not begun.
+
+  --dir PATH    the directory of this box (default ./${DIRECTORY}, or else ${SERVICE_DIRECTORY})
+`;
+
+const SILENCE_MS_MAX = 30_000;
+
+/** Returns the exit code: 0 when the box is back, and the site is well. */
+export async function restart(argv: readonly string[]): Promise<number> {
+  const command = readCommand("restart", argv, HELP, {});
+  if (typeof command === "number") return command;
+  const { directory } = command;
+  const isInterrupted = watchInterrupt();
+  const before = await makeWish("restart", directory, { kind: "restart" });
+  if (typeof before === "number") return before;
+  const progress = newProgress();
+  progress.print("This box restarts as soon as the others can do without it.");
+  const fail = (text: string): number => {
+    progress.clear();
+    return reportError("restart", text);
+  };
+  const isVisible = isAlive(before.pid);
+  let heardMs = performance.now();
+  while (!isInterrupted()) {
+    await Bun.sleep(FOLLOW_EVERY_MS);
+    const reply = await askBox(directory);
+    if (!("state" in reply)) {
+      // The process ID means nothing outside of the box's container.
+      const isGone = isVisible
+        ? !isAlive(before.pid)
+        : performance.now() > heardMs + SILENCE_MS_MAX;
+      if (isGone) return fail("the box has ended; its output says why");
+      continue;
+    }
+    heardMs = performance.now();
+    const { state } = reply;
+    if (state.phase !== "running") progress.show(`this box is ${state.phase}`);
+    else if (state.runId === before.runId) {
+      if (!state.wantsRestart) return fail(state.restartProblem ?? "the restart was taken back");
+      progress.show(outlookText(state.outlook));
+    } else if (state.nodePids.some((pid) => before.nodePids.includes(pid))) {
+      return fail("the box is back, but a node could not save its data and was not restarted");
+    } else if (isSettled(state)) {
+      progress.print(
+        `This box is back with Atoll ${state.version}, and the cluster is ok. The next box may follow.`,
+      );
+      return 0;
+    } else progress.show(outlookText(state.outlook));
+  }
+  await takeBack(directory, before, progress);
+  return INTERRUPTED;
+}
+
+function isSettled({ outlook, boxes }: BoxState): boolean {
+  const isInSync = boxes.every(({ nodes }) =>
+    nodes.every(({ primaryId, isSynchronized }) => primaryId === undefined || isSynchronized),
+  );
+  return ["healthy", "paused"].includes(outlook.state) && isWell(boxes) && isInSync;
+}
+
+/** A process that has ended stays a zombie until its parent asks for it. */
+function isAlive(pid: number): boolean {
+  return /^State:\s+[^Z\s]/m.test(
+    attempt(() => readFileSync(`/proc/${pid}/status`, "latin1")) ?? "",
+  );
+}
+
+async function takeBack(directory: string, before: BoxState, progress: Progress): Promise<void> {
+  const now = await askBox(directory);
+  const isWaiting = "state" in now && now.state.runId === before.runId;
+  const reply = isWaiting ? await askBox(directory, { kind: "stay" }) : undefined;
+  progress.print(
+    reply !== undefined && "state" in reply && reply.refusal === undefined
+      ? "The restart is taken back."
+      : `The restart has begun, and continues; ${suggest("status", directory)} shows how far it is.`,
+  );
+}

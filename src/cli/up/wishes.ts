@@ -1,0 +1,72 @@
+/** What `atoll leave` and `atoll restart` share: they hand a wish to the box, and follow it until it is fulfilled. */
+
+import {
+  askBox,
+  type BoxState,
+  type ControlReply,
+  type NoReply,
+} from "../../box/control-socket.ts";
+import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
+import { Progress } from "../../box/output.ts";
+import { holdsBox } from "../../box/paths.ts";
+import type { Wish } from "../../keeper/effects.ts";
+import { outputColumns } from "../../terminal/status-line.ts";
+import { reportError } from "../shared/own-options.ts";
+import { findLayout } from "./layout.ts";
+
+export const FOLLOW_EVERY_MS = 200;
+/** The code that a shell shows after Ctrl-C. */
+export const INTERRUPTED = 130;
+
+/** Returns the box's state after it has accepted the wish. Otherwise prints the reason, and returns the exit code. */
+export async function makeWish(
+  tool: string,
+  directory: string,
+  wish: Wish,
+): Promise<BoxState | number> {
+  if (!holdsBox(directory)) {
+    const reason = findLayout(directory)
+      ? `${directory} is from atoll up without --join, and this command is for a box of a cluster on several machines`
+      : `there is no box in ${directory}; set its directory with --dir`;
+    return reportError(tool, reason);
+  }
+  const reply = await askPatiently(directory, wish);
+  if ("state" in reply) return reply.refusal ? reportError(tool, reply.refusal) : reply.state;
+  const file = reply.isDown ? readBoxFile(directory) : undefined;
+  if (typeof file !== "object") return reportError(tool, reply.problem);
+  if (file.record.hasEnded) return reportError(tool, endedText(directory));
+  return reportError(tool, `${reply.problem}. This starts it:\n${startCommand(directory, file)}`);
+}
+
+/** The slots of a box that has just fallen silent need a moment to reach its replicas, and the news to reach this box. */
+async function askPatiently(directory: string, wish: Wish): Promise<ControlReply | NoReply> {
+  const patienceMs = (reply: ControlReply | NoReply): number =>
+    wish.kind === "dismiss" && "state" in reply && reply.refusal
+      ? (reply.state.settlesInMs ?? 0)
+      : 0;
+  let reply = await askBox(directory, wish);
+  const deadlineMs = performance.now() + patienceMs(reply);
+  const progress = newProgress();
+  while (patienceMs(reply) > 0 && performance.now() < deadlineMs) {
+    progress.show("waiting until all slots have a primary again");
+    await Bun.sleep(FOLLOW_EVERY_MS);
+    reply = await askBox(directory, wish);
+  }
+  progress.clear();
+  return reply;
+}
+
+export function newProgress(): Progress {
+  return new Progress({ write: (text) => void process.stdout.write(text), columns: outputColumns });
+}
+
+/** From now on, the first Ctrl-C only makes the returned function return true. */
+export function watchInterrupt(): () => boolean {
+  let isInterrupted = false;
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    process.once(signal, () => {
+      isInterrupted = true;
+    });
+  }
+  return () => isInterrupted;
+}

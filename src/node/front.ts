@@ -1,0 +1,30 @@
+/** What a node knows of the proxy in front of it. `src/proxy/` implements it. */
+import type { ClientLink } from "./clients/client.ts";
+import type { Login, PlainClient } from "./clients/plain-client.ts";
+
+/** How a plain client is served: by this node, by the only primary, by the owner of each key, or not yet. */
+export type Way = "direct" | "tunnel" | "spread" | "waiting";
+
+/** Commands that were sent to their owners, clients that were closed because one got no reply, and the open links. */
+export interface SpreadCounts {
+  readonly forwarded: number;
+  readonly unknownFates: number;
+  readonly links: number;
+}
+
+export interface Front {
+  /** True if a plain port is open, or a plain client has come to this node of a cluster. */
+  readonly isInUse: boolean;
+  /** The way that a new client gets. */
+  readonly way: Way;
+  /** Number of clients that have waited in vain. */
+  readonly timeoutCount: number;
+  /** Plain clients that have no `Client` on this node: they wait, or use a tunnel. */
+  readonly countWithoutClient: number;
+  readonly spreadCounts: SpreadCounts;
+  /** The direct clients include those that come through the tunnels of other nodes. */
+  countClients(): Record<Way, number>;
+  /** Returns undefined if there is no memory for the client, or its user is gone. */
+  open(link: ClientLink, login?: Login): PlainClient | undefined;
+  cron(nowMs: number): void;
+}

@@ -1,0 +1,46 @@
+/** The options of REPLCONF with which the proxy of another node introduces itself. */
+import { error, ok } from "../base/reply.ts";
+import { type Handler, type HostCall, syntaxError } from "../node/commands/host-call.ts";
+import type { HostReply } from "../node/host-command.ts";
+import type { PlainFront } from "./front.ts";
+import { type ExitHost, TunnelExit } from "./tunnel/exit.ts";
+import { tunnelOption, tunnelVersion } from "./tunnel/frames.ts";
+import { cannotVouch, mayVouch, userOption } from "./vouching.ts";
+
+/** Returns the handlers by the name of their option. Only a node of a cluster has them. */
+export function proxyOptions(front: PlainFront): ReadonlyMap<string, Handler> {
+  return new Map<string, Handler>([
+    [tunnelOption, (call) => openTunnel(front, call)],
+    [userOption, becomeUser],
+  ]);
+}
+
+function becomeUser(call: HostCall): HostReply {
+  const { client, node } = call;
+  if (call.count !== 3) return syntaxError;
+  if (!mayVouch(node, client)) return error(cannotVouch);
+  if (node.access.logInWithoutPassword(client, call.text(2))) return ok;
+  return error("WRONGPASS the user is unknown or disabled");
+}
+
+/** `REPLCONF atoll-tunnel <version>`: from now on the connection carries the plain clients of another node. */
+function openTunnel(front: PlainFront, call: HostCall): HostReply {
+  const { client, node } = call;
+  if (call.count !== 3) return syntaxError;
+  if (call.text(2) !== tunnelVersion) return error("ERR unsupported version of the tunnel");
+  if (call.insideExec) return error("ERR a tunnel cannot be opened inside a transaction");
+  if (client.plain !== undefined) return error("ERR a plain client cannot open a tunnel");
+  // Messages for the client would land between the frames.
+  if (client.kind !== "normal" || client.isMonitor || client.tracking || call.protocol !== 2) {
+    return error("ERR a tunnel needs a connection in RESP2 that receives no messages");
+  }
+  const { way } = front;
+  if (way === "spread")
+    return error("ERR the slots are not all at one primary, or are being moved");
+  if (way !== "direct") return error("TRYAGAIN this node is not the primary of a working cluster");
+  const host: ExitHost = {
+    openDirect: (link) => front.openDirect(link),
+    connectionCount: () => node.clients.size + (node.cluster?.router.linkCount ?? 0),
+  };
+  return { kind: "later", begin: () => new TunnelExit(node, client, host) };
+}

@@ -1,0 +1,111 @@
+import { latin1 } from "../base/bytes.ts";
+import { plainEndingMsMax, plainGiveUpMs, plainWaitingBytesMax } from "../base/limits.ts";
+import type { BareNode } from "../node/bare-node.ts";
+import type { ClientLink } from "../node/clients/client.ts";
+import type { Login, PlainClient } from "../node/clients/plain-client.ts";
+import type { Way } from "../node/front.ts";
+
+/** A plain client as the front sees it. Keeps its input while it waits, and passes everything on once it has a way. */
+export class FrontClient implements PlainClient {
+  way: Way = "waiting";
+  /** `Clock.steadyMs` at which it has waited, or has been ending, for too long. */
+  deadlineMs = Number.POSITIVE_INFINITY;
+  /** It was told to leave. */
+  isRefused = false;
+  private served: PlainClient | undefined;
+  private held: Uint8Array[] = [];
+  private heldBytes = 0;
+  private lastInputMs = 0;
+  private hasInputEnded = false;
+  private isClosed = false;
+
+  constructor(
+    private readonly node: BareNode,
+    readonly link: ClientLink,
+    readonly login: Login | undefined,
+    private readonly onClosed: (client: FrontClient) => void,
+  ) {}
+
+  /** Ends the wait. */
+  begin(way: Way, served: PlainClient): void {
+    this.way = way;
+    this.deadlineMs = Number.POSITIVE_INFINITY;
+    this.served = served;
+    if (this.isClosed) served.close();
+    if (this.heldBytes > plainWaitingBytesMax) this.link.resumeReading();
+    for (const chunk of this.takeHeld()) if (!this.isClosed) served.receive(chunk);
+    if (this.hasInputEnded) this.onInputEnd();
+  }
+
+  /** Ends the wait with this reply, and closes the connection. */
+  refuse(reply: Uint8Array): void {
+    this.isRefused = true;
+    this.deadlineMs = this.node.clock.steadyMs() + plainEndingMsMax;
+    this.takeHeld();
+    this.link.send(reply, 0, reply.length);
+    this.link.closeAfterSending();
+  }
+
+  private takeHeld(): Uint8Array[] {
+    const { held } = this;
+    if (this.heldBytes > 0) this.node.clients.memory.add(-this.heldBytes);
+    this.held = [];
+    this.heldBytes = 0;
+    return held;
+  }
+
+  receive(chunk: Uint8Array): void {
+    if (this.served !== undefined) this.served.receive(chunk);
+    else if (!this.isRefused && !this.isClosed) {
+      this.held.push(new Uint8Array(chunk));
+      const bytes = chunk.length + chunkRecordBytes;
+      this.heldBytes += bytes;
+      this.lastInputMs = this.node.clock.steadyMs();
+      this.node.clients.memory.add(bytes);
+      if (this.heldBytes > plainWaitingBytesMax) this.link.pauseReading();
+    }
+  }
+
+  onDrained(): void {
+    this.served?.onDrained();
+  }
+
+  onPeerDone(): void {
+    this.served?.onPeerDone();
+  }
+
+  onInputEnd(): void {
+    const { served } = this;
+    const nowMs = this.node.clock.steadyMs();
+    this.hasInputEnded = true;
+    if (this.isClosed || this.isRefused) return;
+    if (served?.onInputEnd !== undefined) {
+      this.deadlineMs = nowMs + plainEndingMsMax;
+      served.onInputEnd();
+    } else if (served !== undefined || this.heldBytes === 0) this.destroy();
+    // It has waited for a reply, and given up. Its BRPOP would take a job that nobody gets, and it may repeat a write.
+    else if (nowMs - this.lastInputMs > plainGiveUpMs)
+      this.refuse(noPrimary("the client has stopped waiting"));
+  }
+
+  destroy(): void {
+    this.link.destroy();
+    this.close();
+  }
+
+  close(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.takeHeld();
+    this.onClosed(this);
+    this.served?.close();
+  }
+}
+
+/** Approximate bytes that a held chunk needs besides its content. */
+const chunkRecordBytes = 64;
+
+/** Libraries take LOADING for a passing failure of the connection. After ERR, the workers of RQ end. */
+export function noPrimary(reason: string): Uint8Array {
+  return latin1(`-LOADING no primary is available: ${reason}. No command has run.\r\n`);
+}

@@ -1,0 +1,234 @@
+import { latin1 } from "../base/bytes.ts";
+import { plainWaitExtraMs } from "../base/limits.ts";
+import type { BareNode } from "../node/bare-node.ts";
+import type { ClientLink } from "../node/clients/client.ts";
+import type { Login, PlainClient } from "../node/clients/plain-client.ts";
+import type { Front, SpreadCounts, Way } from "../node/front.ts";
+import { FrontClient, noPrimary } from "./front-client.ts";
+import type { Layout, Route } from "./layout.ts";
+import { DirectClient, dismissDirectClients } from "./local-client.ts";
+import { type OpenTunnel, type RemoteWay, TunnelKeeper } from "./tunnel-keeper.ts";
+
+/** The ways to other nodes. Each is created when the first client needs it. */
+export interface RemoteWays {
+  readonly openTunnel?: OpenTunnel;
+  readonly openSpread?: () => RemoteWay & {
+    readonly counts: SpreadCounts;
+    cron(nowMs: number): void;
+  };
+}
+
+/** Chooses the way of each new plain client, lets it wait while there is none, and closes clients whose way has ended. */
+export class PlainFront implements Front {
+  timeoutCount = 0;
+  private readonly clients = new Set<FrontClient>();
+  private readonly waiting = new Set<FrontClient>();
+  private tunnelledCount = 0;
+  /** Undefined until it is first needed. */
+  private route: Route | undefined;
+  private keeper: TunnelKeeper | undefined;
+  private spread: ReturnType<NonNullable<RemoteWays["openSpread"]>> | undefined;
+  private isAdmissionDue = false;
+  private loggedWay = "";
+  private sweptMs = 0;
+
+  /** `layout` is undefined without cluster mode. */
+  constructor(
+    private readonly node: BareNode,
+    private readonly layout: Layout | undefined,
+    private readonly ways: RemoteWays = {},
+  ) {
+    layout?.changing.add(() => {
+      if (this.route === undefined) return;
+      this.follow();
+      this.admitSoon();
+    });
+  }
+
+  get isInUse(): boolean {
+    const { configuration } = this.node;
+    const ports =
+      configuration.get("cluster-plain-port") + configuration.get("cluster-plain-tls-port");
+    return ports > 0 || (this.layout !== undefined && this.route !== undefined);
+  }
+
+  get way(): Way {
+    return this.shown(this.follow()).way;
+  }
+
+  get countWithoutClient(): number {
+    return this.waiting.size + this.tunnelledCount;
+  }
+
+  get spreadCounts(): SpreadCounts {
+    return this.spread?.counts ?? { forwarded: 0, unknownFates: 0, links: 0 };
+  }
+
+  countClients(): Record<Way, number> {
+    const counts = { direct: 0, tunnel: 0, spread: 0, waiting: 0 };
+    for (const { way } of this.clients) counts[way]++;
+    if (this.layout === undefined) return counts;
+    counts.direct = 0;
+    for (const { plain } of this.node.clients) if (plain === "any slots") counts.direct++;
+    return counts;
+  }
+
+  open(link: ClientLink, login?: Login): PlainClient | undefined {
+    const { node } = this;
+    const client = new FrontClient(node, link, login, this.forget);
+    this.clients.add(client);
+    const admission = this.admit(client);
+    if (admission === "failed") client.close();
+    else if (admission === "waits") {
+      const waitMs = node.configuration.get("cluster-node-timeout") + plainWaitExtraMs;
+      client.deadlineMs = node.clock.steadyMs() + waitMs;
+      this.waiting.add(client);
+      node.system.cancelSlack();
+    }
+    return admission === "failed" ? undefined : client;
+  }
+
+  /** Opens a client that this node serves itself. Returns undefined unless it is the only primary now. */
+  openDirect(link: ClientLink, login?: Login): DirectClient | undefined {
+    return this.follow().way === "direct" ? DirectClient.open(this.node, link, login) : undefined;
+  }
+
+  private readonly forget = (client: FrontClient): void => {
+    this.clients.delete(client);
+    this.waiting.delete(client);
+    if (client.way === "tunnel") this.tunnelledCount--;
+  };
+
+  // Choosing the way.
+
+  /** Returns the current route. Ends the previous one if that differs. */
+  private follow(): Route {
+    const before = this.route;
+    const route = this.layout?.route() ?? alone;
+    this.route = route;
+    const { keeper } = this;
+    if (keeper !== undefined && (route.way !== "tunnel" || !isSameOwner(route, keeper))) {
+      this.keeper = undefined;
+      keeper.close();
+    }
+    if (before?.way === "direct" && route.way !== "direct") dismissDirectClients(this.node);
+    return route;
+  }
+
+  /** Corrects the route by what the primary has answered. */
+  private shown(route: Route): Route {
+    const outcome = this.keeper?.outcome;
+    if (outcome === "unsupported") return { way: "spread", reason: this.keeper?.reason ?? "" };
+    if (outcome !== "lost") return route;
+    return { way: "waiting", reason: "the primary cannot be reached, or does not serve clients" };
+  }
+
+  private admit(client: FrontClient): "served" | "waits" | "failed" {
+    const route = this.follow();
+    const tunnel = route.way === "tunnel" ? this.keeperOf(route)?.demand() : undefined;
+    const way = tunnel === "unsupported" ? "spread" : route.way;
+    if (way === "spread") this.spread ??= this.ways.openSpread?.();
+    const remote = way === "spread" ? this.spread : typeof tunnel === "object" ? tunnel : undefined;
+    if (way !== "direct" && remote === undefined) return "waits";
+    const { link, login } = client;
+    const served = remote ? remote.open(link, login) : DirectClient.open(this.node, link, login);
+    if (served === undefined) return "failed";
+    this.waiting.delete(client);
+    if (way === "tunnel" && this.clients.has(client)) this.tunnelledCount++;
+    client.begin(way, served);
+    return "served";
+  }
+
+  private keeperOf({ owner }: Route & { way: "tunnel" }): TunnelKeeper | undefined {
+    const { openTunnel } = this.ways;
+    if (openTunnel === undefined) return undefined;
+    const onOutcome = (): void => this.admitSoon();
+    this.keeper ??= new TunnelKeeper(owner, { clock: this.node.clock, openTunnel, onOutcome });
+    return this.keeper;
+  }
+
+  // Waiting.
+
+  /** In a later turn, when the engine knows the new layout, too. */
+  private admitSoon(): void {
+    if (this.isAdmissionDue || this.waiting.size === 0) return;
+    this.isAdmissionDue = true;
+    this.node.system.soon(() => {
+      this.isAdmissionDue = false;
+      this.admitWaiting();
+    });
+  }
+
+  private admitWaiting(): void {
+    for (const client of this.waiting) {
+      const admission = client.isRefused ? undefined : this.admit(client);
+      if (admission === "waits") return;
+      if (admission === "failed") client.refuse(noSession);
+    }
+  }
+
+  cron(nowMs: number): void {
+    if (this.clients.size === 0 && !this.isInUse) return;
+    const route = this.shown(this.follow());
+    if (this.layout !== undefined) this.logWay(route);
+    this.admitWaiting();
+    this.spread?.cron(nowMs);
+    // Only the deadlines of waiting clients must be exact.
+    const sweeps = nowMs - this.sweptMs >= sweepEveryMs;
+    if (sweeps) this.sweptMs = nowMs;
+    for (const client of sweeps ? this.clients : this.waiting) {
+      if (sweeps) client.link.noteLasting?.();
+      if (nowMs < client.deadlineMs) continue;
+      if (client.way === "waiting" && !client.isRefused) this.giveUp(client, route);
+      else client.destroy();
+    }
+  }
+
+  /** Clients that depend on other nodes need every call. */
+  get slackMs(): number {
+    return this.waiting.size > 0 || (this.spread !== undefined && this.clients.size > 0)
+      ? 0
+      : Number.POSITIVE_INFINITY;
+  }
+
+  private giveUp(client: FrontClient, route: Route): void {
+    const reason = route.way === "waiting" ? route.reason : "the primary does not answer";
+    this.timeoutCount++;
+    client.refuse(noPrimary(reason));
+  }
+
+  private logWay(route: Route): void {
+    const text = describe(route);
+    if (text !== this.loggedWay) this.node.log.notice(`New plain clients ${text}`);
+    this.loggedWay = text;
+  }
+}
+
+const alone: Route = { way: "direct" };
+const sweepEveryMs = 1000;
+export const noSession: Uint8Array = latin1(
+  "-ERR cannot open a session: memory is short, or the user is disabled\r\n",
+);
+
+function isSameOwner(
+  { owner }: Route & { way: "tunnel" },
+  { owner: other }: TunnelKeeper,
+): boolean {
+  return owner.id === other.id && owner.host === other.host && owner.port === other.port;
+}
+
+function describe(route: Route): string {
+  switch (route.way) {
+    case "direct":
+      return "are served by this node, which has all slots";
+    case "tunnel":
+      return `are passed to the primary at ${route.owner.host}:${route.owner.port}, which has all slots`;
+    case "spread":
+      return (
+        "have their commands sent to the owners of the keys, so what must be atomic needs one slot" +
+        (route.reason === undefined ? "" : `. The primary has refused a tunnel: ${route.reason}`)
+      );
+    case "waiting":
+      return `wait, because ${route.reason}`;
+  }
+}

@@ -1,0 +1,51 @@
+/** What the cluster's layout means for plain clients. */
+import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { ClusterRuntime } from "../node/cluster/cluster.ts";
+import { hasEnded } from "../node/migration/slot-job.ts";
+import type { Observers } from "../node/observers.ts";
+
+/** A primary, and where other nodes reach its client port. */
+export interface Owner {
+  readonly id: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+export type Route =
+  | { readonly way: "direct" }
+  /** The reason is given if there is only one primary: its answer to a tunnel. */
+  | { readonly way: "spread"; readonly reason?: string }
+  | { readonly way: "tunnel"; readonly owner: Owner }
+  | { readonly way: "waiting"; readonly reason: string };
+
+export interface Layout {
+  /** Notified before a change of this node's slots or state reaches the engine. Other changes of `route` are not reported. */
+  readonly changing: Observers;
+  route(): Route;
+}
+
+const direct: Route = { way: "direct" };
+const spread: Route = { way: "spread" };
+const down: Route = { way: "waiting", reason: "the cluster is down" };
+const unassigned: Route = { way: "waiting", reason: "not all slots have a primary" };
+const silent: Route = { way: "waiting", reason: "the primary does not answer" };
+
+export function layoutOf(cluster: ClusterRuntime): Layout {
+  const { queries } = cluster.core;
+  const route = (): Route => {
+    if (queries.hasOpenSlots || !cluster.migrations.jobs.every(hasEnded)) return spread;
+    const isUp = queries.state === "ok";
+    const id = queries.ownerOf(0);
+    const primary = id === null ? null : queries.node(id);
+    if (id === null || primary?.slotCount !== SLOT_COUNT) {
+      // A spread client stays one, so those of a single shard that still lacks slots wait.
+      return queries.size > 1 || (queries.size === 1 && isUp) ? spread : unassigned;
+    }
+    if (id === queries.myId) return isUp ? direct : down;
+    // The primary knows best whether it may serve clients. A node that is cut off never learns that it has failed.
+    const { host, port, isFailed, isSuspected } = primary;
+    if (isFailed || isSuspected || host === "") return silent;
+    return { way: "tunnel", owner: { id, host, port } };
+  };
+  return { changing: cluster.layoutChanging, route };
+}

@@ -1,0 +1,22 @@
+/** Creates the ways to other nodes. Few servers need their code, and static imports would delay every start. */
+
+import type { ClusterRuntime } from "../node/cluster/cluster.ts";
+import type { PrimarySocket } from "../node/replication/primary-stream.ts";
+import type { Connect } from "../resp/link.ts";
+import type { RemoteWays } from "./front.ts";
+
+export function remoteWays(
+  { node, core }: ClusterRuntime,
+  connect: Connect<PrimarySocket>,
+): RemoteWays {
+  return {
+    openTunnel: (owner, events) => {
+      const { Tunnel }: typeof import("./tunnel/tunnel.ts") = require("./tunnel/tunnel.ts");
+      return new Tunnel(node, connect, owner, events);
+    },
+    openSpread: () => {
+      const { Spread }: typeof import("./spread/spread.ts") = require("./spread/spread.ts");
+      return new Spread(node, core.queries, connect);
+    },
+  };
+}

@@ -1,0 +1,64 @@
+import type { Text } from "../../base/reply.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { Client } from "../../node/clients/client.ts";
+import { type Call, callOf } from "./call.ts";
+import type { ClientLinks } from "./client-links.ts";
+import type { Links } from "./links.ts";
+import type { OwnerLink } from "./owner-link.ts";
+import type { Pipeline } from "./pipeline.ts";
+import type { Rules } from "./rules.ts";
+import type { Shards } from "./shards.ts";
+
+/** What all plain clients of a node share. */
+export interface SpreadParts {
+  readonly node: BareNode;
+  readonly shards: Shards;
+  readonly links: Links;
+  readonly rules: Rules;
+  readonly counts: { forwarded: number; unknownFates: number };
+}
+
+/**
+ * What a command of several steps works with. It has its client to itself: earlier commands have their replies, and later
+ * ones wait. When the client is closed, the open promises are never resolved.
+ */
+export class Asker {
+  constructor(
+    readonly parts: SpreadParts,
+    readonly client: Client,
+    readonly links: ClientLinks,
+    private readonly pipeline: Pipeline,
+  ) {}
+
+  /** The link of the last call. */
+  get lastLink(): OwnerLink | undefined {
+    return this.pipeline.lastLink;
+  }
+
+  /** Sends the call to the owner of its slot, wherever that is. */
+  ask(call: Call): Promise<Uint8Array> {
+    return new Promise((resolve) => {
+      call.collect = resolve;
+      this.pipeline.add(call);
+    });
+  }
+
+  /** Sends the call once, over this link. */
+  askOn(link: OwnerLink | undefined, call: Call): Promise<Uint8Array> {
+    return new Promise((resolve) => {
+      call.collect = resolve;
+      this.pipeline.addOn(link, call);
+    });
+  }
+
+  /** Sends a command once to a node. The client stays open whatever becomes of it. */
+  askNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
+    return this.askOn(this.links.to(id, false), callOf(words, -1));
+  }
+
+  sleep(milliseconds: number): Promise<void> {
+    return new Promise((resolve) =>
+      this.parts.shards.after(milliseconds, () => this.client.closed || resolve()),
+    );
+  }
+}

@@ -1,0 +1,44 @@
+/** Commands that wait for a key. */
+import { latin1 } from "../../base/bytes.ts";
+import type { Clock } from "../../node/clock.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { Request } from "./request.ts";
+import type { Rule } from "./rules.ts";
+
+/** Returns the index of the timeout; 0 for XREAD and XREADGROUP without BLOCK. */
+function timeoutAt({ row }: Rule, request: Request): number {
+  if (row.group !== "stream") return row.name.endsWith("mpop") ? 1 : request.count - 1;
+  let found = 0;
+  for (let at = 1; at < request.count - 1; at++) {
+    const option = request.text(at).toLowerCase();
+    if (option === "streams") break;
+    if (option === "group") at += 2;
+    else if (option === "block") found = ++at;
+  }
+  return found;
+}
+
+export function mayBlock(rule: Rule, request: Request): boolean {
+  return timeoutAt(rule, request) > 0;
+}
+
+/** Returns the function for `Call.renew`. The timeout counts from now. */
+export function renewalOf(
+  rule: Rule,
+  request: Request,
+  clock: Pick<Clock, "steadyMs">,
+): () => Uint8Array {
+  const words = request.words();
+  const at = timeoutAt(rule, request);
+  const unitMs = rule.row.group === "stream" ? 1 : 1000;
+  const timeoutMs = Number(request.text(at)) * unitMs;
+  const startedMs = clock.steadyMs();
+  // The owner says what is wrong with any other timeout. One of 0 means none.
+  const form = unitMs === 1 ? /^[1-9]\d{0,11}$/ : /^\d{0,9}(?:\.\d+)?$/;
+  const isLimited = form.test(request.text(at)) && timeoutMs > 0;
+  return () => {
+    // Redis 7.0 may round one millisecond down to 0.
+    const leftMs = Math.max(2, Math.ceil(startedMs + timeoutMs - clock.steadyMs()));
+    return encodeCommand(isLimited ? words.with(at, latin1(String(leftMs / unitMs))) : words);
+  };
+}

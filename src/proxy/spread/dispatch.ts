@@ -1,0 +1,223 @@
+import { ClientFlag } from "../../../assembly/abi.ts";
+import { CommandFlag } from "../../../assembly/command-ids.ts";
+import { latin1, latin1Text } from "../../base/bytes.ts";
+import { sharedCommandBytesMax } from "../../base/limits.ts";
+import type { TopicKind } from "../../node/pubsub/topics.ts";
+import type { Asker } from "./asker.ts";
+import { mayBlock, renewalOf } from "./blocking.ts";
+import { Call, crossSlotText, errorBytes } from "./call.ts";
+import { type Feeds, needsFeed } from "./feeds.ts";
+import type { Home } from "./home.ts";
+import type { Pipeline } from "./pipeline.ts";
+import type { Request } from "./request.ts";
+import { crossesUnnoticed, firstKeyOf, Place, type Rule } from "./rules.ts";
+import { scriptOf } from "./scripts.ts";
+import { span, spansByArguments } from "./spanning.ts";
+import { type Joining, needsSplit, split } from "./split.ts";
+import { runsAtHome, Transaction } from "./transaction.ts";
+
+/** The session, as its commands see it. */
+export interface Turns extends Joining {
+  readonly feeds: Feeds;
+  /** Sends these calls before the next command. */
+  addParts(parts: Iterator<Call>): void;
+  /** Lets the next command wait for this one. */
+  await(reply: Promise<Uint8Array | undefined>, blocks: boolean): void;
+  /** Lets the next command wait until this one has run at home, or has its reply. */
+  runAlone(): void;
+}
+
+const queued = latin1("+QUEUED\r\n");
+const topicKinds: Readonly<Record<string, TopicKind>> = {
+  subscribe: "channel",
+  psubscribe: "pattern",
+  ssubscribe: "shardChannel",
+};
+
+/** Starts each command of a plain client in its place. */
+export class Dispatch {
+  readonly transaction: Transaction;
+
+  constructor(
+    private readonly asker: Asker,
+    private readonly home: Home,
+    private readonly pipeline: Pipeline,
+    private readonly turns: Turns,
+  ) {
+    this.transaction = new Transaction(asker);
+  }
+
+  /** Returns false if the command must wait for the replies to earlier ones. */
+  start(request: Request): boolean {
+    const { home, pipeline } = this;
+    const { flags } = home;
+    const found = this.asker.parts.rules.of(request);
+    const fails = found === undefined || this.failsAtHome(found, request, flags);
+    const isUsual = !fails && (flags & (ClientFlag.Multi | ClientFlag.ReplySkip)) === 0;
+    if (isUsual && this.travelsWithOthers(found, request)) return this.forward(found, request);
+    if (!pipeline.isEmpty) return false;
+    this.turns.runAlone();
+    if (fails) this.refuse(found, request);
+    else if ((flags & ClientFlag.Multi) !== 0) this.queue(found, request);
+    else this.startAlone(found, request);
+    return true;
+  }
+
+  /** Returns true if this node has the error that a single server would give. */
+  private failsAtHome(rule: Rule, request: Request, flags: number): boolean {
+    const { parts, links } = this.asker;
+    const { row, place } = rule;
+    if ((flags & ClientFlag.NeedsAuth) !== 0) return true;
+    if (place === Place.Home && !spansByArguments(rule, request)) return false;
+    if (parts.node.clients.call.suspended !== undefined) {
+      // Nothing is forwarded while a script runs here. KILL is no error, of course, but is meant for that script.
+      if ((row.flags & CommandFlag.AllowBusy) === 0 || row.group === "scripting") return true;
+    }
+    const isListening = (flags & ClientFlag.Subscribed) !== 0 && links.profile.protocol === 2;
+    if (isListening && (row.flags & CommandFlag.Subscriber) === 0) return true;
+    return this.home.denies(rule, request);
+  }
+
+  /** The error must not be hidden by a redirection. */
+  private refuse(rule: Rule | undefined, request: Request): void {
+    const { home } = this;
+    // With a wrong number of arguments there is no rule.
+    if (request.text(0).toLowerCase() === "exec") this.transaction.unwatch();
+    // Rights are checked before slots anyway.
+    home.setFlag(ClientFlag.AnySlots, rule !== undefined && !home.denies(rule, request));
+    home.run(rule, request);
+    if (!home.client.closed) home.setFlag(ClientFlag.AnySlots, false);
+  }
+
+  private travelsWithOthers(rule: Rule, request: Request): boolean {
+    const { place } = rule;
+    if (request.end - request.start > sharedCommandBytesMax) return false;
+    if (crossesUnnoticed(rule, request)) return false;
+    if (place === Place.Blocking) return !mayBlock(rule, request);
+    return place === Place.Owner || place === Place.Split || place === Place.Script;
+  }
+
+  private forward(rule: Rule, request: Request, isPrivate = false): boolean {
+    const { pipeline, turns } = this;
+    const { node, shards, counts } = this.asker.parts;
+    if (rule.place === Place.Split && needsSplit(rule, request)) {
+      turns.addParts(split(rule, request.kept(), turns));
+      counts.forwarded++;
+      return true;
+    }
+    const key = firstKeyOf(rule, request);
+    const slot = key === 0 ? shards.anySlot : request.slotOf(key);
+    const call = new Call(request.bytes, request.start, request.end, slot, rule.writes);
+    call.isPrivate = isPrivate;
+    if (isPrivate && rule.place === Place.Blocking && mayBlock(rule, request))
+      call.renew = renewalOf(rule, request, node.clock);
+    const { first, last, movable } = rule.row.range;
+    if (key > 0 && first === last && !movable) {
+      call.keyStart = request.startOf(key);
+      call.keyEnd = request.endOf(key);
+    }
+    if (rule.place === Place.Script) {
+      if (!pipeline.hasOnlyCallsTo(shards.ownerOf(slot))) return false;
+      call.scripts = scriptOf(node, rule, request);
+    }
+    counts.forwarded++;
+    pipeline.add(call);
+    return true;
+  }
+
+  private startAlone(rule: Rule, request: Request): void {
+    const { asker, home, turns, transaction } = this;
+    const { row, place } = rule;
+    const refusal = refusalOf(rule, request);
+    if (refusal !== undefined) this.reply(errorBytes(refusal));
+    else if (place === Place.Spanning || spansByArguments(rule, request)) {
+      asker.parts.counts.forwarded++;
+      turns.await(span(asker, rule, request), row.name.startsWith("wait"));
+    } else if (place === Place.Subscription) this.subscribe(rule, request);
+    else if (row.name === "watch") turns.await(transaction.watchKeys(request), false);
+    else if (runsAtHome(rule)) {
+      if (row.name === "unwatch" || row.name === "reset") transaction.unwatch();
+      home.run(rule, request);
+    } else {
+      const isLong = request.end - request.start > sharedCommandBytesMax;
+      const blocks = place === Place.Blocking && mayBlock(rule, request);
+      this.forward(rule, request, isLong || blocks);
+      if (blocks) turns.await(Promise.resolve(undefined), true);
+    }
+  }
+
+  private reply(bytes: Uint8Array): void {
+    this.turns.output(bytes, 0, bytes.length);
+  }
+
+  /** Between MULTI and EXEC. */
+  private queue(rule: Rule, request: Request): void {
+    const { home, transaction } = this;
+    const { name } = rule.row;
+    if (name === "watch") this.reply(errorBytes("ERR WATCH inside MULTI is not allowed"));
+    else if (name === "exec" && transaction.isForwarded && !this.isDoomed) {
+      // Ends the transaction at home without running it, and without a reply.
+      home.setFlag(ClientFlag.DirtyCas, true);
+      home.setFlag(ClientFlag.ReplySkip, true);
+      this.asker.parts.counts.forwarded++;
+      this.turns.await(transaction.run(), false);
+      home.run(rule, request);
+    } else if (["exec", "discard", "reset", "multi", "quit"].includes(name)) {
+      if (name !== "multi") transaction.unwatch();
+      home.run(rule, request);
+    } else this.addToTransaction(rule, request);
+  }
+
+  private get isDoomed(): boolean {
+    return (this.home.flags & ClientFlag.DirtyExec) !== 0;
+  }
+
+  private addToTransaction(rule: Rule, request: Request): void {
+    const { home } = this;
+    const refusal = refusalOf(rule, request) ?? this.transaction.add(rule, request);
+    if (refusal !== undefined) {
+      home.setFlag(ClientFlag.DirtyExec, true);
+      this.reply(errorBytes(refusal));
+    } else if (!runsAtHome(rule)) this.reply(queued);
+    else {
+      const kind = topicKinds[rule.row.name];
+      if (kind !== undefined) this.addFeeds(kind, request);
+      home.run(rule, request);
+    }
+  }
+
+  /** The confirmation comes when the other nodes have confirmed, too. */
+  private subscribe(rule: Rule, request: Request): void {
+    const { publisher } = this.asker.parts.node;
+    const { client } = this.home;
+    const kept = request.kept();
+    const names = kept.words().slice(1).map(latin1Text);
+    const kind = topicKinds[rule.row.name];
+    const confirm = (): undefined => {
+      if (client.closed) return;
+      // For shard channels the engine would ask for a slot of this node.
+      if (kind === "shardChannel")
+        for (const name of names) publisher.subscribe(client, kind, name);
+      else if (kind !== undefined) this.home.run(rule, kept);
+      else if (names.length === 0) publisher.unsubscribeAll(client, "shardChannel");
+      else for (const name of names) publisher.unsubscribe(client, "shardChannel", name);
+    };
+    const added = kind === undefined ? undefined : this.addFeeds(kind, kept);
+    if (added === undefined) confirm();
+    else this.turns.await(added.then(confirm), false);
+  }
+
+  private addFeeds(kind: TopicKind, request: Request): Promise<unknown> | undefined {
+    const names = request.words().slice(1).map(latin1Text);
+    const needed = names.filter((name) => needsFeed(kind, name));
+    return needed.length === 0 ? undefined : this.turns.feeds.add(kind, needed);
+  }
+}
+
+function refusalOf(rule: Rule, request: Request): string | undefined {
+  const { row, place } = rule;
+  if (crossesUnnoticed(rule, request)) return crossSlotText;
+  const tracks = row.fullName === "client|tracking" && request.text(2).toLowerCase() === "on";
+  if (place !== Place.Refused && !tracks) return undefined;
+  return `ERR '${row.fullName}' is not available on the plain port while the cluster has several shards`;
+}

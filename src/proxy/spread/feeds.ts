@@ -1,0 +1,215 @@
+import { SlotState } from "../../../assembly/abi.ts";
+import { concat } from "../../base/bytes.ts";
+import { keyHashSlot } from "../../base/hash-slot.ts";
+import { feedRefusedMs } from "../../base/limits.ts";
+import { bulk, encodeReply, push } from "../../base/reply.ts";
+import type { TopicKind } from "../../node/pubsub/topics.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import { type Connect, Link } from "../../resp/link.ts";
+import type { Reply } from "../../resp/reply.ts";
+import { ReplyEnds } from "../../resp/reply-ends.ts";
+import type { Asker } from "./asker.ts";
+import { decode } from "./call.ts";
+import { greetingOf } from "./login.ts";
+import type { Output } from "./output.ts";
+import type { Shard } from "./shards.ts";
+
+const kinds = ["channel", "pattern", "shardChannel"] as const;
+const subscribes = {
+  channel: "subscribe",
+  pattern: "psubscribe",
+  shardChannel: "ssubscribe",
+} as const;
+const kindOfMessage: Readonly<Record<string, TopicKind>> = {
+  message: "channel",
+  pmessage: "pattern",
+  smessage: "shardChannel",
+};
+export const notification = /^__key(?:space|event)@/;
+
+type Names = Record<TopicKind, Set<string>>;
+
+interface Feed {
+  readonly link: Link;
+  readonly names: Names;
+  isConfirmed: boolean;
+}
+
+/**
+ * The subscriptions of one client on other nodes. The bus brings it ordinary messages, but keyspace notifications and
+ * the messages of shard channels stay in their shard.
+ */
+export class Feeds {
+  private readonly wanted = noNames();
+  private readonly feeds = new Map<string, Feed>();
+  /** Primaries that have ended a working feed, as at their limit on output or at a restart. */
+  private readonly interrupted = new Set<string>();
+  /** When each node has last refused the login. */
+  private readonly refusedMs = new Map<string, number>();
+
+  constructor(
+    private readonly asker: Asker,
+    private readonly output: Output,
+    private readonly connect: Connect,
+  ) {
+    const { queries } = asker.parts.shards;
+    // A replica has events of its own for what it replicates, but not the same ones.
+    output.filter = (bytes) =>
+      queries.node(queries.myId)?.isPrimary === false ? withoutNotifications(bytes) : bytes;
+  }
+
+  /** Subscribes where it is needed. Resolves when the nodes have answered, so that no later event is missed. */
+  add(kind: TopicKind, names: readonly string[]): Promise<unknown> {
+    for (const name of names) this.wanted[kind].add(name);
+    return Promise.all(this.subscribeAll(this.asker.parts.shards.all()));
+  }
+
+  /** Follows the client's subscriptions and the cluster. Returns false if nothing is left to follow. */
+  follow(all: readonly Shard[], forgets: boolean): boolean {
+    const { shards } = this.asker.parts;
+    for (const kind of kinds)
+      for (const name of this.wanted[kind])
+        if (forgets && !this.listens(kind, name)) this.wanted[kind].delete(name);
+    for (const [id, { link, names, isConfirmed }] of this.feeds) {
+      if (isConfirmed && link.loss?.code === "dropped") this.interrupted.add(id);
+      for (const kind of kinds) {
+        for (const name of names[kind]) {
+          if (this.sourcesOf(kind, name, all).includes(id)) continue;
+          names[kind].delete(name);
+          link.write(encodeCommand([subscribes[kind].replace("sub", "unsub"), name]));
+        }
+      }
+      if (shards.isSilent(id) || kinds.every((kind) => names[kind].size === 0)) link.close();
+      if (link.loss !== undefined) this.feeds.delete(id);
+    }
+    for (const id of this.interrupted)
+      if (!all.some((shard) => shard.id === id)) this.interrupted.delete(id);
+    this.subscribeAll(all);
+    return kinds.some((kind) => this.wanted[kind].size > 0);
+  }
+
+  close(): void {
+    for (const { link } of this.feeds.values()) link.close();
+    this.output.filter = undefined;
+  }
+
+  private listens(kind: TopicKind, name: string): boolean {
+    const { parts, client } = this.asker;
+    return parts.node.publisher.topics(kind).get(name)?.listeners.has(client) === true;
+  }
+
+  /** Returns the nodes whose messages this node does not get by itself. */
+  private sourcesOf(kind: TopicKind, name: string, all: readonly Shard[]): string[] {
+    const { node, shards } = this.asker.parts;
+    if (!this.wanted[kind].has(name)) return [];
+    if (kind !== "shardChannel")
+      return all.map(({ id }) => id).filter((id) => id !== shards.queries.myId);
+    const slot = keyHashSlot(name);
+    const state = node.engine.slots.statesView()[slot] as number;
+    const owner = shards.queries.ownerOf(slot);
+    return owner === null || (state & (SlotState.Owned | SlotState.OfPrimary)) !== 0 ? [] : [owner];
+  }
+
+  private subscribeAll(all: readonly Shard[]): Promise<unknown>[] {
+    const answers: Promise<unknown>[] = [];
+    for (const kind of kinds) {
+      for (const name of this.wanted[kind]) {
+        for (const id of this.sourcesOf(kind, name, all)) {
+          const feed = this.feeds.get(id) ?? this.open(id);
+          if (feed === undefined || feed.names[kind].has(name)) continue;
+          feed.names[kind].add(name);
+          answers.push(this.subscribe(id, feed, kind, name));
+        }
+      }
+    }
+    return answers;
+  }
+
+  private subscribe(id: string, feed: Feed, kind: TopicKind, name: string): Promise<void> {
+    const { link, names } = feed;
+    return new Promise((resolve) =>
+      link.subscribe(subscribes[kind], name, ({ type, text }) => {
+        if (type === "error" && !text.startsWith("NOPERM")) names[kind].delete(name);
+        if (type === "array") feed.isConfirmed = true;
+        // A single server would have closed the client, which thus learns that it has missed messages.
+        if (type === "array" && this.interrupted.has(id)) this.output.closeAfterSending();
+        resolve();
+      }),
+    );
+  }
+
+  private open(id: string): Feed | undefined {
+    const { parts, links } = this.asker;
+    const { node, shards } = parts;
+    const address = shards.addressOf(id);
+    if (address === undefined || shards.isSilent(id)) return undefined;
+    const nowMs = node.clock.steadyMs();
+    if (nowMs - (this.refusedMs.get(id) ?? Number.NEGATIVE_INFINITY) < feedRefusedMs)
+      return undefined;
+    const options = {
+      idleMsMax: shards.nodeTimeoutMs,
+      // There is one request for each of the client's subscriptions.
+      requestsMax: Number.POSITIVE_INFINITY,
+      unsentBytesMax: Number.POSITIVE_INFINITY,
+      onMessage: (message: Reply): void => this.onMessage(feed, message),
+    };
+    const link = new Link(options, node, (events) =>
+      this.connect(address.host, address.port, events),
+    );
+    const feed: Feed = { link, names: noNames(), isConfirmed: false };
+    // After a refused login the link ends before any message is read.
+    for (const words of greetingOf(node, links.profile))
+      link.request(words, ({ type, text }) => {
+        if (type !== "error") return;
+        this.refusedMs.set(id, nowMs);
+        link.close(text);
+      });
+    this.feeds.set(id, feed);
+    return feed;
+  }
+
+  private onMessage({ names }: Feed, { items }: Reply): void {
+    const { parts, client, links } = this.asker;
+    const texts = items.map(({ text }) => text);
+    const [word = "", name = ""] = texts;
+    // The owner ends the subscription when the slot leaves.
+    if (word === "sunsubscribe") names.shardChannel.delete(name);
+    const kind = kindOfMessage[word];
+    if (kind === undefined || !this.listens(kind, name)) return;
+    if (kind === "pattern" && !notification.test(texts[2] ?? "")) return;
+    const bytes = encodeReply(push(texts.map(bulk)), links.profile.protocol);
+    this.output.add(bytes, 0, bytes.length);
+    this.output.flush();
+    client.pushedBytes += bytes.length;
+    if (this.output.pendingBytes > 0) parts.node.limits.checkOutput(client);
+  }
+}
+
+function noNames(): Names {
+  return { channel: new Set(), pattern: new Set(), shardChannel: new Set() };
+}
+
+/** Returns true for a shard channel, and for whatever may match the channel of a notification. */
+export function needsFeed(kind: TopicKind, name: string): boolean {
+  if (kind === "shardChannel" || notification.test(name)) return true;
+  const literal = kind === "pattern" ? /^[^*?[\\]*(?=[*?[\\])/.exec(name)?.[0] : undefined;
+  return (
+    literal !== undefined && ["__keyspace@", "__keyevent@"].some((it) => it.startsWith(literal))
+  );
+}
+
+/** The node sends whole messages. */
+function withoutNotifications(bytes: Uint8Array): Uint8Array {
+  const ends = new ReplyEnds();
+  const kept: Uint8Array[] = [];
+  let at = 0;
+  for (let end = ends.find(bytes, 0, bytes.length); end > 0 && !ends.isInvalid; ) {
+    const frame = bytes.subarray(at, end);
+    const { items } = decode(frame);
+    const isMessage = /^p?message$/.test(items[0]?.text ?? "");
+    if (!isMessage || !notification.test(items.at(-2)?.text ?? "")) kept.push(frame);
+    at = end;
+    end = ends.find(bytes, at, bytes.length);
+  }
+  return concat([...kept, bytes.subarray(at)]);
+}

@@ -1,0 +1,119 @@
+import {
+  forwardedOrphanBytesMax,
+  linkKeepAliveMs,
+  sharedLinkIdleMs,
+  sharedLinksMax,
+} from "../../base/limits.ts";
+import type { Protocol } from "../../base/reply.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { Connect, SocketEvents } from "../../resp/link.ts";
+import { connectLocally } from "./local-socket.ts";
+import { greetingOf, type Identity } from "./login.ts";
+import { OwnerLink, type OwnerSocket } from "./owner-link.ts";
+import type { Shards } from "./shards.ts";
+
+/** The state of a connection that its commands depend on. */
+export interface Profile extends Identity {
+  readonly protocol: Protocol;
+  readonly database: number;
+  readonly noTouch: boolean;
+}
+
+/** The links that the clients with one profile share. */
+export class Lanes {
+  /** Number of clients that refer to these. */
+  users = 0;
+  /** By owner. New commands go to the first link. */
+  readonly links = new Map<string, OwnerLink[]>();
+
+  constructor(readonly profile: Profile) {}
+}
+
+/** All links of this node to owners. It ends those whose owner is gone, and those that nobody needs. */
+export class Links {
+  private readonly lanes = new Map<string, Lanes>();
+  /** Since when each link has not been used; undefined for a private one, which its client closes. */
+  private readonly idleSinceMs = new Map<OwnerLink, number | undefined>();
+  private keptAliveMs = 0;
+
+  constructor(
+    private readonly node: BareNode,
+    private readonly shards: Shards,
+    private readonly connect: Connect<OwnerSocket>,
+  ) {}
+
+  get count(): number {
+    return this.idleSinceMs.size;
+  }
+
+  /** The caller must count itself in `users` before the next cron. */
+  lanesOf(profile: Profile): Lanes {
+    const { user, password, protocol, database, noTouch } = profile;
+    const key = JSON.stringify([user, password ?? 0, protocol, database, noTouch]);
+    const lanes = this.lanes.get(key) ?? new Lanes(profile);
+    this.lanes.set(key, lanes);
+    return lanes;
+  }
+
+  /** Returns undefined if the owner cannot be reached. */
+  shared(lanes: Lanes, id: string): OwnerLink | undefined {
+    const links = lanes.links.get(id);
+    const current = links?.[0];
+    if (current !== undefined && current.loss === undefined && current.waiters === 0)
+      return current;
+    // WAIT keeps a link busy, and counts all writes on it. So other commands move on to another link.
+    const alive = links?.filter(({ loss }) => loss === undefined) ?? [];
+    const isFull = alive.length >= sharedLinksMax;
+    const link =
+      alive.find(({ waiters }) => waiters === 0) ??
+      (isFull ? alive[0] : this.open(lanes.profile, id, this.node.clock.steadyMs()));
+    if (link === undefined || link === current) return link;
+    lanes.links.set(id, [link, ...alive.filter((each) => each !== link)]);
+    if (current !== undefined) this.shards.version++;
+    return link;
+  }
+
+  /** Opens a link for one client. Returns undefined if the owner cannot be reached. */
+  open(profile: Profile, id: string, idleSinceMs?: number): OwnerLink | undefined {
+    const { node, shards } = this;
+    const isSelf = id === shards.queries.myId;
+    const address = shards.addressOf(id);
+    let open = (events: SocketEvents): OwnerSocket => connectLocally(node, profile.user, events);
+    if (!isSelf) {
+      if (address === undefined || shards.isSilent(id)) return undefined;
+      open = (events) => this.connect(address.host, address.port, events);
+    }
+    const greeting = isSelf ? [] : greetingOf(node, profile);
+    greeting.push(["HELLO", String(profile.protocol)]);
+    if (profile.database !== 0) greeting.push(["SELECT", String(profile.database)]);
+    if (profile.noTouch) greeting.push(["CLIENT", "NO-TOUCH", "ON"]);
+    const link = new OwnerLink(node, id, greeting, open);
+    this.idleSinceMs.set(link, idleSinceMs);
+    return link;
+  }
+
+  cron(nowMs: number): void {
+    const { shards, idleSinceMs } = this;
+    const timeoutMs = this.node.configuration.get("timeout") * 1000 || Number.POSITIVE_INFINITY;
+    const keepsAlive = nowMs - this.keptAliveMs > Math.min(timeoutMs / 3, linkKeepAliveMs);
+    if (keepsAlive) this.keptAliveMs = nowMs;
+    for (const [link, sinceMs] of idleSinceMs) {
+      const ageMs = nowMs - link.openedMs;
+      if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
+      else if (shards.isSilent(link.ownerId)) link.close("the node does not answer");
+      else if (link.orphanBytes() > forwardedOrphanBytesMax) link.close("too many commands wait");
+      else if (sinceMs !== undefined) {
+        if (link.wasUsed || !link.isIdle || link.writers > 0) idleSinceMs.set(link, nowMs);
+        else if (nowMs - sinceMs > sharedLinkIdleMs) link.close("not needed");
+        link.wasUsed = false;
+      }
+      if (link.loss !== undefined) idleSinceMs.delete(link);
+      else if (keepsAlive) link.keepAlive();
+    }
+    for (const [key, lanes] of this.lanes) {
+      for (const [id, links] of lanes.links)
+        if (links.every(({ loss }) => loss !== undefined)) lanes.links.delete(id);
+      if (lanes.users === 0 && lanes.links.size === 0) this.lanes.delete(key);
+    }
+  }
+}

@@ -1,0 +1,100 @@
+import { ClientFlag } from "../../../assembly/abi.ts";
+import { ByteSink } from "../../base/byte-sink.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+import type { SocketEvents } from "../../resp/link.ts";
+import { errorBytes } from "./call.ts";
+import type { OwnerSocket } from "./owner-link.ts";
+
+/** Connects to this node itself, as an ordinary client with the rights of `user`. */
+export function connectLocally(node: BareNode, user: string, events: SocketEvents): OwnerSocket {
+  const { sessions, execution, access, system } = node;
+  const link = new LocalLink(node, events, () => client && sessions.onDrained(client));
+  const client = sessions.open(link);
+  if (client === undefined) link.destroy();
+  else if (access.logInWithoutPassword(client, user))
+    node.engine.setClientFlag(client.handle, ClientFlag.NoEvict, true);
+  else {
+    const refusal = errorBytes("WRONGPASS the user is unknown or disabled");
+    link.send(refusal, 0, refusal.length);
+    node.clients.drop(client);
+  }
+  // In a later turn, because a command may be running now.
+  const write = (bytes: Uint8Array): void =>
+    system.soon(() => client?.closed === false && execution.receive(client, bytes));
+  return {
+    unsentBytes: 0,
+    write,
+    send: (memory, offset, length) => write(memory.slice(offset, offset + length)),
+    close: () => system.soon(() => client && sessions.close(client)),
+  };
+}
+
+/** Passes replies on in a later turn, when no command is running and the writes are as safe as the replies promise. */
+class LocalLink implements ClientLink {
+  readonly remoteAddress = "plain:0";
+  readonly localAddress = "";
+  readonly fileDescriptor = -1;
+  readonly unixSocket = false;
+  readonly pendingCount = 0;
+  readonly isShared = true;
+  private replies = new ByteSink();
+  private isDue = false;
+  private hasEnded = false;
+
+  constructor(
+    private readonly node: BareNode,
+    private readonly events: SocketEvents,
+    private readonly onDrained: () => void,
+  ) {}
+
+  get pendingBytes(): number {
+    return this.replies.length;
+  }
+
+  send(memory: Uint8Array, offset: number, length: number): void {
+    this.replies.appendPart(memory, offset, offset + length);
+    this.schedule();
+  }
+
+  offer(): number {
+    return 0;
+  }
+
+  pauseReading(): void {
+    // Each plain client has only a few commands on their way.
+  }
+
+  resumeReading(): void {
+    // See `pauseReading`.
+  }
+
+  discardReplies(): void {
+    this.replies = new ByteSink();
+  }
+
+  closeAfterSending(): void {
+    this.destroy();
+  }
+
+  destroy(): void {
+    this.hasEnded = true;
+    this.schedule();
+  }
+
+  private schedule(): void {
+    if (this.isDue) return;
+    this.isDue = true;
+    this.node.system.soon(() => this.deliver());
+  }
+
+  private deliver(): void {
+    this.node.journal.barrier.pass();
+    const { replies, hasEnded } = this;
+    this.replies = new ByteSink();
+    this.isDue = false;
+    this.events.onData(replies.bytes());
+    if (hasEnded) this.events.onClose("this node has closed the link");
+    else this.onDrained();
+  }
+}

@@ -1,0 +1,91 @@
+import { ByteSink } from "../../base/byte-sink.ts";
+import { forwardedBatchBytes } from "../../base/limits.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+
+interface OutputEvents {
+  /** Bytes of replies that the client holds elsewhere. */
+  heldBytes(): number;
+  /** Called when this node closes the connection. */
+  onEnd(): void;
+}
+
+/**
+ * All output to one plain client, gathered so that it leaves in few writes. This is also the link of the client's record
+ * on this node, so the limits on output and memory apply to forwarded replies, too.
+ */
+export class Output implements ClientLink {
+  readonly remoteAddress: string;
+  readonly localAddress: string;
+  readonly fileDescriptor: number;
+  readonly unixSocket: boolean;
+  readonly usesTls: boolean;
+  /** While this is set, the node's own output waits for `flush`, too. */
+  gathers = false;
+  /** Removes messages that the client gets from another node. */
+  filter: ((bytes: Uint8Array) => Uint8Array) | undefined;
+  private readonly gathered = new ByteSink();
+
+  constructor(
+    private readonly link: ClientLink,
+    private readonly events: OutputEvents,
+  ) {
+    this.remoteAddress = link.remoteAddress;
+    this.localAddress = link.localAddress;
+    this.fileDescriptor = link.fileDescriptor;
+    this.unixSocket = link.unixSocket;
+    this.usesTls = link.usesTls === true;
+  }
+
+  get pendingBytes(): number {
+    return this.link.pendingBytes + this.events.heldBytes();
+  }
+
+  get pendingCount(): number {
+    return this.link.pendingCount;
+  }
+
+  add(bytes: Uint8Array, start: number, end: number): void {
+    if (this.gathered.length + end - start > forwardedBatchBytes) this.flush();
+    if (end - start > forwardedBatchBytes) this.link.send(bytes, start, end - start);
+    else this.gathered.appendPart(bytes, start, end);
+  }
+
+  flush(): void {
+    const { gathered } = this;
+    const { buffer, length } = gathered;
+    if (length === 0) return;
+    gathered.clear(forwardedBatchBytes / 4);
+    this.link.send(buffer, 0, length);
+  }
+
+  send(memory: Uint8Array, offset: number, length: number): void {
+    const kept = this.filter?.(memory.subarray(offset, offset + length));
+    if (kept === undefined) this.add(memory, offset, offset + length);
+    else this.add(kept, 0, kept.length);
+    if (!this.gathers) this.flush();
+  }
+
+  offer(): number {
+    return 0;
+  }
+
+  pauseReading(): void {
+    // This node gets one command at a time.
+  }
+
+  resumeReading(): void {
+    // See `pauseReading`.
+  }
+
+  closeAfterSending(): void {
+    this.flush();
+    this.events.onEnd();
+    this.link.closeAfterSending();
+  }
+
+  destroy(): void {
+    this.flush();
+    this.events.onEnd();
+    this.link.destroy();
+  }
+}

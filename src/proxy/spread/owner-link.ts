@@ -1,0 +1,284 @@
+import { ByteSink } from "../../base/byte-sink.ts";
+import { concat, latin1Part } from "../../base/bytes.ts";
+import { forwardedBatchBytes } from "../../base/limits.ts";
+import type { Text } from "../../base/reply.ts";
+import type { NodeModules } from "../../node/modules.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
+import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
+import { type Call, crossSlotText, refusalIn, type ScriptText } from "./call.ts";
+
+export interface OwnerSocket extends LinkSocket {
+  /** Like `write`, but the memory may change after the call. */
+  send(memory: Uint8Array, offset: number, length: number): void;
+}
+
+/** The client that a call belongs to. It hears of each call exactly once, and then gets `settle`. */
+export interface Caller {
+  readonly isClosed: boolean;
+  /** Returns false if the client has no room for so many bytes of this call's reply. `onSkipped` follows then. */
+  admits(call: Call, bytes: number): boolean;
+  onSkipped(call: Call, bytes: number): void;
+  /** The bytes are valid only during the call. */
+  onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void;
+  /** The command has not run, for this reason. */
+  onRefused(call: Call, link: OwnerLink, text: string): void;
+  onLost(call: Call, link: OwnerLink, wasSent: boolean): void;
+  /** Called when the link has no more news for now. */
+  settle(): void;
+}
+
+interface Entry {
+  readonly call: Call;
+  readonly caller: Caller;
+  /** Replies to ASKING and SCRIPT LOAD that are still to come, and then those within a transaction. */
+  prefixReplies: number;
+  leadingReplies: number;
+  next: Entry | undefined;
+}
+
+/** About this much is allocated for a call, besides its bytes. */
+const bytesPerCall = 250;
+/** Longer errors are no refusals. */
+const refusalBytesMax = 512;
+/** Approximate bytes that a call needs besides its command. */
+const callRecordBytes = 256;
+const asking = encodeCommand(["ASKING"]);
+
+/**
+ * A connection to one owner, as one user. It copies commands to the owner and replies back, and finds only where the
+ * replies end. No command is sent before the login has succeeded: it would run as the user `default`.
+ */
+export class OwnerLink {
+  /** Why the link has ended. */
+  loss: string | undefined;
+  /** The owner's error if it has refused the login. */
+  denial: string | undefined;
+  /** Clients that have written here, and those of them that now ask for WAIT. */
+  writers = 0;
+  waiters = 0;
+  /** Set by each call, and cleared by whoever looks for idle links. */
+  wasUsed = true;
+  readonly openedMs: number;
+  private readonly socket: OwnerSocket;
+  private greetingReplies: number;
+  private first: Entry | undefined;
+  private last: Entry | undefined;
+  private hasNews = true;
+  private readonly unsent = new ByteSink();
+  private isFlushDue = false;
+  private readonly ends = new ReplyEnds();
+  /** The beginning of a reply that is not complete, unless the caller has no room for it; and its length. */
+  private pieces: Uint8Array[] | undefined = [];
+  private piecesBytes = 0;
+  /** The first error within the current transaction that decides its reply. */
+  private leadingError: string | undefined;
+  private isMultiRefused = false;
+  /** This node's records of the scripts that were loaded here. After SCRIPT FLUSH a script gets a new record. */
+  private scripts = new WeakSet<ScriptText>();
+  private readonly flush = (): void => {
+    const { unsent } = this;
+    this.isFlushDue = false;
+    if (this.loss === undefined && unsent.length > 0)
+      this.socket.send(unsent.buffer, 0, unsent.length);
+    unsent.clear(4 * forwardedBatchBytes);
+  };
+
+  constructor(
+    private readonly node: Pick<NodeModules, "system" | "clock">,
+    readonly ownerId: string,
+    greeting: readonly (readonly Text[])[],
+    open: (events: SocketEvents) => OwnerSocket,
+  ) {
+    this.openedMs = node.clock.steadyMs();
+    this.greetingReplies = greeting.length;
+    this.socket = open({
+      onOpen: () => undefined,
+      onData: (bytes) => this.onData(bytes),
+      onClose: (reason) => this.close(reason),
+    });
+    this.socket.write(concat(greeting.map(encodeCommand)));
+  }
+
+  get isReady(): boolean {
+    return this.greetingReplies === 0;
+  }
+
+  get isIdle(): boolean {
+    return this.first === undefined;
+  }
+
+  /** The link must not have ended. */
+  send(call: Call, caller: Caller): void {
+    const { leadingReplies } = call;
+    const entry: Entry = { call, caller, prefixReplies: 0, leadingReplies, next: undefined };
+    if (this.last === undefined) this.first = entry;
+    else this.last.next = entry;
+    this.last = entry;
+    this.wasUsed = true;
+    if (this.greetingReplies === 0) this.write(entry);
+  }
+
+  /**
+   * Returns the bytes that the link holds for clients that have left; 0 if a reply has come since the last call. Clients
+   * that give up on a paused owner and connect again would pile them up without end.
+   */
+  orphanBytes(): number {
+    const isStalled = !this.hasNews;
+    this.hasNews = false;
+    let bytes = 0;
+    for (let entry = this.first; isStalled && entry !== undefined; entry = entry.next)
+      if (entry.caller.isClosed) bytes += entry.call.end - entry.call.start + callRecordBytes;
+    return bytes;
+  }
+
+  /** Keeps the owner's `timeout` from closing the link. An empty line gets no reply, and needs no right. */
+  keepAlive(): void {
+    if (this.isReady && this.isIdle) this.socket.write(Uint8Array.of(0x0d, 0x0a));
+  }
+
+  /** Ends the link. Commands that it has accepted are still sent. */
+  close(reason: string): void {
+    if (this.loss !== undefined) return;
+    this.flush();
+    this.loss = reason;
+    this.socket.close();
+    const callers = new Set<Caller>();
+    for (let entry = this.first; entry !== undefined; entry = entry.next) {
+      entry.caller.onLost(entry.call, this, this.isReady);
+      callers.add(entry.caller);
+    }
+    this.first = this.last = this.pieces = undefined;
+    for (const caller of callers) caller.settle();
+  }
+
+  private write(entry: Entry): void {
+    const { call } = entry;
+    const { unsent } = this;
+    if (call.scripts !== undefined) entry.prefixReplies += this.loadScripts(call);
+    if (call.redirect?.asks === true) {
+      unsent.append(asking);
+      entry.prefixReplies++;
+    }
+    if (call.end - call.start > forwardedBatchBytes) {
+      this.flush();
+      this.socket.write(call.bytes.subarray(call.start, call.end));
+      return;
+    }
+    unsent.appendPart(call.bytes, call.start, call.end);
+    if (unsent.length > forwardedBatchBytes) this.flush();
+    else if (!this.isFlushDue) {
+      this.isFlushDue = true;
+      this.node.system.soon(this.flush);
+    }
+  }
+
+  /** A client takes a script for known once it has sent it to any shard. Returns the number of commands. */
+  private loadScripts({ scripts = [] }: Call): number {
+    let count = 0;
+    for (const script of scripts) {
+      if (this.scripts.has(script)) continue;
+      this.scripts.add(script);
+      this.unsent.append(encodeCommand(["SCRIPT", "LOAD", script.text]));
+      count++;
+    }
+    return count;
+  }
+
+  private onData(bytes: Uint8Array): void {
+    const callers: Caller[] = [];
+    this.hasNews = true;
+    let count = 0;
+    for (let at = 0; at < bytes.length && this.loss === undefined; count++) {
+      const end = this.ends.find(bytes, at, bytes.length);
+      const caller = this.first?.caller;
+      if (this.ends.isInvalid) this.close("a reply is not RESP");
+      else if (this.isReady && caller === undefined) this.close("an unexpected reply");
+      else if (end < 0) this.keep(bytes.subarray(at));
+      else if (this.piecesBytes === 0) this.onReply(bytes, at, end);
+      else this.onLastPiece(bytes.subarray(at, end));
+      if (end < 0) break;
+      if (caller !== undefined && caller !== callers[callers.length - 1]) callers.push(caller);
+      at = end;
+    }
+    const bufferBytes = bytes.length > forwardedBatchBytes ? 2 * bytes.length : 0;
+    this.node.system.garbage?.add(count * bytesPerCall + bytes.length + bufferBytes, bufferBytes);
+    for (const caller of callers) caller.settle();
+  }
+
+  private keep(piece: Uint8Array): void {
+    const { first, pieces } = this;
+    this.piecesBytes += piece.length;
+    // Short replies are always kept, so that refusals and the replies before a call's own are seen.
+    if (this.piecesBytes <= forwardedBatchBytes) pieces?.push(piece.slice());
+    else if (first === undefined || !this.isReady) this.close("the greeting is too long");
+    else if (pieces !== undefined && first.caller.admits(first.call, this.piecesBytes))
+      pieces.push(piece.slice());
+    else this.pieces = undefined;
+  }
+
+  private onLastPiece(piece: Uint8Array): void {
+    const { pieces, first } = this;
+    const length = this.piecesBytes + piece.length;
+    this.pieces = [];
+    this.piecesBytes = 0;
+    if (pieces !== undefined) this.onReply(concat([...pieces, piece]), 0, length);
+    else if (first !== undefined && this.isLast(first, ""))
+      first.caller.onSkipped(first.call, length);
+  }
+
+  private onReply(bytes: Uint8Array, start: number, end: number): void {
+    const error =
+      bytes[start] === ReplyMark.Error
+        ? latin1Part(bytes, start + 1, Math.min(end - 2, start + refusalBytesMax))
+        : "";
+    if (!this.isReady) {
+      this.onGreeting(error);
+      return;
+    }
+    const entry = this.first as Entry;
+    const { leadingError } = this;
+    if (!this.isLast(entry, error)) return;
+    const { call, caller } = entry;
+    if (error !== "") {
+      // Without MULTI the commands have run one by one, and the error of EXEC would deny that.
+      if (call.leadingReplies > 0 && this.isMultiRefused) {
+        caller.onLost(call, this, true);
+        return;
+      }
+      if (error.startsWith("NOSCRIPT")) this.scripts = new WeakSet();
+      const text = (error.startsWith("EXECABORT") ? leadingError : undefined) ?? error;
+      if (text !== error || refusalIn(text) !== undefined) {
+        caller.onRefused(call, this, text);
+        return;
+      }
+    }
+    caller.onReply(call, this, bytes, start, end);
+  }
+
+  /** Counts a reply. Returns true if it is the call's own, which then leaves the link. */
+  private isLast(entry: Entry, error: string): boolean {
+    if (entry.prefixReplies > 0) {
+      entry.prefixReplies--;
+      return false;
+    }
+    if (entry.leadingReplies > 0) {
+      if (entry.leadingReplies-- === entry.call.leadingReplies) this.isMultiRefused = error !== "";
+      if (error === crossSlotText || refusalIn(error) !== undefined) this.leadingError ??= error;
+      return false;
+    }
+    this.leadingError = undefined;
+    this.first = entry.next;
+    if (this.first === undefined) this.last = undefined;
+    return true;
+  }
+
+  private onGreeting(error: string): void {
+    if (error !== "") {
+      if (refusalIn(error) === undefined) this.denial = error;
+      this.close(error);
+    } else if (--this.greetingReplies === 0) {
+      for (let entry = this.first; entry !== undefined; entry = entry.next) this.write(entry);
+    }
+  }
+}

@@ -1,0 +1,49 @@
+import { forwardGivenUpMs, forwardServedMs } from "../../base/limits.ts";
+import type { Clock } from "../../node/clock.ts";
+import type { Call } from "./call.ts";
+import type { OwnerLink } from "./owner-link.ts";
+import type { Shards } from "./shards.ts";
+
+export const beingMoved = "it is being moved";
+
+/** Decides how long the commands of one client wait for their owners. */
+export class Patience {
+  private resentMs = 0;
+  /** When a command has last waited in vain: by owner, or by slot if that was being moved. */
+  private readonly givenUpMs = new Map<string | number | null, number>();
+
+  constructor(
+    private readonly clock: Pick<Clock, "steadyMs">,
+    private readonly shards: Shards,
+  ) {}
+
+  noteResent(): void {
+    this.resentMs = this.clock.steadyMs();
+  }
+
+  /** Counts a refusal. Returns false if the call must fail. */
+  allowsRetry(call: Call, link: OwnerLink | undefined, reason: string): boolean {
+    const { shards, givenUpMs } = this;
+    const nowMs = this.clock.steadyMs();
+    const wasBlocked = call.renew !== undefined && link?.isReady === true;
+    if (call.dueMs === 0 || (wasBlocked && nowMs - this.resentMs > forwardServedMs)) {
+      call.dueMs = nowMs + shards.patienceMs;
+      call.refusals = 0;
+    }
+    call.refusals++;
+    // Otherwise a long pipeline would wait once for each of its windows.
+    for (const [each, atMs] of givenUpMs)
+      if (nowMs - atMs > forwardGivenUpMs) givenUpMs.delete(each);
+    const cause = reason === beingMoved ? call.slot : shards.ownerOf(call.slot);
+    // A slot that is being moved may still be served after a redirection or two.
+    const isKnown = givenUpMs.has(cause) && (reason !== beingMoved || call.refusals > 2);
+    if (nowMs <= call.dueMs && !isKnown) return !shards.isHopeless(call.slot) || isLed(call);
+    givenUpMs.set(cause, nowMs);
+    return false;
+  }
+}
+
+/** The node that a first refusal names may know more than the bus has told this one. */
+function isLed({ redirect, refusals }: Call): boolean {
+  return redirect !== undefined && refusals <= 2;
+}

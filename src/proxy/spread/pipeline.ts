@@ -1,0 +1,325 @@
+import {
+  forwardedBacklogBytesMax,
+  forwardedBatchBytes,
+  forwardedCallsFirst,
+  forwardedCallsMax,
+  forwardedWindowBytes,
+  forwardLossesMax,
+  forwardRetryMsMax,
+  repliesAheadBytesMax,
+} from "../../base/limits.ts";
+import type { NodeModules } from "../../node/modules.ts";
+import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
+import type { ClientLinks } from "./client-links.ts";
+import type { Caller, OwnerLink } from "./owner-link.ts";
+import { beingMoved, Patience } from "./patience.ts";
+import type { Shards } from "./shards.ts";
+
+/** The client, as its pipeline sees it. */
+export interface PipelineClient {
+  /** Bytes of replies that it has not read yet. */
+  readonly unreadBytes: number;
+  /** The longest reply that it may get. */
+  readonly replyBytesMax: number;
+  output(bytes: Uint8Array, start: number, end: number): void;
+  /** Called after replies, when there may be room for more calls. */
+  proceed(): void;
+  /** Closes the connection after the replies so far. */
+  giveUp(reason: string): void;
+}
+
+/**
+ * The forwarded commands of one client. They travel side by side, and their replies leave in order.
+ *
+ * When one is refused, no more are sent until all others are back. Then those that have not run are sent again, one at
+ * a time. So none overtakes another on the same key, and no write runs twice.
+ */
+export class Pipeline implements Caller {
+  /** Bytes of replies that wait for earlier ones. */
+  heldBytes = 0;
+  /** The link of the last call, and whether all open calls took it. */
+  lastLink: OwnerLink | undefined;
+  private isOnOneLink = true;
+  isClosed = false;
+  /** The open calls are those from `head` on. */
+  private calls: Call[] = [];
+  private head = 0;
+  private sentCount = 0;
+  private requestBytes = 0;
+  private window = forwardedCallsFirst;
+  /** `Shards.version` of the calls that are on their way. */
+  private version = 0;
+  private isRecovering = false;
+  private isChecked = false;
+  private isSleeping = false;
+  private ownPatience: Patience | undefined;
+  private lastWrite: Call | undefined;
+
+  constructor(
+    private readonly node: Pick<NodeModules, "clock" | "system">,
+    private readonly shards: Shards,
+    private readonly links: ClientLinks,
+    private readonly client: PipelineClient,
+  ) {}
+
+  get isEmpty(): boolean {
+    return this.head === this.calls.length;
+  }
+
+  get hasRoom(): boolean {
+    if (this.isRecovering || this.isCongested) return false;
+    return this.calls.length - this.head < this.window && this.requestBytes < forwardedWindowBytes;
+  }
+
+  /** Returns true if all open calls run before one that is now sent to this node. */
+  hasOnlyCallsTo(id: string | null): boolean {
+    return this.isEmpty || (this.isOnOneLink && this.lastLink?.ownerId === id);
+  }
+
+  private get patience(): Patience {
+    this.ownPatience ??= new Patience(this.node.clock, this.shards);
+    return this.ownPatience;
+  }
+
+  private get isCongested(): boolean {
+    return this.heldBytes + this.client.unreadBytes > repliesAheadBytesMax;
+  }
+
+  /** Sends a call to the owner of its slot. */
+  add(call: Call): void {
+    if (this.isClosed) return;
+    this.append(call);
+    const link = this.isRecovering ? undefined : this.route(call);
+    const { version } = this.shards;
+    if (link !== undefined && (this.sentCount === 0 || version === this.version)) {
+      this.version = version;
+      this.send(call, link);
+    } else this.recoverSoon();
+  }
+
+  /** Sends a call over this link only. If it does not run there, its reply is an error. */
+  addOn(link: OwnerLink | undefined, call: Call): void {
+    if (this.isClosed) return;
+    this.append(call);
+    if (link !== undefined && link.loss === undefined) this.send(call, link);
+    else {
+      this.fail(call, "ERR The node cannot be reached");
+      this.node.system.soon(() => this.settle());
+    }
+  }
+
+  /** Calls that are on their way still run, but nothing is sent again. */
+  close(): void {
+    this.isClosed = true;
+    this.calls = [];
+    this.head = this.heldBytes = 0;
+  }
+
+  private append(call: Call): void {
+    if (this.isEmpty) {
+      this.isOnOneLink = true;
+      this.lastLink = undefined;
+    }
+    this.calls.push(call);
+    this.requestBytes += call.end - call.start;
+    if (call.writes) this.lastWrite = call;
+  }
+
+  private route(call: Call): OwnerLink | undefined {
+    const id = call.redirect?.id ?? this.shards.ownerOf(call.slot);
+    return id === null ? undefined : this.links.to(id, call.isPrivate);
+  }
+
+  private send(call: Call, link: OwnerLink): void {
+    if (this.lastLink !== undefined && this.lastLink !== link) this.isOnOneLink = false;
+    this.lastLink = link;
+    call.state = CallState.Sent;
+    this.sentCount++;
+    link.send(call, this);
+  }
+
+  // What the links report.
+
+  admits(call: Call, bytes: number): boolean {
+    if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
+    // The window bounds these.
+    if (bytes <= forwardedBatchBytes) return true;
+    const isFirst = call === this.calls[this.head];
+    const backlog = this.client.unreadBytes + (isFirst ? 0 : this.heldBytes + bytes);
+    // A read can be repeated when the client has caught up, unless a later write may have changed its result.
+    const isRepeatable = call.slot >= 0 && this.lastWrite === undefined;
+    if (backlog <= (isRepeatable ? repliesAheadBytesMax : forwardedBacklogBytesMax)) return true;
+    // No write may start while the rest of this reply is skipped.
+    this.isRecovering = true;
+    return false;
+  }
+
+  onSkipped(call: Call, bytes: number): void {
+    this.sentCount--;
+    this.fitWindow(bytes);
+    const { replyBytesMax = this.client.replyBytesMax } = call;
+    call.isTooLong = bytes > replyBytesMax;
+    if (call.writes) this.abandon(call);
+    else if (call.isTooLong) this.answer(call, tooLong(replyBytesMax));
+    else if (call.slot < 0) this.abandon(call);
+    else this.repeat(call);
+  }
+
+  onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void {
+    const length = end - start;
+    if (!this.admits(call, length)) {
+      this.onSkipped(call, length);
+      return;
+    }
+    this.sentCount--;
+    this.fitWindow(length);
+    if (call.writes) this.links.noteWrite(link);
+    if (call !== this.calls[this.head] || call.collect !== undefined) {
+      this.answer(call, bytes.slice(start, end));
+      return;
+    }
+    this.shift(call);
+    this.client.output(bytes, start, end);
+    if (this.heldBytes > 0) this.deliver();
+  }
+
+  onRefused(call: Call, link: OwnerLink, text: string): void {
+    this.sentCount--;
+    const refusal = refusalIn(text);
+    if (call.slot < 0 || refusal === undefined) {
+      this.fail(call, text);
+      return;
+    }
+    const { kind, address } = refusal;
+    const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
+    call.redirect = id === undefined ? undefined : { id, asks: kind === "ASK" };
+    this.retry(
+      call,
+      link,
+      /^(?:EXECABORT.*: )?(?:MOVED|ASK|TRYAGAIN)/.test(text) ? beingMoved : text,
+    );
+  }
+
+  onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
+    this.sentCount--;
+    call.redirect = undefined;
+    if (wasSent && call.renew === undefined) call.losses++;
+    if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
+    else if (link.denial !== undefined) {
+      const address = this.shards.addressOf(link.ownerId);
+      const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
+      this.fail(call, `ERR The node ${name} refuses this client: ${link.denial}`);
+    } else if (call.slot < 0) this.fail(call, `ERR The node is gone: ${link.loss}`);
+    else this.retry(call, link, link.loss ?? "");
+  }
+
+  settle(): void {
+    if (this.isClosed) return;
+    this.deliver();
+    if (this.isRecovering && this.sentCount === 0 && !this.isSleeping) this.recover();
+    this.client.proceed();
+  }
+
+  /** Keeps the expected replies within the window's bytes. */
+  private fitWindow(replyBytes: number): void {
+    if (replyBytes * this.window > forwardedWindowBytes)
+      this.window = Math.ceil(forwardedWindowBytes / replyBytes);
+    else if (this.window < forwardedCallsMax) this.window++;
+  }
+
+  // Replies.
+
+  private answer(call: Call, reply: Uint8Array): void {
+    call.state = CallState.Answered;
+    call.reply = reply;
+    if (!this.isClosed) this.heldBytes += reply.length;
+  }
+
+  private fail(call: Call, text: string): void {
+    this.answer(call, errorBytes(text));
+    call.state = CallState.Failed;
+  }
+
+  private deliver(): void {
+    for (let call = this.calls[this.head]; call !== undefined; call = this.calls[this.head]) {
+      const { reply, state } = call;
+      if (state === CallState.Fatal) this.client.giveUp("a forwarded command has no reply");
+      if (reply === undefined) return;
+      this.heldBytes -= reply.length;
+      this.shift(call);
+      if (call.collect === undefined) this.client.output(reply, 0, reply.length);
+      else call.collect(reply);
+    }
+  }
+
+  private shift(call: Call): void {
+    this.requestBytes -= call.end - call.start;
+    if (call === this.lastWrite) this.lastWrite = undefined;
+    if (++this.head < this.calls.length && this.head < forwardedCallsFirst) return;
+    this.calls = this.calls.slice(this.head);
+    this.head = 0;
+    if (this.calls.length === 0) this.isRecovering = this.isChecked = false;
+  }
+
+  // After refusals.
+
+  private retry(call: Call, link: OwnerLink | undefined, reason: string): void {
+    if (this.patience.allowsRetry(call, link, reason)) this.repeat(call);
+    else this.fail(call, `CLUSTERDOWN Slot ${call.slot} is not served: ${reason}`);
+  }
+
+  /** No later command may start: it could run without this one, or before it. */
+  private abandon(call: Call): void {
+    call.state = CallState.Fatal;
+    this.isRecovering = true;
+  }
+
+  private repeat(call: Call): void {
+    call.state = CallState.Waiting;
+    this.isRecovering = true;
+  }
+
+  private recoverSoon(): void {
+    if (this.isRecovering) return;
+    this.isRecovering = true;
+    if (this.sentCount === 0) this.node.system.soon(() => this.settle());
+  }
+
+  private recover(): void {
+    if (!this.isChecked) {
+      this.isChecked = true;
+      this.heldBytes -= undoOvertaking(this.calls.slice(this.head));
+      this.deliver();
+    }
+    const call = this.calls[this.head];
+    // The client's next read brings us back here.
+    if (call === undefined || this.client.unreadBytes > repliesAheadBytesMax) return;
+    // MOVED and then ASK is the usual way to a key that has just moved.
+    if (call.refusals <= 2) this.resend(call);
+    else {
+      this.isSleeping = true;
+      this.shards.after(Math.min(2 ** (call.refusals - 3), forwardRetryMsMax), () => {
+        this.isSleeping = false;
+        if (!this.isClosed) this.resend(call);
+      });
+    }
+  }
+
+  private resend(call: Call): void {
+    const link = this.route(call);
+    this.patience.noteResent();
+    if (call.renew !== undefined) {
+      this.requestBytes -= call.end - call.start;
+      call.bytes = call.renew();
+      call.start = call.keyStart = call.keyEnd = 0;
+      call.end = call.bytes.length;
+      this.requestBytes += call.end;
+    }
+    if (link !== undefined) this.send(call, link);
+    else {
+      call.redirect = undefined;
+      this.retry(call, undefined, "no node that has it can be reached");
+      this.node.system.soon(() => this.settle());
+    }
+  }
+}

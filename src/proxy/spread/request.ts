@@ -1,0 +1,228 @@
+import { latin1, latin1Part } from "../../base/bytes.ts";
+import { bytesHashSlot } from "../../base/hash-slot.ts";
+import { splitArguments } from "../../config/quoting.ts";
+import { encodeCommand } from "../../resp/command.ts";
+
+const carriageReturn = 0x0d;
+const lineFeed = 0x0a;
+const star = 0x2a;
+const dollar = 0x24;
+/** The limits of the engine's parser. */
+const lineBytesMax = 64 * 1024;
+const argumentsMax = 2 ** 31 - 1;
+const unauthenticatedArgumentsMax = 10;
+const unauthenticatedBulkMax = 16 * 1024;
+/** A longer list of bounds is not kept for the next command. */
+const keptBoundsMax = 256;
+const noBytes: Uint8Array = new Uint8Array(0);
+
+/** A command as an array of bulk strings, from `start` to `end` of bytes that never change. */
+export class Request {
+  bytes = noBytes;
+  start = 0;
+  end = 0;
+  count = 0;
+  /** For each argument its start and its end, counted from `start`. */
+  bounds: number[] = [];
+
+  startOf(index: number): number {
+    return this.start + (this.bounds[2 * index] as number);
+  }
+
+  endOf(index: number): number {
+    return this.start + (this.bounds[2 * index + 1] as number);
+  }
+
+  slotOf(index: number): number {
+    return bytesHashSlot(this.bytes, this.startOf(index), this.endOf(index));
+  }
+
+  text(index: number): string {
+    return latin1Part(this.bytes, this.startOf(index), this.endOf(index));
+  }
+
+  word(index: number): Uint8Array {
+    return this.bytes.subarray(this.startOf(index), this.endOf(index));
+  }
+
+  words(): Uint8Array[] {
+    return Array.from({ length: this.count }, (_, index) => this.word(index));
+  }
+
+  /** Returns a copy that stays valid when the reader goes on. */
+  kept(): Request {
+    return Object.assign(new Request(), this, { bounds: this.bounds.slice(0, 2 * this.count) });
+  }
+
+  view(): Uint8Array {
+    return this.bytes.subarray(this.start, this.end);
+  }
+}
+
+/**
+ * Splits a client's input into commands. Many clients share a link, so an owner must never split the bytes differently:
+ * whatever is not in the one regular form is encoded anew.
+ */
+export class RequestReader {
+  /** The input has a protocol error. `rest` begins with that command. */
+  isMalformed = false;
+  /** Unread input is from `start` to `end`. Commands on their way refer to the bytes before it. */
+  private bytes = noBytes;
+  private start = 0;
+  private end = 0;
+  /** Bytes of the next command that have been examined, and how many of its arguments follow them; -1: none yet. */
+  private examined = 0;
+  private missing = -1;
+  private isRegular = true;
+  /** The number in the line that `readHeader` has read. */
+  private number = 0;
+  private readonly reused = new Request();
+  private next: Request | undefined;
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  push(chunk: Uint8Array): void {
+    const { length } = this;
+    if (this.end + chunk.length > this.bytes.length) {
+      const larger = new Uint8Array(2 * length + chunk.length);
+      if (length > 0) larger.set(this.rest());
+      this.bytes = larger;
+      this.start = 0;
+      this.end = length;
+    }
+    this.bytes.set(chunk, this.end);
+    this.end += chunk.length;
+  }
+
+  rest(): Uint8Array {
+    return this.bytes.subarray(this.start, this.end);
+  }
+
+  /** Returns the next command if it is complete. The object is valid until `consume`. */
+  peek(bulkBytesMax: number, isAuthenticated: boolean): Request | undefined {
+    while (this.next === undefined && this.start < this.end && !this.isMalformed) {
+      const isComplete =
+        this.bytes[this.start] === star
+          ? this.readArray(bulkBytesMax, isAuthenticated)
+          : this.readInline();
+      if (!isComplete) break;
+      // An empty command gets no reply.
+      if (this.next === undefined) this.consume();
+    }
+    return this.next;
+  }
+
+  consume(): void {
+    const { reused } = this;
+    this.start += this.examined;
+    this.examined = 0;
+    this.missing = -1;
+    this.next = undefined;
+    reused.bytes = noBytes;
+    if (reused.bounds.length > keptBoundsMax) reused.bounds = [];
+    if (this.start < this.end) return;
+    this.bytes = noBytes;
+    this.start = this.end = 0;
+  }
+
+  private readArray(bulkBytesMax: number, isAuthenticated: boolean): boolean {
+    const { bytes, start, end, reused } = this;
+    if (this.missing < 0) {
+      this.isRegular = true;
+      const after = this.readHeader(start);
+      if (after < 0) return false;
+      if (this.number > (isAuthenticated ? argumentsMax : unauthenticatedArgumentsMax))
+        return this.refuse();
+      this.missing = Math.max(0, this.number);
+      this.examined = after - start;
+      reused.count = 0;
+    }
+    const lengthMax = isAuthenticated ? bulkBytesMax : unauthenticatedBulkMax;
+    for (; this.missing > 0; this.missing--) {
+      const at = start + this.examined;
+      const from = this.readHeader(at);
+      if (from < 0) return false;
+      if (bytes[at] !== dollar || this.number < 0 || this.number > lengthMax) return this.refuse();
+      const to = from + this.number;
+      if (to + 2 > end) return false;
+      if (bytes[to] !== carriageReturn || bytes[to + 1] !== lineFeed) this.isRegular = false;
+      reused.bounds[2 * reused.count] = from - start;
+      reused.bounds[2 * reused.count++ + 1] = to - start;
+      this.examined = to + 2 - start;
+    }
+    if (reused.count === 0) return true;
+    reused.bytes = bytes;
+    reused.start = start;
+    reused.end = start + this.examined;
+    this.next = this.isRegular ? reused : requestOf(reused.words());
+    return true;
+  }
+
+  /** Reads a mark and a number without leading zeros. Returns the offset after the line; -1 if it is incomplete or wrong. */
+  private readHeader(start: number): number {
+    const { bytes, end } = this;
+    const first = bytes[start + 1] === 0x2d ? start + 2 : start + 1;
+    let at = first;
+    let number = 0;
+    for (; at < end && at - first < 19; at++) {
+      const digit = (bytes[at] as number) - 0x30;
+      if (digit < 0 || digit > 9) break;
+      number = number * 10 + digit;
+    }
+    const isNumber = at > first && number < 2 ** 63 && (bytes[first] !== 0x30 || at <= start + 2);
+    if (at + 2 > end || bytes[at] !== carriageReturn || !isNumber || bytes[start] === 0) {
+      // The error text depends on the whole line.
+      if (this.lineEnd(start, end - 1, carriageReturn) >= 0 || end - start > lineBytesMax)
+        this.refuse();
+      return -1;
+    }
+    if (bytes[at + 1] !== lineFeed) this.isRegular = false;
+    this.number = first === start + 1 ? number : -number;
+    return at + 2;
+  }
+
+  /** Returns the distance to the mark, or -1. As in the engine, a zero byte hides what follows. */
+  private lineEnd(start: number, end: number, mark: number): number {
+    const { bytes } = this;
+    for (let at = start; at < end && bytes[at] !== 0; at++)
+      if (bytes[at] === mark) return at - start;
+    return -1;
+  }
+
+  private readInline(): boolean {
+    const length = this.lineEnd(this.start, this.end, lineFeed);
+    if ((length < 0 ? this.length : length) > lineBytesMax) return this.refuse();
+    if (length < 0) return false;
+    const line = latin1Part(this.bytes, this.start, this.start + length);
+    const words = splitArguments(line.replace(/\r$/, ""));
+    if (words === undefined) return this.refuse();
+    this.examined = length + 1;
+    if (words.length > 0) this.next = requestOf(words.map(latin1));
+    return true;
+  }
+
+  private refuse(): false {
+    this.isMalformed = true;
+    return false;
+  }
+}
+
+export function requestOf(words: readonly Uint8Array[]): Request {
+  const request = new Request();
+  request.bytes = encodeCommand(words);
+  request.end = request.bytes.length;
+  request.count = words.length;
+  let at = headerBytes(words.length);
+  for (const { length } of words) {
+    at += headerBytes(length);
+    request.bounds.push(at, at + length);
+    at += length + 2;
+  }
+  return request;
+}
+
+function headerBytes(number: number): number {
+  return String(number).length + 3;
+}

@@ -1,0 +1,80 @@
+/** The cursor of SCAN over all shards, and the cursors of the servers that it is made from. */
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+
+/** All state is in the cursor, so a walk can continue on another node. */
+export interface Cursor {
+  readonly slot: number;
+  /** The slot is being moved, and the walk has finished the keys of its source. */
+  readonly isAtTarget: boolean;
+  /** 16 bits that stand for the process to which `position` means something. Any other begins the slot again. */
+  readonly fingerprint: number;
+  readonly position: bigint;
+}
+
+export function cursorAt(slot: number, isAtTarget = false): Cursor {
+  return { slot, isAtTarget, fingerprint: 0, position: 0n };
+}
+
+/** The position is in the highest bits. With up to four million buckets, the number is below 2^53, as some clients need. */
+export function cursorText({ slot, isAtTarget, fingerprint, position }: Cursor): string {
+  if (slot >= SLOT_COUNT) return "0";
+  const low = slot | (isAtTarget ? 1 << 14 : 0) | (fingerprint << 15);
+  return String((position << 31n) | BigInt(low));
+}
+
+/** Accepts what a single server does: a sign, an empty text, and anything after a null byte. */
+export function parseCursor(text: string): Cursor | undefined {
+  const match = /^(?:([+-]?)0*(\d{1,20}))?(?:\0|$)/.exec(text);
+  const size = BigInt(match?.[2] ?? 0);
+  if (match === null || size >= 2n ** 64n) return undefined;
+  const value = BigInt.asUintN(64, match[1] === "-" ? -size : size);
+  const low = Number(value & 0x7fffffffn);
+  return {
+    slot: low % SLOT_COUNT,
+    isAtTarget: (low & (1 << 14)) !== 0,
+    fingerprint: low >> 15,
+    position: value >> 31n,
+  };
+}
+
+/** How a kind of server that walks its slots in ascending order puts slot and position into its cursor. */
+export interface CursorForm {
+  encode(slot: number, position: bigint): bigint;
+  /** `from` is the cursor of the call that has returned `cursor`. */
+  decode(cursor: bigint, from: bigint): { readonly slot: number; readonly position: bigint };
+}
+
+/**
+ * The position is a hash. It is rounded down to 22 bits, at the price of a key that comes twice now and then, unless the walk
+ * would then stand still.
+ */
+const atollForm: CursorForm = {
+  encode: (slot, position) => (BigInt(slot) << 32n) | reversed(position),
+  decode: (cursor, from) => {
+    const rounded = (cursor >> 10n) << 10n;
+    return { slot: Number(cursor >> 32n), position: reversed(rounded > from ? rounded : cursor) };
+  },
+};
+
+const laterForm: CursorForm = {
+  encode: (slot, position) => (position << 14n) | BigInt(slot),
+  decode: (cursor) => ({ slot: Number(cursor) % SLOT_COUNT, position: cursor >> 14n }),
+};
+
+/** Returns the form of the server with this INFO; undefined if it walks all its keys in no order of slots. */
+export function cursorFormOf(info: string): CursorForm | undefined {
+  const version = (name: string): number => {
+    const [, major = 0, minor = 0] = new RegExp(`^${name}:(\\d+)\\.(\\d+)`, "m").exec(info) ?? [];
+    return Number(major) * 100 + Number(minor);
+  };
+  if (/^atoll_version:/m.test(info)) return atollForm;
+  return version("valkey_version") >= 800 || version("redis_version") >= 704
+    ? laterForm
+    : undefined;
+}
+
+/** Returns the lowest 32 bits in reverse order. */
+function reversed(value: bigint): bigint {
+  const bits = BigInt.asUintN(32, value).toString(2).padStart(32, "0");
+  return BigInt(`0b${[...bits].reverse().join("")}`);
+}

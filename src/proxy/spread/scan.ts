@@ -1,0 +1,180 @@
+/**
+ * SCAN over all shards, in the order of the slots. After each step the owner is asked which slots it has: only those that
+ * were wholly there count as walked. So no key is missed while slots move.
+ */
+import { latin1, latin1Text } from "../../base/bytes.ts";
+import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
+import { forwardRetryMsMax, scanRangesMax } from "../../base/limits.ts";
+import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
+import type { Reply } from "../../resp/reply.ts";
+import type { Asker } from "./asker.ts";
+import { callOf, decode, errorBytes, refusalIn } from "./call.ts";
+import { nodeIdentity } from "./login.ts";
+import type { OwnerLink } from "./owner-link.ts";
+import { beingMoved } from "./patience.ts";
+import {
+  type Cursor,
+  type CursorForm,
+  cursorAt,
+  cursorFormOf,
+  cursorText,
+  parseCursor,
+} from "./scan-cursor.ts";
+
+/** The slots from a first one up to `end` that a node has, and where the first one is being moved to. */
+interface Holding {
+  readonly end: number;
+  readonly target?: string | undefined;
+}
+
+interface Server {
+  readonly runId: string;
+  readonly form: CursorForm | undefined;
+}
+
+/** A step gives keys and the next cursor, an error for the client, or the reason to try again. */
+type Step = { readonly keys: string[]; readonly next: Cursor } | Uint8Array | string;
+
+/** A link ends with its process. */
+const servers = new WeakMap<OwnerLink, Server>();
+
+export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
+  const { shards, node } = asker.parts;
+  const texts = words.map(latin1Text);
+  let cursor = parseCursor(texts[1] ?? "");
+  if (cursor === undefined) return errorBytes("ERR invalid cursor");
+  const countAt = texts.findLastIndex((text, at) => at % 2 === 0 && /^count$/i.test(text));
+  const count = countAt < 0 ? 10 : Number(texts[countAt + 1]);
+  const dueMs = node.clock.steadyMs() + shards.patienceMs;
+  let keys: string[] = [];
+  for (let ranges = 0; ranges < scanRangesMax; ) {
+    const step: Step = await walk(asker, cursor, texts);
+    if (step instanceof Uint8Array) return step;
+    if (typeof step === "string") {
+      if (node.clock.steadyMs() > dueMs || shards.isHopeless(cursor.slot))
+        return errorBytes(`CLUSTERDOWN Slot ${cursor.slot} is not served: ${step}`);
+      await asker.sleep(forwardRetryMsMax / 5);
+      continue;
+    }
+    ranges++;
+    keys = keys.concat(step.keys);
+    cursor = step.next;
+    // A node that has stopped by itself has done the work that COUNT asks for.
+    if (cursor.slot >= SLOT_COUNT || cursor.fingerprint !== 0 || keys.length >= count) break;
+  }
+  return encodeReply(array([bulk(cursorText(cursor)), bulks(keys)]), 2);
+}
+
+async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Promise<Step> {
+  const { shards } = asker.parts;
+  const { slot } = cursor;
+  const owner = shards.ownerOf(slot);
+  let knownEnd = slot + 1;
+  while (knownEnd < SLOT_COUNT && shards.queries.ownerOf(knownEnd) === owner) knownEnd++;
+  if (owner === null)
+    return shards.queries.state === "ok"
+      ? { keys: [], next: cursorAt(knownEnd) }
+      : "it has no owner";
+  const ask = (): Promise<Holding | string> => holdingOf(asker, owner, slot, knownEnd);
+  let before = cursor.isAtTarget ? await ask() : undefined;
+  if (typeof before === "string") return before;
+  const link = asker.links.to(before?.target ?? owner, false);
+  if (link === undefined) return "no node that has it can be reached";
+  const server = await serverOf(asker, link);
+  if (typeof server === "string") return server;
+  const { form, runId } = server;
+  // Without an order of slots, a walk covers a range only if the node has it from beginning to end.
+  if (form === undefined) before ??= await ask();
+  if (typeof before === "string") return before;
+  const print = `${link.ownerId} ${runId} ${form === undefined ? before?.end : ""}`;
+  const fingerprint = 1 + (Bun.hash.crc32(print) % 0xffff);
+  const position = fingerprint === cursor.fingerprint ? cursor.position : 0n;
+  const start = String(form?.encode(slot, position) ?? position);
+  const scanned = asker.askOn(link, callOf([texts[0] ?? "", start, ...texts.slice(2)], -1));
+  // On the same link the question follows in order.
+  if (link.ownerId !== owner || !mayRun(asker, clusterNodes)) await scanned;
+  const [bytes, holding] = await Promise.all([scanned, ask()]);
+  const reply = decode(bytes);
+  if (reply.type === "error") return isPassing(link, reply) ? reply.text : bytes;
+  if (typeof holding === "string") return holding;
+  const { end, target } = holding;
+  if (before !== undefined && (before.end !== end || before.target !== target)) return beingMoved;
+  const keys = (reply.items[1]?.items ?? [])
+    .map(({ text }) => text)
+    .filter((key) => keyHashSlot(key) >= slot && keyHashSlot(key) < end);
+  const reached = BigInt(reply.items[0]?.text ?? 0);
+  const next = form?.decode(reached, BigInt(start)) ?? { slot, position: reached };
+  const isAtTarget = link.ownerId !== owner;
+  if (next.position >= 2n ** 33n) return unknownCursor;
+  if (reached !== 0n && next.slot < end)
+    return { keys, next: { ...next, isAtTarget, fingerprint } };
+  return { keys, next: target === undefined || isAtTarget ? cursorAt(end) : cursorAt(slot, true) };
+}
+
+const unknownCursor = errorBytes(
+  "ERR SCAN must ask the nodes for their kind. Allow INFO for this user, or set masteruser and masterauth.",
+);
+const clusterNodes = ["CLUSTER", "NODES"];
+
+/** A slot that is being moved is a range of its own. */
+async function holdingOf(
+  asker: Asker,
+  id: string,
+  slot: number,
+  knownEnd: number,
+): Promise<Holding | string> {
+  const { link, reply } = await inquire(asker, id, clusterNodes);
+  // If nobody may ask, what the bus has told must do.
+  if (reply.type === "error") return isPassing(link, reply) ? reply.text : { end: knownEnd };
+  const own = /^\S+ \S+ myself.*$/m.exec(reply.text)?.[0].split(" ").slice(8) ?? [];
+  let end = slot;
+  for (const word of own) {
+    const [first = -1, last = first] = word.split("-").map(Number);
+    if (first <= slot && slot <= last) end = Math.min(last + 1, knownEnd);
+  }
+  if (end === slot) return beingMoved;
+  for (const word of own) {
+    const [, leaving = -1, target] = /^\[(\d+)->-(\w+)\]$/.exec(word) ?? [];
+    if (Number(leaving) === slot) return { end: slot + 1, target };
+    if (Number(leaving) > slot) end = Math.min(end, Number(leaving));
+  }
+  return { end };
+}
+
+async function serverOf(asker: Asker, link: OwnerLink): Promise<Server | string> {
+  const known = servers.get(link);
+  if (known !== undefined) return known;
+  const { link: asked, reply } = await inquire(asker, link.ownerId, ["INFO", "server"]);
+  if (reply.type === "error" && isPassing(asked, reply)) return reply.text;
+  const runId = /^run_id:(\w+)/m.exec(reply.text)?.[1] ?? "";
+  const server = { runId, form: cursorFormOf(reply.text) };
+  if (reply.type !== "error") servers.set(link, server);
+  return server;
+}
+
+/** Asks about a node: as the client's user if that may, and otherwise as this node. */
+async function inquire(
+  asker: Asker,
+  id: string,
+  words: readonly string[],
+): Promise<{ readonly link: OwnerLink | undefined; readonly reply: Reply }> {
+  const { links, node } = asker.parts;
+  const profile = { ...nodeIdentity(node), protocol: 2, database: 0, noTouch: false } as const;
+  const link = mayRun(asker, words)
+    ? asker.links.to(id, false)
+    : links.shared(links.lanesOf(profile), id);
+  return { link, reply: decode(await asker.askOn(link, callOf(words, -1))) };
+}
+
+function mayRun({ parts: { node }, client, links }: Asker, words: readonly string[]): boolean {
+  const argv = words.map(latin1);
+  const row = node.commands.lookupLine(argv);
+  if (row === undefined) return false;
+  return node.access.dryRun(client.user, row, argv, links.profile.database) === undefined;
+}
+
+/** Returns true if the error may be gone at the next attempt. */
+function isPassing(link: OwnerLink | undefined, { text }: Reply): boolean {
+  if (link === undefined || refusalIn(text) !== undefined) return true;
+  return link.loss !== undefined && link.denial === undefined;
+}

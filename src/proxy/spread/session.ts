@@ -1,0 +1,292 @@
+import { ClientFlag } from "../../../assembly/abi.ts";
+import {
+  forwardedBatchBytes,
+  forwardedCallsMax,
+  forwardedWindowBytes,
+  readAheadBytesMax,
+} from "../../base/limits.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
+import type { Connect } from "../../resp/link.ts";
+import { openLocal } from "../local-client.ts";
+import { Asker, type SpreadParts } from "./asker.ts";
+import type { Call } from "./call.ts";
+import { ClientLinks } from "./client-links.ts";
+import { Dispatch, type Turns } from "./dispatch.ts";
+import { Feeds } from "./feeds.ts";
+import { Home } from "./home.ts";
+import { Output } from "./output.ts";
+import { Pipeline, type PipelineClient } from "./pipeline.ts";
+import { RequestReader } from "./request.ts";
+import type { Shard } from "./shards.ts";
+
+export interface SessionParts extends SpreadParts {
+  readonly connect: Connect;
+  /** All sessions, and those of them that have subscriptions on other nodes. */
+  readonly sessions: Set<Session>;
+  readonly listeners: Set<Session>;
+}
+
+const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
+
+/** A plain client of a cluster with several shards: decides when its next command starts, and when it is read. */
+export class Session implements PlainClient, PipelineClient, Turns {
+  replyBytesMax = 0;
+  joinedBytes = 0;
+  private readonly reader = new RequestReader();
+  private readonly home: Home;
+  private readonly links: ClientLinks;
+  private readonly pipeline: Pipeline;
+  private readonly asker: Asker;
+  private readonly dispatch: Dispatch;
+  private ownFeeds: Feeds | undefined;
+  private parts: Iterator<Call> | undefined;
+  /** The last command runs alone: whether it does, whether it is awaited, and whether it may take for ever. */
+  private isAlone = false;
+  private isAwaiting = false;
+  private isBlocked = false;
+  /** The flags of `silent` as they were before that command. */
+  private silence = 0;
+  private isProceeding = false;
+  private isResumeDue = false;
+  private isPaused = false;
+  private hasInputEnded = false;
+  private isClosed = false;
+  /** Its share of the node's memory for clients. */
+  private countedBytes = 0;
+
+  /** Returns undefined if there is no memory for the client, or its user is gone. */
+  static open(shared: SessionParts, link: ClientLink, login?: Login): Session | undefined {
+    let session: Session | undefined;
+    const out = new Output(link, {
+      heldBytes: () => session?.heldBytes ?? 0,
+      onEnd: () => session?.end(),
+    });
+    const client = openLocal(shared.node, out, "one slot", login);
+    if (client === undefined) return undefined;
+    session = new Session(shared, link, out, new Home(shared.node, client, login));
+    return session;
+  }
+
+  private constructor(
+    private readonly shared: SessionParts,
+    private readonly link: ClientLink,
+    private readonly out: Output,
+    home: Home,
+  ) {
+    this.home = home;
+    this.links = new ClientLinks(shared.links, home.profile());
+    this.pipeline = new Pipeline(shared.node, shared.shards, this.links, this);
+    this.asker = new Asker(shared, home.client, this.links, this.pipeline);
+    this.dispatch = new Dispatch(this.asker, home, this.pipeline, this);
+    home.client.onCaughtUp = () => this.proceed();
+    shared.sessions.add(this);
+  }
+
+  // Events of the connection.
+
+  receive(chunk: Uint8Array): void {
+    if (this.isClosed) return;
+    const { client } = this.home;
+    client.inputBytes += chunk.length;
+    client.lastActiveMs = this.shared.node.clock.monotonicMs();
+    const bufferBytes = chunk.length > forwardedBatchBytes ? 2 * chunk.length : 0;
+    this.shared.node.system.garbage?.add(chunk.length + bufferBytes, bufferBytes);
+    this.reader.push(chunk);
+    this.proceed();
+  }
+
+  onDrained(): void {
+    this.shared.node.sessions.onDrained(this.home.client);
+    this.pipeline.settle();
+  }
+
+  onPeerDone(): void {
+    if (this.isBlocked) this.out.destroy();
+  }
+
+  onInputEnd(): void {
+    this.hasInputEnded = true;
+    this.proceed();
+  }
+
+  close(): void {
+    this.end();
+    this.shared.node.sessions.close(this.home.client);
+  }
+
+  private end(): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.pipeline.close();
+    this.links.close();
+    this.ownFeeds?.close();
+    this.shared.sessions.delete(this);
+    this.shared.listeners.delete(this);
+    this.shared.node.clients.memory.add(-this.countedBytes);
+  }
+
+  /** Called about twice a second. A client that waits for an owner is not idle. */
+  noteWaiting(): void {
+    if (this.isAwaiting || !this.pipeline.isEmpty)
+      this.home.client.lastActiveMs = this.shared.node.clock.monotonicMs();
+  }
+
+  followFeeds(all: readonly Shard[]): void {
+    // A subscription that is not confirmed yet would count as ended.
+    const isSubscribing = this.isAlone || (this.home.flags & ClientFlag.Multi) !== 0;
+    if (this.ownFeeds?.follow(all, !isSubscribing) !== false) return;
+    this.ownFeeds.close();
+    this.ownFeeds = undefined;
+    this.shared.listeners.delete(this);
+  }
+
+  // For the commands.
+
+  get unreadBytes(): number {
+    return this.link.pendingBytes;
+  }
+
+  /** Bytes of replies that cannot be sent yet. */
+  private get heldBytes(): number {
+    return this.pipeline.heldBytes + this.joinedBytes;
+  }
+
+  get feeds(): Feeds {
+    this.shared.listeners.add(this);
+    this.ownFeeds ??= new Feeds(this.asker, this.out, this.shared.connect);
+    return this.ownFeeds;
+  }
+
+  output(bytes: Uint8Array, start: number, end: number): void {
+    if (this.silence !== 0 || this.isClosed) return;
+    this.home.client.replyBytes += end - start;
+    this.out.add(bytes, start, end);
+  }
+
+  giveUp(reason: string): void {
+    const { node, counts } = this.shared;
+    if (this.isClosed) return;
+    counts.unknownFates++;
+    if (node.log.shows("verbose"))
+      node.log.verbose(
+        `Closing client, as ${reason}: ${node.clients.describeForLog(this.home.client)}`,
+      );
+    this.out.closeAfterSending();
+  }
+
+  addParts(parts: Iterator<Call>): void {
+    this.parts = parts;
+  }
+
+  runAlone(): void {
+    this.isAlone = true;
+    this.silence = this.home.flags & silent;
+  }
+
+  await(reply: Promise<Uint8Array | undefined>, blocks: boolean): void {
+    this.isAwaiting = true;
+    this.isBlocked = blocks;
+    reply.then((bytes) => {
+      this.isAwaiting = false;
+      if (bytes !== undefined) this.output(bytes, 0, bytes.length);
+      this.proceed();
+    });
+  }
+
+  // The flow of commands.
+
+  proceed(): void {
+    if (this.isProceeding || this.isClosed) return;
+    const { out } = this;
+    this.isProceeding = out.gathers = true;
+    const needsInput = this.startCommands();
+    out.flush();
+    this.isProceeding = out.gathers = false;
+    if (!this.isClosed) this.checkBounds(needsInput);
+    if (!this.hasInputEnded || this.isClosed) return;
+    if (this.isBlocked || (needsInput && this.pipeline.isEmpty)) out.closeAfterSending();
+  }
+
+  /** Returns true if the next command has not arrived yet. */
+  private startCommands(): boolean {
+    const { reader, pipeline, home } = this;
+    const { configuration, limits, clients } = this.shared.node;
+    const bulkBytesMax = configuration.get("proto-max-bulk-len");
+    this.replyBytesMax = Math.min(bulkBytesMax + forwardedWindowBytes, limits.replyBytesMax);
+    // A command at home must run at once, with the flags that it is given.
+    if (clients.call.client !== undefined) return this.resumeSoon();
+    for (let count = 0; !this.isClosed && pipeline.hasRoom; count++) {
+      if (count > forwardedCallsMax) return this.resumeSoon();
+      if (this.parts !== undefined) {
+        const part = this.parts.next();
+        if (part.done === true) this.parts = undefined;
+        else pipeline.add(part.value);
+        continue;
+      }
+      if (this.isAlone && !this.endAlone()) return false;
+      const request = reader.peek(bulkBytesMax, (home.flags & ClientFlag.NeedsAuth) === 0);
+      if (reader.isMalformed && pipeline.isEmpty) {
+        home.receive(reader.rest());
+        if (!this.isClosed) this.out.closeAfterSending();
+      }
+      if (request === undefined) return !reader.isMalformed;
+      if (!this.dispatch.start(request)) return false;
+      reader.consume();
+    }
+    return false;
+  }
+
+  /** Returns false while the command that runs alone has not ended. */
+  private endAlone(): boolean {
+    const { home, links } = this;
+    if (this.isAwaiting || home.isBusy || !this.pipeline.isEmpty) return false;
+    this.isAlone = this.isBlocked = false;
+    // CLIENT REPLY SKIP holds for one command, which may not have run at home.
+    if ((this.silence & ClientFlag.ReplySkip) !== 0 && !home.hasRun)
+      home.setFlag(ClientFlag.ReplySkip, false);
+    home.hasRun = false;
+    this.silence = home.flags & silent;
+    const { transaction } = this.dispatch;
+    if ((home.flags & ClientFlag.Multi) === 0 && transaction.bytes > 0)
+      transaction.forgetCommands();
+    if (links.changeProfile(home.profile())) transaction.onProfileChanged();
+    return true;
+  }
+
+  private resumeSoon(): false {
+    if (this.isResumeDue) return false;
+    this.isResumeDue = true;
+    this.shared.node.system.soon(() => {
+      this.isResumeDue = false;
+      this.proceed();
+    });
+    return false;
+  }
+
+  /** A client that leaves its replies unread is still read, because many send a whole pipeline first. */
+  private checkBounds(needsInput: boolean): void {
+    const { link } = this;
+    const { node } = this.shared;
+    const { client } = this.home;
+    const inputBytes = this.reader.length + this.dispatch.transaction.bytes;
+    const bytes = inputBytes + this.heldBytes;
+    if (bytes !== this.countedBytes) node.clients.memory.add(bytes - this.countedBytes);
+    this.countedBytes = bytes;
+    if (inputBytes > node.limits.queryBytesMax) {
+      const description = node.clients.describeForLog(client);
+      node.log.warning(`Closing client that reached max query buffer length: ${description}`);
+      node.diagnostics.stats.clientsClosedForInput++;
+      node.clients.drop(client);
+      return;
+    }
+    client.forwardedInputBytes = inputBytes;
+    if (this.out.pendingBytes > 0) node.limits.checkOutput(client);
+    else node.limits.checkMemory(client);
+    const pauses = !needsInput && this.reader.length > readAheadBytesMax && link.pendingBytes === 0;
+    if (pauses === this.isPaused || this.isClosed) return;
+    this.isPaused = pauses;
+    if (pauses) link.pauseReading();
+    else link.resumeReading();
+  }
+}

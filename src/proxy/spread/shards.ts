@@ -1,0 +1,117 @@
+import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { forwardPatienceMsExtra } from "../../base/limits.ts";
+import type { ClusterQueries } from "../../cluster/commands/queries.ts";
+import type { NodeModules } from "../../node/modules.ts";
+
+export type ShardQueries = Pick<
+  ClusterQueries,
+  "myId" | "state" | "ownerOf" | "node" | "nodesAt" | "dataNodeIds"
+>;
+
+/** A primary, and the first of its slots: after a failover that slot leads to its successor. */
+export interface Shard {
+  readonly id: string;
+  readonly slot: number;
+}
+
+/** Which node has which slot and whether it is alive, as far as the bus has told this node. */
+export class Shards {
+  /** Grows whenever a command may take another way than the one before it. */
+  version = 0;
+  /** The last result of `ownerOf` for each slot. */
+  private readonly seen = new Array<string | null | undefined>(SLOT_COUNT).fill(undefined);
+  /** Since when a node has failed; under "", since when the cluster is down. */
+  private outages = new Map<string, number>();
+  /** What waits for a timer, by the length of the pause. */
+  private readonly sleepers = new Map<number, (() => void)[]>();
+
+  constructor(
+    private readonly node: Pick<NodeModules, "clock" | "configuration" | "system">,
+    readonly queries: ShardQueries,
+  ) {}
+
+  get nodeTimeoutMs(): number {
+    return this.node.configuration.get("cluster-node-timeout");
+  }
+
+  /** How long a command waits for its owner: enough for a failover with a second election. */
+  get patienceMs(): number {
+    return 2 * this.nodeTimeoutMs + forwardPatienceMsExtra;
+  }
+
+  /**
+   * Runs the action within this time. All clients may wait for the same node, so they share their timers, and with them
+   * their attempts to connect.
+   */
+  after(milliseconds: number, action: () => void): void {
+    const actions = this.sleepers.get(milliseconds) ?? [];
+    if (actions.push(action) > 1) return;
+    this.sleepers.set(milliseconds, actions);
+    this.node.system.after(milliseconds, () => {
+      this.sleepers.delete(milliseconds);
+      for (const each of actions) each();
+    });
+  }
+
+  /** Returns the ID of the slot's owner; null if it has none. */
+  ownerOf(slot: number): string | null {
+    const id = this.queries.ownerOf(slot);
+    const before = this.seen[slot];
+    if (before === id) return id;
+    this.seen[slot] = id;
+    if (before !== undefined) this.version++;
+    return id;
+  }
+
+  /** Returns the first slot that has an owner, for commands that any primary can run. */
+  get anySlot(): number {
+    for (let slot = 0; slot < SLOT_COUNT; slot++) if (this.ownerOf(slot) !== null) return slot;
+    return 0;
+  }
+
+  all(): Shard[] {
+    const slots = new Map<string, number>();
+    let before: string | null = null;
+    for (let slot = 0; slot < SLOT_COUNT; slot++) {
+      const id = this.queries.ownerOf(slot);
+      if (id !== before && id !== null && !slots.has(id)) slots.set(id, slot);
+      before = id;
+    }
+    return Array.from(slots, ([id, slot]) => ({ id, slot }));
+  }
+
+  /** Returns where to connect to a node; undefined if it is unknown or has failed. */
+  addressOf(id: string): { readonly host: string; readonly port: number } | undefined {
+    const node = this.queries.node(id);
+    return node === null || node.isFailed || node.host === "" ? undefined : node;
+  }
+
+  /** Returns true if a node has failed. In a minority no node counts as failed, so this node's suspicion counts, too. */
+  isSilent(id: string): boolean {
+    if (id === this.queries.myId) return false;
+    const node = this.queries.node(id);
+    return node === null || node.isFailed || node.isSuspected;
+  }
+
+  /** Returns the node in an address of MOVED or ASK. Passwords never go to an address that the bus does not know. */
+  find(address: string, sender: string): string | undefined {
+    const colon = address.lastIndexOf(":");
+    const port = Number(address.slice(colon + 1));
+    const ids = this.queries.nodesAt({ host: address.slice(0, colon), port });
+    const [id, second] = ids.filter((each) => each !== sender && !this.isSilent(each));
+    return second === undefined ? id : undefined;
+  }
+
+  /** Returns true if the slot has been out of service for so long that further commands need not wait for it. */
+  isHopeless(slot: number): boolean {
+    const sinceMs = this.outages.get(this.ownerOf(slot) ?? "") ?? this.outages.get("");
+    return sinceMs !== undefined && this.node.clock.steadyMs() - sinceMs > this.patienceMs;
+  }
+
+  noteOutages(nowMs: number): void {
+    const { queries, outages } = this;
+    const ids = queries.dataNodeIds().filter((id) => queries.node(id)?.isFailed);
+    if (queries.state !== "ok") ids.push("");
+    this.outages = new Map(ids.map((id) => [id, outages.get(id) ?? nowMs]));
+  }
+}

@@ -1,0 +1,190 @@
+/** Commands without keys that concern all shards. */
+import { concat, latin1, latin1Part, latin1Text } from "../../base/bytes.ts";
+import { spannedKeysBytesMax } from "../../base/limits.ts";
+import {
+  array,
+  bulk,
+  bulks,
+  encodeReply,
+  integer,
+  type Protocol,
+  verbatim,
+} from "../../base/reply.ts";
+import type { Asker } from "./asker.ts";
+import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
+import { notification } from "./feeds.ts";
+import type { Request } from "./request.ts";
+import type { Rule } from "./rules.ts";
+import { scan } from "./scan.ts";
+import { wait } from "./wait.ts";
+
+type Words = readonly Uint8Array[];
+
+export function span(asker: Asker, { row, writes }: Rule, request: Request): Promise<Uint8Array> {
+  const words = request.words();
+  switch (row.fullName) {
+    case "scan":
+      return scan(asker, words);
+    case "wait":
+    case "waitaof":
+      return wait(asker, words);
+    case "keys":
+      return keys(asker, words);
+    case "dbsize":
+      return joined(asker, words, (replies) => {
+        const sum = replies.reduce((total, reply) => total + Number(decode(reply).text), 0);
+        return latin1(`:${sum}\r\n`);
+      });
+    case "randomkey":
+      return joined(asker, words, (replies) => {
+        const found = replies.filter((reply) => decode(reply).type !== "nil");
+        return (found[Math.floor(Math.random() * found.length)] ?? replies[0]) as Uint8Array;
+      });
+    case "pubsub|numsub":
+    case "pubsub|channels":
+      return subscriptions(asker, words, row.fullName === "pubsub|numsub");
+    case "info":
+      return joined(asker, words, (replies) => keyspace(replies, asker.links.profile.protocol));
+    case "script|exists":
+      return joined(asker, words, (replies) => knownScripts(asker, replies, words));
+    case "script|kill":
+    case "function|kill":
+      return kill(asker, words);
+    default:
+      return everywhere(asker, words, writes);
+  }
+}
+
+/**
+ * Returns true for commands that otherwise run at home. Applications send CONFIG SET notify-keyspace-events, and then expect
+ * events of all keys. Any INFO but that of the keyspace is a health check, which must not wait for other nodes.
+ */
+export function spansByArguments({ row }: Rule, request: Request): boolean {
+  if (row.fullName === "pubsub|channels") return true;
+  // One subscriber of notifications is one on each primary.
+  if (row.fullName === "pubsub|numsub")
+    return !request.words().some((word) => notification.test(latin1Text(word)));
+  if (row.name === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
+  if (row.fullName !== "config|set" || request.count !== 4) return false;
+  return request.text(2).toLowerCase() === "notify-keyspace-events";
+}
+
+/** A cluster without slots is asked for the first one, which fails with the reason. */
+function slotsOfShards({ parts }: Asker): number[] {
+  const slots = parts.shards.all().map(({ slot }) => slot);
+  return slots.length === 0 ? [0] : slots;
+}
+
+/** Asks each shard. Returns the first error, or what `join` makes of the replies. */
+async function joined(
+  asker: Asker,
+  words: Words,
+  join: (replies: Uint8Array[]) => Uint8Array,
+  writes = false,
+): Promise<Uint8Array> {
+  const asked = slotsOfShards(asker).map((slot) => asker.ask(callOf(words, slot, writes)));
+  const replies = await Promise.all(asked);
+  return replies.find(isErrorBytes) ?? join(replies);
+}
+
+/**
+ * Each shard must succeed. The other nodes are told once, because they may get slots soon: all of them of scripts and
+ * settings, which are not replicated, and of writes only the primaries without slots.
+ */
+async function everywhere(asker: Asker, words: Words, writes: boolean): Promise<Uint8Array> {
+  const { shards } = asker.parts;
+  const owners = new Set(shards.all().map(({ id }) => id));
+  const reply = await joined(asker, words, ([first]) => first as Uint8Array, writes);
+  if (isErrorBytes(reply)) return reply;
+  for (const { id } of shards.all()) if (writes) owners.add(id);
+  const others = shards.queries
+    .dataNodeIds()
+    .filter((id) => !owners.has(id) && !shards.isSilent(id))
+    .filter((id) => !writes || shards.queries.node(id)?.isPrimary);
+  await Promise.all(others.map((id) => asker.askNode(id, words)));
+  return reply;
+}
+
+/** One shard after the other, so that the bound holds. */
+async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
+  const lists: Uint8Array[] = [];
+  let count = 0;
+  let bytesLeft = spannedKeysBytesMax;
+  for (const slot of slotsOfShards(asker)) {
+    const call = callOf(words, slot);
+    call.replyBytesMax = bytesLeft;
+    const reply = await asker.ask(call);
+    if (call.isTooLong) {
+      return errorBytes(
+        `ERR The matching keys have more than ${spannedKeysBytesMax} bytes. Use SCAN.`,
+      );
+    }
+    if (isErrorBytes(reply)) return reply;
+    const listAt = reply.indexOf(0x0a) + 1;
+    count += Number(latin1Part(reply, 1, listAt - 2));
+    lists.push(reply.subarray(listAt));
+    bytesLeft -= reply.length - listAt;
+  }
+  return concat([latin1(`*${count}\r\n`), ...lists]);
+}
+
+/** Subscribers may be on any node. Those of a node that does not answer are left out. */
+async function subscriptions(asker: Asker, words: Words, counts: boolean): Promise<Uint8Array> {
+  const { queries } = asker.parts.shards;
+  const ids = new Set([queries.myId, ...queries.dataNodeIds()]);
+  const replies = await Promise.all([...ids].map((id) => asker.askNode(id, words)));
+  const [own] = replies as [Uint8Array];
+  if (isErrorBytes(own)) return own;
+  const lists = replies.map((reply) => decode(reply).items.map(({ text }) => text));
+  if (!counts) return encodeReply(bulks([...new Set(lists.flat())]), 2);
+  const pairs = words.slice(2).flatMap((name, at) => {
+    const sum = lists.reduce((total, list) => total + Number(list[2 * at + 1] ?? 0), 0);
+    return [bulk(name), integer(sum)];
+  });
+  return encodeReply(array(pairs), 2);
+}
+
+function keyspace(replies: Uint8Array[], protocol: Protocol): Uint8Array {
+  const lines = replies.map((reply) => decode(reply).text).join("");
+  const sums: { keys: number; expires: number; ttl: number }[] = [];
+  for (const found of lines.matchAll(/^db(\d+):keys=(\d+),expires=(\d+),avg_ttl=(\d+)/gm)) {
+    const [database = 0, keys = 0, expires = 0, ttl = 0] = found.slice(1).map(Number);
+    const sum = sums[database] ?? { keys: 0, expires: 0, ttl: 0 };
+    sums[database] = {
+      keys: sum.keys + keys,
+      expires: sum.expires + expires,
+      ttl: sum.ttl + ttl * expires,
+    };
+  }
+  const texts = sums.map(
+    ({ keys, expires, ttl }, at) =>
+      `db${at}:keys=${keys},expires=${expires},avg_ttl=${Math.floor(ttl / (expires || 1))}\r\n`,
+  );
+  return encodeReply(verbatim(`# Keyspace\r\n${texts.join("")}`), protocol);
+}
+
+/** A script exists if all shards have it, or this node, which then loads it where it is needed. */
+function knownScripts({ parts }: Asker, replies: Uint8Array[], words: Words): Uint8Array {
+  const shards = replies.map((reply) => decode(reply).items);
+  const flags = words.slice(2).map((name, at) => {
+    const isHere = parts.node.scripts.find(latin1Text(name)) !== undefined;
+    return integer(isHere || shards.every((items) => items[at]?.text === "1") ? 1 : 0);
+  });
+  return encodeReply(array(flags), 2);
+}
+
+/** Over new links, because a shared one may be the one that waits for the script. A busy node refuses SELECT. */
+async function kill(asker: Asker, words: Words): Promise<Uint8Array> {
+  const { shards, links, node } = asker.parts;
+  const profile = { ...asker.links.profile, database: 0, noTouch: false };
+  const asked = shards.all().map(async ({ id }) => {
+    const link = links.open(profile, id, node.clock.steadyMs());
+    const reply = await asker.askOn(link, callOf(words, -1));
+    link?.close("not needed");
+    return reply;
+  });
+  const replies = await Promise.all(asked);
+  const isBusy = (reply: Uint8Array): boolean => !decode(reply).text.startsWith("NOTBUSY");
+  const chosen = replies.find((reply) => !isErrorBytes(reply)) ?? replies.find(isBusy);
+  return chosen ?? errorBytes("NOTBUSY No scripts in execution right now.");
+}

@@ -1,0 +1,56 @@
+/**
+ * Plain clients of a cluster with several shards. Each command goes to the owner of its keys, over a link that all clients
+ * of the same user share; this node itself is an owner like the others. docs/contributing/forwarding.md has the design.
+ */
+
+import type { BareNode } from "../../node/bare-node.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
+import type { SpreadCounts } from "../../node/front.ts";
+import type { Connect } from "../../resp/link.ts";
+import { Links } from "./links.ts";
+import type { OwnerSocket } from "./owner-link.ts";
+import { Rules } from "./rules.ts";
+import { Session, type SessionParts } from "./session.ts";
+import { type ShardQueries, Shards } from "./shards.ts";
+
+const sweepEveryMs = 500;
+
+export class Spread {
+  private readonly parts: SessionParts;
+  private sweptMs = 0;
+
+  constructor(node: BareNode, queries: ShardQueries, connect: Connect<OwnerSocket>) {
+    const shards = new Shards(node, queries);
+    this.parts = {
+      node,
+      shards,
+      connect,
+      links: new Links(node, shards, connect),
+      rules: new Rules(node.commands),
+      counts: { forwarded: 0, unknownFates: 0 },
+      sessions: new Set(),
+      listeners: new Set(),
+    };
+  }
+
+  get counts(): SpreadCounts {
+    return { ...this.parts.counts, links: this.parts.links.count };
+  }
+
+  /** Returns undefined if there is no memory for the client, or its user is gone. */
+  open(link: ClientLink, login?: Login): PlainClient | undefined {
+    return Session.open(this.parts, link, login);
+  }
+
+  cron(nowMs: number): void {
+    const { shards, links, sessions, listeners } = this.parts;
+    shards.noteOutages(nowMs);
+    links.cron(nowMs);
+    const all = listeners.size > 0 ? shards.all() : [];
+    for (const session of listeners) session.followFeeds(all);
+    if (nowMs - this.sweptMs < sweepEveryMs) return;
+    this.sweptMs = nowMs;
+    for (const session of sessions) session.noteWaiting();
+  }
+}

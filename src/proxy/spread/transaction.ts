@@ -1,0 +1,181 @@
+import { ByteSink } from "../../base/byte-sink.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { sharedCommandBytesMax } from "../../base/limits.ts";
+import { encodeReply, nullArray } from "../../base/reply.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { Asker } from "./asker.ts";
+import {
+  Call,
+  CallState,
+  callOf,
+  crossSlotText,
+  errorBytes,
+  isErrorBytes,
+  type ScriptText,
+} from "./call.ts";
+import type { OwnerLink } from "./owner-link.ts";
+import type { Request } from "./request.ts";
+import { keysOf, Place, type Rule } from "./rules.ts";
+import { scriptOf } from "./scripts.ts";
+
+const multi = encodeCommand(["MULTI"]);
+const exec = encodeCommand(["EXEC"]);
+/** Commands without keys that do the same on any node, and leave nothing on a link. */
+const portable = new Set(["ping", "echo", "time", "info", "publish", "unwatch"]);
+
+/** What WATCH has set up. */
+interface Watch {
+  readonly slot: number;
+  readonly link: OwnerLink | undefined;
+  /** The link is to the target of a slot that is being moved. */
+  readonly redirect: Call["redirect"];
+  /** Some keys are watched elsewhere, so a change may go unnoticed. */
+  isBroken: boolean;
+}
+
+/**
+ * WATCH, and the commands between MULTI and EXEC. This node's own client is in MULTI, too, and queues those without
+ * keys. A transaction with keys is sent whole to the owner of their one slot.
+ */
+export class Transaction {
+  /** MULTI, and the commands so far. */
+  private commands: ByteSink | undefined;
+  private count = 0;
+  private scripts = new Set<ScriptText>();
+  private slots = new Set<number>();
+  private needsOwner = false;
+  private writes = false;
+  /** The name of a command that only this node can run. */
+  private homeCommand: string | undefined;
+  private watch: Watch | undefined;
+
+  constructor(private readonly asker: Asker) {}
+
+  get bytes(): number {
+    return this.commands?.length ?? 0;
+  }
+
+  /** Returns true if this node cannot run the transaction. */
+  get isForwarded(): boolean {
+    return this.needsOwner || this.watch !== undefined;
+  }
+
+  /** Queues a command. Returns an error if it cannot be part of a transaction. */
+  add(rule: Rule, request: Request): string | undefined {
+    const { row, place } = rule;
+    if (place === Place.Spanning && row.name !== "wait" && row.name !== "waitaof")
+      return `CROSSSLOT '${row.fullName}' runs on all shards, so it cannot be in a transaction`;
+    // This node would ask for the slot of the channel.
+    if (row.name === "ssubscribe" || row.name === "sunsubscribe")
+      return "ERR Command not allowed inside a transaction";
+    if (runsAtHome(rule)) {
+      if (!portable.has(row.fullName)) this.homeCommand ??= row.fullName;
+    } else {
+      const slots = new Set(keysOf(rule, request).map((at) => request.slotOf(at)));
+      if (slots.size > 1) return crossSlotText;
+      for (const slot of slots) this.slots.add(slot);
+      for (const script of scriptOf(this.asker.parts.node, rule, request) ?? [])
+        this.scripts.add(script);
+      this.needsOwner = true;
+    }
+    this.writes ||= rule.writes;
+    this.begun().appendPart(request.bytes, request.start, request.end);
+    this.count++;
+    return undefined;
+  }
+
+  private begun(): ByteSink {
+    this.commands ??= new ByteSink();
+    if (this.commands.length === 0) this.commands.append(multi);
+    return this.commands;
+  }
+
+  /** Returns the reply to EXEC. The commands are forgotten at once. */
+  async run(): Promise<Uint8Array> {
+    const { asker, watch, homeCommand, count, scripts, writes } = this;
+    const slots = new Set(watch === undefined ? this.slots : [...this.slots, watch.slot]);
+    const [slot = asker.parts.shards.anySlot] = slots;
+    const commands = this.begun();
+    commands.append(exec);
+    const bytes = commands.bytes();
+    const call = new Call(bytes, 0, bytes.length, watch === undefined ? slot : -1, writes);
+    call.leadingReplies = count + 1;
+    call.scripts = [...scripts];
+    call.isPrivate = bytes.length > sharedCommandBytesMax;
+    this.forgetCommands();
+    const aborted = encodeReply(nullArray, asker.links.profile.protocol);
+    let early = watch?.isBroken ? aborted : undefined;
+    if (homeCommand !== undefined) {
+      const cause = `'${homeCommand}' cannot run on the shard that has its keys`;
+      early = errorBytes(`EXECABORT Transaction discarded because of: ${cause}`);
+    }
+    if (slots.size > 1) early = errorBytes(crossSlotText);
+    if (early !== undefined) {
+      this.unwatch();
+      return early;
+    }
+    if (watch === undefined) return asker.ask(call);
+    this.watch = undefined;
+    call.redirect = watch.redirect;
+    // If the keys have moved or the link has ended, they may have changed: the client begins again, as it always must.
+    if (watch.link === undefined || watch.link.loss !== undefined) return aborted;
+    const reply = await asker.askOn(watch.link, call);
+    return call.state === CallState.Failed ? aborted : reply;
+  }
+
+  async watchKeys(request: Request): Promise<Uint8Array> {
+    const slot = this.watch?.slot ?? request.slotOf(1);
+    for (let at = 1; at < request.count; at++)
+      if (request.slotOf(at) !== slot) return errorBytes(crossSlotText);
+    const call = new Call(request.bytes, request.start, request.end, slot, false);
+    call.isPrivate = true;
+    const reply = await this.asker.ask(call);
+    if (isErrorBytes(reply)) return reply;
+    const link = this.asker.lastLink;
+    this.watch ??= { slot, link, redirect: call.redirect, isBroken: false };
+    if (link !== this.watch.link) {
+      this.watch.isBroken = true;
+      unwatchOn(link);
+    }
+    return latin1("+OK\r\n");
+  }
+
+  unwatch(): void {
+    unwatchOn(this.watch?.link);
+    this.watch = undefined;
+  }
+
+  /** The link of WATCH has the old user, protocol or database. */
+  onProfileChanged(): void {
+    if (this.watch !== undefined) this.watch.isBroken = true;
+  }
+
+  forgetCommands(): void {
+    this.commands = undefined;
+    this.scripts = new Set();
+    this.slots = new Set();
+    this.count = 0;
+    this.needsOwner = this.writes = false;
+    this.homeCommand = undefined;
+  }
+}
+
+export function runsAtHome({ place }: Rule): boolean {
+  return place === Place.Home || place === Place.Transaction || place === Place.Subscription;
+}
+
+/** Nobody needs the reply. */
+function unwatchOn(link: OwnerLink | undefined): void {
+  if (link !== undefined && link.loss === undefined) link.send(callOf(["UNWATCH"], -1), nobody);
+}
+
+const ignore = (): undefined => undefined;
+const nobody = {
+  isClosed: true,
+  admits: (): boolean => false,
+  onSkipped: ignore,
+  onReply: ignore,
+  onRefused: ignore,
+  onLost: ignore,
+  settle: ignore,
+};

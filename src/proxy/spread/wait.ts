@@ -1,0 +1,68 @@
+/** WAIT and WAITAOF: the least that any shard confirms, of those that the client has written to. */
+import { latin1, latin1Text } from "../../base/bytes.ts";
+import { waitRoundMs } from "../../base/limits.ts";
+import { array, encodeReply, integer } from "../../base/reply.ts";
+import type { Asker } from "./asker.ts";
+import { callOf, decode, isErrorBytes } from "./call.ts";
+import type { OwnerLink } from "./owner-link.ts";
+
+export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
+  const { parts, links } = asker;
+  const numbers = words.slice(1).map(latin1Text);
+  // The owner says what is wrong with the arguments.
+  if (
+    !numbers.every((text) => /^(?:0|-?[1-9]\d{0,17})$/.test(text)) ||
+    Number(numbers.at(-1)) < 0
+  ) {
+    const call = callOf(words, parts.shards.anySlot);
+    // It may accept a huge number, and wait for ever.
+    call.isPrivate = true;
+    return asker.ask(call);
+  }
+  const wanted = numbers.map(Number);
+  const dueMs = parts.node.clock.steadyMs() + (wanted.pop() || Number.POSITIVE_INFINITY);
+  links.prune();
+  const asked =
+    links.written.size > 0
+      ? [...links.written.keys()]
+      : parts.shards.all().map(({ id }) => links.to(id, false));
+  links.waitOn(asked.filter((link) => link !== undefined));
+  const results = await Promise.all(
+    asked.map((link) => confirmedOn(asker, link, words, { wanted, dueMs })),
+  );
+  links.waitOn([]);
+  const failure = results.find((result) => result instanceof Uint8Array);
+  if (failure !== undefined) return failure;
+  links.prune();
+  // Nobody can tell how far the writes of a link that has ended have got.
+  const isUnknown = links.hasLostWrites || results.length === 0;
+  links.hasLostWrites = false;
+  const least = wanted.map((_, at) =>
+    integer(isUnknown ? 0 : Math.min(...results.map((counts) => counts[at] ?? 0))),
+  );
+  return encodeReply(least.length === 1 ? (least[0] ?? integer(0)) : array(least), 2);
+}
+
+/** Returns the counts, or an error. It asks in short rounds, because other clients may wait on the same link. */
+async function confirmedOn(
+  asker: Asker,
+  link: OwnerLink | undefined,
+  words: readonly Uint8Array[],
+  { wanted, dueMs }: { readonly wanted: readonly number[]; readonly dueMs: number },
+): Promise<number[] | Uint8Array> {
+  const { clock } = asker.parts.node;
+  const { written } = asker.links;
+  for (;;) {
+    const roundMs = Math.max(1, Math.ceil(Math.min(waitRoundMs, dueMs - clock.steadyMs())));
+    const call = callOf([...words.slice(0, -1), latin1(String(roundMs))], -1);
+    const reply = await asker.askOn(link, call);
+    if (link === undefined || link.loss !== undefined) return [];
+    const { text, items } = decode(reply);
+    // A primary that has become a replica confirms nothing.
+    if (isErrorBytes(reply)) return /replica instances|^UNBLOCKED/.test(text) ? [] : reply;
+    const counts = items.length === 0 ? [Number(text)] : items.map((item) => Number(item.text));
+    const isReached = wanted.every((count, at) => (counts[at] ?? 0) >= count);
+    if (isReached && written.has(link)) written.set(link, true);
+    if (isReached || clock.steadyMs() >= dueMs) return counts;
+  }
+}

@@ -1,0 +1,77 @@
+import { tunnelRefusedMs } from "../base/limits.ts";
+import type { ClientLink } from "../node/clients/client.ts";
+import type { Login, PlainClient } from "../node/clients/plain-client.ts";
+import type { Clock } from "../node/clock.ts";
+import type { Owner } from "./layout.ts";
+
+/** A tunnel, or the spread. */
+export interface RemoteWay {
+  open(link: ClientLink, login?: Login): PlainClient | undefined;
+}
+
+export type OpenTunnel = (
+  owner: Owner,
+  events: { onReady(): void; onUnsupported(reason: string): void; onLost(reason: string): void },
+) => RemoteWay & { close(): void };
+
+/** The tunnel to one primary: opens it when a client needs it, and again after a failure. */
+export class TunnelKeeper {
+  /** What the last attempt has shown. */
+  outcome: "none" | "ready" | "unsupported" | "lost" = "none";
+  /** Why it has failed. */
+  reason = "";
+  private tunnel: ReturnType<OpenTunnel> | undefined;
+  /** Events of earlier attempts are ignored. */
+  private attempt = 0;
+  private nextAttemptMs = 0;
+
+  constructor(
+    readonly owner: Owner,
+    private readonly modules: {
+      readonly clock: Clock;
+      readonly openTunnel: OpenTunnel;
+      readonly onOutcome: () => void;
+    },
+  ) {}
+
+  /** Returns what a new client gets now, and connects if that is due. */
+  demand(): RemoteWay | "unsupported" | "later" {
+    if (this.tunnel === undefined && this.modules.clock.steadyMs() >= this.nextAttemptMs)
+      this.connect();
+    if (this.tunnel !== undefined) return this.outcome === "ready" ? this.tunnel : "later";
+    return this.outcome === "unsupported" ? "unsupported" : "later";
+  }
+
+  /** Closes the tunnel with its clients. */
+  close(): void {
+    const { tunnel } = this;
+    this.attempt++;
+    this.tunnel = undefined;
+    tunnel?.close();
+  }
+
+  private connect(): void {
+    const { clock, openTunnel, onOutcome } = this.modules;
+    const attempt = ++this.attempt;
+    const report =
+      (outcome: TunnelKeeper["outcome"], pauseMs: number) =>
+      (reason = ""): void => {
+        if (attempt !== this.attempt) return;
+        this.outcome = outcome;
+        this.reason = reason;
+        this.nextAttemptMs = clock.steadyMs() + pauseMs;
+        if (outcome !== "ready") this.close();
+        onOutcome();
+      };
+    const tunnel = openTunnel(this.owner, {
+      onReady: report("ready", 0),
+      onUnsupported: report("unsupported", tunnelRefusedMs),
+      onLost: report("lost", lostPauseMs),
+    });
+    if (attempt === this.attempt) this.tunnel = tunnel;
+    else tunnel.close();
+  }
+}
+
+/** Less than the time between two calls of the cron, which tries again. */
+const lostPauseMs = 50;

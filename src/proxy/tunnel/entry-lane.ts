@@ -1,0 +1,99 @@
+import type { ClientLink } from "../../node/clients/client.ts";
+import type { PlainClient } from "../../node/clients/plain-client.ts";
+import { FrameType } from "./frames.ts";
+import { Lane, type LaneWire } from "./lane.ts";
+
+/**
+ * A plain client at the node that it is connected to. It costs at most a window of replies that it has not read, and
+ * one chunk of requests for which the primary has given no credit yet.
+ */
+export class EntryLane extends Lane implements PlainClient {
+  private isPaused = false;
+  /** The client sends no more; End follows the last of `unsent`. */
+  private isInputOver = false;
+  /** The client's connection is closed. */
+  private isGone = false;
+  /** The tunnel has forgotten this lane. */
+  private isRemoved = false;
+
+  constructor(
+    id: number,
+    wire: LaneWire,
+    private readonly link: ClientLink,
+  ) {
+    super(id, wire);
+  }
+
+  // Events of the client's connection.
+
+  receive(chunk: Uint8Array): void {
+    if (!this.isInputOver) this.put(chunk, 0, chunk.length);
+  }
+
+  onDrained(): void {
+    if (!this.isRemoved) this.giveCredit();
+  }
+
+  onPeerDone(): void {
+    if (!this.isRemoved) this.wire.send(FrameType.PeerDone, this.id);
+  }
+
+  /** Called when the client has closed its half of the connection. It still gets its replies. */
+  onInputEnd(): void {
+    if (this.isInputOver) return;
+    this.isInputOver = true;
+    // A blocked client gives no credit, so End might never come.
+    if (this.unsent.bytes > 0) this.onPeerDone();
+    else this.wire.send(FrameType.End, this.id);
+  }
+
+  close(): void {
+    if (this.isGone || this.isRemoved) return;
+    this.isGone = true;
+    this.wire.send(FrameType.Gone, this.id);
+    this.onInputEnd();
+    if (this.unsent.bytes === 0) this.remove();
+  }
+
+  // Events of the tunnel.
+
+  protected onUnsentChanged(): void {
+    const isWaiting = this.unsent.bytes > 0;
+    if (this.isInputOver) {
+      if (isWaiting) return;
+      this.wire.send(FrameType.End, this.id);
+      if (this.isGone) this.remove();
+    } else if (isWaiting !== this.isPaused) {
+      this.isPaused = isWaiting;
+      if (isWaiting) this.link.pauseReading();
+      else this.link.resumeReading();
+    }
+  }
+
+  protected onData(bytes: Uint8Array, offset: number, length: number): void {
+    if (this.isGone) return;
+    this.link.send(bytes, offset, length);
+    if (this.link.pendingBytes === 0) this.onDrained();
+  }
+
+  onEnd(): void {
+    this.remove();
+    if (!this.isGone) this.link.closeAfterSending();
+  }
+
+  onGone(): void {
+    this.remove();
+    if (!this.isGone) this.link.destroy();
+  }
+
+  onLost(): void {
+    this.onGone();
+  }
+
+  private remove(): void {
+    this.isRemoved = true;
+    this.isInputOver = true;
+    this.unsent.clear();
+    this.wire.remove(this);
+  }
+}

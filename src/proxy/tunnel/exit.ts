@@ -1,0 +1,158 @@
+/** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
+import { isOpen } from "../../acl/user.ts";
+import { latin1 } from "../../base/bytes.ts";
+import { tunnelRetireMsMax } from "../../base/limits.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
+import type { ClientMemory } from "../../node/clients/memory.ts";
+import type { Login } from "../../node/clients/plain-client.ts";
+import type { DirectClient } from "../local-client.ts";
+import { cannotVouch, mayVouch } from "../vouching.ts";
+import { ExitLane, type ExitWire } from "./exit-lane.ts";
+import { decodeOpening, FrameType, type Opening } from "./frames.ts";
+import { Wire } from "./wire.ts";
+
+export interface ExitHost {
+  /** Returns undefined if this node does not serve plain clients itself now, or has no memory. */
+  openDirect(link: ClientLink): DirectClient | undefined;
+  /** The connections that count for `maxclients`. */
+  connectionCount(): number;
+}
+
+const accepted = latin1("+OK\r\n");
+
+export class TunnelExit extends Wire<ExitLane> implements ExitWire {
+  readonly memory: ClientMemory;
+  private readonly unsettled = new Set<ExitLane>();
+  private isRetired = false;
+
+  /** `carrier` must be parked in its command, which it never leaves. */
+  constructor(
+    node: BareNode,
+    readonly carrier: Client,
+    private readonly host: ExitHost,
+  ) {
+    super(node);
+    this.memory = node.clients.memory;
+    carrier.kind = "tunnel";
+    node.clients.setState(carrier, ClientState.Diverted);
+    node.limits.count(carrier);
+    carrier.diversion = {
+      receive: (chunk) => this.onInput(chunk),
+      onDrained: () => this.schedule(),
+      retire: () => this.retire(),
+    };
+    carrier.onClosed = () => this.end("the connection was closed");
+    this.begin();
+    this.watch();
+    carrier.link.send(accepted, 0, accepted.length);
+  }
+
+  /** Closes the tunnel after the last replies, so that the other node looks for a new way. */
+  private retire(): void {
+    this.isRetired = true;
+    this.schedule();
+    this.node.system.after(tunnelRetireMsMax, () => this.carrier.link.destroy());
+  }
+
+  /** Commands run after the read, so that the socket can be read again during a long script. */
+  private onInput(chunk: Uint8Array): void {
+    this.carrier.inputBytes += chunk.length;
+    this.carrier.lastActiveMs = this.node.clock.monotonicMs();
+    this.accept(chunk);
+    this.schedule();
+  }
+
+  protected override work(): void {
+    this.readFrames();
+    for (const lane of this.unsettled) {
+      this.unsettled.delete(lane);
+      lane.settle();
+    }
+    this.flush();
+    if (this.isRetired && this.lanes.size === 0) this.carrier.link.closeAfterSending();
+  }
+
+  protected override get hasWork(): boolean {
+    return super.hasWork || this.unsettled.size > 0;
+  }
+
+  settleSoon(lane: ExitLane): void {
+    this.unsettled.add(lane);
+    this.schedule();
+  }
+
+  discard(lane: ExitLane): void {
+    this.writer.removeData(lane.id);
+  }
+
+  protected get unsentBytes(): number {
+    return this.carrier.link.pendingBytes;
+  }
+
+  protected transmit(): void {
+    const { writer, carrier } = this;
+    // The link would pass the barrier too late to take back the replies of single clients.
+    this.node.journal.barrier.pass();
+    const { length } = writer;
+    writer.clear();
+    carrier.pushedBytes += length;
+    carrier.link.send(writer.bytes, 0, length);
+  }
+
+  protected onEntryFrame(): string | undefined {
+    const { type, id, bytes, offset, value } = this.reader;
+    if (type === FrameType.PeerDone) {
+      this.lanes.get(id)?.onPeerDone();
+      return undefined;
+    }
+    if (this.lanes.has(id)) return `a second client with the ID ${id}`;
+    const opening = decodeOpening(bytes.subarray(offset, offset + value));
+    if (opening === undefined) return "an invalid description of a client";
+    const lane = new ExitLane(id, this, opening);
+    this.lanes.set(id, lane);
+    const refusal = this.admit(lane, opening);
+    const { stats } = this.node.diagnostics;
+    if (refusal === undefined) stats.connectionsReceived++;
+    else lane.refuse(refusal);
+    return undefined;
+  }
+
+  /** Returns an error if the client is refused. */
+  private admit(lane: ExitLane, { login, needsPassword }: Opening): string | undefined {
+    const { access, configuration, diagnostics } = this.node;
+    // The other node has admitted the client because of its own password, which nobody would check.
+    if (needsPassword && isOpen(access.defaultUser)) {
+      return "DENIED this node requires a password, but its primary has none. Give all nodes the same users";
+    }
+    if (this.host.connectionCount() >= configuration.get("maxclients")) {
+      diagnostics.stats.connectionsRejected++;
+      return "ERR max number of clients reached";
+    }
+    lane.direct = this.host.openDirect(lane);
+    if (lane.direct === undefined) return "ERR the primary cannot serve this client now";
+    return login === undefined ? undefined : this.logIn(lane.direct.client, login);
+  }
+
+  private logIn(client: Client, { user, password }: Login): string | undefined {
+    const { access } = this.node;
+    if (password === undefined && !mayVouch(this.node, this.carrier)) return cannotVouch;
+    const isLoggedIn =
+      password === undefined
+        ? access.logInWithoutPassword(client, user)
+        : access.logIn(client, user, password);
+    if (isLoggedIn) return undefined;
+    access.onLoginFailed(client, "AUTH", latin1(user), false);
+    return "WRONGPASS invalid username-password pair or user is disabled.";
+  }
+
+  protected onClosed(reason: string | undefined): void {
+    const { log, clients } = this.node;
+    const text = `Lost the tunnel for plain clients from ${this.carrier.link.remoteAddress}: ${reason}`;
+    if (this.carrier.closed) log.verbose(text);
+    else {
+      log.warning(text);
+      clients.drop(this.carrier);
+    }
+  }
+}

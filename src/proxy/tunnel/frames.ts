@@ -1,0 +1,207 @@
+/**
+ * The format of a tunnel, after `REPLCONF atoll-tunnel <version>` and its `+OK`. Both directions are a series of frames:
+ *
+ *     byte 0      1 to 3      4 to 7       from 8
+ *          type   value       client's ID  `value` bytes, only in Open and Data
+ *
+ * Numbers are little-endian. The entry node chooses the IDs. A frame for an unknown ID is ignored, because the other
+ * end may have sent it before it learnt that the client is gone.
+ */
+import { utf8, utf8Text } from "../../base/bytes.ts";
+import type { Login } from "../../node/clients/plain-client.ts";
+
+export const tunnelOption = "atoll-tunnel";
+/** Any change to the frames or to the next two constants needs a new version. */
+export const tunnelVersion = "1";
+/** Bytes of one client that may be sent in one direction before the other end gives credit for them. */
+export const windowBytes = 256 * 1024;
+export const payloadBytesMax = 32 * 1024;
+
+export const headerBytes = 8;
+export const idMax = 2 ** 30 - 1;
+/** In frames that concern no client. */
+export const noId = 0;
+
+export enum FrameType {
+  /** From the entry: a new client, described by an `Opening`. */
+  Open = 1,
+  /** Requests or replies. */
+  Data = 2,
+  /** So many more bytes of Data may be sent. */
+  Credit = 3,
+  /** The last Data has been sent. From the primary: the connection closes when the client has got it. */
+  End = 4,
+  /** From the entry: the client has stopped sending, but Data may still follow. */
+  PeerDone = 5,
+  /** The connection is closed, and replies are dropped. From the entry, Data and End may still follow. */
+  Gone = 6,
+  Ping = 7,
+  Pong = 8,
+}
+
+const bufferBytesMin = 16 * 1024;
+/** Up to this length a loop is faster than a call into the runtime. */
+const loopBytesMax = 48;
+
+/** A growing buffer. Its owner bounds what it adds. */
+class FrameBuffer {
+  bytes = new Uint8Array(bufferBytesMin);
+  protected start = 0;
+  protected end = 0;
+
+  get length(): number {
+    return this.end - this.start;
+  }
+
+  /** Never moves bytes within the buffer, so views of it stay valid. */
+  protected reserve(length: number): void {
+    if (this.end + length <= this.bytes.length) return;
+    const bytes = new Uint8Array(Math.max(bufferBytesMin, 2 * (this.length + length)));
+    bytes.set(this.bytes.subarray(this.start, this.end));
+    this.bytes = bytes;
+    this.end = this.length;
+    this.start = 0;
+  }
+}
+
+/** Collects the frames that are sent together. */
+export class FrameWriter extends FrameBuffer {
+  add(type: FrameType, id: number, value = 0): void {
+    this.reserve(headerBytes);
+    putWord(this.bytes, this.end, type | (value << 8));
+    putWord(this.bytes, this.end + 4, id);
+    this.end += headerBytes;
+  }
+
+  addPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void {
+    this.add(type, id, length);
+    this.reserve(length);
+    const { bytes, end } = this;
+    if (length > loopBytesMax) bytes.set(from.subarray(offset, offset + length), end);
+    else for (let at = 0; at < length; at++) bytes[end + at] = from[offset + at] as number;
+    this.end += length;
+  }
+
+  /** Removes the Data of one client. */
+  removeData(id: number): void {
+    const { bytes, end } = this;
+    this.end = 0;
+    for (let at = 0; at < end; ) {
+      const next = at + frameBytes(bytes, at);
+      if (bytes[at] !== FrameType.Data || wordAt(bytes, at + 4) !== id) {
+        bytes.copyWithin(this.end, at, next);
+        this.end += next - at;
+      }
+      at = next;
+    }
+  }
+
+  clear(): void {
+    this.end = 0;
+  }
+}
+
+/** Splits input into frames. The fields describe the frame that `next` has found last. */
+export class FrameReader extends FrameBuffer {
+  type = FrameType.Ping;
+  id = noId;
+  value = 0;
+  /** Of the payload in `bytes`. */
+  offset = 0;
+  /** Why the input is no series of frames. */
+  fault: string | undefined;
+
+  push(chunk: Uint8Array): void {
+    this.reserve(chunk.length);
+    this.bytes.set(chunk, this.end);
+    this.end += chunk.length;
+  }
+
+  /** Returns false if the next frame is incomplete or invalid. */
+  next(): boolean {
+    const { bytes, start } = this;
+    if (this.length < headerBytes) return false;
+    this.type = bytes[start] as number;
+    this.value = wordAt(bytes, start) >>> 8;
+    this.id = wordAt(bytes, start + 4);
+    this.fault = headerFault(this.type, this.id, this.value);
+    const length = frameBytes(bytes, start);
+    if (this.fault !== undefined || this.length < length) return false;
+    this.offset = start + headerBytes;
+    this.start += length;
+    return true;
+  }
+
+  /** Reuses the space of the frames that were read. Their payloads become invalid. */
+  compact(): void {
+    if (this.start === 0) return;
+    if (this.length > 0) this.bytes.copyWithin(0, this.start, this.end);
+    this.end = this.length;
+    this.start = 0;
+  }
+}
+
+function headerFault(type: FrameType, id: number, value: number): string | undefined {
+  if (type < FrameType.Open || type > FrameType.Pong) return `a frame of the unknown type ${type}`;
+  const isIdValid = type >= FrameType.Ping ? id === noId : id > noId && id <= idMax;
+  if (!isIdValid) return `a frame with the ID ${id >>> 0}`;
+  const valueMax = type === FrameType.Credit ? windowBytes : payloadBytesMax;
+  const isValueValid = type > FrameType.Credit ? value === 0 : value > 0 && value <= valueMax;
+  return isValueValid ? undefined : `a frame of type ${type} with the value ${value}`;
+}
+
+function frameBytes(bytes: Uint8Array, at: number): number {
+  const hasPayload = (bytes[at] as number) <= FrameType.Data;
+  return headerBytes + (hasPayload ? wordAt(bytes, at) >>> 8 : 0);
+}
+
+function wordAt(bytes: Uint8Array, at: number): number {
+  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+}
+
+function putWord(bytes: Uint8Array, at: number, word: number): void {
+  bytes[at] = word;
+  bytes[at + 1] = word >> 8;
+  bytes[at + 2] = word >> 16;
+  bytes[at + 3] = word >> 24;
+}
+
+/** What the primary learns about a new client. It is sent as a JSON array. */
+export interface Opening {
+  readonly remoteAddress: string;
+  readonly localAddress: string;
+  readonly login: Login | undefined;
+  /** It has no login, and its own node would ask for a password. Sent as null in the place of the user. */
+  readonly needsPassword?: true;
+}
+
+/** Addresses appear in CLIENT LIST, MONITOR and the log, so they must not have spaces, quotes or line ends. */
+function isAddress(value: unknown): value is string {
+  return typeof value === "string" && /^[\w.:%[\]-]{0,80}$/.test(value);
+}
+
+export function encodeOpening(opening: Opening): Uint8Array {
+  const { remoteAddress, localAddress, login, needsPassword } = opening;
+  const fields = [remoteAddress, localAddress].map((text) => (isAddress(text) ? text : ""));
+  if (login !== undefined) fields.push(login.user);
+  if (login?.password !== undefined) fields.push(login.password);
+  return utf8(JSON.stringify(needsPassword ? [...fields, null] : fields));
+}
+
+/** Returns undefined if the bytes are no valid opening. */
+export function decodeOpening(bytes: Uint8Array): Opening | undefined {
+  let fields: unknown;
+  try {
+    fields = JSON.parse(utf8Text(bytes));
+  } catch {
+    return undefined;
+  }
+  if (!Array.isArray(fields) || fields.length > 4) return undefined;
+  const needsPassword = fields.length === 3 && fields[2] === null;
+  if (needsPassword) fields.pop();
+  if (!fields.every((field) => typeof field === "string")) return undefined;
+  const [remoteAddress, localAddress, user, password] = fields;
+  if (!isAddress(remoteAddress) || !isAddress(localAddress)) return undefined;
+  const login = user === undefined ? undefined : { user, password };
+  return { remoteAddress, localAddress, login, ...(needsPassword && { needsPassword }) };
+}

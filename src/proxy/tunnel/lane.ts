@@ -1,0 +1,92 @@
+import { type ByteWriter, SendQueue } from "../../base/send-queue.ts";
+import { FrameType, payloadBytesMax, windowBytes } from "./frames.ts";
+
+/** The part of `Wire` that a lane uses. */
+export interface LaneWire {
+  /** False while the shared connection has too many unsent bytes. */
+  readonly hasRoom: boolean;
+  send(type: FrameType, id: number, value?: number): void;
+  sendPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void;
+  /** Calls the lane's `sendWaiting` when there is room, in turns with the other lanes. */
+  enqueue(lane: Lane): void;
+  /** Forgets the lane. */
+  remove(lane: Lane): void;
+}
+
+/** Credit is given in steps of at least this size, so most turns need no frame for it. */
+const creditBytesMin = windowBytes / 4;
+
+/**
+ * One client at one end of a tunnel, with its flow control. It sends only as many bytes as the other end has given credit
+ * for. So each end can always read the shared connection, and a slow client holds up no other.
+ */
+export abstract class Lane implements ByteWriter {
+  protected readonly unsent = new SendQueue();
+  private credit = windowBytes;
+  /** Received bytes for which no credit has been given yet. */
+  private owedBytes = 0;
+
+  constructor(
+    readonly id: number,
+    protected readonly wire: LaneWire,
+  ) {}
+
+  /** The bytes are valid only during the call. */
+  protected abstract onData(bytes: Uint8Array, offset: number, length: number): void;
+  /** Called when `unsent` has grown or shrunk. */
+  protected abstract onUnsentChanged(): void;
+  abstract onEnd(): void;
+  abstract onGone(): void;
+  /** Called when the tunnel has ended. */
+  abstract onLost(): void;
+
+  /** Returns false if the other end had no credit for these bytes. */
+  takeData(bytes: Uint8Array, offset: number, length: number): boolean {
+    this.owedBytes += length;
+    if (this.owedBytes > windowBytes) return false;
+    this.onData(bytes, offset, length);
+    return true;
+  }
+
+  /** Returns false if the other end has not received so many bytes. */
+  takeCredit(bytes: number): boolean {
+    this.credit += bytes;
+    if (this.unsent.bytes > 0) this.wire.enqueue(this);
+    return this.credit <= windowBytes;
+  }
+
+  /** Called when the received bytes have been passed on. */
+  protected giveCredit(): void {
+    if (this.owedBytes < creditBytesMin) return;
+    this.wire.send(FrameType.Credit, this.id, this.owedBytes);
+    this.owedBytes = 0;
+  }
+
+  /** Sends the bytes, or keeps a copy of those that must wait. */
+  protected put(bytes: Uint8Array, offset: number, length: number): void {
+    const taken = this.unsent.bytes === 0 ? this.write(bytes, offset, length) : 0;
+    if (taken === length) return;
+    this.unsent.addCopy(bytes, offset + taken, length - taken);
+    if (this.credit > 0) this.wire.enqueue(this);
+    this.onUnsentChanged();
+  }
+
+  sendWaiting(): void {
+    if (this.unsent.bytes === 0) return;
+    this.unsent.flush(this);
+    if (this.unsent.bytes > 0 && this.credit > 0) this.wire.enqueue(this);
+    this.onUnsentChanged();
+  }
+
+  write(bytes: Uint8Array, offset: number, length: number): number {
+    const { wire } = this;
+    let taken = 0;
+    while (taken < length && this.credit > 0 && wire.hasRoom) {
+      const size = Math.min(length - taken, this.credit, payloadBytesMax);
+      wire.sendPayload(FrameType.Data, this.id, bytes, offset + taken, size);
+      this.credit -= size;
+      taken += size;
+    }
+    return taken;
+  }
+}

@@ -1,0 +1,177 @@
+/**
+ * While one primary has all slots, every other node carries the bytes of its plain clients there and back without parsing
+ * them. They share one connection, and so its system calls. This is the entry's end; `exit.ts` has the primary's.
+ */
+import { isOpen } from "../../acl/user.ts";
+import { latin1, latin1Text } from "../../base/bytes.ts";
+import { tunnelGreetingBytesMax } from "../../base/limits.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import type { ClientLink } from "../../node/clients/client.ts";
+import type { Login } from "../../node/clients/plain-client.ts";
+import { peerCredentials } from "../../node/migration/peer.ts";
+import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { Connect, LinkSocket } from "../../resp/link.ts";
+import type { Owner } from "../layout.ts";
+import { EntryLane } from "./entry-lane.ts";
+import {
+  encodeOpening,
+  FrameType,
+  idMax,
+  noId,
+  payloadBytesMax,
+  tunnelOption,
+  tunnelVersion,
+} from "./frames.ts";
+import { Wire } from "./wire.ts";
+
+type TunnelSocket = LinkSocket & Pick<PrimarySocket, "send">;
+
+/** None is called before the constructor returns, or after `close`. The tunnel has ended after each but `onReady`. */
+export interface TunnelEvents {
+  onReady(): void;
+  /** The primary has no tunnels, or refuses this node's user. A new attempt would end alike. The caller logs the reason. */
+  onUnsupported(reason: string): void;
+  /** The connection has failed, before or after `onReady`. Its clients are closed right after this call. */
+  onLost(reason: string): void;
+}
+
+/** Refusals that say nothing about the next attempt. */
+const passingRefusal = /^-(?:TRYAGAIN|LOADING|BUSY|CLUSTERDOWN|ERR max number of clients)/;
+
+export class Tunnel extends Wire<EntryLane> {
+  isReady = false;
+  private readonly socket: TunnelSocket;
+  /** The replies to the handshake that have not been handled. */
+  private greeting = "";
+  private awaitsLogin: boolean;
+  private lastId = noId;
+
+  constructor(
+    node: BareNode,
+    connect: Connect<TunnelSocket>,
+    readonly owner: Owner,
+    private readonly events: TunnelEvents,
+  ) {
+    super(node);
+    this.socket = connect(owner.host, owner.port, {
+      onOpen: () => undefined,
+      onData: (chunk) => this.onData(chunk),
+      onDrained: () => this.schedule(),
+      onClose: (reason) => this.end(reason),
+    });
+    const credentials = peerCredentials(node);
+    this.awaitsLogin = credentials !== undefined;
+    if (credentials !== undefined) this.socket.write(encodeCommand(credentials));
+    this.socket.write(encodeCommand(["REPLCONF", tunnelOption, tunnelVersion]));
+    this.watch();
+  }
+
+  get clientCount(): number {
+    return this.lanes.size;
+  }
+
+  /** Must be called only after `onReady`. A client that is refused gets an error, and is closed. */
+  open(link: ClientLink, login?: Login): EntryLane {
+    do this.lastId = (this.lastId % idMax) + 1;
+    while (this.lanes.has(this.lastId));
+    const lane = new EntryLane(this.lastId, this, link);
+    const { remoteAddress, localAddress } = link;
+    const needsPassword = login === undefined && !isOpen(this.node.access.defaultUser);
+    const opening = encodeOpening({
+      remoteAddress,
+      localAddress,
+      login,
+      ...(needsPassword && { needsPassword }),
+    });
+    if (this.isReady && opening.length <= payloadBytesMax) {
+      this.lanes.set(lane.id, lane);
+      this.sendPayload(FrameType.Open, lane.id, opening, 0, opening.length);
+      return lane;
+    }
+    const refusal = latin1(
+      this.isReady
+        ? "-ERR the user name and password are too long to be forwarded\r\n"
+        : "-ERR this node has no connection to the primary\r\n",
+    );
+    // The caller does not expect events before it has the client.
+    this.node.system.soon(() => {
+      link.send(refusal, 0, refusal.length);
+      lane.onEnd();
+    });
+    return lane;
+  }
+
+  /** Closes the connection and all its clients. */
+  close(): void {
+    this.end();
+  }
+
+  private onData(chunk: Uint8Array): void {
+    if (this.isClosed) return;
+    if (!this.isReady) this.onGreeting(chunk);
+    else {
+      this.accept(chunk);
+      this.readFrames();
+    }
+  }
+
+  /** Each reply of the handshake is one line. Frames may follow the last one at once. */
+  private onGreeting(chunk: Uint8Array): void {
+    this.greeting += latin1Text(chunk);
+    while (!this.isReady && !this.isClosed) {
+      const end = this.greeting.indexOf("\r\n");
+      if (end < 0) {
+        if (this.greeting.length > tunnelGreetingBytesMax) this.end("received no valid reply");
+        return;
+      }
+      const line = this.greeting.slice(0, end);
+      this.greeting = this.greeting.slice(end + 2);
+      this.onReply(line);
+    }
+    this.onData(latin1(this.greeting));
+    this.greeting = "";
+  }
+
+  private onReply(line: string): void {
+    const isLogin = this.awaitsLogin;
+    this.awaitsLogin = false;
+    const text = line.slice(1, 200).replace(/[^ -~]/g, "?");
+    if (passingRefusal.test(line)) this.end(text);
+    else if (line !== "+OK") {
+      this.end();
+      this.events.onUnsupported(text);
+    } else if (!isLogin) {
+      this.isReady = true;
+      this.begin();
+      this.events.onReady();
+    }
+  }
+
+  protected get unsentBytes(): number {
+    return this.socket.unsentBytes;
+  }
+
+  protected transmit(): void {
+    const { writer } = this;
+    const { length } = writer;
+    writer.clear();
+    // A ping must not disturb the handshake.
+    if (this.isReady) this.socket.send(writer.bytes, 0, length);
+  }
+
+  protected onEntryFrame(): string {
+    return "a frame that only an entry node may send";
+  }
+
+  protected onClosed(reason: string | undefined): void {
+    const { isReady, owner } = this;
+    this.isReady = false;
+    this.socket.close();
+    if (reason === undefined) return;
+    const text = `Lost the tunnel for plain clients to ${owner.host}:${owner.port}: ${reason}`;
+    if (isReady) this.node.log.notice(text);
+    else this.node.log.verbose(text);
+    this.events.onLost(reason);
+  }
+}

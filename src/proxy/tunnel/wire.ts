@@ -1,0 +1,186 @@
+import {
+  tunnelAheadBytesMax,
+  tunnelPingsMax,
+  tunnelScriptPongMs,
+  tunnelUnsentBytesMax,
+} from "../../base/limits.ts";
+import type { BareNode } from "../../node/bare-node.ts";
+import { FrameReader, FrameType, FrameWriter, noId } from "./frames.ts";
+import type { Lane, LaneWire } from "./lane.ts";
+
+/** What both ends of a tunnel do alike: they send the frames of a turn together, read frames, and watch the other end. */
+export abstract class Wire<L extends Lane> implements LaneWire {
+  protected readonly lanes = new Map<number, L>();
+  protected readonly reader = new FrameReader();
+  protected readonly writer = new FrameWriter();
+  protected isClosed = false;
+  /** Lanes that have bytes and credit, and wait for room. */
+  private readonly queued = new Set<Lane>();
+  private isScheduled = false;
+  /** True while frames are handled. A long script may begin there, during which further frames are handled. */
+  private isReading = false;
+  private unansweredPings = 0;
+  private nextPongMs = 0;
+
+  private readonly onTurn = (): void => {
+    // What `work` sends needs no further turn, because it flushes last.
+    this.work();
+    this.isScheduled = false;
+    if (this.hasWork) this.schedule();
+  };
+
+  /** No timer and no later turn comes during a long script. */
+  private readonly duringScript = (): void => {
+    const nowMs = this.node.clock.monotonicMs();
+    if (nowMs >= this.nextPongMs) {
+      this.nextPongMs = nowMs + tunnelScriptPongMs;
+      this.send(FrameType.Pong, noId);
+    }
+    this.work();
+  };
+
+  constructor(protected readonly node: BareNode) {}
+
+  /** Bytes that the shared connection has not accepted yet. */
+  protected abstract get unsentBytes(): number;
+  /** Passes the frames in `writer` to the connection, and clears it. */
+  protected abstract transmit(): void;
+  /** Handles an Open or PeerDone frame. Returns the reason if it is invalid. */
+  protected abstract onEntryFrame(): string | undefined;
+  /** Closes the connection. There is no reason if this end has chosen to close. */
+  protected abstract onClosed(reason: string | undefined): void;
+
+  /** Called when the handshake is done. */
+  protected begin(): void {
+    this.node.execution.duringScript.add(this.duringScript);
+  }
+
+  protected end(reason?: string): void {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.node.execution.duringScript.delete(this.duringScript);
+    const lanes = [...this.lanes.values()];
+    this.lanes.clear();
+    this.queued.clear();
+    this.onClosed(reason);
+    for (const lane of lanes) lane.onLost();
+  }
+
+  /** Counts pings and not time, so that a stall of this process does not look like silence of the other. */
+  protected watch(): void {
+    const timeoutMs = this.node.configuration.get("cluster-node-timeout");
+    this.node.system.after(Math.max(timeoutMs / tunnelPingsMax, tunnelScriptPongMs), () => {
+      if (this.unansweredPings++ === tunnelPingsMax) this.end("no answer within the node timeout");
+      if (this.isClosed) return;
+      this.send(FrameType.Ping, noId);
+      this.watch();
+    });
+  }
+
+  // Turns.
+
+  protected schedule(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
+    this.node.system.soon(this.onTurn);
+  }
+
+  protected get hasWork(): boolean {
+    return !this.isClosed && (this.writer.length > 0 || (this.queued.size > 0 && this.hasRoom));
+  }
+
+  protected work(): void {
+    this.readFrames();
+    this.flush();
+  }
+
+  // Sending.
+
+  get hasRoom(): boolean {
+    return this.writer.length + this.unsentBytes < tunnelAheadBytesMax;
+  }
+
+  send(type: FrameType, id: number, value = 0): void {
+    if (this.isClosed) return;
+    this.writer.add(type, id, value);
+    this.schedule();
+  }
+
+  sendPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void {
+    if (this.isClosed) return;
+    this.writer.addPayload(type, id, from, offset, length);
+    this.schedule();
+  }
+
+  enqueue(lane: Lane): void {
+    this.queued.add(lane);
+    if (this.hasRoom) this.schedule();
+  }
+
+  remove(lane: Lane): void {
+    this.lanes.delete(lane.id);
+    this.queued.delete(lane);
+  }
+
+  protected flush(): void {
+    if (this.queued.size > 0) this.serveQueued();
+    if (this.isClosed || this.writer.length === 0) return;
+    this.transmit();
+    if (this.unsentBytes > tunnelUnsentBytesMax) this.end("the other node does not read");
+  }
+
+  /** A lane that has more to send goes to the end of the queue. */
+  private serveQueued(): void {
+    for (const lane of this.queued) {
+      if (!this.hasRoom) return;
+      this.queued.delete(lane);
+      lane.sendWaiting();
+    }
+  }
+
+  // Receiving.
+
+  protected accept(chunk: Uint8Array): void {
+    if (this.isClosed) return;
+    this.unansweredPings = 0;
+    this.reader.push(chunk);
+  }
+
+  protected readFrames(): void {
+    const { reader, isReading } = this;
+    this.isReading = true;
+    while (!this.isClosed && reader.next()) {
+      const fault = this.onFrame();
+      if (fault !== undefined) this.end(`received ${fault}`);
+    }
+    if (reader.fault !== undefined) this.end(`received ${reader.fault}`);
+    this.isReading = isReading;
+    if (!isReading) reader.compact();
+  }
+
+  /** Returns the reason if the frame is invalid. */
+  private onFrame(): string | undefined {
+    const { type, id, value, bytes, offset } = this.reader;
+    const lane = this.lanes.get(id);
+    switch (type) {
+      case FrameType.Data:
+        return lane?.takeData(bytes, offset, value) === false ? "data without credit" : undefined;
+      case FrameType.Credit:
+        return lane?.takeCredit(value) === false ? "credit for data that was not sent" : undefined;
+      case FrameType.Open:
+      case FrameType.PeerDone:
+        return this.onEntryFrame();
+      case FrameType.End:
+        lane?.onEnd();
+        return undefined;
+      case FrameType.Gone:
+        lane?.onGone();
+        return undefined;
+      case FrameType.Ping:
+        this.send(FrameType.Pong, noId);
+        return undefined;
+      case FrameType.Pong:
+        return undefined;
+    }
+  }
+}

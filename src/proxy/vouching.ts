@@ -1,0 +1,20 @@
+/** When this node takes another node's word for who a client is: a login by certificate or token has no password to pass on. */
+import { latin1 } from "../base/bytes.ts";
+import type { BareNode } from "../node/bare-node.ts";
+import type { Client } from "../node/clients/client.ts";
+
+/** `REPLCONF atoll-user <name>` makes the connection that user. */
+export const userOption = "atoll-user";
+
+export const cannotVouch =
+  "NOPERM the primary accepts a login by certificate or token only from a node whose " +
+  "masteruser may run ACL SETUSER";
+
+const setUser = ["ACL", "SETUSER", "default"].map(latin1);
+
+/** A user that may change all users gains nothing by naming one. */
+export function mayVouch({ access, commands }: BareNode, { user }: Client): boolean {
+  const row = commands.lookupLine(setUser);
+  if (row === undefined || user === undefined || !access.user(user)?.isEnabled) return false;
+  return access.dryRun(user, row, setUser, 0) === undefined;
+}

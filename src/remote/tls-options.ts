@@ -1,0 +1,93 @@
+/** The TLS options of redis-cli, which all tools share. */
+import {
+  type OpenSession,
+  parseVersions,
+  type TlsContext,
+  type TlsSettings,
+} from "../tls/session.ts";
+
+export const tlsUsage = `  --tls              Use TLS. With it:
+    --cacert <file>, --cacertdir <directory>   trusted authorities (default: those of the system)
+    --cert <file>, --key <file>                the client's certificate and its key; asks for the key's password
+    --sni <host>                               the server name to ask for
+    --peer-name <names>                        accept only a certificate for one of these, separated by spaces
+    --insecure                                 accept any certificate
+    --tls-protocols <list>                     such as "TLSv1.2 TLSv1.3", which is the default
+    --tls-ciphers <list>, --tls-ciphersuites <list>   for TLS 1.2 and for TLS 1.3`;
+
+const settingOfOption = [
+  ["--cacert", "caFile"],
+  ["--cacertdir", "caDirectory"],
+  ["--cert", "certFile"],
+  ["--key", "keyFile"],
+  ["--sni", "serverName"],
+  ["--peer-name", "peerNames"],
+  ["--tls-protocols", "protocols"],
+  ["--tls-ciphers", "ciphers"],
+  ["--tls-ciphersuites", "ciphersuites"],
+] as const;
+
+export const tlsOptionNames: readonly string[] = [
+  "--tls",
+  "--insecure",
+  ...settingOfOption.map(([option]) => option),
+];
+
+export class TlsOptions {
+  isOn = false;
+  private isInsecure = false;
+  private readonly settings: TlsSettings & {
+    [name in "serverName" | "peerNames" | "protocols"]?: string;
+  } = {};
+  private context: TlsContext | undefined;
+
+  /** Separates the TLS options from all other words. */
+  static extract(words: readonly string[]): { tls: TlsOptions; rest: string[] } {
+    const tls = new TlsOptions();
+    const rest: string[] = [];
+    for (let at = 0; at < words.length; ) {
+      const taken = tls.take(words, at, "utf8");
+      if (taken === 0) rest.push(words[at] as string);
+      at += Math.max(1, taken);
+    }
+    return { tls, rest };
+  }
+
+  /** Reads the option at `words[at]`. Returns its number of words; 0 if it is no TLS option. */
+  take(words: readonly string[], at: number, encoding: "utf8" | "latin1"): number {
+    const [word, value] = words.slice(at, at + 2);
+    for (const [option, name] of settingOfOption) {
+      if (word !== option || value === undefined) continue;
+      this.settings[name] = Buffer.from(value, encoding).toString("latin1");
+      return 2;
+    }
+    if (word === "--tls") this.isOn = true;
+    else if (word === "--insecure") this.isInsecure = true;
+    else return 0;
+    return 1;
+  }
+
+  /** Returns undefined without `--tls`. The first call reads the files and may wait for the key's password. Throws if they are invalid. */
+  load(): OpenSession | undefined {
+    if (!this.isOn) return undefined;
+    const { caFile, caDirectory, certFile, keyFile, serverName } = this.settings;
+    if (!certFile !== !keyFile) throw new Error("--cert and --key must be given together");
+    // A health probe without TLS should not wait for these modules.
+    const { keyPassword }: typeof import("./key-password.ts") = require("./key-password.ts");
+    const { createTlsContext }: typeof import("../tls/context.ts") = require("../tls/context.ts");
+    if (keyFile) this.settings.keyPassword ??= keyPassword(keyFile);
+    this.context ??= createTlsContext({
+      ...this.settings,
+      versions: parseVersions(this.settings.protocols ?? ""),
+      systemAuthorities: !caFile && !caDirectory,
+    });
+    const context = this.context;
+    const peerCheck = this.isInsecure ? "no" : "yes";
+    const open: OpenSession = (events) =>
+      context.open({ side: "client", peerCheck, serverName }, events);
+    const names = this.settings.peerNames?.match(/[^ ]+/g);
+    if (!names) return open;
+    const peers: typeof import("../tls/peer-names.ts") = require("../tls/peer-names.ts");
+    return peers.expectingNames(open, names);
+  }
+}

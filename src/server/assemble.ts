@@ -1,0 +1,53 @@
+import type { ClusterRuntime } from "../node/cluster/cluster.ts";
+import { clusterHandlers } from "../node/commands/cluster.ts";
+import { connectionHandlers } from "../node/commands/connection.ts";
+import { functionHandlers } from "../node/commands/functions.ts";
+import { addHandlers } from "../node/commands/host-call.ts";
+import { memoryHandlers } from "../node/commands/memory.ts";
+import { migrateHandlers } from "../node/commands/migrate.ts";
+import { persistenceHandlers } from "../node/commands/persistence.ts";
+import { pubSubHandlers } from "../node/commands/pubsub.ts";
+import { replicationHandlers } from "../node/commands/replication.ts";
+import { scriptingHandlers } from "../node/commands/scripting.ts";
+import { serverHandlers } from "../node/commands/server.ts";
+import { trimSlotsHandlers } from "../node/commands/slot-notices.ts";
+import { waitHandlers } from "../node/commands/wait.ts";
+import { Targets } from "../node/migration/target.ts";
+import { createNode, type Node } from "../node/node.ts";
+import type { ShutdownSystem } from "../node/shutdown.ts";
+import { proxyOptions } from "../proxy/commands.ts";
+import { PlainFront } from "../proxy/front.ts";
+import { layoutOf } from "../proxy/layout.ts";
+import { remoteWays } from "../proxy/remote-ways.ts";
+import type { DataServices } from "./data-services.ts";
+
+/** Puts the proxy in front of a node with data, and gives the node the functions of all host commands. */
+export function assembleNode(
+  data: DataServices,
+  cluster: ClusterRuntime | undefined,
+  ending: ShutdownSystem,
+): Node {
+  const ways = cluster && remoteWays(cluster, data.forward);
+  const front = new PlainFront(data.node, cluster && layoutOf(cluster), ways);
+  const node = createNode(data.node, cluster, front, ending);
+  const { connect } = data;
+  const { clock, system, diagnostics } = node;
+  const onCount = (count: number): void => {
+    diagnostics.stats.migrationConnections = count;
+  };
+  addHandlers(node, [
+    connectionHandlers,
+    serverHandlers,
+    scriptingHandlers,
+    functionHandlers,
+    waitHandlers,
+    memoryHandlers,
+    trimSlotsHandlers,
+    pubSubHandlers,
+    migrateHandlers(new Targets({ system, clock, connect, onCount })),
+    replicationHandlers(node.replication, cluster && proxyOptions(front)),
+    persistenceHandlers(node.persistence, node.appendOnly),
+    clusterHandlers(node.cluster),
+  ]);
+  return node;
+}

@@ -1,0 +1,27 @@
+/** Reads and writes the configuration file of a node. Lines have one character per byte. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { toByteText } from "../base/bytes.ts";
+import { cleanText } from "../base/saved-text.ts";
+import { quote } from "../config/quoting.ts";
+import { runNow } from "../io/files/disk-steps.ts";
+import { replaceContent } from "../io/files/replace-file.ts";
+import { configName, type NodePlace } from "./node.ts";
+
+export function directoryLine(place: NodePlace): string {
+  return `dir ${quote(toByteText(place.directory))}`;
+}
+
+export function readConfig(place: NodePlace): string[] {
+  const text = cleanText(readFileSync(join(place.directory, configName(place)), "latin1"));
+  return text.replace(/\n$/, "").split("\n");
+}
+
+export function writeConfig(place: NodePlace, lines: readonly string[]): void {
+  writeAtomically(join(place.directory, configName(place)), `${lines.join("\n")}\n`);
+}
+
+/** Writes a file completely or not at all, so that it is readable after a crash. */
+export function writeAtomically(path: string, text: string): void {
+  runNow(replaceContent(toByteText(path), Buffer.from(text, "latin1"), ".tmp"));
+}

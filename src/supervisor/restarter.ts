@@ -1,0 +1,86 @@
+/** Restarts nodes of `atoll up` that have died, in a way that loses no data and does not overload the machine. */
+
+import { messageOf } from "../base/attempt.ts";
+import type { NodePlace, NodeProcess } from "./node.ts";
+
+export interface RestarterModules {
+  /** The running process of each node, by port. Restarted ones replace the old entries. */
+  readonly nodes: Map<number, NodeProcess>;
+  readonly start: (place: NodePlace) => NodeProcess;
+  readonly print: (text: string) => void;
+  /** Undefined if a node may return at once. */
+  readonly waitForTakeover?: (place: NodePlace) => Promise<void>;
+  /** Returns lines about what a node that is running again lacks. */
+  readonly warnings: (node: NodeProcess) => readonly string[];
+}
+
+const DELAY_MS_MIN = 1_000;
+const DELAY_MS_MAX = 60_000;
+/** A node that ran for at least this time does not count as failing at every start. */
+const STABLE_MS = 60_000;
+const READY_WITHIN_MS = 60_000;
+
+/** Returns the delay before a restart, after `failures` failed starts in a row: one second to one minute. */
+export function restartDelayMs(failures: number): number {
+  return Math.min(DELAY_MS_MIN * 2 ** failures, DELAY_MS_MAX);
+}
+
+export class NodeRestarter {
+  private stopped = false;
+
+  constructor(private readonly modules: RestarterModules) {}
+
+  /** Starts to watch all nodes. */
+  watch(): void {
+    for (const node of this.modules.nodes.values()) void this.keepRunning(node.place, node);
+  }
+
+  /** Starts one more node, and watches it. */
+  add(place: NodePlace): void {
+    void this.keepRunning(place, this.tryStart(place));
+  }
+
+  /** Stops restarting nodes. */
+  stop(): void {
+    this.stopped = true;
+  }
+
+  /** Returns the process, or why there is none. */
+  private tryStart(place: NodePlace): NodeProcess | string {
+    try {
+      return this.modules.start(place);
+    } catch (error) {
+      return `cannot be started: ${messageOf(error)}`;
+    }
+  }
+
+  private async keepRunning(place: NodePlace, first: NodeProcess | string): Promise<void> {
+    const { print, waitForTakeover } = this.modules;
+    const orLater = waitForTakeover ? ", or later if a replica has to take over first" : "";
+    let node = first;
+    for (let failures = 0; ; failures++) {
+      const reason = typeof node === "string" ? node : `died ${node.exitText(await node.exited)}`;
+      if (typeof node !== "string" && Date.now() - node.startedAt >= STABLE_MS) failures = 0;
+      if (this.stopped) return;
+      const delayMs = restartDelayMs(failures);
+      print(
+        `Node ${place.host}:${place.port} ${reason}\nIt will be restarted in ${delayMs / 1000} s${orLater}.\n`,
+      );
+      await Bun.sleep(delayMs);
+      await waitForTakeover?.(place);
+      if (this.stopped) return;
+      node = this.tryStart(place);
+      if (typeof node !== "string") void this.announce(node);
+    }
+  }
+
+  private async announce(node: NodeProcess): Promise<void> {
+    try {
+      await node.ready(READY_WITHIN_MS);
+      const lines = [`Node ${node.name} is running again.`, ...this.modules.warnings(node)];
+      if (!this.stopped) this.modules.print(`${lines.join("\n")}\n`);
+    } catch {
+      // If the process has ended, the loop that restarts it reports that.
+    }
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Stops the nodes of `atoll up` without losing data. Each node gets the time it needs to save, and one that cannot save
+ * is left running. No node with unsaved data is killed.
+ */
+
+import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
+import { infoNumber } from "../resp/info-fields.ts";
+import { type NodeProcess, suspension } from "./node.ts";
+
+type Print = (text: string) => void;
+
+const POLL_MS = 50;
+const PRINT_EVERY_MS = 10_000;
+/**
+ * A server that shuts down first waits for replicas that lag, and still serves clients. The wait is 10 s unless
+ * `shutdown-timeout` is set.
+ */
+const SERVING_MS_MAX = 15_000;
+const ASK_TIMEOUT_MS = 2_000;
+
+export class NodeStop {
+  /** Nodes that could not save, and the reasons. */
+  private readonly refused = new Map<NodeProcess, string>();
+
+  constructor(
+    private readonly nodes: readonly NodeProcess[],
+    private readonly print: Print,
+    private readonly login: Pick<RespClientOptions, "user" | "password"> = {},
+  ) {}
+
+  /** Sends SIGTERM to all nodes and waits. If nodes are still running at the end, prints why and returns false. */
+  async run(): Promise<boolean> {
+    const running = this.nodes.filter(({ exit }) => exit === undefined);
+    if (running.length === 0) return true;
+    this.print(`Stopping ${running.length} nodes...\n`);
+    const timer = setInterval(() => this.printWaiting(), PRINT_EVERY_MS);
+    // Sentinels end first, so that they begin no failover.
+    const sentinels = running.filter(({ place }) => place.kind === "sentinel");
+    for (const stage of [sentinels, running.filter((node) => !sentinels.includes(node))])
+      await Promise.all(stage.map((node) => this.end(node)));
+    clearInterval(timer);
+    if (this.refused.size === 0) {
+      this.print("All nodes are stopped.\n");
+      return true;
+    }
+    this.explainRefusals();
+    return false;
+  }
+
+  /** Prints which nodes are still being waited for. */
+  printWaiting(): void {
+    const names = this.nodes
+      .filter((node) => node.exit === undefined && !this.refused.has(node))
+      .map(
+        ({ name, pid }) => `${name} (${["process", pid, suspension(pid) ?? []].flat().join(" ")})`,
+      );
+    if (names.length === 0) return;
+    this.print(`Waiting for data to be saved by ${names.join(", ")}\n`);
+  }
+
+  private async end(node: NodeProcess): Promise<void> {
+    const logLength = node.logLength;
+    node.terminate();
+    const askedAt = Date.now();
+    while (node.exit === undefined) {
+      const refusal = await this.refusalOf(node, logLength, askedAt);
+      if (refusal !== undefined) {
+        if (await this.endUnchanged(node)) continue;
+        this.refused.set(node, refusal);
+        return;
+      }
+      await Promise.race([Bun.sleep(POLL_MS), node.exited]);
+    }
+  }
+
+  /** Returns why the node is still running after SIGTERM, or undefined while it may still end. */
+  private async refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
+    // The text is from `saveAtShutdown` in src/node/persistence/persistence.ts.
+    const said = /can't exit: (.*)/.exec(node.logFrom(logOffset))?.[1];
+    if (said !== undefined || Date.now() < askedAt + SERVING_MS_MAX) return said;
+    // The log may be in another file, if the configuration says so or the node was started by hand.
+    return (await node.condition()) === "ready" ? "see its log" : undefined;
+  }
+
+  /** Ends a node that cannot save but has no changes since its last save. Returns false when it has changes. */
+  private async endUnchanged(node: NodeProcess): Promise<boolean> {
+    let client: RespClient | undefined;
+    try {
+      client = await RespClient.connect({
+        ...node.place,
+        timeoutMs: ASK_TIMEOUT_MS,
+        ...this.login,
+      });
+      // No client may write between the check and the shutdown.
+      await client.call("CLIENT", "PAUSE", String(2 * ASK_TIMEOUT_MS), "WRITE");
+      const info = await client.text("INFO", "persistence");
+      if (infoNumber(info, "rdb_changes_since_last_save") !== 0) {
+        await client.call("CLIENT", "UNPAUSE");
+        return false;
+      }
+      // A successful shutdown has no reply.
+      await Promise.race([client.send(["SHUTDOWN", "NOSAVE", "NOW", "FORCE"]), node.exited]).catch(
+        () => {},
+      );
+      await Promise.race([Bun.sleep(ASK_TIMEOUT_MS), node.exited]);
+      return node.exit !== undefined;
+    } catch {
+      return false;
+    } finally {
+      client?.close();
+    }
+  }
+
+  private explainRefusals(): void {
+    for (const [{ name }, reason] of this.refused) {
+      this.print(`Node ${name} cannot save its data and continues to run: ${reason}\n`);
+    }
+    const pids = [...this.refused.keys()].map(({ pid }) => pid).join(" ");
+    this.print(
+      "Free some disk space and run atoll down with the same --dir. Or discard all changes since the last save: " +
+        `kill -9 ${pids}\n`,
+    );
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Keys, values and error texts come from other users. A terminal would obey their control characters: hide lines, set its
+ * title, fill the clipboard. So the tools show these as escapes there. Files and pipes get the bytes as they are.
+ */
+
+import { fromByteText, latin1, toByteText } from "../base/bytes.ts";
+import { escapeByte } from "../base/characters.ts";
+import { printable } from "../base/printable.ts";
+import { isTerminal } from "./terminal.ts";
+
+/** What a terminal only shows: tabs, line ends, letters of Latin-1, and the separators and directions of Unicode. */
+const harmless = /^(?:[\t\n\xa0-\uffff]|\xe2..)$/;
+
+/** Takes and returns one character per byte. With the prefix `\u00`, JSON stays JSON. */
+export function visible(bytes: string, prefix = "\\x"): string {
+  return printable(bytes, (found, at) =>
+    harmless.test(found) || bytes.startsWith("\r\n", at)
+      ? found
+      : escapeByte(found.slice(-1), prefix),
+  );
+}
+
+/** Writes to standard output (1) or standard error (2). `bytes` has one character per byte. */
+export function writeBytes(file: 1 | 2, bytes: string): void {
+  const stream = file === 1 ? process.stdout : process.stderr;
+  stream.write(latin1(isTerminal(file) ? visible(bytes) : bytes));
+}
+
+export function writeText(file: 1 | 2, text: string): void {
+  writeBytes(file, toByteText(text));
+}
+
+/** For text that becomes a part of output with controls of our own. */
+export function visibleText(text: string): string {
+  return fromByteText(visible(toByteText(text)));
+}

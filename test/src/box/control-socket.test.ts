@@ -1,0 +1,34 @@
+import { expect, test } from "bun:test";
+import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { askBox, type ControlReply, serveControl } from "../../../src/box/control-socket.ts";
+import type { Wish } from "../../../src/keeper/effects.ts";
+import { folders } from "../../support/box-folder.ts";
+
+const newFolder = folders();
+const long = "é".repeat(200_000);
+const echo = async (wish: Wish | undefined) => ({ refusal: wish?.kind ?? long }) as ControlReply;
+
+test("the socket works under a long path, replaces an old one, and is only for its owner", async () => {
+  const directory = join(newFolder(), "long name é".repeat(20));
+  mkdirSync(directory);
+  writeFileSync(join(directory, "atoll-box.sock"), "");
+  const close = await serveControl(directory, echo);
+  expect(statSync(join(directory, "atoll-box.sock")).mode & 0o777).toBe(0o600);
+  expect(await askBox(directory, { kind: "leave" })).toMatchObject({ refusal: "leave" });
+  expect(await askBox(directory)).toMatchObject({ refusal: long });
+  close();
+  expect(readdirSync(directory)).toEqual([]);
+  expect(await askBox(directory)).toMatchObject({ isDown: true });
+});
+
+test("a wish of a later version is not taken for another one", async () => {
+  const directory = newFolder();
+  const close = await serveControl(directory, echo);
+  const reply = await askBox(directory, { kind: "grow" } as unknown as Wish);
+  expect(reply).toMatchObject({
+    isDown: false,
+    problem: expect.stringContaining("cannot be asked"),
+  });
+  close();
+});

@@ -1,0 +1,23 @@
+import { expect, test } from "bun:test";
+import { findTwin } from "../../../src/box/first-calls.ts";
+import { answer, emptyReport } from "../keeper/sites.ts";
+
+const own = emptyReport("d");
+const keeper = { report: () => own, contacts: () => ["a:7000"] };
+
+test("a box finds a running copy of itself under its stored name, also after a slow dial", async () => {
+  const twin = { ...answer(emptyReport("d", { runId: "other" })), ip: "192.0.2.4" };
+  const replies = [{ contact: "d:7000", silence: "does not answer" }, twin];
+  const call = async (names: string[]) =>
+    names.map((name) => (name === "d:7000" ? replies.shift() : answer(emptyReport("a"))));
+  expect(await findTwin({ call }, keeper)).toBe("192.0.2.4");
+});
+
+test("its own answer is no copy, and a refusal is not waited for", async () => {
+  let calls = 0;
+  const call = async () => {
+    calls++;
+    return [{ contact: "a:7000", silence: "refuses the connection" }, answer(own)];
+  };
+  expect([await findTwin({ call }, keeper), calls]).toEqual([undefined, 1]);
+});

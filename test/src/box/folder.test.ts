@@ -1,0 +1,109 @@
+import { expect, test } from "bun:test";
+import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { matchFolder, readBoxFile, writeBoxFile } from "../../../src/box/folder.ts";
+import { defaultDirectory } from "../../../src/cli/up/command.ts";
+import { parseUpArguments } from "../../../src/cli/up/options.ts";
+import { up } from "../../../src/cli/up/up.ts";
+import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
+
+const newFolder = folders();
+
+function member(record = boxRecord(), ...words: string[]): string {
+  const directory = newFolder();
+  writeBoxFile(directory, boxOptions(...words), record);
+  return directory;
+}
+
+async function run(...words: string[]): Promise<{ code: number; text: string }> {
+  let text = "";
+  const write = (part: string) => {
+    text += part;
+  };
+  const quiet = { columns: () => undefined, onStop() {}, onExit() {} };
+  const code = await up(words, { serverCommand: ["false"], write, writeError: write, ...quiet });
+  return { code, text };
+}
+
+const start = (directory: string) =>
+  run("--join", "a,b,c", "--secret-file", "f", "--dir", directory);
+
+test("a record is read as it was written, also with another list and address", () => {
+  const directory = member(boxRecord({ shards: 3 }), "--shards", "3");
+  const options = boxOptions("--join", "d", "--bind", "::1", "--plain-port", "6379");
+  expect(matchFolder(directory, options)).toEqual(boxRecord({ shards: 3 }));
+  expect(matchFolder(join(directory, "new"), options)).toBeUndefined();
+});
+
+test("the stored command has the same list, also with IPv6 addresses", () => {
+  const words = ["--join", "[2001:db8::1],[2001:db8::2]:7100"];
+  const { options } = readBoxFile(member(boxRecord(), ...words));
+  expect(parseUpArguments(options)).toMatchObject({ options: { list: boxOptions(...words).list } });
+});
+
+test.each([
+  ["--port 7100", "with --port 7000, not 7100"],
+  ["--witness", "holds data; omit --witness"],
+  ["--shards 4", "founded with --shards 3, which cannot change; omit --shards 4"],
+  ["--replicas 2", "founded without --replicas"],
+])("an existing box refuses %s", (words, reason) => {
+  const directory = member(boxRecord({ shards: 3 }));
+  expect(matchFolder(directory, boxOptions(...words.split(" ")))).toContain(reason);
+});
+
+test("a damaged record stops the start, and one of a later version, too", () => {
+  const directory = member();
+  const path = join(directory, "atoll-box.json");
+  const text = readFileSync(path, "utf8");
+  const withoutUs = text.replace("1".repeat(32), "9".repeat(32));
+  for (const bad of ["", "null", text.slice(0, -9), text.replace(": 2,", ": -2,"), withoutUs]) {
+    writeFileSync(path, bad);
+    expect(matchFolder(directory, boxOptions())).toContain("atoll-box.json is damaged");
+  }
+  writeFileSync(path, text.replace('"format": 1', '"format": 2'));
+  expect(matchFolder(directory, boxOptions())).toContain("from a later version");
+});
+
+test.each(["atoll-up.json", "7000", "6379", "dump.rdb", "appendonlydir", "nodes.conf"])(
+  "a directory with %s and no record is refused, and left untouched",
+  async (name) => {
+    const directory = newFolder();
+    mkdirSync(join(directory, name));
+    expect(await start(directory)).toEqual({
+      code: 1,
+      text: expect.stringContaining("A box is never emptied to join"),
+    });
+    expect(readdirSync(directory)).toEqual([name]);
+  },
+);
+
+test.if(process.geteuid?.() === 0)("root does not start the box of another user", () => {
+  const directory = member();
+  chownSync(join(directory, "atoll-box.json"), 999, 999);
+  expect(matchFolder(directory, boxOptions())).toContain("of user 999; start it as that user");
+});
+
+test("atoll up without --join names the box's command, but not its password", async () => {
+  const directory = member(boxRecord(), "--plain-port", "6379", "--", "--requirepass", "hidden");
+  const { code, text } = await run("--dir", directory);
+  expect(code).toBe(1);
+  expect(text).toEndWith(
+    `atoll up --join a,b,c --secret-file /site.key --plain-port 6379 --dir ${directory} -- <your server options>\n`,
+  );
+  expect(readFileSync(join(directory, "atoll-box.json"), "utf8")).not.toContain("hidden");
+});
+
+test("a box that has left ends at once, with exit code 0", async () => {
+  expect(await start(member({ ...boxRecord(), hasEnded: true }))).toEqual({
+    code: 0,
+    text: expect.stringContaining("no longer a member"),
+  });
+});
+
+test("commands use the service's directory only if it has a box and there is no local one", () => {
+  const [service, local] = [member(), newFolder()];
+  const missing = join(local, "missing");
+  expect(defaultDirectory(missing, service)).toBe(service);
+  expect(defaultDirectory(local, service)).toBe(local);
+  expect(defaultDirectory(missing, newFolder())).toBe(missing);
+});

@@ -1,0 +1,35 @@
+import { expect, test } from "bun:test";
+import {
+  closeSync,
+  ftruncateSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeSync,
+} from "node:fs";
+import { join } from "node:path";
+import { boxLogBytesMax } from "../../../src/base/limits.ts";
+import { LogTrimmer } from "../../../src/box/logs.ts";
+import { folders } from "../../support/box-folder.ts";
+
+const newFolder = folders();
+
+test("a long log gets one older file, and its process continues at the beginning", () => {
+  const directory = newFolder();
+  const path = join(directory, "atoll.log");
+  const log = openSync(path, "a");
+  const trimmer = new LogTrimmer();
+  const trimAt = (size: number, minutes: number): string[] => {
+    ftruncateSync(log, size);
+    trimmer.trim([join(directory, "missing.log"), path], minutes * 60_000);
+    return readdirSync(directory).sort();
+  };
+  expect(trimAt(boxLogBytesMax, 0)).toEqual(["atoll.log"]);
+  trimAt(boxLogBytesMax + 1, 1);
+  expect(trimAt(boxLogBytesMax + 2, 2)).toEqual(["atoll.log", "atoll.log.1"]);
+  writeSync(log, "next\n");
+  closeSync(log);
+  expect(readFileSync(path, "utf8")).toBe("next\n");
+  expect(statSync(`${path}.1`).size).toBe(boxLogBytesMax + 2);
+});

@@ -1,0 +1,45 @@
+import { expect, test } from "bun:test";
+import { ownNodeOf } from "../../../src/box/look.ts";
+import type { Reply } from "../../../src/resp/reply.ts";
+
+const nodes = [
+  "a 10.0.0.1:7001@17001 myself,slave b 0 0 1 connected",
+  "b 10.0.0.2:7000@17000 master - 0 0 1 connected 0-16383",
+].join("\n");
+
+const list = (items: Reply[]): Reply => ({ type: "array", text: "", items });
+const job = (state: string): Reply =>
+  list(["state", state].map((text) => ({ type: "string", text, items: [] })));
+
+function look(fields: Record<string, string | number>, states: string[] = []) {
+  const all = { master_host: "10.0.0.2", master_port: 7000, master_link_status: "up", ...fields };
+  const info = Object.entries(all).map(([name, value]) => `${name}:${value}\r\n`);
+  return ownNodeOf(7001, info.join(""), nodes, list(states.map(job)));
+}
+
+test("the figures of a node", () => {
+  const memory = { used_memory: 5, maxmemory: 9, maxmemory_policy: "allkeys-lru" };
+  const busy = {
+    ...memory,
+    cluster_state: "ok",
+    cluster_keeper_paused: 1,
+    db3: "keys=2,expires=0",
+  };
+  expect(look(busy, ["success", "streaming"])).toMatchObject({
+    ...{ port: 7001, usedBytes: 5, limitBytes: 9, evicts: true, isOk: true },
+    ...{ isPaused: true, hasKeys: true, isMoving: true, isSynchronized: true },
+  });
+  const idle = { maxmemory_policy: "noeviction", cluster_state: "fail", cluster_keeper_paused: 0 };
+  expect(look(idle, ["success", "failed", "cancelled"])).toMatchObject({
+    ...{ evicts: false, isOk: false, isPaused: false, hasKeys: false, isMoving: false },
+  });
+});
+
+test.each([
+  { master_link_status: "down" },
+  { master_host: "10.0.0.3" },
+  { master_port: 7001 },
+  { replica_lacks_data: "memory" },
+])("a replica with %j is not synchronized", (fields) => {
+  expect(look(fields as Record<string, string | number>).isSynchronized).toBe(false);
+});

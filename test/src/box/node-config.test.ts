@@ -1,0 +1,78 @@
+import { expect, test } from "bun:test";
+import { appendFileSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { writeNodeConfig } from "../../../src/box/node-config.ts";
+import { placesOf } from "../../../src/box/nodes.ts";
+import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
+
+const newFolder = folders();
+
+/** Returns the lines of the second node. */
+function write(directory: string, ...words: string[]): string[] {
+  const options = boxOptions(...words);
+  writeNodeConfig(placesOf(directory, options, 2)[1]!, options, boxRecord(options.shape).site);
+  return readFileSync(join(directory, "7001", "redis.conf"), "utf8").split("\n");
+}
+
+test("the defaults come before site.conf, and what the site needs after it", () => {
+  const lines = write(newFolder());
+  const at = lines.indexOf("include ../site.conf");
+  expect(lines.slice(0, at)).toEqual(
+    expect.arrayContaining(["appendonly yes", 'save ""', "shutdown-on-sigterm failover"]),
+  );
+  expect(lines.slice(at)).toEqual(
+    expect.arrayContaining([
+      ...["port 7001", "cluster-allow-replica-migration no", "cluster-secret-users yes"],
+      ...['cluster-bus-secret-file "/site.key"', `cluster-bus-site ${"f".repeat(32)}`],
+    ]),
+  );
+  expect(lines.join("\n")).not.toMatch(/^(?:bind|cluster-(?:announce|witness|replicas-vote))/m);
+});
+
+test("options become directives", () => {
+  const words = "--bind 127.0.0.2 --plain-port 6379 --witness --shards 1 --node-timeout 900";
+  expect(write(newFolder(), ...words.split(" "))).toEqual(
+    expect.arrayContaining([
+      ...["bind 127.0.0.2", "bind-source-addr 127.0.0.2", "cluster-plain-port 6380"],
+      ...["cluster-witness yes", "cluster-replicas-vote yes", "cluster-node-timeout 900"],
+    ]),
+  );
+});
+
+test("after a move and with other options, only the added lines remain", () => {
+  const directory = newFolder();
+  write(directory, "--bind", "127.0.0.2", "--plain-port", "6379");
+  appendFileSync(join(directory, "7001", "redis.conf"), "maxmemory 1gb\n");
+  const moved = join(newFolder(), "moved");
+  renameSync(directory, moved);
+  const lines = write(moved);
+  expect(
+    lines.filter((line) => /^(?:bind|dir|include|maxmemory|cluster-plain)/.test(line)),
+  ).toEqual(["maxmemory 1gb", `dir "${moved}/7001"`, "include ../site.conf"]);
+  expect(write(moved)).toEqual(lines);
+});
+
+test("only the owner can read the settings and a node's files", () => {
+  const directory = newFolder();
+  write(directory);
+  const modes = ["site.conf", "7001"].map((name) => statSync(join(directory, name)).mode & 0o777);
+  expect(modes).toEqual([0o600, 0o700]);
+});
+
+test("what CONFIG REWRITE has copied from the box's settings goes when they go", () => {
+  const directory = newFolder();
+  const path = join(directory, "7001", "redis.conf");
+  const old = write(
+    directory,
+    "--",
+    "--requirepass",
+    "old",
+    "--appendonly",
+    "no",
+    "--save",
+    "",
+  ).join("\n");
+  writeFileSync(path, `${old.replace("appendonly yes", "appendonly no")}requirepass old\nhz 20\n`);
+  const lines = write(directory).filter((line) => /^(?:requirepass|appendonly|hz)/.test(line));
+  expect(lines).toEqual(["appendonly yes", "hz 20"]);
+});

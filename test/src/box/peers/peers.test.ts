@@ -1,0 +1,355 @@
+import { afterEach, describe, expect, test } from "bun:test";
+import { connect } from "node:net";
+import { hostname } from "node:os";
+import { addressesFor } from "../../../../src/box/peers/addresses.ts";
+import { boxLinkTimes, boxReportBytesMax } from "../../../../src/box/peers/limits.ts";
+import { Peers } from "../../../../src/box/peers/peers.ts";
+import { unprovenLinksMax } from "../../../../src/secret/limits.ts";
+import { SealedLink } from "../../../../src/secret/sealed.ts";
+import { Secret } from "../../../../src/secret/secret.ts";
+import { freePorts } from "../../../support/ports.ts";
+import { until } from "../../../support/server.ts";
+import { fullReport } from "./reports.ts";
+
+const [old, fresh] = [new Secret("the old secret"), new Secret("the new secret")];
+/** Longer than a test may take: what happens has not waited for such a time. */
+const never = 1_000_000;
+const patient = {
+  ...boxLinkTimes,
+  proofMs: never,
+  answerMs: never,
+  firstWaitMs: never,
+  redialMs: never,
+};
+const cleanUps: (() => void)[] = [];
+afterEach(() => {
+  for (const cleanUp of cleanUps.splice(0)) cleanUp();
+});
+
+/** The box port is the bus port of the client port below. */
+const freeBoxPort = () => freePorts(1) + 1;
+
+function openBox(id: string, { times = {}, ...options } = {}) {
+  const port = options.port ?? freeBoxPort();
+  const box = {
+    port,
+    name: `${options.bind ?? "127.0.0.1"}:${port}`,
+    secrets: [old],
+    report: fullReport({ id }),
+    calls: [] as string[],
+    lines: [] as string[],
+    news: 0,
+    call: (...names: string[]) => peers.call(names, box.report),
+    /** Returns the ID of the box that answers, or the silence. */
+    ask: (name: string) => box.call(name).then(([answer]) => answer.report?.id ?? answer.silence),
+    close: () => peers.close(),
+  };
+  const peers = Peers.open({
+    port,
+    secrets: () => box.secrets,
+    onCall: (report, ip) => {
+      box.calls.push(`${report.id} ${ip}`);
+      return box.report;
+    },
+    onNews: () => box.news++,
+    log: (text) => box.lines.push(text),
+    times: { ...patient, ...times },
+    ...options,
+  }) as Peers;
+  if (typeof peers === "string") throw new Error(peers);
+  cleanUps.push(box.close);
+  return box;
+}
+
+/** Listens on a box port, and is no box. */
+function openMock(onData: (socket: Bun.Socket<SealedLink>, chunk: Uint8Array) => void) {
+  const port = freeBoxPort();
+  const mock = { name: `127.0.0.1:${port}`, opened: 0, closed: 0 };
+  const listener = Bun.listen({
+    hostname: "127.0.0.1",
+    port: port + 9999,
+    socket: { open: () => void mock.opened++, close: () => void mock.closed++, data: onData },
+  });
+  cleanUps.push(() => listener.stop(true));
+  return mock;
+}
+
+/** Knows the secret. `onRecord` gets a function that answers. */
+function openSealedMock(
+  onRecord: (answer: (bytes: Uint8Array) => void, bytes: Uint8Array) => void,
+) {
+  return openMock((socket, chunk) => {
+    socket.data ??= new SealedLink({
+      role: "listening",
+      secrets: [old],
+      purpose: "box",
+      recordBytesMax: 1e6,
+    });
+    const { reply, records } = socket.data.receive(chunk);
+    if (reply !== undefined) socket.write(reply);
+    for (const record of records)
+      onRecord((bytes) => socket.write(socket.data.seal(bytes)), record.slice());
+  });
+}
+
+function dial({ port }: { port: number }, localAddress = "127.0.0.1") {
+  const socket = connect({ port: port + 9999, host: "127.0.0.1", localAddress })
+    .on("error", () => {})
+    .resume();
+  cleanUps.push(() => socket.destroy());
+  const event = (name: string) => new Promise((resolve) => socket.once(name, resolve));
+  return { socket, opened: event("connect"), closed: event("close") };
+}
+
+describe("a call", () => {
+  test("brings the report and plain addresses of each box, also of this one", async () => {
+    const [a, b] = [openBox("a"), openBox("b")];
+    const addresses = { ip: "127.0.0.1", ownIp: "127.0.0.1" };
+    const mapped = `[::ffff:127.0.0.1]:${b.port}`;
+    expect(await a.call(mapped, a.name)).toEqual([
+      { contact: mapped, report: b.report, ...addresses },
+      { contact: a.name, report: a.report, ...addresses },
+    ]);
+    expect(b.calls).toEqual(["a 127.0.0.1"]);
+  });
+
+  test("carries a report that is larger than a socket's buffer, and fields that are undefined", async () => {
+    const [a, b] = [openBox("a"), openBox("b")];
+    b.report = fullReport({ list: new Array(4000).fill("x".repeat(500)), name: undefined });
+    expect((await a.call(b.name))[0].report).toEqual(b.report);
+  });
+
+  test("comes from the address of bind, on which alone the box listens", async () => {
+    const a = openBox("a", { bind: "127.0.0.2" });
+    const b = openBox("b", { bind: "127.0.0.3", port: a.port });
+    expect(await a.call(b.name, `127.0.0.4:${a.port}`)).toMatchObject([
+      { report: { id: "b" }, ip: "127.0.0.3", ownIp: "127.0.0.2" },
+      { silence: "refuses the connection" },
+    ]);
+    expect(b.calls).toEqual(["a 127.0.0.2"]);
+  });
+
+  test("keeps its link, until the name is no longer asked for", async () => {
+    const [a, echo] = [openBox("a"), openSealedMock((answer, bytes) => answer(bytes))];
+    for (let round = 0; round < 3; round++) expect(await a.ask(echo.name)).toBe("a");
+    expect(echo).toMatchObject({ opened: 1, closed: 0 });
+    await a.call();
+    await until(() => echo.closed === 1);
+  });
+
+  test("never gets the late answer to an earlier one", async () => {
+    const held: (() => void)[] = [];
+    const slow = openSealedMock((answer, bytes) => {
+      held.push(() => answer(bytes));
+      if (held.length > 1) for (const release of held) release();
+    });
+    const a = openBox("first", { times: { answerMs: 30, redialMs: 1, redialMsMax: 1 } });
+    await until(async () => (await a.ask(slow.name)) === "does not answer" && held.length > 0);
+    a.report = fullReport({ id: "second" });
+    let result = "";
+    await until(async () => {
+      result = await a.ask(slow.name);
+      return result !== "does not answer";
+    });
+    expect(result).toBe("second");
+  });
+
+  test("does not wait for a name server or a handshake", async () => {
+    let lookups = 0;
+    const resolve = () => new Promise(() => lookups++);
+    const [a, b] = [openBox("a", { resolve, times: { firstWaitMs: 1 } }), openBox("b")];
+    const names = ["slow.test:7000", openMock(() => {}).name];
+    await a.call(...names);
+    await b.call(a.name);
+    expect(await a.call(...names)).toEqual(
+      names.map((contact) => ({ contact, silence: "does not answer" })),
+    );
+    expect(lookups).toBe(1);
+  });
+
+  test("ends when the box closes, and none follows", async () => {
+    let records = 0;
+    const [a, mute] = [openBox("a"), openSealedMock(() => records++)];
+    const pending = a.ask(mute.name);
+    await until(() => records === 1);
+    a.close();
+    expect([await pending, await a.ask(mute.name)]).toEqual(["does not answer", "does not answer"]);
+    expect(mute.opened).toBe(1);
+  });
+});
+
+describe("a silence", () => {
+  test.each([
+    ["refuses the connection", () => `127.0.0.1:${freeBoxPort()}`],
+    ["cannot be resolved", () => "unknown.test:7000"],
+    ["cannot be reached", () => "127.0.0.1:60000"],
+    ["does not answer", () => openMock((socket) => socket.end()).name],
+    ["is not an Atoll box", () => openMock((socket) => socket.write("HTTP/1.1 400\r\n")).name],
+    ["has another secret", () => openBox("b", { secrets: () => [fresh] }).name],
+    ...[[0x80], [0xdd, 0xff, 0xff, 0xff, 0xff], []].map((bytes) => [
+      "sends a report that this version of Atoll cannot read",
+      () => openSealedMock((answer) => answer(Uint8Array.from(bytes))).name,
+    ]),
+  ] as [string, () => string][])(
+    "is '%s', and stays so until the next dial",
+    async (silence, open) => {
+      const a = openBox("a", { resolve: () => Promise.reject(new Error("unknown")) });
+      const name = open();
+      expect([await a.ask(name), await a.ask(name)]).toEqual([silence, silence]);
+    },
+  );
+
+  test("ends a handshake that stands still, and dials again", async () => {
+    const [a, mute] = [openBox("a", { times: { proofMs: 5, redialMs: 1 } }), openMock(() => {})];
+    expect(await a.ask(mute.name)).toBe("does not answer");
+    await until(() => mute.closed >= 2);
+  });
+
+  test("ends at once when a box that has started calls in", async () => {
+    const [a, port] = [openBox("a"), freeBoxPort()];
+    expect(await a.ask(`127.0.0.1:${port}`)).toBe("refuses the connection");
+    const b = openBox("b", { port });
+    await b.call(a.name);
+    // One for each direction.
+    await until(() => a.news === 2);
+    expect(await a.ask(b.name)).toBe("b");
+  });
+
+  test("ends by itself when a box is back on its port", async () => {
+    const [a, b] = [openBox("a", { times: { redialMs: 1 } }), openBox("b")];
+    expect(await a.ask(b.name)).toBe("b");
+    b.close();
+    await until(async () => (await a.ask(b.name)) === "refuses the connection");
+    openBox("again", { port: b.port });
+    await until(() => a.news === 1);
+    expect(await a.ask(b.name)).toBe("again");
+  });
+});
+
+describe("a name", () => {
+  test("is resolved by the system", async () => {
+    const a = openBox("a");
+    expect(await a.ask(`localhost:${a.port}`)).toBe("a");
+  });
+
+  test("is tried at all its addresses, also while one is silent", async () => {
+    const port = Number(openMock(() => {}).name.split(":")[1]);
+    openBox("b", { port, bind: "127.0.0.3" });
+    const a = openBox("a", {
+      resolve: async () => ["::1", "127.0.0.1", "127.0.0.2", "127.0.0.3"],
+      times: { headStartMs: 1 },
+    });
+    expect(await a.call(`b.test:${port}`)).toMatchObject([{ ip: "127.0.0.3" }]);
+  });
+
+  test("leads to its new address while the old one answers, but keeps its link without a name server", async () => {
+    const b = openBox("b", { bind: "127.0.0.2" });
+    openBox("c", { bind: "127.0.0.3", port: b.port });
+    let found = ["127.0.0.2"];
+    const a = openBox("a", { resolve: async () => found, times: { resolveMs: 0, redialMs: 1 } });
+    const name = `moving.test:${b.port}`;
+    expect(await a.ask(name)).toBe("b");
+    found = [];
+    expect([await a.ask(name), await a.ask(name)]).toEqual(["b", "b"]);
+    found = ["127.0.0.3"];
+    await until(async () => (await a.ask(name)) === "c");
+  });
+
+  test.each([
+    [`${hostname()}:7000`, "192.0.2.10", "192.0.2.10"],
+    [`${hostname()}:7000`, "127.0.0.2", "127.0.0.2"],
+    ["alias.test:7000", "192.0.2.10", "192.0.2.10"],
+    [`${hostname()}:7100`, "192.0.2.10", "127.0.1.1"],
+    [`${hostname()}:7000`, undefined, "127.0.1.1"],
+    ["neighbour.test:7000", "127.0.1.2", "127.0.1.1"],
+    ["127.0.1.1:7000", "127.0.1.2", "127.0.1.1"],
+  ])("that Debian maps to 127.0.1.1, case %#", async (name, bind, address) => {
+    const resolve = async () => ["127.0.1.1"];
+    expect(await addressesFor(name, { port: 7000, bind, resolve })).toEqual([address]);
+  });
+
+  test("is dialled first in the family of bind, or else in IPv4", async () => {
+    const resolve = async () => ["2001:db8::1", "192.0.2.1", "192.0.2.1"];
+    const order = (bind?: string) => addressesFor("b.test:7000", { port: 7000, bind, resolve });
+    expect(await order()).toEqual(["192.0.2.1", "2001:db8::1"]);
+    expect(await order("2001:db8::2")).toEqual(["2001:db8::1", "192.0.2.1"]);
+  });
+});
+
+describe("the secret", () => {
+  test("is changed box by box without a silence", async () => {
+    const [a, b] = [openBox("a"), openBox("b")];
+    for (const [box, secrets] of [
+      [a, [old, fresh]],
+      [b, [old, fresh]],
+      [a, [fresh]],
+      [b, [fresh]],
+    ] as const) {
+      box.secrets = [...secrets];
+      expect(await a.ask(b.name)).toBe("b");
+    }
+  });
+
+  test.each([0, 1])("that end %d has removed carries no more calls", async (end) => {
+    const boxes = [openBox("a", { times: { redialMs: 1 } }), openBox("b")] as const;
+    const [a, b] = boxes;
+    expect(await a.ask(b.name)).toBe("b");
+    boxes[end].secrets = [fresh];
+    await until(async () => (await a.ask(b.name)) === "has another secret");
+    expect(b.calls).toHaveLength(1);
+  });
+
+  test("of a refused caller is logged once for each address", async () => {
+    const b = openBox("b", { secrets: () => [fresh] });
+    for (const bind of ["127.0.0.2", "127.0.0.2", "127.0.0.3"])
+      await openBox("a", { bind }).call(b.name);
+    const stranger = dial(b);
+    stranger.socket.write("PING\r\n");
+    await stranger.closed;
+    expect(b.lines).toEqual([
+      "A call from 127.0.0.2 is refused: it has another secret",
+      "A call from 127.0.0.3 is refused: it has another secret",
+      "A call from 127.0.0.1 is refused: it is not an Atoll box",
+    ]);
+    expect(b).toMatchObject({ calls: [], news: 0 });
+  });
+});
+
+describe("the box port", () => {
+  test("says why it cannot be opened", () => {
+    const { port } = openBox("a");
+    expect(() => openBox("b", { port })).toThrow(
+      `*:${port + 9999} (--port + 9999): Address already in use`,
+    );
+  });
+
+  test("closes the oldest unproven link of the address that has too many, and still serves boxes", async () => {
+    const [a, b, c] = [openBox("a"), openBox("b"), openBox("c")];
+    await a.call(b.name);
+    const other = dial(b, "127.0.0.2");
+    await other.opened;
+    const first = dial(b);
+    await first.opened;
+    await Promise.all(Array.from({ length: unprovenLinksMax }, () => dial(b).opened));
+    await first.closed;
+    expect([await a.ask(b.name), await c.ask(b.name)]).toEqual(["b", "b"]);
+    expect(other.socket.destroyed).toBe(false);
+  });
+
+  test("closes a link that proves nothing, and one that calls no more", async () => {
+    await dial(openBox("b", { times: { proofMs: 1 } })).closed;
+    const [a, b] = [
+      openBox("a", { times: { redialMs: 1 } }),
+      openBox("b", { times: { idleMs: 1 } }),
+    ];
+    await a.call(b.name);
+    await until(() => a.news > 0);
+  });
+
+  test("takes no report that is too large", async () => {
+    const [a, b] = [openBox("a"), openBox("b")];
+    a.report = fullReport({ doing: "x".repeat(boxReportBytesMax) });
+    expect(await a.ask(b.name)).toBe("does not answer");
+    expect(b.calls).toEqual([]);
+  });
+});

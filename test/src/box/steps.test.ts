@@ -1,0 +1,89 @@
+import { expect, test } from "bun:test";
+import { ownNodeOf } from "../../../src/box/look.ts";
+import { type NodeStep, takeStep } from "../../../src/box/steps.ts";
+import type { OwnNode } from "../../../src/keeper/report.ts";
+import type { Reply } from "../../../src/resp/reply.ts";
+
+const list = (items: Reply[]): Reply => ({ type: "array", text: "", items });
+const job = (name: string, state: string, message = ""): Reply =>
+  list(
+    Object.entries({ name, state, message })
+      .flat()
+      .map((text) => ({ type: "string", text, items: [] })),
+  );
+
+function node(role: string, slots = "", more: Partial<OwnNode> = {}): OwnNode {
+  const line = `a :1@2 myself,${role} 0 0 1 connected ${slots}\nb :3@4 master - 0 0 2 connected\nc :5@6 master - 0 0 3 connected`;
+  return { ...ownNodeOf(1, "", line, list([])), ...more };
+}
+
+const empty = node("master -");
+const replica = node("slave b", "", { isSynchronized: true });
+const slots = [{ first: 1, last: 5 }];
+
+/** The node shows one of `looks` after the other, and one of `jobs`; undefined is no reply. */
+async function run(
+  step: object,
+  looks: (OwnNode | "silent")[],
+  jobs: (Reply[] | undefined)[] = [],
+) {
+  const done: string[] = [];
+  const link = {
+    failure: "no reply",
+    look: async () => looks.shift()!,
+    call: async (...words: string[]) => {
+      if (words[1] === "GETSLOTMIGRATIONS") return list(jobs.shift() ?? (await Promise.reject()));
+      done.push(words.slice(1).join(" "));
+      return list([]);
+    },
+  };
+  const remove = async () => void done.push("removed");
+  const problem = await takeStep({ port: 1, ...step } as NodeStep, { link, remove });
+  return { problem, done };
+}
+
+test.each([
+  [{ kind: "replicate", primaryId: "b" }, [empty], "REPLICATE b"],
+  [{ kind: "release", primaryId: "b" }, [replica], "REPLICATE NO ONE"],
+  [{ kind: "claim", slots }, [empty], "ADDSLOTSRANGE 1 5"],
+  [{ kind: "removeNode" }, [empty], "removed"],
+  [{ kind: "failover" }, [replica, node("master -", "1")], "FAILOVER"],
+])("%j is performed", async (step, looks, command) => {
+  expect(await run(step, [...looks])).toEqual({ problem: undefined, done: [command] });
+});
+
+test("a node that has got data or a role meanwhile is neither emptied nor removed", async () => {
+  const filled = [{ hasKeys: true }, { isMoving: true }].map((more) => ({ ...empty, ...more }));
+  for (const now of [node("master -", "7"), replica, ...filled, "silent" as const]) {
+    for (const kind of ["replicate", "removeNode", "release"]) {
+      const result = await run({ kind, primaryId: "c" }, [now]);
+      expect(result).toEqual({ problem: expect.any(String), done: [] });
+    }
+  }
+});
+
+test("a step waits until the node knows the other one", async () => {
+  const looks = [{ ...empty, view: empty.view.slice(0, 1) }, empty];
+  expect((await run({ kind: "replicate", primaryId: "b" }, looks)).done).toEqual(["REPLICATE b"]);
+  expect(looks).toEqual([]);
+});
+
+test("a replica that is not in sync does not try to take over", async () => {
+  expect(await run({ kind: "failover" }, [node("slave b")])).toEqual({
+    problem: "the replica is not in sync with its primary",
+    done: [],
+  });
+});
+
+test("a move ends with its own job, also if the node is slow to reply", async () => {
+  const old = job("old", "success");
+  const move = (...jobs: (Reply[] | undefined)[]) =>
+    run({ kind: "move", slots, targetId: "b" }, [empty], [[old], ...jobs]);
+  expect(await move(undefined, [job("new", "success"), old])).toEqual({
+    problem: undefined,
+    done: ["MIGRATESLOTS SLOTSRANGE 1 5 NODE b"],
+  });
+  const failed = await move([job("new", "streaming"), old], [job("new", "failed", "full"), old]);
+  expect(failed.problem).toBe("full");
+  expect((await move([])).problem).toBe("the node has restarted");
+});

@@ -1,0 +1,99 @@
+import { beforeEach, expect, test } from "bun:test";
+import { latin1 } from "../../../../src/base/bytes.ts";
+import { keyHashSlot } from "../../../../src/base/hash-slot.ts";
+import { feedRefusedMs } from "../../../../src/base/limits.ts";
+import {
+  commandOf,
+  ownerIds,
+  redirection,
+  type SlowLink,
+  SpreadRig,
+} from "../../../support/spread-rig.ts";
+
+// The keys a, b and c are at the owners A, B and C.
+let rig: SpreadRig;
+let client: SlowLink;
+beforeEach(() => {
+  rig = new SpreadRig();
+  client = rig.open();
+});
+
+const channel = "__keyevent@0__:set";
+const message = commandOf("message", channel, "k");
+
+async function listen() {
+  await rig.say(client, `SUBSCRIBE ${channel}`);
+  for (const id of ownerIds) await rig.answer(id, commandOf("subscribe", channel, "1"));
+  expect(client.say()).toContain("subscribe");
+}
+
+test("this node's own events pass from the moment when it is a primary", async () => {
+  await listen();
+  for (const isPrimary of [false, true, false]) {
+    rig.isPrimary = isPrimary;
+    rig.node.publisher.publish(latin1(channel), latin1("k"));
+    expect(await rig.say(client)).toBe(isPrimary ? message : "");
+  }
+});
+
+test("a client is closed if a node that stays a primary has ended its feed", async () => {
+  await listen();
+  rig.end("A").cut();
+  await rig.pass(100);
+  expect(client.isClosed).toBe(false);
+  await rig.answer("A", commandOf("subscribe", channel, "1") + message);
+  expect([client.say(), client.isClosed]).toEqual(["", true]);
+  await rig.expectNothingLeft();
+});
+
+test("a subscription is made again when a node is a primary again, and ends with the client's", async () => {
+  await listen();
+  rig.end("A").cut();
+  for (let slot = 10_000; slot < 16_384; slot++) rig.owners.set(slot, "C");
+  await rig.pass(100);
+  rig.owners.clear();
+  await rig.pass(100);
+  const sent = await rig.answer("A", commandOf("subscribe", channel, "1") + message);
+  expect([sent, client.say()]).toEqual([[`subscribe ${channel}`], message]);
+  await rig.say(client, "UNSUBSCRIBE");
+  await rig.pass(100);
+  expect(rig.ends.filter(({ isClosed }) => !isClosed)).toEqual([]);
+});
+
+test("a shard channel follows its slot", async () => {
+  await rig.say(client, "SSUBSCRIBE a");
+  await rig.answer("A", redirection("MOVED", "a", "B"));
+  rig.owners.set(keyHashSlot("a"), "B");
+  await rig.pass(100);
+  await rig.answer("B", commandOf("ssubscribe", "a", "1") + commandOf("smessage", "a", "hello"));
+  expect(client.say()).toMatch(/^\*3\r\n\$10\r\nssubscribe.*smessage.*hello\r\n$/s);
+});
+
+test("a refused login lets no message through, and is not tried at every turn", async () => {
+  rig.logins = "manual";
+  await rig.say(client, "SSUBSCRIBE a");
+  const messages = commandOf("ssubscribe", "a", "1") + commandOf("smessage", "a", "secret");
+  await rig.answer("A", `-WRONGPASS no\r\n${messages}`);
+  await rig.pass(feedRefusedMs - 100, 100);
+  expect([client.say().includes("secret"), rig.ends.length]).toEqual([false, 1]);
+  await rig.pass(200, 100);
+  expect(rig.ends.length).toBe(2);
+});
+
+test("a user gets no feed for channels that it may not use", async () => {
+  rig.admin("ACL SETUSER app on nopass resetchannels &news +@all");
+  const replies = await rig.say(
+    rig.open({ user: "app" }),
+    "PSUBSCRIBE *",
+    "SSUBSCRIBE a",
+    `SUBSCRIBE ${channel}`,
+  );
+  expect([replies.match(/^-NOPERM/gm)?.length, rig.ends]).toEqual([3, []]);
+});
+
+test("a subscriber that does not read is closed at its limit", async () => {
+  await listen();
+  client.pendingBytes = 33 * 1024 * 1024;
+  await rig.answer("A", message);
+  expect([client.isClosed, rig.end("B").isClosed]).toEqual([true, true]);
+});

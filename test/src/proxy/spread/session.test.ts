@@ -1,0 +1,65 @@
+import { beforeEach, expect, test } from "bun:test";
+import { readAheadBytesMax } from "../../../../src/base/limits.ts";
+import { bulkOf, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+
+// The keys a, b and c are at the owners A, B and C.
+let rig: SpreadRig;
+let client: SlowLink;
+beforeEach(() => {
+  rig = new SpreadRig();
+  client = rig.open();
+});
+
+const value = "v".repeat(50_000);
+
+test("a client is not read while its owner is slow, unless it may be waiting to be read", async () => {
+  await rig.say(client, "GET a", "PING", ...Array(readAheadBytesMax / 4).fill("PING"));
+  expect(client.isPaused).toBe(true);
+  client.pendingBytes = 1;
+  await rig.say(client, "PING");
+  expect(client.isPaused).toBe(false);
+});
+
+test("waiting input counts for maxmemory-clients", async () => {
+  rig.admin("CONFIG SET maxmemory-clients 200kb");
+  const other = rig.open();
+  await rig.say(client, "MULTI", ...Array(5).fill(`SET a ${value}`));
+  expect([client.isClosed, other.isClosed]).toEqual([true, false]);
+});
+
+test.each([
+  ["replies behind a slow one", ["GET b", "GET a", "GET a", "GET a"], ""],
+  ["the parts of MGET", ["MGET a a a b"], "*1\r\n"],
+])("%s count as the client's output", async (_, lines, header) => {
+  rig.admin("CONFIG SET maxmemory-clients 140000");
+  await rig.say(client, ...lines);
+  await rig.answer("A", (header + bulkOf(value)).repeat(2));
+  expect(client.isClosed).toBe(false);
+  await rig.answer("A", header + bulkOf(value));
+  expect([client.isClosed, rig.node.clients.memory.bytes]).toEqual([true, 0]);
+});
+
+test("client-output-buffer-limit bounds a reply before it is whole, and all that are unread", async () => {
+  rig.admin('CONFIG SET client-output-buffer-limit "normal 60000 0 0"');
+  await rig.say(client, "GET a", "GET a");
+  await rig.answer("A", bulkOf(value + value));
+  expect(client.say()).toStartWith("-ERR The reply has more than 60000 bytes");
+  client.pendingBytes = 60_000;
+  await rig.answer("A", ":1\r\n");
+  expect(client.isClosed).toBe(true);
+});
+
+test("a command of several steps sends nothing after its client has left", async () => {
+  await rig.say(client, "KEYS *");
+  rig.end("B").reply("*0\r\n");
+  client.destroy();
+  await rig.settle();
+  expect(rig.ends.length).toBe(1);
+});
+
+test("a client that waits for an owner is not idle", async () => {
+  await rig.say(client, "BLPOP a 0");
+  rig.node.clock.monotonicMs = () => 1e9;
+  await rig.pass(1000);
+  expect([...rig.node.clients].map(({ lastActiveMs }) => lastActiveMs)).toEqual([1e9]);
+});

@@ -1,0 +1,33 @@
+/** What `atoll up` shows when a node has ended. */
+import { describe, expect, test } from "bun:test";
+import { lineThatExplains } from "../../../src/supervisor/node.ts";
+
+describe("the log line that explains a node's end", () => {
+  test("is the configuration error", () => {
+    const log = [
+      "",
+      "*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***",
+      "Reading the configuration file, at line 9",
+      ">>> 'bogus \"3\"'",
+      "Bad directive or wrong number of arguments",
+      "",
+    ].join("\n");
+    expect(lineThatExplains(log)).toBe(
+      "Reading the configuration file, at line 9: >>> 'bogus \"3\"': Bad directive or wrong number of arguments",
+    );
+  });
+
+  test("is the wrong option, with its advice", () => {
+    const lines = ["Reading the options", ">>> 'prot'", "Bad directive", "Did you mean '--port'?"];
+    const log = `\n*** FATAL COMMAND LINE ERROR (Redis 7.0.15) ***\n${lines.join("\n")}\n`;
+    expect(lineThatExplains(log)).toBe(lines.join(": "));
+  });
+
+  test("is the last line that looks like an error, else the last line", () => {
+    expect(lineThatExplains("1:M # Could not create lock\n1:M # bye\n")).toBe(
+      "1:M # Could not create lock",
+    );
+    expect(lineThatExplains("starting\nbye\n\n")).toBe("bye");
+    expect(lineThatExplains("")).toBe("");
+  });
+});
