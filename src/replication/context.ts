@@ -34,11 +34,6 @@ export class ReplicationContext {
   }
 }
 
-/** Returns `host:port`, with brackets around an IPv6 address (anetFormatAddr). */
-export function addressText(host: string, port: number): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-}
-
 /** Parses a decimal integer as string2ll does. Returns null for anything else and for numbers beyond 2^53. */
 export function integerOf(text: string): number | null {
   if (!/^(0|-?[1-9][0-9]{0,18})$/.test(text)) return null;

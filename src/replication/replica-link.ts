@@ -1,5 +1,7 @@
 /** The state that a primary keeps for each of its replicas. */
-import { addressText, secondsSince } from "./context.ts";
+
+import { addressText } from "../base/address.ts";
+import { secondsSince } from "./context.ts";
 import type { SnapshotFilter } from "./events.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** What all parts of the core use: the state, the time of the current event, and its effects. */
 
-import { isIpAddress } from "../base/identifiers.ts";
+import { isIpAddress } from "../base/address.ts";
 import { normalIp } from "../base/ip.ts";
 import { sentinelNamesMax, sentinelScriptsMax, sentinelWarningsMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";

@@ -1,5 +1,6 @@
 /** `atoll status` for a box. */
 
+import { megabytes } from "../../base/megabytes.ts";
 import { askBox, type NoReply } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { NodeLink } from "../../box/look.ts";
@@ -13,7 +14,6 @@ import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { reportError } from "../shared/own-options.ts";
-import { megabytes } from "./status.ts";
 
 /** More ranges than this are only counted. */
 const RANGES_SHOWN_MAX = 4;

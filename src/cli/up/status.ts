@@ -1,8 +1,9 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 
 import { messageOf } from "../../base/attempt.ts";
+import { megabytes } from "../../base/megabytes.ts";
 import { RespClient } from "../../remote/resp-client.ts";
-import { infoNumber, infoText } from "../../resp/info-fields.ts";
+import { infoKeyCount, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type NodePlace, suspension } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 
@@ -54,7 +55,6 @@ export interface ClusterStatus {
 /** Parses the texts of INFO and CLUSTER INFO. */
 export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
   const isReplica = infoText(info, "role") === "slave";
-  const keyCounts = Array.from(info.matchAll(/^db\d+:keys=(\d+)/gm), ([, count]) => Number(count));
   const isSentinel = infoText(info, "sentinel_masters") !== undefined;
   const watch = isSentinel ? readWatch(info) : undefined;
   return {
@@ -63,7 +63,7 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
     isLinked: !isReplica || infoText(info, "master_link_status") === "up",
     clusterState: infoText(clusterInfo, "cluster_state") ?? "unknown",
     slotsOk: infoNumber(clusterInfo, "cluster_slots_ok") ?? 0,
-    keys: keyCounts.reduce((sum, count) => sum + count, 0),
+    keys: infoKeyCount(info),
     commandsProcessed: infoNumber(info, "total_commands_processed") ?? 0,
     replicasConnected: infoNumber(info, "connected_slaves") ?? 0,
     memoryBytes: infoNumber(info, "used_memory") ?? 0,
@@ -146,10 +146,6 @@ function describeFailure(failure: string): string {
 export function describeLoad(status: ClusterStatus): string {
   const { keys, operationsPerSecond, memoryBytes } = status;
   return `${keys} keys | ${operationsPerSecond} ops/s | ${megabytes(memoryBytes)}`;
-}
-
-export function megabytes(bytes: number): string {
-  return `${(bytes / (1024 * 1024)).toFixed(1)} MB`;
 }
 
 /** The number of commands that each reading adds to a node's count. */

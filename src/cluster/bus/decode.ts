@@ -7,9 +7,10 @@
  * only lengths and the version, but sends nothing that the additional checks reject.
  */
 
+import { isAddressText, isAnnouncedName } from "../../base/address.ts";
 import { unreachable } from "../../base/assert.ts";
 import { latin1Part, untilZero } from "../../base/bytes.ts";
-import { isAddressText, isHostnameText, isNodeId } from "../../base/identifiers.ts";
+import { isNodeId } from "../../base/identifiers.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
@@ -217,7 +218,7 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
       const text = wire.text({ offset: at + EXTENSION_HEADER_BYTES, bytes });
       if (text === "") delete extensions[name];
       else extensions[name] = text;
-      const valid = name === "hostname" ? isHostnameText(text) : isAddressText(text);
+      const valid = name === "hostname" ? isAnnouncedName(text) : isAddressText(text);
       if (!valid) return wire.refuse(`a ${name} with invalid characters`);
     } else if (type === EXTENSION_FORGOTTEN) {
       if (payload.length !== FORGOTTEN_BYTES)

@@ -2,9 +2,11 @@
  * Encodes bus messages, byte for byte as Redis 7.0 does (clusterBuildMessageHdr and clusterSendPing in `cluster.c`).
  * The layouts are in `bus/layout.ts`.
  */
+
+import { isAnnouncedName } from "../../base/address.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import { writeLatin1 } from "../../base/bytes.ts";
-import { isHostnameText, isNodeId } from "../../base/identifiers.ts";
+import { isNodeId } from "../../base/identifiers.ts";
 import {
   EXTENSION_ALIGNMENT,
   EXTENSION_FORGOTTEN,
@@ -149,7 +151,7 @@ function writePing(wire: Writer, body: PingBody): void {
   }
   wire.uint16(0, Header.count, body.gossip.length);
   const { hostname = "", unknown = [] } = body.extensions;
-  assert(isHostnameText(hostname), "an announced hostname is a hostname");
+  assert(isAnnouncedName(hostname), "an announced hostname is a hostname");
   let count = 0;
   for (const [type, text] of textsOf(body.extensions)) {
     const length = textExtensionBytes(text);

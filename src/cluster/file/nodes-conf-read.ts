@@ -8,9 +8,11 @@
  * Values that Redis keeps although they are useless (a port above 65535, a hostname with invalid characters) count as
  * unknown: the node itself will announce the right ones.
  */
+
+import { isAddressText, isAnnouncedName } from "../../base/address.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { isAddressText, isHostnameText, isNodeId } from "../../base/identifiers.ts";
+import { isNodeId } from "../../base/identifiers.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import { cleanText } from "../../base/saved-text.ts";
 import { withSlip } from "../../base/typing-slips.ts";
@@ -235,7 +237,7 @@ function takeAddress(node: NodeRecord, text: string): boolean {
     Object.assign(node, { ip: "", port: 0, busPort: 0 });
     node.flags |= NodeFlag.noAddress;
   }
-  node.hostname = isHostnameText(hostname) ? hostname : "";
+  node.hostname = isAnnouncedName(hostname) ? hostname : "";
   return true;
 }
 

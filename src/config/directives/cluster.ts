@@ -1,4 +1,4 @@
-import { isAddressText } from "../../base/identifiers.ts";
+import { isAddressText } from "../../base/address.ts";
 import { isIpv4, isIpv6 } from "../../base/ip.ts";
 import { parseNetworks } from "../../base/networks.ts";
 import {

@@ -1,3 +1,4 @@
+import { addressText } from "../../base/address.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import type { PolledLoop } from "../epoll/loop.ts";
@@ -9,7 +10,6 @@ import { acceptOn } from "./accept.ts";
 import type { AcceptedSocket, ClientSocketEvents } from "./client-socket.ts";
 import { dashboardVariable } from "./dashboard-variable.ts";
 import { type Listening, type ListenOptions, listenOnAll } from "./listen.ts";
-import { endpoint } from "./socket.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
 interface HttpPortModules extends HttpServerModules {
@@ -46,7 +46,7 @@ export class HttpPort {
     const host = /^(?:\*|0\.0\.0\.0)$/.test(first) ? "127.0.0.1" : first.replace(/^::\*?$/, "::1");
     const scheme = configuration.get("http-tls") ? "https" : "http";
     log.notice(
-      `The dashboard is at ${scheme}://${endpoint(host, configuration.get("http-port"))}/`,
+      `The dashboard is at ${scheme}://${addressText(host, configuration.get("http-port"))}/`,
     );
   }
 
@@ -122,8 +122,8 @@ export class HttpPort {
     const { configuration } = this.modules;
     const peer = {
       remoteIp: remote.address,
-      remoteAddress: endpoint(remote.address, remote.port),
-      localAddress: endpoint(local.address, local.port),
+      remoteAddress: addressText(remote.address, remote.port),
+      localAddress: addressText(local.address, local.port),
       usesTls: !isDashboardOnly && configuration.get("http-tls"),
       isDashboardOnly,
     };

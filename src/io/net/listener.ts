@@ -1,4 +1,5 @@
 import { chmodSync, existsSync, unlinkSync } from "node:fs";
+import { addressText } from "../../base/address.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { isLoopback } from "../../base/ip.ts";
 import type { Logger } from "../../base/log.ts";
@@ -13,7 +14,6 @@ import type { ClientHost } from "./client-host.ts";
 import type { AcceptedSocket, ClientSocket, ClientSocketEvents } from "./client-socket.ts";
 import { Connection } from "./connection.ts";
 import { type Listening, listenOnAll, listenOnPath } from "./listen.ts";
-import { endpoint } from "./socket.ts";
 import { setSocketGroup } from "./socket-group.ts";
 import { TlsSocket } from "./tls-socket.ts";
 
@@ -152,8 +152,8 @@ export class Listener<Client> {
     const { configuration, log } = this.modules;
     const unixSocket = ends.kind === "unix";
     const path = unixSocket ? `${this.unixPath}:0` : "";
-    const remote = unixSocket ? path : endpoint(ends.remote.address, ends.remote.port);
-    const local = unixSocket ? path : endpoint(ends.local.address, ends.local.port);
+    const remote = unixSocket ? path : addressText(ends.remote.address, ends.remote.port);
+    const local = unixSocket ? path : addressText(ends.local.address, ends.local.port);
     this.acceptedCount++;
     if (log.shows("verbose")) log.verbose(`Accepted ${remote}`);
     const refusal = this.refusal(ends);

@@ -1,4 +1,4 @@
-import { isIpAddress } from "../../base/identifiers.ts";
+import { addressText, isIpAddress } from "../../base/address.ts";
 import { SendQueue } from "../../base/send-queue.ts";
 import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
 import type { SocketEvents } from "../../resp/link.ts";
@@ -6,7 +6,6 @@ import type { OpenSession } from "../../tls/session.ts";
 import { errorCodeText } from "../system-error.ts";
 import { addressesOf } from "./addresses.ts";
 import { type Dial, type Dialed, type DialedChannel, dialInRuntime } from "./dial.ts";
-import { endpoint } from "./socket.ts";
 
 /** After a read of this many bytes, the rest waits for the next turn: the runtime would read on as long as there is input. */
 const readBytesMax = 256 * 1024;
@@ -133,8 +132,8 @@ export class ServerConnection implements PrimarySocket {
     if (this.paused) channel.pause();
     this.remoteIp = remote.address;
     this.localIp = local.address;
-    this.remoteAddress = endpoint(remote.address, remote.port);
-    this.localAddress = endpoint(local.address, local.port);
+    this.remoteAddress = addressText(remote.address, remote.port);
+    this.localAddress = addressText(local.address, local.port);
     this.fileDescriptor = fileDescriptor;
     this.events.onOpen();
     // What was written before the connection was open.

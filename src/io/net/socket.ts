@@ -1,6 +1,6 @@
 /** Helpers for the runtime's sockets, for all listeners and links. */
 import type { Socket, TCPSocketConnectOptions } from "bun";
-import { isIpAddress } from "../../base/identifiers.ts";
+import { isIpAddress } from "../../base/address.ts";
 import { codeOf } from "../system-error.ts";
 
 /**
@@ -45,9 +45,4 @@ export function throwIfBug(reason: Error): void {
   queueMicrotask(() => {
     throw reason;
   });
-}
-
-/** Returns `ip:port`, with brackets around an IPv6 address as in Redis's anetFormatAddr. */
-export function endpoint(address: string, port: number): string {
-  return address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`;
 }

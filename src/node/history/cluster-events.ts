@@ -1,3 +1,4 @@
+import { addressText } from "../../base/address.ts";
 import { joinsQuietMs } from "../../base/limits.ts";
 import { NodeFlag } from "../../cluster/bus/message.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
@@ -8,7 +9,6 @@ import {
   emptySlots,
   withoutSlots,
 } from "../../cluster/slots/slot-bitmap.ts";
-import { addressText } from "../../replication/context.ts";
 import { ownName } from "../../resp/history.ts";
 import type { EventLog } from "./event-log.ts";
 

@@ -1,5 +1,5 @@
 /** Reads the `sentinel` lines of the configuration file into the state. */
-import { isIpAddress } from "../../base/identifiers.ts";
+import { isIpAddress } from "../../base/address.ts";
 import { normalIp, PORT_MAX } from "../../base/ip.ts";
 import { didYouMean } from "../../base/spelling.ts";
 import type { Address } from "../address.ts";

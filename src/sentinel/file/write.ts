@@ -1,5 +1,5 @@
 /** Writes the state as the `sentinel` lines of the configuration file. */
-import { isIpAddress } from "../../base/identifiers.ts";
+import { isIpAddress } from "../../base/address.ts";
 import { asArgument } from "../../config/quoting.ts";
 import type { Address } from "../address.ts";
 import type { Context } from "../context.ts";

@@ -1,5 +1,5 @@
 /** Keeps the links open, pings through them, and decides that an instance is down in our own opinion (SDOWN). */
-import { isIpAddress } from "../../base/identifiers.ts";
+import { isIpAddress } from "../../base/address.ts";
 import { sentinelPendingMax } from "../../base/limits.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context, LinkOwner } from "../context.ts";

@@ -1,7 +1,7 @@
 /** The handlers of a sentinel's commands. Most are those of a data server. */
 import { Command } from "../../../assembly/command-ids.ts";
+import { isIpAddress } from "../../base/address.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
-import { isIpAddress } from "../../base/identifiers.ts";
 import { error, integer, type ReplyValue } from "../../base/reply.ts";
 import { placeText } from "../../config/advice.ts";
 import { addressOf } from "../../io/net/addresses.ts";

@@ -1,12 +1,13 @@
 /** `--stat`: a line of statistics per interval. */
 
-import { infoNumber } from "../../../resp/info-fields.ts";
+import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Session } from "../session.ts";
 import { humanBytes } from "./numbers.ts";
 import { callPersistently } from "./reconnecting.ts";
 
 const INTERVAL_MS = 1000;
 const LINES_PER_HEAD = 20;
+/** Like redis-cli, it counts only the keys of the first databases. */
 const DATABASES_MAX = 20;
 
 const head =
@@ -21,8 +22,8 @@ export async function showStatistics(session: Session): Promise<number> {
   for (let lines = 0; ; lines++) {
     const { text: info } = await callPersistently(session, "INFO");
     const number = (field: string): number => infoNumber(info, field) ?? 0;
-    let keys = 0;
-    for (let each = 0; each < DATABASES_MAX; each++) keys += number(`db${each}:keys`);
+    const counted = infoDatabases(info).filter(({ database }) => database < DATABASES_MAX);
+    const keys = counted.reduce((sum, each) => sum + each.keys, 0);
     const requests = number("total_commands_processed");
     const added = lastRequests === 0 ? 0 : requests - lastRequests;
     lastRequests = requests;

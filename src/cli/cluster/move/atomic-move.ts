@@ -1,7 +1,7 @@
 /** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
 
 import { keepsLibraries } from "../../../resp/capabilities.ts";
-import { infoNumber } from "../../../resp/info-fields.ts";
+import { infoKeyCount, infoVersion } from "../../../resp/info-fields.ts";
 import { recordsIn } from "../../../resp/reply.ts";
 import { forEachDatabase } from "../manager/databases.ts";
 import type { ClusterManager } from "../manager/manager.ts";
@@ -33,11 +33,10 @@ export async function commonFamily(
 
 async function familyOf(manager: ClusterManager, node: ManagedNode): Promise<Family | undefined> {
   const info = (await manager.tryCall(node, "INFO", "server"))?.text ?? "";
-  if (/^atoll_version:/m.test(info)) return "atoll";
-  const valkey = /^valkey_version:(\d+)/m.exec(info);
-  if (valkey !== null) return Number(valkey[1]) >= 9 ? "valkey" : undefined;
-  const [, major = 0, minor = 0] = /^redis_version:(\d+)\.(\d+)/m.exec(info) ?? [];
-  return Number(major) * 100 + Number(minor) >= 804 ? "redis" : undefined;
+  if (infoVersion(info, "atoll") !== undefined) return "atoll";
+  const valkey = infoVersion(info, "valkey");
+  if (valkey !== undefined) return valkey >= 900 ? "valkey" : undefined;
+  return (infoVersion(info, "redis") ?? 0) >= 804 ? "redis" : undefined;
 }
 
 /** Returns true if a move in one step would overwrite the target's function libraries with the source's. */
@@ -176,8 +175,7 @@ function rangeWords(slots: readonly number[]): string[] {
 /** Unlike DBSIZE, INFO counts keys that have arrived but are not served yet. */
 async function countKeys(manager: ClusterManager, node: ManagedNode): Promise<number> {
   const info = (await manager.tryCall(node, "INFO", "keyspace"))?.text ?? "";
-  const databases = info.match(/^db\d+/gm) ?? [];
-  return databases.reduce((sum, name) => sum + (infoNumber(info, `${name}:keys`) ?? 0), 0);
+  return infoKeyCount(info);
 }
 
 async function countKeysOf(

@@ -1,8 +1,9 @@
 /** One survey: what the three kinds of sites work with, and what they return. */
+
+import { addressText } from "../../../base/address.ts";
 import { isLoopback } from "../../../base/ip.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
 import type { Group, Site, SiteNode } from "../../../dashboard/site.ts";
-import { addressText } from "../../../replication/context.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Answer, Reading } from "./readings.ts";
 
