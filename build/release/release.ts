@@ -26,7 +26,7 @@ const SYSTEMS: readonly { readonly target: Target; readonly architecture: string
   { target: "linux-arm64", architecture: "arm64" },
 ];
 
-/** Returns a version that dpkg sorts by the time of the commit, such as `0.1.0+20260131.120000.g1a2b3c4d`. */
+/** Returns a version that dpkg sorts by the time of the commit, such as `0.2.0+20260131.120000.g1a2b3c4d`. */
 export function releaseVersion(commit: Required<Commit>): string {
   const time = new Date(commit.seconds * 1000).toISOString().slice(0, 19);
   const stamp = time.replace(/[-:]/g, "").replace("T", ".");
