@@ -57,8 +57,8 @@ export const sameEventMs = 5000;
 export const eventNodesPerCall = 3;
 export const eventsWaitMs = 300;
 export const eventsRetryMs = 600_000;
-/** It chooses these nodes by a survey of at most this age. */
-export const surveyRecentMs = 3000;
+/** It chooses these nodes by a census of at most this age. */
+export const censusRecentMs = 3000;
 /** Of another node's reply to HISTORY EVENTS. */
 export const eventListBytesMax = 256 * 1024;
 
@@ -455,24 +455,24 @@ export const toolStopMsMax = 60_000;
 /** A shutdown waits only this long for that, because supervisors do not wait long either. */
 export const jobShutdownMsMax = 5000;
 
-// The dashboard's survey of the nodes.
+// The dashboard's census of the nodes.
 
-/** A survey waits this long for other nodes; up to so many times, while their answers keep coming. */
-export const surveyWaitMs = 600;
-export const surveyWaitsMax = 5;
+/** A census waits this long for other nodes; up to so many times, while their answers keep coming. */
+export const censusWaitMs = 600;
+export const censusWaitsMax = 5;
 /** A request is given up after this time. Until then the node gets no other. */
-export const surveyReplyMsMax = 5000;
+export const censusReplyMsMax = 5000;
 /** A node that has refused the user is not asked again for this long. */
-export const surveyDenialMs = 60_000;
-/** For how long the nodes of a survey may be addressed without a new one. */
-export const surveyKnownMs = 10_000;
-/** A site with more nodes is surveyed only every `surveyRestMs`, while all of them are up. */
-export const surveyEagerNodesMax = 32;
-export const surveyRestMs = 5000;
+export const censusDenialMs = 60_000;
+/** For how long the nodes of a census may be addressed without a new one. */
+export const censusKnownMs = 10_000;
+/** A fleet with more nodes gets a census only every `censusRestMs`, while all of them are up. */
+export const censusEagerNodesMax = 32;
+export const censusRestMs = 5000;
 /** Outside of a cluster, a replica that has gone is shown for this long. */
-export const surveyMissedMs = 10 * 60_000;
+export const censusMissedMs = 10 * 60_000;
 /** Servers that are found by following replication. */
-export const surveyServersMax = 128;
+export const censusServersMax = 128;
 
 // TLS.
 

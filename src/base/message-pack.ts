@@ -8,7 +8,7 @@ export interface MessagePackLimits {
 type Fault = "tooDeep" | "tooMany" | "hasObject";
 
 /** The decoder reserves memory for each array that is announced, so depth and size are checked before. Throws if the body ends early. */
-export function surveyMessagePack(body: Uint8Array, limits: MessagePackLimits): Fault | undefined {
+export function checkMessagePack(body: Uint8Array, limits: MessagePackLimits): Fault | undefined {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
   let at = 0;
   let count = 0;

@@ -1,41 +1,41 @@
-/** What an action would do to a site, and what forbids it. The page says both in its question; the node checks again. */
+/** What an action would do to a fleet, and what forbids it. The page says both in its question; the node checks again. */
 import { sharesOf } from "../base/slot-shares.ts";
-import { bytesText } from "./format.ts";
-import type { Action, FailoverMode, Words } from "./protocol.ts";
 import {
+  type Fleet,
+  type FleetNode,
   keyCountOf,
   type NodeFacts,
   nodeAt,
-  type Site,
-  type SiteNode,
   slotCountOf,
-} from "./site.ts";
+} from "./fleet.ts";
+import { bytesText } from "./format.ts";
+import type { Action, FailoverMode, Words } from "./protocol.ts";
 
 /** Sentinels listen on this channel of each server that they manage. The second element of the reply counts them. */
 export const sentinelCount: Words = ["PUBSUB", "NUMSUB", "__sentinel__:hello"];
 
-export function isAnswering({ facts }: SiteNode): boolean {
+export function isAnswering({ facts }: FleetNode): boolean {
   return facts !== null;
 }
 
-export function ownersOf({ nodes }: Site): SiteNode[] {
+export function ownersOf({ nodes }: Fleet): FleetNode[] {
   return nodes.filter(({ slots }) => slots.length > 0);
 }
 
 /** Returns the primaries that answer and can have slots. */
-export function dataPrimariesOf({ nodes }: Site): SiteNode[] {
+export function dataPrimariesOf({ nodes }: Fleet): FleetNode[] {
   return nodes.filter((node) => node.role === "primary" && isAnswering(node) && !node.isWitness);
 }
 
 export interface SlotChange {
-  readonly node: SiteNode;
+  readonly node: FleetNode;
   readonly before: number;
   readonly after: number;
 }
 
-/** Returns the primaries that give or get slots, in the order of the site. Primaries without slots get some, too. */
-export function slotChanges(site: Site, leaving?: SiteNode): SlotChange[] {
-  const holders = dataPrimariesOf(site).map((node) => ({
+/** Returns the primaries that give or get slots, in the order of the fleet. Primaries without slots get some, too. */
+export function slotChanges(fleet: Fleet, leaving?: FleetNode): SlotChange[] {
+  const holders = dataPrimariesOf(fleet).map((node) => ({
     node,
     slotCount: slotCountOf(node),
     weight: node === leaving ? 0 : 1,
@@ -48,29 +48,29 @@ export function slotChanges(site: Site, leaving?: SiteNode): SlotChange[] {
 }
 
 /** Returns the mildest kind of failover that can succeed. */
-export function failoverModeFor(site: Site, replica: SiteNode): FailoverMode {
-  const primary = nodeAt(site, replica.primary);
+export function failoverModeFor(fleet: Fleet, replica: FleetNode): FailoverMode {
+  const primary = nodeAt(fleet, replica.primary);
   if (primary !== undefined && !isLost(primary)) return "safe";
-  const voters = site.nodes.filter(
+  const voters = fleet.nodes.filter(
     ({ slots, isWitness, role }) =>
-      slots.length > 0 || isWitness || (role === "replica" && site.cluster?.replicasVote),
+      slots.length > 0 || isWitness || (role === "replica" && fleet.cluster?.replicasVote),
   );
   const hasMajority = voters.filter((node) => !isLost(node)).length > voters.length / 2;
-  return hasMajority || site.kind !== "cluster" ? "force" : "takeover";
+  return hasMajority || fleet.kind !== "cluster" ? "force" : "takeover";
 }
 
 /** A node that refuses the user's login is alive. */
-export function isLost({ standing, problem }: SiteNode): boolean {
+export function isLost({ standing, problem }: FleetNode): boolean {
   return problem?.code === "silent" || (standing === "failed" && problem !== null);
 }
 
-/** Returns `host:port` as a site writes it; undefined if the text is no such address. It never begins with a hyphen. */
+/** Returns `host:port` as a fleet writes it; undefined if the text is no such address. It never begins with a hyphen. */
 export function typedAddress(text: string): string | undefined {
   const form = /^(\w[\w.-]{0,252}|\[[\da-f:.]{2,45}\]):([1-9]\d{0,4})$/i;
   return Number(form.exec(text.trim())?.[2]) <= 65535 ? text.trim().toLowerCase() : undefined;
 }
 
-/** Returns the addresses in the action that must be nodes of the site. */
+/** Returns the addresses in the action that must be nodes of the fleet. */
 export function nodesIn(action: Action): readonly string[] {
   switch (action.kind) {
     case "failover":
@@ -88,43 +88,47 @@ export function nodesIn(action: Action): readonly string[] {
 }
 
 /** Returns why the action cannot be done now, or undefined. */
-export function obstacleTo(action: Action, site: Site): string | undefined {
-  const nodes = nodesIn(action).map((address) => nodeAt(site, address));
+export function obstacleTo(action: Action, fleet: Fleet): string | undefined {
+  const nodes = nodesIn(action).map((address) => nodeAt(fleet, address));
   if (nodes.includes(undefined)) return "This is not a node of the site, or no longer.";
   const [node] = nodes;
-  const refusing = site.nodes.find(({ problem }) => problem?.code === "denied");
+  const refusing = fleet.nodes.find(({ problem }) => problem?.code === "denied");
   // The tool would fail there, when it has changed other nodes already.
-  if (refusing !== undefined && site.kind === "cluster" && action.kind !== "save")
+  if (refusing !== undefined && fleet.kind === "cluster" && action.kind !== "save")
     return absenceOf(refusing);
   switch (action.kind) {
     case "failover":
-      return failoverObstacle(site, node!, action.mode);
+      return failoverObstacle(fleet, node!, action.mode);
     case "sentinel-failover":
-      return groupObstacle(site, action.group);
+      return groupObstacle(fleet, action.group);
     case "add-node":
-      return additionObstacle(site, action.address, node);
+      return additionObstacle(fleet, action.address, node);
     case "remove-node":
-      return removalObstacle(site, node!);
+      return removalObstacle(fleet, node!);
     case "rebalance":
-      return moveObstacle(site, slotChanges(site));
+      return moveObstacle(fleet, slotChanges(fleet));
     case "save":
       return node === undefined ? "No node answers." : undefined;
   }
 }
 
-function absenceOf({ label, problem, facts }: SiteNode): string | undefined {
+function absenceOf({ label, problem, facts }: FleetNode): string | undefined {
   if (problem?.code === "denied") return `${label} does not accept this user.`;
   if (facts === null) return `${label} does not answer.`;
   return facts.isLoading ? `${label} is loading its data.` : undefined;
 }
 
-function failoverObstacle(site: Site, replica: SiteNode, mode: FailoverMode): string | undefined {
-  const primary = nodeAt(site, replica.primary);
+function failoverObstacle(
+  fleet: Fleet,
+  replica: FleetNode,
+  mode: FailoverMode,
+): string | undefined {
+  const primary = nodeAt(fleet, replica.primary);
   if (replica.role !== "replica") return `${replica.label} is a primary already.`;
   if (primary === undefined) return `The primary of ${replica.label} is not known.`;
   if (primary.role === "replica")
     return `${replica.label} follows ${primary.label}, which is a replica itself.`;
-  if (site.kind === "cluster" && primary.slots.length === 0)
+  if (fleet.kind === "cluster" && primary.slots.length === 0)
     return `${primary.label} has no slots to take over.`;
   const absence = absenceOf(replica) ?? (mode === "safe" ? absenceOf(primary) : undefined);
   if (absence !== undefined) return absence;
@@ -135,42 +139,42 @@ function failoverObstacle(site: Site, replica: SiteNode, mode: FailoverMode): st
     : `${replica.label} is not in sync with ${primary.label}. Wait until it is.`;
 }
 
-function groupObstacle({ groups }: Site, name: string): string | undefined {
+function groupObstacle({ groups }: Fleet, name: string): string | undefined {
   const group = groups.find((each) => each.name === name);
   if (group === undefined) return "The sentinel monitors no primary of this name.";
   return group.isFailingOver ? "A failover is running already." : undefined;
 }
 
 function additionObstacle(
-  site: Site,
+  fleet: Fleet,
   text: string,
-  primary: SiteNode | undefined,
+  primary: FleetNode | undefined,
 ): string | undefined {
   const address = typedAddress(text);
   if (address === undefined) return "Give the address as host:port, such as 10.0.0.7:7000.";
-  if (nodeAt(site, address) !== undefined) return `${address} is in the cluster already.`;
-  if (primary !== undefined && !dataPrimariesOf(site).includes(primary))
+  if (nodeAt(fleet, address) !== undefined) return `${address} is in the cluster already.`;
+  if (primary !== undefined && !dataPrimariesOf(fleet).includes(primary))
     return absenceOf(primary) ?? `${primary.label} cannot have replicas.`;
   return undefined;
 }
 
-function removalObstacle(site: Site, node: SiteNode): string | undefined {
-  if (site.nodes.length === 1) return `${node.label} is the only node.`;
+function removalObstacle(fleet: Fleet, node: FleetNode): string | undefined {
+  if (fleet.nodes.length === 1) return `${node.label} is the only node.`;
   if (node.standing === "joining") return `${node.label} has not joined yet.`;
   const absence = absenceOf(node);
   if (absence !== undefined && !isLost(node)) return absence;
   if (node.slots.length === 0) return undefined;
   if (absence !== undefined)
     return `${absence} It still has slots: start it again, or let a replica take over first.`;
-  if (dataPrimariesOf(site).length === 1 && ownersOf(site).length === 1)
+  if (dataPrimariesOf(fleet).length === 1 && ownersOf(fleet).length === 1)
     return `${node.label} is the last primary. Let a replica take over, or add a primary first.`;
-  return moveObstacle(site, slotChanges(site, node));
+  return moveObstacle(fleet, slotChanges(fleet, node));
 }
 
-function moveObstacle(site: Site, changes: readonly SlotChange[]): string | undefined {
-  const absence = ownersOf(site).map(absenceOf).find(Boolean);
+function moveObstacle(fleet: Fleet, changes: readonly SlotChange[]): string | undefined {
+  const absence = ownersOf(fleet).map(absenceOf).find(Boolean);
   if (absence !== undefined) return `${absence} Slots move only while all primaries work.`;
-  const busy = site.nodes.find(({ migrating }) => migrating.length > 0);
+  const busy = fleet.nodes.find(({ migrating }) => migrating.length > 0);
   if (busy !== undefined)
     return `${busy.label} is moving a slot. If that was interrupted, run "atoll cluster fix" first.`;
   return changes.length === 0
@@ -181,7 +185,7 @@ function moveObstacle(site: Site, changes: readonly SlotChange[]): string | unde
 /** The move would fail at its first key, and leave that slot open. Atoll exchanges keys with all others. */
 function foreignFormat(changes: readonly SlotChange[]): string | undefined {
   const others = changes.filter(({ node }) => node.facts?.product !== "Atoll");
-  const name = ({ label, facts }: SiteNode): string =>
+  const name = ({ label, facts }: FleetNode): string =>
     `${label} (${facts?.product} ${facts?.version})`;
   for (const { node, before, after } of others) {
     if (after > before || keyCountOf(node) === 0) continue;

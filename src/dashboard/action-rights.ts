@@ -1,6 +1,7 @@
 /** The commands that each action sends. The page hides a button, and the node refuses a job, if the user lacks one. */
+
+import type { Fleet } from "./fleet.ts";
 import type { Action, Words } from "./protocol.ts";
-import type { Site } from "./site.ts";
 
 /** Only a rule for all keys matches it. */
 const anyKey = "\x01any key\x02";
@@ -31,9 +32,9 @@ const moving: readonly Words[] = [
 
 const save: readonly Words[] = [["INFO"], ["BGSAVE"]];
 
-/** An action that is not listed does not exist on such a site. */
+/** An action that is not listed does not exist on such a fleet. */
 export const actionCommands: Readonly<
-  Record<Site["kind"], Partial<Record<Action["kind"], readonly Words[]>>>
+  Record<Fleet["kind"], Partial<Record<Action["kind"], readonly Words[]>>>
 > = {
   cluster: {
     failover: [...looking, cluster("FAILOVER")],

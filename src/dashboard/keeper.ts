@@ -1,6 +1,6 @@
 /** What the nodes say of the keeper, in a cluster that `atoll up --join` runs. */
 import { type KeeperState, takesSteps } from "../resp/keeper-info.ts";
-import type { Site, SiteNode } from "./site.ts";
+import type { Fleet, FleetNode } from "./fleet.ts";
 
 export interface Keeping {
   /** `absent` only if no box process runs at all. */
@@ -9,23 +9,23 @@ export interface Keeping {
   /** True if it undoes changes that are made by hand. */
   readonly isActive: boolean;
   /** The nodes that belong to a box. */
-  readonly nodes: readonly SiteNode[];
+  readonly nodes: readonly FleetNode[];
 }
 
 /** All boxes compute the same outlook, unless they are cut off from each other. Then that of this node's box counts. */
-export function keepingOf(site: Site): Keeping | undefined {
-  const nodes = site.nodes.filter(({ facts }) => facts?.keeper);
-  if (site.kind !== "cluster" || nodes.length === 0) return undefined;
+export function keepingOf(fleet: Fleet): Keeping | undefined {
+  const nodes = fleet.nodes.filter(({ facts }) => facts?.keeper);
+  if (fleet.kind !== "cluster" || nodes.length === 0) return undefined;
   const told = nodes.filter((node) => !isUnkept(node));
   const { state, next } = (told.find(({ isSelf }) => isSelf) ?? told[0] ?? nodes[0]!).facts!
     .keeper!;
   return { state, next, isActive: takesSteps(state), nodes };
 }
 
-export function isUnkept({ facts }: SiteNode): boolean {
+export function isUnkept({ facts }: FleetNode): boolean {
   return facts?.keeper?.state === "absent";
 }
 
-export function pausesKeeper({ facts }: SiteNode): boolean {
+export function pausesKeeper({ facts }: FleetNode): boolean {
   return facts?.keeper?.isPausedHere === true;
 }

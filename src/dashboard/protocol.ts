@@ -2,8 +2,8 @@
  * What the page and its node say to each other. Each call is a POST to `/dashboard/api/<name>`, with MessagePack both
  * ways. Words of commands, names of users and passwords have one character for each byte; all other text is Unicode.
  */
-import type { SiteEvent } from "../resp/history.ts";
-import type { Site } from "./site.ts";
+import type { HistoryEvent } from "../resp/history.ts";
+import type { Fleet } from "./fleet.ts";
 
 export const apiType = "application/msgpack";
 
@@ -16,9 +16,10 @@ export interface Calls {
   readonly may: Call<readonly Words[], readonly boolean[]>;
   /** The batches run side by side. */
   readonly run: Call<readonly Batch[], readonly BatchResult[]>;
-  readonly site: Call<null, Site>;
+  /** The name on the wire. The code says "fleet", because a site is what `atoll up --join` makes. */
+  readonly site: Call<null, Fleet>;
   /** The newest first. */
-  readonly events: Call<null, readonly SiteEvent[]>;
+  readonly events: Call<null, readonly HistoryEvent[]>;
   readonly "start-job": Call<Action, Job>;
   /** The running or last job of this node; null if there is none, or if the user could not have started it. */
   readonly job: Call<null, Job | null>;
@@ -52,7 +53,7 @@ export interface Session {
 export type Words = readonly string[];
 
 /** The target for all data as one server, which is the view of the plain port. A sentinel refuses it. */
-export const wholeSite = "*";
+export const wholeFleet = "*";
 
 /**
  * Commands that run in order on one connection, which is logged in as the user and speaks RESP2. Without a `line` they
@@ -60,7 +61,7 @@ export const wholeSite = "*";
  * and may have ASKING before a command and MULTI with its EXEC. If MULTI fails, nothing after it is sent.
  */
 export interface Batch {
-  /** `wholeSite`, or the `address` of a node of the `Site`. Other addresses are refused. */
+  /** `wholeFleet`, or the `address` of a node of the `Fleet`. Other addresses are refused. */
   readonly target: string;
   /** Default: 0. Not for a batch with a `line`, which sends SELECT itself. */
   readonly database?: number;

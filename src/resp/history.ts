@@ -42,7 +42,7 @@ export interface Curves {
 export interface EventList {
   readonly nowMs: number;
   /** The newest first. */
-  readonly events: readonly SiteEvent[];
+  readonly events: readonly HistoryEvent[];
 }
 
 export const ownName = "";
@@ -59,7 +59,7 @@ export const eventKinds = [
   "keeper",
 ] as const;
 
-export interface SiteEvent {
+export interface HistoryEvent {
   readonly atMs: number;
   readonly kind: (typeof eventKinds)[number];
   /** The address of the node that has started, failed, taken over, loaded all data, or got the slots. */

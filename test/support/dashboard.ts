@@ -97,7 +97,7 @@ export function dashboardArgs(httpPort: number): string[] {
 export interface DashboardServer {
   readonly server: TestServer;
   readonly httpPort: number;
-  /** In the site. */
+  /** In the fleet. */
   readonly address: string;
   /** Not logged in. */
   readonly client: DashboardClient;
@@ -144,13 +144,13 @@ export class DashboardCluster {
       kind === "atoll" ? [...dashboardArgs(first + index), ...atollArgs] : [],
     );
     const cluster = await TestCluster.start({ kinds, args, ownArgs, nodeTimeoutMs });
-    const site = new DashboardCluster(cluster, first);
+    const fleet = new DashboardCluster(cluster, first);
     await cluster.form(primaries).catch(async (reason) => {
       await cluster.stop();
       throw reason;
     });
-    if (hasLoad) site.load = site.runLoad();
-    return site;
+    if (hasLoad) fleet.load = fleet.runLoad();
+    return fleet;
   }
 
   member(index: number): ClusterMember {

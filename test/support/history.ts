@@ -1,11 +1,11 @@
 /** What the tests of events share. */
 import { decode } from "@msgpack/msgpack";
 import { latin1 } from "../../src/base/bytes.ts";
-import type { SiteEvent } from "../../src/resp/history.ts";
+import type { HistoryEvent } from "../../src/resp/history.ts";
 
 /** `failover b a`, `slots b a 5`, the oldest first. A node's name for itself is `me`. */
-export function eventLines(events: readonly SiteEvent[]): string[] {
-  const line = ({ kind, node, from, count }: SiteEvent) =>
+export function eventLines(events: readonly HistoryEvent[]): string[] {
+  const line = ({ kind, node, from, count }: HistoryEvent) =>
     [kind, node || "me", from === "" ? "me" : from, count].filter(Boolean).join(" ");
   return events.map(line).reverse();
 }

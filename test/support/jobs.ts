@@ -19,7 +19,7 @@ export async function untilJob(
 }
 
 /** Waits until all nodes answer, but for so many. A busy machine makes some seem silent. */
-export function untilSurveyed(client: DashboardClient, silentCount = 0): Promise<void> {
+export function untilCensus(client: DashboardClient, silentCount = 0): Promise<void> {
   return until(async () => {
     const { nodes } = await client.call("site", null);
     const absent = nodes.filter(({ facts }) => facts === null || facts.isLoading);

@@ -1,9 +1,10 @@
-/** Nodes of a site that a function plays, for the parts of the dashboard's page that ask many nodes. */
+/** Nodes of a fleet that a function plays, for the parts of the dashboard's page that ask many nodes. */
+
+import type { FleetNode } from "../../src/dashboard/fleet.ts";
 import { Inquiry } from "../../src/dashboard/page/data/inquiry.ts";
-import type { SiteNode } from "../../src/dashboard/site.ts";
 
 /** `build` is such as `Redis 7.0.15`. The label is the port. */
-export function pretendedNode(port: number, build = "Atoll 1.0.0", more = {}): SiteNode {
+export function pretendedNode(port: number, build = "Atoll 1.0.0", more = {}): FleetNode {
   const [product, version] = build.split(" ");
   return {
     address: `h:${port}`,

@@ -4,7 +4,7 @@
  */
 import { decode, encode } from "@msgpack/msgpack";
 import { attempt } from "../../base/attempt.ts";
-import { surveyMessagePack } from "../../base/message-pack.ts";
+import { checkMessagePack } from "../../base/message-pack.ts";
 import type { BoxReport } from "../../keeper/report.ts";
 import { type Role, SealedLink, type SealFault } from "../../secret/sealed.ts";
 import { includesSecret, type Secrets } from "../../secret/secret.ts";
@@ -86,6 +86,6 @@ export class Channel {
 }
 
 function readReport(bytes: Uint8Array): BoxReport | undefined {
-  if (surveyMessagePack(bytes, packLimits) !== undefined) return undefined;
+  if (checkMessagePack(bytes, packLimits) !== undefined) return undefined;
   return reportSchema.safeParse(decode(bytes)).data;
 }

@@ -1,13 +1,14 @@
 /** What the nodes that answer say of themselves: memory, saves, replication and versions. */
-import { bytesText, durationText, percentText } from "../format.ts";
+
 import {
+  type Fleet,
+  type FleetNode,
   keyCountOf,
   type NodeFacts,
   nodeAt,
   replicasOf,
-  type Site,
-  type SiteNode,
-} from "../site.ts";
+} from "../fleet.ts";
+import { bytesText, durationText, percentText } from "../format.ts";
 import { about, type Finding, isDown, linkStateOf, listed } from "./finding.ts";
 
 /** A node logs a warning at the same share. */
@@ -22,28 +23,28 @@ export function memoryPartOf(facts: NodeFacts | null): number {
 }
 
 /** The nodes for which `measure` reaches `least`, the worst first. */
-function worstOf(site: Site, least: number, measure: (facts: NodeFacts) => number): SiteNode[] {
-  const valueFor = ({ facts }: SiteNode): number => (facts === null ? 0 : measure(facts));
-  return site.nodes
+function worstOf(fleet: Fleet, least: number, measure: (facts: NodeFacts) => number): FleetNode[] {
+  const valueFor = ({ facts }: FleetNode): number => (facts === null ? 0 : measure(facts));
+  return fleet.nodes
     .filter((node) => valueFor(node) >= least)
     .sort((left, right) => valueFor(right) - valueFor(left));
 }
 
-export function storage(site: Site): Finding[] {
-  const high = worstOf(site, memoryPartHigh, (facts) => (facts.evicts ? 0 : memoryPartOf(facts)));
+export function storage(fleet: Fleet): Finding[] {
+  const high = worstOf(fleet, memoryPartHigh, (facts) => (facts.evicts ? 0 : memoryPartOf(facts)));
   const full = high.filter(
     (it) => it.role === "primary" && memoryPartOf(it.facts) >= memoryPartFull,
   );
   const near = high.filter(
     (node) => !full.includes(node) && !high.some(({ address }) => address === node.primary),
   );
-  const room = `Delete keys, ${site.kind === "cluster" ? "add a primary, " : ""}raise \`maxmemory\`, or set a \`maxmemory-policy\` that evicts.`;
-  const failed = site.nodes.filter(({ facts }) => facts?.save.hasFailed);
-  const unsaved = site.nodes.filter(
+  const room = `Delete keys, ${fleet.kind === "cluster" ? "add a primary, " : ""}raise \`maxmemory\`, or set a \`maxmemory-policy\` that evicts.`;
+  const failed = fleet.nodes.filter(({ facts }) => facts?.save.hasFailed);
+  const unsaved = fleet.nodes.filter(
     (node) =>
       node.role === "primary" &&
       keyCountOf(node) > 0 &&
-      [node, ...replicasOf(site, node)].every(isUnsaved),
+      [node, ...replicasOf(fleet, node)].every(isUnsaved),
   );
   const hurts = failed.some(({ role }) => role === "primary");
   return [
@@ -67,22 +68,22 @@ export function storage(site: Site): Finding[] {
 }
 
 /** A node that evicts is a cache. */
-function isUnsaved({ facts }: SiteNode): boolean {
+function isUnsaved({ facts }: FleetNode): boolean {
   if (facts === null || facts.evicts) return false;
   const { isAppendOnly, isRunning, hasFailed, changes, ageSeconds } = facts.save;
   return !(isAppendOnly || isRunning || hasFailed) && changes > 0 && ageSeconds > unsavedSecondsMax;
 }
 
-export function replication(site: Site): Finding[] {
+export function replication(fleet: Fleet): Finding[] {
   // A link to a primary that is down is no news.
-  const replicas = site.nodes.filter((node) => {
-    const primary = nodeAt(site, node.primary);
+  const replicas = fleet.nodes.filter((node) => {
+    const primary = nodeAt(fleet, node.primary);
     return node.role === "replica" && !isDown(node) && !(primary && isDown(primary));
   });
   const copying = replicas.filter((node) => linkStateOf(node) === "synchronizing");
-  const loading = site.nodes.filter((node) => node.facts?.isLoading && !copying.includes(node));
+  const loading = fleet.nodes.filter((node) => node.facts?.isLoading && !copying.includes(node));
   const cut = replicas.filter((node) => linkStateOf(node) === "down" && !loading.includes(node));
-  const behind = worstOf(site, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
+  const behind = worstOf(fleet, lagBytesHigh, ({ link }) => link?.lagBytes ?? 0);
   const hurts = loading.some(({ role }) => role === "primary");
   return [
     ...about(loading, hurts ? "bad" : "warning", "loading", ({ names, pick }) => [
@@ -104,10 +105,10 @@ export function replication(site: Site): Finding[] {
   ];
 }
 
-export function oddities(site: Site): Finding[] {
-  const denied = site.nodes.filter(({ problem }) => problem?.code === "denied");
+export function oddities(fleet: Fleet): Finding[] {
+  const denied = fleet.nodes.filter(({ problem }) => problem?.code === "denied");
   const versions = new Set(
-    site.nodes.flatMap(({ facts, role }) =>
+    fleet.nodes.flatMap(({ facts, role }) =>
       facts === null || role === "sentinel" ? [] : `${facts.product} ${facts.version}`,
     ),
   );
@@ -116,7 +117,7 @@ export function oddities(site: Site): Finding[] {
       `${names} ${pick("does not show its", "do not show their")} figures to this user.`,
       "To see them, the user needs the same password there, and the right to run `INFO`.",
     ]),
-    ...about(versions.size > 1 ? site.nodes : [], "remark", "versions", () => [
+    ...about(versions.size > 1 ? fleet.nodes : [], "remark", "versions", () => [
       `The nodes run ${listed([...versions].sort())}.`,
       "That is fine during an upgrade or a move. After a failover, newer commands may be missing.",
     ]),

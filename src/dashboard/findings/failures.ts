@@ -1,6 +1,7 @@
 /** Nodes that are down, and primaries that one more failure would take away. */
+
+import { type Fleet, type FleetNode, nodeAt, replicasOf } from "../fleet.ts";
 import { counted } from "../format.ts";
-import { nodeAt, replicasOf, type Site, type SiteNode } from "../site.ts";
 import {
   about,
   allSlotCount,
@@ -17,7 +18,7 @@ import {
 import { canReplace } from "./votes.ts";
 
 /** `has failed` is said only of nodes that the cluster or the sentinel has declared so. */
-function fateOf(nodes: readonly SiteNode[]): string {
+function fateOf(nodes: readonly FleetNode[]): string {
   const [one, many] = nodes.every(({ standing }) => standing === "failed")
     ? ["has failed", "have failed"]
     : ["does not answer", "do not answer"];
@@ -25,26 +26,26 @@ function fateOf(nodes: readonly SiteNode[]): string {
 }
 
 /** Until a node is given up, the cause may be another than its end: a script, or TLS. */
-function reasonOf(nodes: readonly SiteNode[]): string {
+function reasonOf(nodes: readonly FleetNode[]): string {
   const node = nodes.find((each) => !isGivenUp(each));
   if (!node?.problem) return "";
   return `${nodes.length > 1 ? `${node.label}: ` : ""}${node.problem.text.replace(/\.$/, "")}. `;
 }
 
-export function lostPrimaries(site: Site): Finding[] {
-  const down = ownersOf(site).filter(isDown);
-  const lost = down.filter((node) => site.kind === "servers" || isGivenUp(node));
+export function lostPrimaries(fleet: Fleet): Finding[] {
+  const down = ownersOf(fleet).filter(isDown);
+  const lost = down.filter((node) => fleet.kind === "servers" || isGivenUp(node));
   const silent = down.filter((node) => !lost.includes(node));
-  const alone = lost.filter((node) => livingReplicasOf(site, node).length === 0);
-  const waiting = lost.filter((node) => !alone.includes(node) && canReplace(site, node));
+  const alone = lost.filter((node) => livingReplicasOf(fleet, node).length === 0);
+  const waiting = lost.filter((node) => !alone.includes(node) && canReplace(fleet, node));
   const stuck = lost.filter((node) => !alone.includes(node) && !waiting.includes(node));
-  const stop = (nodes: readonly SiteNode[]): string =>
-    `that stops ${site.cluster?.isDown ? "the cluster" : stakeOf(site, nodes)}`;
-  const heirs = (nodes: readonly SiteNode[]): string =>
-    nodes.length === 1 && livingReplicasOf(site, nodes[0]!).length === 1
-      ? namesOf(livingReplicasOf(site, nodes[0]!))
+  const stop = (nodes: readonly FleetNode[]): string =>
+    `that stops ${fleet.cluster?.isDown ? "the cluster" : stakeOf(fleet, nodes)}`;
+  const heirs = (nodes: readonly FleetNode[]): string =>
+    nodes.length === 1 && livingReplicasOf(fleet, nodes[0]!).length === 1
+      ? namesOf(livingReplicasOf(fleet, nodes[0]!))
       : "a replica";
-  const byHand = site.kind === "servers" ? "run `REPLICAOF NO ONE` on" : "force a failover to";
+  const byHand = fleet.kind === "servers" ? "run `REPLICAOF NO ONE` on" : "force a failover to";
   return [
     ...about(alone, "bad", "lost-alone", ({ pick }) => [
       `${fateOf(alone)}, and no replica can take over: ${stop(alone)}.`,
@@ -59,23 +60,23 @@ export function lostPrimaries(site: Site): Finding[] {
       "That usually takes seconds. If it does not happen, force the failover.",
     ]),
     ...about(silent, "warning", "silent-primary", ({ pick }) => [
-      `${fateOf(silent)}: that may stop ${stakeOf(site, silent)}.`,
+      `${fateOf(silent)}: that may stop ${stakeOf(fleet, silent)}.`,
       `${reasonOf(silent)}Check the ${pick("process and its machine", "processes and their machines")}, and the network.`,
     ]),
   ];
 }
 
 /** Replicas, sentinels, witnesses, and primaries that were replaced. */
-export function lostOthers(site: Site): Finding[] {
-  const owners = ownersOf(site);
-  const down = site.nodes.filter((node) => isDown(node) && !owners.includes(node));
-  const isCovered = site.kind !== "cluster" || slotSumOf(owners) === allSlotCount;
-  const isServing = isCovered && !owners.some(isDown) && !site.cluster?.isDown;
+export function lostOthers(fleet: Fleet): Finding[] {
+  const owners = ownersOf(fleet);
+  const down = fleet.nodes.filter((node) => isDown(node) && !owners.includes(node));
+  const isCovered = fleet.kind !== "cluster" || slotSumOf(owners) === allSlotCount;
+  const isServing = isCovered && !owners.some(isDown) && !fleet.cluster?.isDown;
   const forGood = {
     cluster: "remove",
     sentinel: "run `SENTINEL RESET` on each sentinel to forget",
     servers: "this page soon forgets",
-  }[site.kind];
+  }[fleet.kind];
   const failed = down.filter(({ standing }) => standing === "failed");
   return [failed, down.filter((node) => !failed.includes(node))].flatMap((nodes) =>
     about(nodes, "warning", nodes === failed ? "failed" : "silent", ({ pick }) => [
@@ -85,36 +86,36 @@ export function lostOthers(site: Site): Finding[] {
   );
 }
 
-export function failingOver(site: Site): Finding[] {
-  const nodes = site.groups.flatMap((it) => (it.isFailingOver && nodeAt(site, it.primary)) || []);
+export function failingOver(fleet: Fleet): Finding[] {
+  const nodes = fleet.groups.flatMap((it) => (it.isFailingOver && nodeAt(fleet, it.primary)) || []);
   return about(nodes, "warning", "failing-over", () => [
-    `The sentinels are replacing the primary of ${stakeOf(site, nodes)}.`,
+    `The sentinels are replacing the primary of ${stakeOf(fleet, nodes)}.`,
     "That usually takes seconds. Clients that ask a sentinel follow by themselves.",
   ]);
 }
 
 /** A single server is meant to be single. */
-export function unprotected(site: Site): Finding[] {
-  if (site.nodes.length === 1) return [];
-  const owners = ownersOf(site).filter((node) => !isDown(node));
-  const bare = owners.filter((node) => livingReplicasOf(site, node).length === 0);
-  const hasDead = bare.some((node) => replicasOf(site, node).length > 0);
-  const isReplaced = (node: SiteNode): boolean =>
-    site.kind === "cluster" && isDown(node) && node.role === "primary" && node.slots.length === 0;
+export function unprotected(fleet: Fleet): Finding[] {
+  if (fleet.nodes.length === 1) return [];
+  const owners = ownersOf(fleet).filter((node) => !isDown(node));
+  const bare = owners.filter((node) => livingReplicasOf(fleet, node).length === 0);
+  const hasDead = bare.some((node) => replicasOf(fleet, node).length > 0);
+  const isReplaced = (node: FleetNode): boolean =>
+    fleet.kind === "cluster" && isDown(node) && node.role === "primary" && node.slots.length === 0;
   const machines = machinesOf(bare);
   const [worst = []] = machines
     .map((machine) => bare.filter(({ host }) => host === machine))
     .sort((left, right) => slotSumOf(right) - slotSumOf(left));
   const cause = machines.length === 1 ? "this machine stops" : "one machine can stop";
-  const isSpread = machinesOf(site.nodes).length > 1;
+  const isSpread = machinesOf(fleet.nodes).length > 1;
   const beside = owners.filter((node) => {
-    const replicas = livingReplicasOf(site, node);
+    const replicas = livingReplicasOf(fleet, node);
     return isSpread && replicas.length > 0 && replicas.every(({ host }) => host === node.host);
   });
   return [
     ...about(bare, "warning", "no-replica", ({ names, pick }) => [
-      `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(site, worst)}.`,
-      hasDead || site.nodes.some(isReplaced)
+      `${names} ${pick("has", "have")} no ${hasDead ? "working " : ""}replica: a failure of ${cause} ${stakeOf(fleet, worst)}.`,
+      hasDead || fleet.nodes.some(isReplaced)
         ? "Start what is down, or add a replica on another machine."
         : `Add ${pick("a replica", "a replica for each")} on another machine.`,
     ]),
@@ -122,8 +123,8 @@ export function unprotected(site: Site): Finding[] {
       `${names} ${pick("has its replica on its", "have their replicas on their")} own machine: a failure there takes both.`,
       "Add a replica on another machine, or let two primaries swap their replicas.",
     ]),
-    ...about(isSpread ? [] : site.nodes, "remark", "one-machine", () => [
-      `${site.nodes.length === 2 ? "Both nodes" : `All ${counted(site.nodes.length, "node")}`} run on one machine.`,
+    ...about(isSpread ? [] : fleet.nodes, "remark", "one-machine", () => [
+      `${fleet.nodes.length === 2 ? "Both nodes" : `All ${counted(fleet.nodes.length, "node")}`} run on one machine.`,
       "That is fine for development. To outlive a failure of the machine, spread them over several.",
     ]),
   ];

@@ -1,11 +1,12 @@
 /** What the rules of `health.ts` return, and the words and tests that they share. */
+
+import { type Fleet, type FleetNode, replicasOf, slotCountOf } from "../fleet.ts";
 import { percentText } from "../format.ts";
-import { replicasOf, type Site, type SiteNode, slotCountOf } from "../site.ts";
 
 export interface Finding {
   /** `bad`: clients suffer now. `warning`: they will after one more mishap. A `remark` does not keep all from being well. */
   readonly severity: "bad" | "warning" | "remark";
-  /** With `nodes`, it tells the same finding from one survey to the next, while its numbers change. */
+  /** With `nodes`, it tells the same finding from one census to the next, while its numbers change. */
   readonly kind: string;
   /** One sentence: what is wrong. */
   readonly text: string;
@@ -19,14 +20,14 @@ export interface Finding {
 export interface Subject {
   /** `7000`, `7000 and 7001`, `7000, 7001 and 5 more`. */
   readonly names: string;
-  readonly first: SiteNode;
+  readonly first: FleetNode;
   /** Chooses between the words for one node and for several. */
   pick(one: string, many: string): string;
 }
 
 /** Returns one finding for all of these nodes, or none if there are none. */
 export function about(
-  nodes: readonly SiteNode[],
+  nodes: readonly FleetNode[],
   severity: Finding["severity"],
   kind: string,
   say: (subject: Subject) => readonly [text: string, advice: string],
@@ -43,13 +44,13 @@ export function listed(words: readonly string[]): string {
   return shown.length < 2 ? shown.join() : `${shown.slice(0, -1).join(", ")} and ${shown.at(-1)}`;
 }
 
-export function namesOf(nodes: readonly SiteNode[]): string {
+export function namesOf(nodes: readonly FleetNode[]): string {
   return listed([...new Set(nodes.map(({ label }) => label))]);
 }
 
 export const allSlotCount = 16_384;
 
-export function slotSumOf(nodes: readonly SiteNode[]): number {
+export function slotSumOf(nodes: readonly FleetNode[]): number {
   return nodes.reduce((sum, node) => sum + slotCountOf(node), 0);
 }
 
@@ -72,37 +73,37 @@ export function shareText(slotCount: number): string {
 }
 
 /** `a third of the keys`, `the group cache`: what these primaries serve. */
-export function stakeOf(site: Site, primaries: readonly SiteNode[]): string {
-  if (site.kind === "cluster") return shareText(slotSumOf(primaries));
-  if (site.kind === "servers") return "all writes";
+export function stakeOf(fleet: Fleet, primaries: readonly FleetNode[]): string {
+  if (fleet.kind === "cluster") return shareText(slotSumOf(primaries));
+  if (fleet.kind === "servers") return "all writes";
   const groups = primaries.map(({ group }) => group ?? "");
   return `the ${groups.length === 1 ? "group" : "groups"} ${listed(groups)}`;
 }
 
 /** Returns true if the cluster or the sentinel has noticed that the node is gone. */
-export function isGivenUp({ standing }: SiteNode): boolean {
+export function isGivenUp({ standing }: FleetNode): boolean {
   return standing === "failed" || standing === "suspected";
 }
 
-export function isDown(node: SiteNode): boolean {
+export function isDown(node: FleetNode): boolean {
   return isGivenUp(node) || (node.problem?.code === "silent" && node.standing !== "joining");
 }
 
 /** The primaries that have data. */
-export function ownersOf({ kind, nodes }: Site): SiteNode[] {
+export function ownersOf({ kind, nodes }: Fleet): FleetNode[] {
   return nodes.filter(
     ({ role, slots }) => role === "primary" && (kind !== "cluster" || slots.length > 0),
   );
 }
 
-export function livingReplicasOf(site: Site, primary: SiteNode): SiteNode[] {
-  return replicasOf(site, primary).filter((replica) => !isDown(replica));
+export function livingReplicasOf(fleet: Fleet, primary: FleetNode): FleetNode[] {
+  return replicasOf(fleet, primary).filter((replica) => !isDown(replica));
 }
 
-export function linkStateOf(node: SiteNode): "up" | "down" | "synchronizing" | undefined {
+export function linkStateOf(node: FleetNode): "up" | "down" | "synchronizing" | undefined {
   return node.facts === null ? node.reportedLink : node.facts.link?.state;
 }
 
-export function machinesOf(nodes: readonly SiteNode[]): string[] {
+export function machinesOf(nodes: readonly FleetNode[]): string[] {
   return [...new Set(nodes.map(({ host }) => host))].filter((host) => host !== "");
 }

@@ -1,10 +1,11 @@
 /** A keeper that does not work, and what a keeper changes about the other findings. */
+
+import type { Fleet } from "../fleet.ts";
 import { isUnkept, keepingOf, pausesKeeper } from "../keeper.ts";
-import type { Site } from "../site.ts";
 import { about, type Finding, isDown, listed, machinesOf, namesOf } from "./finding.ts";
 
-export function idleKeeper(site: Site): Finding[] {
-  const keeping = keepingOf(site);
+export function idleKeeper(fleet: Fleet): Finding[] {
+  const keeping = keepingOf(fleet);
   if (keeping === undefined) return [];
   const { state, nodes } = keeping;
   const unkept = nodes.filter(isUnkept);
@@ -18,7 +19,7 @@ export function idleKeeper(site: Site): Finding[] {
   if (state === "paused") {
     const isNamed = pausing.length > 0 && pausing.length < nodes.length;
     const remedy =
-      pausing.length === 0 && site.nodes.some(isDown)
+      pausing.length === 0 && fleet.nodes.some(isDown)
         ? "The node that has paused it does not answer: start its box, or give that up with `atoll leave --box NAME`."
         : `To resume, set \`cluster-keeper-paused no\` ${isNamed ? "there" : "on all nodes"}.`;
     findings.push({
@@ -57,8 +58,8 @@ const adviceByKind: Readonly<Record<string, string>> = {
   "no-election": "Add a box, or one with `--witness`.",
 };
 
-export function withKeeper(site: Site, findings: readonly Finding[]): Finding[] {
-  const keeping = keepingOf(site);
+export function withKeeper(fleet: Fleet, findings: readonly Finding[]): Finding[] {
+  const keeping = keepingOf(fleet);
   if (keeping === undefined) return [...findings];
   // A box may have a spare node. The shares of the slots are the keeper's business.
   const rest = findings.filter(({ kind }) => kind !== "empty-primary");

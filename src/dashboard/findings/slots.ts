@@ -1,6 +1,7 @@
 /** Whether a cluster's slots are all served, at rest, and evenly spread. */
+
+import { type Fleet, slotCountOf } from "../fleet.ts";
 import { counted, countText } from "../format.ts";
-import { type Site, slotCountOf } from "../site.ts";
 import {
   about,
   allSlotCount,
@@ -15,34 +16,34 @@ import {
 /** How many times the slots of the smallest primary the largest may have. */
 const imbalanceMax = 1.25;
 
-export function uncovered(site: Site): Finding[] {
+export function uncovered(fleet: Fleet): Finding[] {
   // A node that is loading may not have listed the others.
-  const isLoading = site.nodes.some(({ isSelf, facts }) => isSelf && facts?.isLoading);
-  if (site.kind !== "cluster" || isLoading) return [];
+  const isLoading = fleet.nodes.some(({ isSelf, facts }) => isSelf && facts?.isLoading);
+  if (fleet.kind !== "cluster" || isLoading) return [];
   const bad = (kind: string, text: string, advice: string): Finding[] => [
     { severity: "bad", kind, text, advice, nodes: [] },
   ];
-  const count = allSlotCount - slotSumOf(site.nodes);
+  const count = allSlotCount - slotSumOf(fleet.nodes);
   if (count === allSlotCount) {
     const advice = "Run `atoll cluster create`, or add this node to a cluster.";
     return bad("no-slots", "The cluster is not set up: no node has slots.", advice);
   }
   if (count > 0) {
-    const stake = site.cluster?.isDown ? "the cluster" : shareText(count);
+    const stake = fleet.cluster?.isDown ? "the cluster" : shareText(count);
     const text = `${counted(count, "slot has", "slots have")} no owner: that stops ${stake}.`;
     return bad("uncovered", text, "Run `atoll cluster fix`.");
   }
-  if (!site.cluster?.isDown || site.nodes.some(isGivenUp)) return [];
+  if (!fleet.cluster?.isDown || fleet.nodes.some(isGivenUp)) return [];
   const advice = "After a start that lasts some seconds. If it stays, run `atoll cluster check`.";
   return bad("cluster-down", "This node says that the cluster is down.", advice);
 }
 
-export function unsettled(site: Site): Finding[] {
-  if (site.kind !== "cluster") return [];
-  const owners = ownersOf(site).sort((left, right) => slotCountOf(right) - slotCountOf(left));
+export function unsettled(fleet: Fleet): Finding[] {
+  if (fleet.kind !== "cluster") return [];
+  const owners = ownersOf(fleet).sort((left, right) => slotCountOf(right) - slotCountOf(left));
   const sources = owners.filter(({ migrating }) => migrating.length > 0);
   const moving = sources.reduce((sum, { migrating }) => sum + migrating.length, 0);
-  const empty = site.nodes.filter(
+  const empty = fleet.nodes.filter(
     (node) =>
       node.role === "primary" &&
       node.standing === "up" &&
@@ -50,7 +51,7 @@ export function unsettled(site: Site): Finding[] {
   );
   const [most = 0, least = 0] = [owners[0], owners.at(-1)].map((it) => it && slotCountOf(it));
   const uneven = most > least * imbalanceMax && empty.length === 0 ? owners.slice(0, 1) : [];
-  const joining = site.nodes.filter(({ standing }) => standing === "joining");
+  const joining = fleet.nodes.filter(({ standing }) => standing === "joining");
   return [
     ...about(sources, "warning", "open-slots", ({ names }) => [
       `${counted(moving, "slot is", "slots are")} being moved away from ${names}.`,

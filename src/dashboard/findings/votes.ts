@@ -1,6 +1,7 @@
 /** Whether a failed primary can be replaced: the voters of a cluster, and the sentinels of a group. */
+
+import { type Fleet, type FleetNode, type Group, nodeAt, replicasOf } from "../fleet.ts";
 import { counted } from "../format.ts";
-import { type Group, nodeAt, replicasOf, type Site, type SiteNode } from "../site.ts";
 import {
   about,
   type Finding,
@@ -12,15 +13,15 @@ import {
 } from "./finding.ts";
 
 /** The rules are those of `src/cluster/failover/voters.ts`. */
-function votersOf(site: Site): SiteNode[] {
-  const owners = ownersOf(site);
-  const witnesses = site.nodes.filter(({ isWitness }) => isWitness);
+function votersOf(fleet: Fleet): FleetNode[] {
+  const owners = ownersOf(fleet);
+  const witnesses = fleet.nodes.filter(({ isWitness }) => isWitness);
   const [only] = owners.length === 1 ? owners : [];
   if (only === undefined) return [...owners, ...witnesses];
-  const votes = ({ facts }: SiteNode): boolean =>
+  const votes = ({ facts }: FleetNode): boolean =>
     witnesses.length > 0 ||
-    (site.cluster?.replicasVote === true && (facts?.product ?? "Atoll") === "Atoll");
-  return [only, ...replicasOf(site, only).filter(votes), ...witnesses];
+    (fleet.cluster?.replicasVote === true && (facts?.product ?? "Atoll") === "Atoll");
+  return [only, ...replicasOf(fleet, only).filter(votes), ...witnesses];
 }
 
 function majorityOf(count: number): number {
@@ -36,16 +37,16 @@ function hasQuorum(group: Group): boolean {
 }
 
 /** Returns true if the others can elect a successor of this primary. */
-export function canReplace(site: Site, primary: SiteNode): boolean {
-  if (site.kind !== "cluster")
-    return site.groups.some((group) => group.primary === primary.address && hasQuorum(group));
-  const voters = votersOf(site);
+export function canReplace(fleet: Fleet, primary: FleetNode): boolean {
+  if (fleet.kind !== "cluster")
+    return fleet.groups.some((group) => group.primary === primary.address && hasQuorum(group));
+  const voters = votersOf(fleet);
   const others = voters.filter((voter) => voter !== primary && !isGivenUp(voter));
   return others.length >= majorityOf(voters.length);
 }
 
-export function lostMajority(site: Site): Finding[] {
-  const voters = site.kind === "cluster" ? votersOf(site) : [];
+export function lostMajority(fleet: Fleet): Finding[] {
+  const voters = fleet.kind === "cluster" ? votersOf(fleet) : [];
   const lost = voters.filter(isGivenUp);
   const left = voters.length - lost.length;
   if (voters.length < 2 || left >= majorityOf(voters.length)) return [];
@@ -55,14 +56,14 @@ export function lostMajority(site: Site): Finding[] {
   ]);
 }
 
-export function weakVotes(site: Site): Finding[] {
-  if (site.kind === "sentinel") return weakSentinels(site);
-  if (site.kind === "servers") return [];
-  const voters = votersOf(site);
+export function weakVotes(fleet: Fleet): Finding[] {
+  if (fleet.kind === "sentinel") return weakSentinels(fleet);
+  if (fleet.kind === "servers") return [];
+  const voters = votersOf(fleet);
   if (voters.length > 2) return [];
-  const owners = ownersOf(site);
+  const owners = ownersOf(fleet);
   // Without CLUSTER INFO, witnesses and voting replicas are unknown.
-  if (site.cluster === undefined || !site.nodes.some(({ role }) => role === "replica")) return [];
+  if (fleet.cluster === undefined || !fleet.nodes.some(({ role }) => role === "replica")) return [];
   return about(owners, "remark", "no-election", ({ pick }) => [
     pick("The single shard does", "Two shards do") +
       pick(
@@ -77,30 +78,30 @@ export function weakVotes(site: Site): Finding[] {
 }
 
 /** A failover often causes this, so it is a rule of its own that comes after the failure. */
-export function crowdedVoters(site: Site): Finding[] {
-  const voters = site.kind === "cluster" ? votersOf(site) : [];
+export function crowdedVoters(fleet: Fleet): Finding[] {
+  const voters = fleet.kind === "cluster" ? votersOf(fleet) : [];
   if (voters.length <= 2) return [];
-  return crowded(site, [{ voters, needed: majorityOf(voters.length) }], "voters");
+  return crowded(fleet, [{ voters, needed: majorityOf(voters.length) }], "voters");
 }
 
-function weakSentinels(site: Site): Finding[] {
-  const nodesAt = (addresses: readonly string[]): SiteNode[] =>
-    addresses.flatMap((address) => nodeAt(site, address) ?? []);
-  const weak = site.groups.filter((group) => !hasQuorum(group));
-  const few = site.groups.filter((group) => hasQuorum(group) && group.sentinels.length < 3);
+function weakSentinels(fleet: Fleet): Finding[] {
+  const nodesAt = (addresses: readonly string[]): FleetNode[] =>
+    addresses.flatMap((address) => nodeAt(fleet, address) ?? []);
+  const weak = fleet.groups.filter((group) => !hasQuorum(group));
+  const few = fleet.groups.filter((group) => hasQuorum(group) && group.sentinels.length < 3);
   const [weakPrimaries = [], fewPrimaries = []] = [weak, few].map((groups) =>
     nodesAt(groups.map(({ primary }) => primary)),
   );
-  const electorates = site.groups
+  const electorates = fleet.groups
     .filter((group) => hasQuorum(group) && !few.includes(group))
     .map((group) => ({ voters: nodesAt(group.sentinels), needed: sentinelsNeeded(group) }));
   return [
     ...about(weakPrimaries, "warning", "no-quorum", () => [
-      `No failover is possible for ${stakeOf(site, weakPrimaries)}: it takes ${counted(sentinelsNeeded(weak[0]!), "sentinel")}, and this one reaches ${weak[0]!.reachableSentinelCount}, itself included.`,
+      `No failover is possible for ${stakeOf(fleet, weakPrimaries)}: it takes ${counted(sentinelsNeeded(weak[0]!), "sentinel")}, and this one reaches ${weak[0]!.reachableSentinelCount}, itself included.`,
       "Start the missing sentinels. If some are gone for good, run `SENTINEL RESET` on the others, and check the quorum.",
     ]),
     ...about(
-      site.nodes.filter(({ facts }) => facts?.isTilted),
+      fleet.nodes.filter(({ facts }) => facts?.isTilted),
       "warning",
       "tilt",
       ({ names, pick }) => [
@@ -108,21 +109,21 @@ function weakSentinels(site: Site): Finding[] {
         "That ends 30 seconds after a stall or a jump of the clock. If it returns, check the machine.",
       ],
     ),
-    ...crowded(site, electorates, "sentinels"),
+    ...crowded(fleet, electorates, "sentinels"),
     ...about(fewPrimaries, "remark", "few-sentinels", () => [
-      `Fewer than three sentinels monitor ${stakeOf(site, fewPrimaries)}: without one of them there is no failover.`,
+      `Fewer than three sentinels monitor ${stakeOf(fleet, fewPrimaries)}: without one of them there is no failover.`,
       "Run three sentinels, on three machines.",
     ]),
   ];
 }
 
-/** Finds machines without which too few votes are left. A site on one machine has a remark of its own. */
+/** Finds machines without which too few votes are left. A fleet on one machine has a remark of its own. */
 function crowded(
-  site: Site,
-  electorates: readonly { voters: readonly SiteNode[]; needed: number }[],
+  fleet: Fleet,
+  electorates: readonly { voters: readonly FleetNode[]; needed: number }[],
   noun: string,
 ): Finding[] {
-  if (machinesOf(site.nodes).length < 2) return [];
+  if (machinesOf(fleet.nodes).length < 2) return [];
   const found = electorates.flatMap(({ voters, needed }) =>
     machinesOf(voters)
       .map((machine) => ({ held: voters.filter(({ host }) => host === machine), voters }))
@@ -132,7 +133,7 @@ function crowded(
   const machines = machinesOf(nodes);
   return about(nodes, "warning", "crowded-votes", () => [
     `${listed(machines)} ${machines.length === 1 ? "has" : "each have"} ${found[0]!.held.length} of the ${found[0]!.voters.length} ${noun}: if that machine fails, nothing fails over.`,
-    site.kind === "cluster"
+    fleet.kind === "cluster"
       ? "Fail over to replicas on other machines. With only two machines, add a witness on a third."
       : "Spread the sentinels over three machines, and keep the quorum below their number.",
   ]);

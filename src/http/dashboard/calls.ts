@@ -1,28 +1,28 @@
 /** The calls that need a session. */
 import type { CallName, InputOf, OutputOf } from "../../dashboard/protocol.ts";
 import type { DashboardModules } from "../context.ts";
-import { SiteEvents, sentinelEvents } from "./events.ts";
+import { Census } from "./census/census.ts";
+import { FleetEvents, sentinelEvents } from "./events.ts";
 import * as inputs from "./inputs.ts";
 import { Jobs } from "./jobs/jobs.ts";
-import { Survey } from "./survey/survey.ts";
 import type { Visit } from "./visit.ts";
 
 export type Handler = (visitor: Visit, body: Uint8Array) => unknown;
 
 export function createCalls(modules: DashboardModules): ReadonlyMap<string, Handler> {
   const { node, events, startTool } = modules;
-  const survey = new Survey(node);
-  const siteEvents = new SiteEvents(node);
-  const jobs = new Jobs({ node, survey, startTool });
+  const census = new Census(node);
+  const fleetEvents = new FleetEvents(node);
+  const jobs = new Jobs({ node, census, startTool });
   return new Map([
     call("may", inputs.commands, (visitor, commands) => commands.map((it) => visitor.may(it))),
     call("run", inputs.batches, (visitor, batches) =>
-      visitor.run(batches, (address) => survey.knows(visitor, address)),
+      visitor.run(batches, (address) => census.knows(visitor, address)),
     ),
-    call("site", inputs.nothing, (visitor) => survey.site(visitor)),
+    call("site", inputs.nothing, (visitor) => census.fleet(visitor)),
     call("events", inputs.nothing, async (visitor) =>
       events === undefined
-        ? siteEvents.list(visitor, await survey.recentSite(visitor))
+        ? fleetEvents.list(visitor, await census.recentFleet(visitor))
         : sentinelEvents(visitor, events),
     ),
     call("start-job", inputs.action, (visitor, action) =>

@@ -1,7 +1,7 @@
 /** Opens the connections of the dashboard, and logs them in as the visitor. */
 import { isLoopback } from "../../base/ip.ts";
 import { dashboardLoginMsMax } from "../../base/limits.ts";
-import { type Failure, type Words, wholeSite } from "../../dashboard/protocol.ts";
+import { type Failure, type Words, wholeFleet } from "../../dashboard/protocol.ts";
 import type { PlainClient } from "../../node/clients/plain-client.ts";
 import type { AnyNode } from "../../node/node.ts";
 import type { SocketEvents } from "../../resp/link.ts";
@@ -15,7 +15,7 @@ import type { Source } from "./source.ts";
 export interface Route {
   readonly session: Session;
   readonly source: Source;
-  /** `wholeSite`, `ownNode`, or the address of another node. */
+  /** `wholeFleet`, `ownNode`, or the address of another node. */
   readonly target: string;
 }
 
@@ -25,7 +25,7 @@ export const ownNode = "";
 const clientName = "atoll-dashboard";
 
 export function needsSocket({ target }: Route): boolean {
-  return target !== ownNode && target !== wholeSite;
+  return target !== ownNode && target !== wholeFleet;
 }
 
 export function dial({ node, connect }: DashboardModules, route: Route): Channel {

@@ -1,12 +1,12 @@
 /** Makes one list of the events that several nodes remember. */
 import { catchUpMs, historyEventsMax, sameEventMs } from "../../base/limits.ts";
-import type { SiteEvent } from "../../resp/history.ts";
+import type { HistoryEvent } from "../../resp/history.ts";
 
-/** The events of one node, with addresses of the site and times of one clock. */
+/** The events of one node, with addresses of the fleet and times of one clock. */
 export interface Testimony {
   readonly address: string;
   readonly startedMs: number;
-  readonly events: readonly SiteEvent[];
+  readonly events: readonly HistoryEvent[];
 }
 
 /** Returns the one that has run longest, and so knows most of what happened before this node's start. */
@@ -24,9 +24,9 @@ export function mergeEvents(
   own: Testimony,
   others: readonly Testimony[],
   isCluster: boolean,
-): SiteEvent[] {
+): HistoryEvent[] {
   const all = [own, ...others];
-  const isGossip = ({ kind }: SiteEvent): boolean =>
+  const isGossip = ({ kind }: HistoryEvent): boolean =>
     isCluster && kind !== "start" && kind !== "full-sync" && kind !== "keeper";
   const byAddress = new Map(all.map((each) => [each.address, each]));
   const firstHand = all.flatMap(({ address, events }) =>
@@ -48,19 +48,19 @@ export function mergeEvents(
 }
 
 /** All boxes tell their nodes the same, so one node's list is enough. But only its own nodes notice a silent box. */
-function mergeOutlooks(own: Testimony, others: readonly Testimony[]): SiteEvent[] {
-  const isSilence = ({ outlook }: SiteEvent): boolean => outlook?.state === "absent";
+function mergeOutlooks(own: Testimony, others: readonly Testimony[]): HistoryEvent[] {
+  const isSilence = ({ outlook }: HistoryEvent): boolean => outlook?.state === "absent";
   const earlier = eldestOf(others)?.events.filter(({ atMs }) => atMs < own.startedMs) ?? [];
   const told = [...own.events, ...earlier].filter((it) => it.kind === "keeper" && !isSilence(it));
   const silences = [own, ...others].flatMap(({ events }) => events.filter(isSilence));
-  const hostOf = ({ node }: SiteEvent): string => node.replace(/:\d+$/, "");
-  const isSame = (left: SiteEvent, right: SiteEvent): boolean =>
+  const hostOf = ({ node }: HistoryEvent): string => node.replace(/:\d+$/, "");
+  const isSame = (left: HistoryEvent, right: HistoryEvent): boolean =>
     hostOf(left) === hostOf(right) && Math.abs(left.atMs - right.atMs) <= sameEventMs;
   return [...told, ...silences.filter((it) => silences.find((each) => isSame(each, it)) === it)];
 }
 
 /** Both sides note a full synchronization: the primary when it has sent the data, the replica when it has loaded it. */
-function isToldBy(replica: Testimony | undefined, event: SiteEvent): boolean {
+function isToldBy(replica: Testimony | undefined, event: HistoryEvent): boolean {
   if (replica === undefined || replica.startedMs > event.atMs + sameEventMs) return false;
   return replica.events.some(
     ({ kind, node, atMs }) =>
@@ -74,15 +74,15 @@ function isToldBy(replica: Testimony | undefined, event: SiteEvent): boolean {
  */
 function mergeGossip(
   own: Testimony,
-  seen: readonly SiteEvent[],
-  witnessed: readonly SiteEvent[],
-): SiteEvent[] {
+  seen: readonly HistoryEvent[],
+  witnessed: readonly HistoryEvent[],
+): HistoryEvent[] {
   const caughtUpMs = own.startedMs + catchUpMs;
-  const isAbsence = ({ kind, node }: SiteEvent): boolean =>
+  const isAbsence = ({ kind, node }: HistoryEvent): boolean =>
     node === own.address && (kind === "failure" || kind === "return" || kind === "join");
   const added = witnessed.filter((event) => event.atMs < caughtUpMs || isAbsence(event));
   const unmatched = new Set(added);
-  const isKnown = (event: SiteEvent): boolean => {
+  const isKnown = (event: HistoryEvent): boolean => {
     if (event.atMs > caughtUpMs + sameEventMs) return false;
     const twin = added.find(
       (other) => unmatched.has(other) && other.kind === event.kind && other.node === event.node,

@@ -3,8 +3,8 @@ import { decode } from "@msgpack/msgpack";
 import { latin1 } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { eventListBytesMax, historyEventsMax, keeperTextBytesMax } from "../../base/limits.ts";
-import { surveyMessagePack } from "../../base/message-pack.ts";
-import { type EventList, eventKinds, ownName, type SiteEvent } from "../../resp/history.ts";
+import { checkMessagePack } from "../../base/message-pack.ts";
+import { type EventList, eventKinds, type HistoryEvent, ownName } from "../../resp/history.ts";
 import { keeperStates } from "../../resp/keeper-info.ts";
 import type { Reply } from "../../resp/reply.ts";
 
@@ -17,7 +17,7 @@ export function readEventList(reply: Reply | undefined): EventList | undefined {
   if (reply?.type !== "string" || reply.text.length > eventListBytesMax) return undefined;
   try {
     const bytes = latin1(reply.text);
-    if (surveyMessagePack(bytes, limits) !== undefined) return undefined;
+    if (checkMessagePack(bytes, limits) !== undefined) return undefined;
     const { nowMs, events } = decode(bytes) as Record<string, unknown>;
     if (typeof nowMs !== "number" || !Array.isArray(events)) return undefined;
     return {
@@ -54,7 +54,7 @@ function isOutlook(value: unknown): boolean {
 }
 
 /** Returns the events of the node at `address` by another clock, which shows `nowMs`. */
-export function placeEvents(list: EventList, address: string, nowMs: number): SiteEvent[] {
+export function placeEvents(list: EventList, address: string, nowMs: number): HistoryEvent[] {
   const named = (name: string): string => (name === ownName ? address : name);
   return list.events.map(({ atMs, kind, node, from, count, outlook }) => ({
     atMs: nowMs - (list.nowMs - atMs),

@@ -1,10 +1,10 @@
 /** The call `events`: what this node remembers, and what only the other nodes know. */
 import { catchUpMs, eventNodesPerCall, eventsRetryMs, eventsWaitMs } from "../../base/limits.ts";
+import type { Fleet, FleetNode } from "../../dashboard/fleet.ts";
 import type { Words } from "../../dashboard/protocol.ts";
-import type { Site, SiteNode } from "../../dashboard/site.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { EventLog } from "../../node/history/event-log.ts";
-import type { SiteEvent } from "../../resp/history.ts";
+import type { HistoryEvent } from "../../resp/history.ts";
 import { eldestOf, mergeEvents, type Testimony } from "./event-merge.ts";
 import { placeEvents, readEventList } from "./event-replies.ts";
 import { CallRefusal, type Visitor } from "./visitor.ts";
@@ -24,7 +24,7 @@ interface Report extends Testimony {
 
 const historyEvents: Words = ["HISTORY", "EVENTS"];
 
-export function sentinelEvents(visitor: Visitor, log: EventLog): SiteEvent[] {
+export function sentinelEvents(visitor: Visitor, log: EventLog): HistoryEvent[] {
   requireRights(visitor, [["SENTINEL", "MASTERS"]]);
   const list = log.list();
   return placeEvents(list, visitor.ownAddress, list.nowMs);
@@ -37,25 +37,25 @@ function requireRights(visitor: Visitor, commands: readonly Words[]): void {
 }
 
 /**
- * The first call asks all nodes. Later ones ask those whose state in the site has changed, and a few others in turn. A
+ * The first call asks all nodes. Later ones ask those whose state in the fleet has changed, and a few others in turn. A
  * reply that comes too late counts for the next call.
  */
-export class SiteEvents {
+export class FleetEvents {
   /** Each user may have other rights on each node. */
   private readonly reports = new WeakMap<Visitor, Map<string, Report>>();
 
   constructor(private readonly node: EventParts) {}
 
-  async list(visitor: Visitor, site: Site): Promise<SiteEvent[]> {
+  async list(visitor: Visitor, fleet: Fleet): Promise<HistoryEvent[]> {
     const { clock, system } = this.node;
-    const isCluster = site.kind === "cluster";
+    const isCluster = fleet.kind === "cluster";
     requireRights(visitor, [historyEvents, ["INFO"], ...(isCluster ? [["CLUSTER", "NODES"]] : [])]);
-    const self = site.nodes.find(({ isSelf }) => isSelf);
+    const self = fleet.nodes.find(({ isSelf }) => isSelf);
     const events = await this.ask(visitor, visitor.ownAddress);
     if (!Array.isArray(events)) throw new CallRefusal(503, "This node cannot list its events.");
     const own = { address: visitor.ownAddress, startedMs: this.startOf(self, events), events };
-    const reports = this.reportsFor(visitor, site);
-    const asked = this.choose(reports, site, own).map((node) =>
+    const reports = this.reportsFor(visitor, fleet);
+    const asked = this.choose(reports, fleet, own).map((node) =>
       this.refresh(visitor, reports, node),
     );
     if (asked.length > 0) {
@@ -69,7 +69,7 @@ export class SiteEvents {
   }
 
   /** Forgets the nodes that have left. What a silent node has said stays. */
-  private reportsFor(visitor: Visitor, { nodes }: Site): Map<string, Report> {
+  private reportsFor(visitor: Visitor, { nodes }: Fleet): Map<string, Report> {
     const reports = this.reports.get(visitor) ?? new Map<string, Report>();
     this.reports.set(visitor, reports);
     const kept = new Set(
@@ -79,13 +79,13 @@ export class SiteEvents {
     return reports;
   }
 
-  private choose(reports: Map<string, Report>, site: Site, own: Testimony): SiteNode[] {
+  private choose(reports: Map<string, Report>, fleet: Fleet, own: Testimony): FleetNode[] {
     const nowMs = this.node.clock.steadyMs();
     const eldest = eldestOf([...reports.values()]);
     const isCatchingUp = nowMs < own.startedMs + 2 * catchUpMs;
-    const urgent: SiteNode[] = [];
-    const due: [SiteNode, number][] = [];
-    for (const node of site.nodes) {
+    const urgent: FleetNode[] = [];
+    const due: [FleetNode, number][] = [];
+    for (const node of fleet.nodes) {
       const report = reports.get(node.address);
       if (node.isSelf || node.facts?.product !== "Atoll" || report?.isAsked) continue;
       const hasChanged =
@@ -100,7 +100,7 @@ export class SiteEvents {
   private async refresh(
     visitor: Visitor,
     reports: Map<string, Report>,
-    node: SiteNode,
+    node: FleetNode,
   ): Promise<void> {
     const { address } = node;
     const old = reports.get(address);
@@ -131,7 +131,7 @@ export class SiteEvents {
   private async ask(
     visitor: Visitor,
     address: string,
-  ): Promise<SiteEvent[] | "silent" | "refused"> {
+  ): Promise<HistoryEvent[] | "silent" | "refused"> {
     const replies = await visitor.ask(address, [historyEvents]);
     if (!Array.isArray(replies)) return replies.code === "silent" ? "silent" : "refused";
     const list = readEventList(replies[0]);
@@ -139,13 +139,13 @@ export class SiteEvents {
   }
 
   /** The event is exact. The uptime is wrong after the node's date was set, but it is there when the event is gone. */
-  private startOf(node: SiteNode | undefined, events: readonly SiteEvent[]): number {
+  private startOf(node: FleetNode | undefined, events: readonly HistoryEvent[]): number {
     const start = events.find((event) => event.kind === "start");
     return start?.atMs ?? this.node.clock.steadyMs() - (node?.facts?.uptimeSeconds ?? 0) * 1000;
   }
 }
 
 /** When this changes, the node probably has a new event. */
-function stateOf({ role, primary, facts }: SiteNode): string {
+function stateOf({ role, primary, facts }: FleetNode): string {
   return `${role} ${primary} ${facts?.link?.state} ${facts?.keeper?.state === "absent"}`;
 }

@@ -3,7 +3,7 @@ import { decode } from "@msgpack/msgpack";
 import * as z from "zod/mini";
 import type { HttpRequest } from "../../base/http-messages.ts";
 import { dashboardBatchesMax, dashboardElementsMax, httpBodyBytesMax } from "../../base/limits.ts";
-import { surveyMessagePack } from "../../base/message-pack.ts";
+import { checkMessagePack } from "../../base/message-pack.ts";
 import type { Action, Batch, Words } from "../../dashboard/protocol.ts";
 import { CallRefusal } from "./visitor.ts";
 
@@ -81,7 +81,7 @@ function decoded(body: Uint8Array): unknown {
   let fault: string | undefined;
   try {
     const limits = { depthMax: 4, elementsMax: dashboardElementsMax, allowsMaps: true };
-    fault = surveyMessagePack(body, limits);
+    fault = checkMessagePack(body, limits);
     if (fault === undefined) return decode(body);
   } catch {
     // The decoder's message can quote a password.

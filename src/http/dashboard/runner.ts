@@ -9,7 +9,12 @@ import {
   dashboardReplyMsMax,
   dashboardRetryMsMax,
 } from "../../base/limits.ts";
-import { type Batch, type BatchResult, type Failure, wholeSite } from "../../dashboard/protocol.ts";
+import {
+  type Batch,
+  type BatchResult,
+  type Failure,
+  wholeFleet,
+} from "../../dashboard/protocol.ts";
 import type { DashboardModules } from "../context.ts";
 import { Allowance, type Channel, silent, timedOut } from "./channel.ts";
 import { dial, logIn, needsSocket, ownNode, type Route } from "./dial.ts";
@@ -77,9 +82,9 @@ export class Runner {
     const { node } = this.modules;
     const { commands, line, database = 0 } = batch;
     if (route.session.hasEnded) return { failure: loggedOut };
-    if (route.target === wholeSite && node.plain === undefined)
+    if (route.target === wholeFleet && node.plain === undefined)
       return { failure: refused("A sentinel has no data.") };
-    const isOwn = route.target === ownNode || (route.target === wholeSite && !node.cluster);
+    const isOwn = route.target === ownNode || (route.target === wholeFleet && !node.cluster);
     const maySeemLocal = !route.source.isLocal && !isOwn;
     const plan = this.policy.judge(commands, { hasLine: line !== undefined, maySeemLocal });
     if ("code" in plan) return { failure: plan };

@@ -7,7 +7,7 @@ import {
   type BatchResult,
   type Failure,
   type Words,
-  wholeSite,
+  wholeFleet,
 } from "../../dashboard/protocol.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -73,7 +73,7 @@ export class Visit implements Visitor {
     const { runner } = this;
     const check = memoize(async (target: string): Promise<Failure | undefined> => {
       try {
-        if (target === wholeSite || target === this.ownAddress || (await knows(target))) return;
+        if (target === wholeFleet || target === this.ownAddress || (await knows(target))) return;
         return refused("This is not the address of a known node.");
       } catch (reason) {
         if (reason instanceof CallRefusal) return silent(reason.message);

@@ -6,13 +6,13 @@ export interface Visitor {
   readonly user: string;
   /** As the user has typed it; empty if the user needs none. */
   readonly password: string;
-  /** The address of this node in the `Site`. Commands for it need no socket. */
+  /** The address of this node in the `Fleet`. Commands for it need no socket. */
   readonly ownAddress: string;
   /** Returns true if this node's rules let the user run the command. Nothing is logged. */
   may(command: Words): boolean;
   /**
    * Runs commands on a node as the user, and returns one reply for each. The node gets the user's password, so the
-   * address must come from a node of the site, never from the page.
+   * address must come from a node of the fleet, never from the page.
    */
   ask(address: string, commands: readonly Words[], withinMs?: number): Promise<Reply[] | Failure>;
 }

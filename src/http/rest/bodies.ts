@@ -2,7 +2,7 @@
 import { decode } from "@msgpack/msgpack";
 import { array, type core, custom, minLength, safeParse } from "zod/mini";
 import { restArgumentsMax } from "../../base/limits.ts";
-import { surveyMessagePack } from "../../base/message-pack.ts";
+import { checkMessagePack } from "../../base/message-pack.ts";
 import { badRequest, Refusal } from "./refusal.ts";
 import { type Words, wordOf } from "./words.ts";
 
@@ -106,7 +106,7 @@ function closingQuote(text: string, opening: number): number {
 
 function fromMessagePack(body: Uint8Array, depthMax: number): unknown {
   try {
-    const fault = surveyMessagePack(body, { depthMax, elementsMax: restArgumentsMax });
+    const fault = checkMessagePack(body, { depthMax, elementsMax: restArgumentsMax });
     if (fault !== undefined) return { tooDeep, tooMany, hasObject }[fault];
     return decode(body, { rawStrings: true, useBigInt64: true });
   } catch {

@@ -5,20 +5,20 @@ import {
   keeperPassingMs,
   slotEventsMergeMs,
 } from "../../base/limits.ts";
-import { type EventList, ownName, type SiteEvent } from "../../resp/history.ts";
+import { type EventList, type HistoryEvent, ownName } from "../../resp/history.ts";
 import type { KeeperState } from "../../resp/keeper-info.ts";
 import type { Clock } from "../clock.ts";
 
 /** The last events that a node or a sentinel has seen. The first is its own start. */
 export class EventLog {
   /** The oldest first, with times of the steady clock. */
-  private readonly events: SiteEvent[] = [];
+  private readonly events: HistoryEvent[] = [];
 
   constructor(private readonly clock: Pick<Clock, "steadyMs" | "wallOffsetMs">) {
     this.add("start", ownName);
   }
 
-  add(kind: SiteEvent["kind"], node: string, from: string | null = null, count = 0): void {
+  add(kind: HistoryEvent["kind"], node: string, from: string | null = null, count = 0): void {
     this.push({ atMs: this.clock.steadyMs(), kind, node, from, count });
   }
 
@@ -56,7 +56,7 @@ export class EventLog {
   }
 
   /** Returns the kind of the newest event about a node, among these kinds. */
-  lastKind(node: string, kinds: readonly SiteEvent["kind"][]): SiteEvent["kind"] | undefined {
+  lastKind(node: string, kinds: readonly HistoryEvent["kind"][]): HistoryEvent["kind"] | undefined {
     return this.events.findLast((event) => event.node === node && kinds.includes(event.kind))?.kind;
   }
 
@@ -68,7 +68,7 @@ export class EventLog {
     };
   }
 
-  private push(event: SiteEvent): void {
+  private push(event: HistoryEvent): void {
     this.events.push(event);
     if (this.events.length > historyEventsMax) this.events.shift();
   }

@@ -1,6 +1,6 @@
 import { addressText } from "../../base/address.ts";
 import { joinsQuietMs, sentinelDiscoveryMs } from "../../base/limits.ts";
-import type { SiteEvent } from "../../resp/history.ts";
+import type { HistoryEvent } from "../../resp/history.ts";
 import type { Clock } from "../clock.ts";
 import { EventLog } from "./event-log.ts";
 
@@ -37,7 +37,7 @@ export class SentinelEvents {
   }
 
   /** Another sentinel is announced for each group, and a failed primary again as a replica. */
-  private addOnce(kind: SiteEvent["kind"], opposite: SiteEvent["kind"], node: string): void {
+  private addOnce(kind: HistoryEvent["kind"], opposite: HistoryEvent["kind"], node: string): void {
     if (this.log.lastKind(node, [kind, opposite]) !== kind) this.log.add(kind, node);
   }
 }

@@ -2,15 +2,15 @@
 import { KEYSPACE } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { firstSightTable } from "./first-sight.ts";
+import { BenchFleet, VIEWS } from "./fleet.ts";
 import { openPageTable } from "./open-page.ts";
-import { BenchSite, VIEWS } from "./site.ts";
 
 interface Plan {
   readonly rounds: number;
   readonly scale: number;
   /** Matches such names as "open: overview", "nodes: keys" and "keys: slots by owner". */
   readonly only: RegExp;
-  readonly site: { readonly nodes: number; readonly keys: number };
+  readonly fleet: { readonly nodes: number; readonly keys: number };
 }
 
 const RECORDED_MS_PER_ROUND = 6000;
@@ -24,12 +24,12 @@ export async function measureDashboard(plan: Plan, programs: Programs): Promise<
   };
   if (viewsOf("open").length > 0) {
     const lengthMs = RECORDED_MS_PER_ROUND * plan.rounds * plan.scale;
-    await using site = await BenchSite.start(programs, 6, KEYSPACE);
+    await using fleet = await BenchFleet.start(programs, 6, KEYSPACE);
     report(
       `A view that is opened and stays open for ${(lengthMs / 1000).toFixed(0)} s, with six nodes\n` +
         "(+-: two standard errors of the loss; node, others: added processor time, of one core, without load)",
       await openPageTable(
-        site,
+        fleet,
         viewsOf("open").filter(({ isPart }) => !isPart),
         lengthMs,
         programs,
@@ -37,14 +37,14 @@ export async function measureDashboard(plan: Plan, programs: Programs): Promise<
     );
   }
   for (const [part, nodes, keys] of [
-    ["nodes", plan.site.nodes, KEYSPACE],
-    ["keys", 6, plan.site.keys],
+    ["nodes", plan.fleet.nodes, KEYSPACE],
+    ["keys", 6, plan.fleet.keys],
   ] as const) {
     if (viewsOf(part).length === 0) continue;
-    await using site = await BenchSite.start(programs, nodes, keys);
+    await using fleet = await BenchFleet.start(programs, nodes, keys);
     report(
       `Until Chromium shows a view, without a cache, with ${nodes} nodes and ${keys} keys`,
-      await firstSightTable(site, viewsOf(part), plan.rounds),
+      await firstSightTable(fleet, viewsOf(part), plan.rounds),
     );
   }
 }

@@ -2,7 +2,7 @@
 import { TestBrowser } from "../../support/browser.ts";
 import { progress } from "../pair.ts";
 import { median, table, verdict } from "../report.ts";
-import type { BenchSite, View } from "./site.ts";
+import type { BenchFleet, View } from "./fleet.ts";
 
 const SHOWN_MS_MAX = 1000;
 
@@ -38,7 +38,7 @@ async function timeOnce(browser: TestBrowser, httpPort: number, view: View): Pro
 
 /** Each visit goes to the next node. At its first visit a node loads the dashboard's code, and connects to the others. */
 export async function firstSightTable(
-  site: BenchSite,
+  fleet: BenchFleet,
   views: readonly View[],
   rounds: number,
 ): Promise<string> {
@@ -47,8 +47,8 @@ export async function firstSightTable(
   try {
     for (let visit = 0; visit < rounds * views.length; visit++) {
       const at = visit % views.length;
-      progress(`${site.servers.length} nodes: opening ${views[at].name}`);
-      const httpPort = site.httpPorts[visit % site.httpPorts.length];
+      progress(`${fleet.servers.length} nodes: opening ${views[at].name}`);
+      const httpPort = fleet.httpPorts[visit % fleet.httpPorts.length];
       found[at].push(await timeOnce(browser, httpPort, views[at]));
     }
   } finally {

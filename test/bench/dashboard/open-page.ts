@@ -4,8 +4,8 @@ import { elapse } from "../../support/time.ts";
 import { fill, KEYSPACE, type Load, runLoad } from "../load.ts";
 import { type Programs, progress } from "../pair.ts";
 import { table, verdict } from "../report.ts";
+import type { BenchFleet, View } from "./fleet.ts";
 import { Recording, record } from "./recording.ts";
-import type { BenchSite, View } from "./site.ts";
 
 const LOSS_PERCENT_MAX = 2;
 /** Short, because the speed of a shared machine changes within seconds. */
@@ -19,25 +19,25 @@ const mean = (values: readonly number[]): number =>
   values.reduce((sum, value) => sum + value, 0) / values.length;
 
 export async function openPageTable(
-  site: BenchSite,
+  fleet: BenchFleet,
   views: readonly View[],
   lengthMs: number,
   { benchmark }: Programs,
 ): Promise<string> {
-  await fill(site.servers[0], KEYSPACE, { size: 1000, make: taggedKeys });
+  await fill(fleet.servers[0], KEYSPACE, { size: 1000, make: taggedKeys });
   progress("recording the calls of the views");
-  const closed = () => new Recording(new DashboardClient(site.httpPorts[0]), [], lengthMs);
+  const closed = () => new Recording(new DashboardClient(fleet.httpPorts[0]), [], lengthMs);
   // The second closed page shows how much two equal measurements differ.
-  const recordings = [closed(), closed(), ...(await record(site.httpPorts[0], views, lengthMs))];
+  const recordings = [closed(), closed(), ...(await record(fleet.httpPorts[0], views, lengthMs))];
   const names = ["closed", "closed again", ...views.map(({ name }) => name)];
   await elapse(SETTLE_MS);
   const shares: number[][] = [];
   for (const [at, recording] of recordings.entries()) {
     progress(`processor time: ${names[at]}`);
-    shares.push(await sharesOfCore(site, recording, lengthMs));
+    shares.push(await sharesOfCore(fleet, recording, lengthMs));
     recording.rewind();
   }
-  const times = await timesPerRequest(site, recordings, lengthMs, benchmark);
+  const times = await timesPerRequest(fleet, recordings, lengthMs, benchmark);
   const rows = recordings.map(({ calls }, at) => {
     // Means, because a median would hide the slices that have a call.
     const loss = (1 - mean(times[0]) / mean(times[at])) * 100;
@@ -70,28 +70,28 @@ export async function openPageTable(
 
 /** Returns the processor time of the serving node and that of the others, in percent of one core, without any load. */
 async function sharesOfCore(
-  site: BenchSite,
+  fleet: BenchFleet,
   recording: Recording,
   lengthMs: number,
 ): Promise<number[]> {
-  const before = site.servers.map(({ cpuMs }) => cpuMs);
+  const before = fleet.servers.map(({ cpuMs }) => cpuMs);
   const startMs = performance.now();
   await recording.during(elapse(lengthMs));
   const percent = 100 / (performance.now() - startMs);
-  const [own, ...others] = site.servers.map(({ cpuMs }, at) => (cpuMs - before[at]) * percent);
+  const [own, ...others] = fleet.servers.map(({ cpuMs }, at) => (cpuMs - before[at]) * percent);
   return [own, mean(others) * others.length];
 }
 
 /** Returns for each recording the seconds of a request in each slice. They take turns, in an order that changes. */
 async function timesPerRequest(
-  site: BenchSite,
+  fleet: BenchFleet,
   recordings: readonly Recording[],
   lengthMs: number,
   benchmark: string,
 ): Promise<number[][]> {
   const test = { name: "GET", load: () => ["GET", `${PREFIX}__rand_int__`], weight: 1, bars: {} };
   const warmUp: Load = { test, mode: "cluster", pipeline: 16, requests: 2_000_000 };
-  const { perSecond } = await runLoad(benchmark, site.servers[0], warmUp);
+  const { perSecond } = await runLoad(benchmark, fleet.servers[0], warmUp);
   const slice = { ...warmUp, requests: Math.round((perSecond * SLICE_MS) / 1000) };
   const times = recordings.map((): number[] => []);
   const turns = Math.ceil(lengthMs / SLICE_MS);
@@ -99,7 +99,7 @@ async function timesPerRequest(
     progress(`throughput: turn ${turn + 1} of ${turns}`);
     const order = recordings.map((_, at) => (at + turn) % recordings.length);
     for (const at of turn % 2 === 0 ? order : order.reverse()) {
-      const measured = await recordings[at].during(runLoad(benchmark, site.servers[0], slice));
+      const measured = await recordings[at].during(runLoad(benchmark, fleet.servers[0], slice));
       times[at].push(1 / measured.perSecond);
     }
   }

@@ -7,7 +7,7 @@ import { apiPath } from "../../../src/base/http-messages.ts";
 import { TestBrowser } from "../../support/browser.ts";
 import { DashboardClient } from "../../support/dashboard.ts";
 import { elapse } from "../../support/time.ts";
-import type { View } from "./site.ts";
+import type { View } from "./fleet.ts";
 
 interface Call {
   readonly atMs: number;

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { encode } from "@msgpack/msgpack";
-import { surveyMessagePack } from "../../../src/base/message-pack.ts";
+import { checkMessagePack } from "../../../src/base/message-pack.ts";
 
 const limits = { depthMax: 2, elementsMax: 4 };
 
@@ -10,10 +10,10 @@ test.each([
   [[1, [2, 3, 4]], "tooMany"],
   [[{ name: 1 }], "hasObject"],
 ])("%j: %p", (value, fault) => {
-  expect(surveyMessagePack(encode(value), limits)).toBe(fault);
+  expect(checkMessagePack(encode(value), limits)).toBe(fault);
 });
 
 test("a list that is only announced counts, and a body that ends early throws", () => {
-  expect(surveyMessagePack(Uint8Array.of(0xdd, 0xff, 0xff, 0xff, 0xff), limits)).toBe("tooMany");
-  expect(() => surveyMessagePack(Uint8Array.of(0x92, 1), limits)).toThrow();
+  expect(checkMessagePack(Uint8Array.of(0xdd, 0xff, 0xff, 0xff, 0xff), limits)).toBe("tooMany");
+  expect(() => checkMessagePack(Uint8Array.of(0x92, 1), limits)).toThrow();
 });

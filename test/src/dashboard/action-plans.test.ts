@@ -5,11 +5,11 @@ import {
   slotChanges,
   typedAddress,
 } from "../../../src/dashboard/action-plans.ts";
+import type { Fleet } from "../../../src/dashboard/fleet.ts";
 import type { Action, FailoverMode } from "../../../src/dashboard/protocol.ts";
-import type { Site } from "../../../src/dashboard/site.ts";
-import { changed, failedNode, type NodeChange, sampleSite } from "../../support/sample-sites.ts";
+import { changed, failedNode, type NodeChange, sampleFleet } from "../../support/sample-fleets.ts";
 
-const six = sampleSite();
+const six = sampleFleet();
 const at = (index: number) => six.nodes[index]!.address;
 const failover = (index: number, mode: FailoverMode = "safe"): Action => ({
   kind: "failover",
@@ -62,10 +62,10 @@ test.each(cases)("the obstacle to %j with %j", (action, changes, expected) => {
 });
 
 test("the last primary is removed only if an empty one can have its slots", () => {
-  const site = sampleSite({ primaries: 1, replicas: 2 });
-  expect(obstacleTo(remove(0), site)).toStartWith("7000 is the last primary.");
-  expect(obstacleTo(remove(0), changed(site, { 2: witness }))).toStartWith("7000 is the last");
-  const replaced = changed(site, { 2: empty });
+  const fleet = sampleFleet({ primaries: 1, replicas: 2 });
+  expect(obstacleTo(remove(0), fleet)).toStartWith("7000 is the last primary.");
+  expect(obstacleTo(remove(0), changed(fleet, { 2: witness }))).toStartWith("7000 is the last");
+  const replaced = changed(fleet, { 2: empty });
   expect(obstacleTo(remove(0), replaced)).toBeUndefined();
   expect(slotChanges(replaced, replaced.nodes[0]).map(({ after }) => after)).toEqual([0, 16_384]);
 });
@@ -89,14 +89,14 @@ test.each([
 });
 
 test("a takeover is proposed only where an election cannot be won", () => {
-  const modeIn = (site: Site, index: number) => failoverModeFor(site, site.nodes[index]!);
+  const modeIn = (fleet: Fleet, index: number) => failoverModeFor(fleet, fleet.nodes[index]!);
   expect(modeIn(six, 3)).toBe("safe");
   expect(modeIn(changed(six, { 0: failedNode }), 3)).toBe("force");
   expect(modeIn(changed(six, { 0: failedNode, 1: failedNode }), 3)).toBe("takeover");
-  const two = changed(sampleSite({ primaries: 2 }), { 0: failedNode });
+  const two = changed(sampleFleet({ primaries: 2 }), { 0: failedNode });
   expect(modeIn(two, 2)).toBe("takeover");
   expect(modeIn(changed(two, { 3: witness }), 2)).toBe("force");
-  expect(modeIn(changed(sampleSite({ kind: "servers" }), { 0: failedNode }), 1)).toBe("force");
+  expect(modeIn(changed(sampleFleet({ kind: "servers" }), { 0: failedNode }), 1)).toBe("force");
 });
 
 test("a typed address is a host and a port, and never an option", () => {

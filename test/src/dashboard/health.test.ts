@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import { findingsOf, reassuranceOf } from "../../../src/dashboard/health.ts";
-import { changed, failedNode, sampleSite } from "../../support/sample-sites.ts";
+import { changed, failedNode, sampleFleet } from "../../support/sample-fleets.ts";
 
 test("the worst comes first, and 100 nodes give few lines", () => {
   const changes = { 0: { facts: { version: "2" } }, 49: failedNode };
   for (let index = 50; index < 100; index++) changes[index] = failedNode;
-  const findings = findingsOf(changed(sampleSite({ primaries: 50 }), changes));
+  const findings = findingsOf(changed(sampleFleet({ primaries: 50 }), changes));
   expect(findings.map(({ severity, nodes }) => `${severity} ${nodes.length}`)).toEqual([
     "bad 1",
     "warning 50",
@@ -15,17 +15,19 @@ test("the worst comes first, and 100 nodes give few lines", () => {
 });
 
 test("a failure comes before the crowding of voters", () => {
-  const site = changed(sampleSite({ machines: [1, 1, 2, 2, 2, 1] }), { 5: failedNode });
-  expect(findingsOf(site).map(({ kind }) => kind)).toEqual([
+  const fleet = changed(sampleFleet({ machines: [1, 1, 2, 2, 2, 1] }), { 5: failedNode });
+  expect(findingsOf(fleet).map(({ kind }) => kind)).toEqual([
     "failed",
     "crowded-votes",
     "no-replica",
   ]);
 });
 
-test("a site that the user cannot see is not judged", () => {
-  const site = sampleSite();
-  expect(findingsOf({ ...site, nodes: site.nodes.slice(0, 1), missingRight: "INFO" })).toEqual([]);
+test("a fleet that the user cannot see is not judged", () => {
+  const fleet = sampleFleet();
+  expect(findingsOf({ ...fleet, nodes: fleet.nodes.slice(0, 1), missingRight: "INFO" })).toEqual(
+    [],
+  );
 });
 
 test.each([
@@ -35,5 +37,5 @@ test.each([
   [{ kind: "sentinel", primaries: 2 }, "2 monitored primaries are up, and 2 replicas are in sync."],
   [{ kind: "sentinel", primaries: 0 }, "This sentinel monitors nothing yet."],
 ])("why all is well with %j", (shape, text) => {
-  expect(reassuranceOf(sampleSite(shape))).toBe(text);
+  expect(reassuranceOf(sampleFleet(shape))).toBe(text);
 });

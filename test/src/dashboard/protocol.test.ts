@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { decodeReplies } from "../../../src/dashboard/page/data/replies.ts";
-import { wholeSite } from "../../../src/dashboard/protocol.ts";
+import { wholeFleet } from "../../../src/dashboard/protocol.ts";
 import { startDashboard } from "../../support/dashboard.ts";
 
 test("a word has one character for each byte, on the way to the node and back", async () => {
@@ -12,7 +12,7 @@ test("a word has one character for each byte, on the way to the node and back", 
       ["STRLEN", word],
       ["GET", word],
     ];
-    const [result] = await client.call("run", [{ target: wholeSite, commands }]);
+    const [result] = await client.call("run", [{ target: wholeFleet, commands }]);
     expect(decodeReplies(result.replies).map(({ text }) => text)).toEqual(["OK", "256", word]);
   } finally {
     await server.stop();

@@ -2,9 +2,9 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { dataPrimariesOf, obstacleTo, type SlotChange } from "../../action-plans.ts";
+import { type Fleet, replicasOf } from "../../fleet.ts";
 import { counted, countText } from "../../format.ts";
 import type { Action } from "../../protocol.ts";
-import { replicasOf, type Site } from "../../site.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Notice, Table } from "../parts/parts.tsx";
 import { Question } from "../parts/question.tsx";
@@ -21,21 +21,21 @@ interface ActionQuestionProps {
 }
 
 export function ActionQuestion(props: ActionQuestionProps): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const [action, setAction] = useState(props.action);
   const isForm = action.kind === "add-node";
   // An address is judged when it is complete.
-  const obstacle = isForm ? undefined : obstacleTo(action, site);
+  const obstacle = isForm ? undefined : obstacleTo(action, fleet);
   const hindrance = props.isBusy ? "Another action is running. Wait until it has ended." : obstacle;
-  const forecast = obstacle === undefined ? forecastOf(action, site) : undefined;
+  const forecast = obstacle === undefined ? forecastOf(action, fleet) : undefined;
   return (
     <Question
-      {...headingOf(action, site)}
+      {...headingOf(action, fleet)}
       isBlocked={hindrance !== undefined}
       onConfirm={() => props.onStart(action)}
       onClose={props.onClose}
     >
-      {isForm && <AdditionFields site={site} action={action} onChange={setAction} />}
+      {isForm && <AdditionFields fleet={fleet} action={action} onChange={setAction} />}
       {forecast && <p>{forecast.sentences.join(" ")}</p>}
       {forecast?.changes && <Changes changes={forecast.changes} />}
       {forecast?.warnings.map((text) => (
@@ -49,11 +49,11 @@ export function ActionQuestion(props: ActionQuestionProps): JSX.Element {
 }
 
 function AdditionFields(props: {
-  site: Site;
+  fleet: Fleet;
   action: Addition;
   onChange: (action: Addition) => void;
 }): JSX.Element {
-  const { site, action, onChange } = props;
+  const { fleet, action, onChange } = props;
   return (
     <>
       <p class="muted">
@@ -80,9 +80,9 @@ function AdditionFields(props: {
           onChange={(event) => onChange({ ...action, primary: event.currentTarget.value || null })}
         >
           <option value="">New primary</option>
-          {dataPrimariesOf(site).map((node) => (
+          {dataPrimariesOf(fleet).map((node) => (
             <option key={node.address} value={node.address}>
-              Replica of {node.label} (has {counted(replicasOf(site, node).length, "replica")})
+              Replica of {node.label} (has {counted(replicasOf(fleet, node).length, "replica")})
             </option>
           ))}
         </select>

@@ -6,8 +6,8 @@ import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { sentinelCount } from "../../action-plans.ts";
 import { actionCommands } from "../../action-rights.ts";
+import type { Fleet } from "../../fleet.ts";
 import type { Action } from "../../protocol.ts";
-import type { Site } from "../../site.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { ActionQuestion } from "./action-question.tsx";
@@ -19,8 +19,8 @@ import "./actions.css";
 const rightsEveryMs = 30_000;
 
 export function WithActions({ children }: { children: ComponentChildren }): JSX.Element {
-  const { site } = useSurroundings();
-  const { value: kinds = [] } = useLoaded(site.kind, () => allowedKinds(site), rightsEveryMs);
+  const { fleet } = useSurroundings();
+  const { value: kinds = [] } = useLoaded(fleet.kind, () => allowedKinds(fleet), rightsEveryMs);
   const [asked, ask] = useState<Action>();
   const offer = useMemo(() => ({ kinds, ask }), [kinds.join()]);
   const { job, start, stop, dismiss } = useJob(kinds.length > 0);
@@ -40,20 +40,20 @@ export function WithActions({ children }: { children: ComponentChildren }): JSX.
   );
 }
 
-async function allowedKinds(site: Site): Promise<Action["kind"][]> {
-  const table = Object.entries(actionCommands[site.kind]);
+async function allowedKinds(fleet: Fleet): Promise<Action["kind"][]> {
+  const table = Object.entries(actionCommands[fleet.kind]);
   const commands = [...new Set([sentinelCount, ...table.flatMap(([, words]) => words)])];
   const answers = await call("may", commands);
   const allowed = new Set(commands.filter((_, at) => answers[at]));
   const isMonitored =
-    site.kind === "servers" && allowed.has(sentinelCount) && (await hasSentinels(site));
+    fleet.kind === "servers" && allowed.has(sentinelCount) && (await hasSentinels(fleet));
   return table
     .filter(([, needed]) => needed.every((words) => allowed.has(words)))
     .map(([kind]) => kind as Action["kind"])
     .filter((kind) => kind !== "failover" || !isMonitored);
 }
 
-async function hasSentinels({ nodes }: Site): Promise<boolean> {
+async function hasSentinels({ nodes }: Fleet): Promise<boolean> {
   const target = nodes.find(({ isSelf }) => isSelf)?.address ?? "";
   const reply = await command({ target }, sentinelCount).catch(() => undefined);
   return Number(reply?.items[1]?.text) > 0;

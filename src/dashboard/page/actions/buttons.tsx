@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 import { failoverModeFor, isAnswering } from "../../action-plans.ts";
+import type { Fleet, FleetNode } from "../../fleet.ts";
 import type { Action } from "../../protocol.ts";
-import type { Site, SiteNode } from "../../site.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { OfferContext } from "./context.ts";
 
@@ -11,8 +11,8 @@ import { OfferContext } from "./context.ts";
 type Button = readonly [text: string, action: Action, name?: string];
 
 /** Add a node, rebalance, save all. */
-export function SiteActions(): JSX.Element {
-  const { nodes } = useSurroundings().site;
+export function FleetActions(): JSX.Element {
+  const { nodes } = useSurroundings().fleet;
   const saving = nodes.filter(canSave).map(({ address }) => address);
   const buttons: Button[] = [
     ["Add node", { kind: "add-node", address: "", primary: null }],
@@ -23,28 +23,28 @@ export function SiteActions(): JSX.Element {
 }
 
 /** Fail over, save, remove. `isInRow`: quiet buttons for a table, where 100 of these may be. */
-export function NodeActions(props: { node: SiteNode; isInRow?: boolean }): JSX.Element {
-  const { site } = useSurroundings();
-  return <Buttons buttons={buttonsOf(site, props.node)} isQuiet={props.isInRow ?? false} />;
+export function NodeActions(props: { node: FleetNode; isInRow?: boolean }): JSX.Element {
+  const { fleet } = useSurroundings();
+  return <Buttons buttons={buttonsOf(fleet, props.node)} isQuiet={props.isInRow ?? false} />;
 }
 
-function canSave(node: SiteNode): boolean {
+function canSave(node: FleetNode): boolean {
   return isAnswering(node) && !node.isWitness;
 }
 
-function buttonsOf(site: Site, node: SiteNode): Button[] {
+function buttonsOf(fleet: Fleet, node: FleetNode): Button[] {
   const { address, label } = node;
   const buttons: Button[] = [];
-  const group = site.groups.find(({ primary }) => primary === address)?.name;
+  const group = fleet.groups.find(({ primary }) => primary === address)?.name;
   if (group !== undefined)
     buttons.push(["Fail over", { kind: "sentinel-failover", group }, `Fail over ${group}`]);
   if (node.role === "replica" && isAnswering(node)) {
-    const mode = failoverModeFor(site, node);
+    const mode = failoverModeFor(fleet, node);
     const action: Action = { kind: "failover", replica: address, mode };
     buttons.push(["Fail over", action, `Fail over to ${label}`]);
   }
   if (canSave(node)) buttons.push(["Save", { kind: "save", nodes: [address] }, `Save ${label}`]);
-  if (site.nodes.length > 1)
+  if (fleet.nodes.length > 1)
     buttons.push(["Remove", { kind: "remove-node", node: address }, `Remove ${label}`]);
   return buttons;
 }

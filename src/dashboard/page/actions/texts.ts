@@ -1,4 +1,4 @@
-/** What the question before an action says. It follows the site, which may change while the question is open. */
+/** What the question before an action says. It follows the fleet, which may change while the question is open. */
 
 import {
   isAnswering,
@@ -10,10 +10,10 @@ import {
   slotChanges,
 } from "../../action-plans.ts";
 import { namesOf } from "../../findings/finding.ts";
+import { type Fleet, type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../fleet.ts";
 import { bytesText, counted, countText, durationText } from "../../format.ts";
 import { keepingOf } from "../../keeper.ts";
 import type { Action, FailoverMode, Job } from "../../protocol.ts";
-import { nodeAt, replicasOf, type Site, type SiteNode, slotCountOf } from "../../site.ts";
 
 export interface Heading {
   readonly title: string;
@@ -28,9 +28,9 @@ export interface Forecast {
   readonly changes?: readonly SlotChange[];
 }
 
-export function headingOf(action: Action, site: Site): Heading {
+export function headingOf(action: Action, fleet: Fleet): Heading {
   const addresses = nodesIn(action);
-  const label = nodeAt(site, addresses[0] ?? null)?.label ?? addresses[0];
+  const label = nodeAt(fleet, addresses[0] ?? null)?.label ?? addresses[0];
   const calm = (title: string, answer: string): Heading => ({ title, answer, isDangerous: false });
   switch (action.kind) {
     case "failover":
@@ -61,35 +61,35 @@ const keeperWarnings: Partial<Record<Action["kind"], string>> = {
 };
 
 /** Only for an action without an obstacle, or one that adds a node. */
-export function forecastOf(action: Action, site: Site): Forecast {
-  const forecast = ofAction(action, site);
-  const warning = keepingOf(site)?.isActive ? keeperWarnings[action.kind] : undefined;
+export function forecastOf(action: Action, fleet: Fleet): Forecast {
+  const forecast = ofAction(action, fleet);
+  const warning = keepingOf(fleet)?.isActive ? keeperWarnings[action.kind] : undefined;
   return warning ? { ...forecast, warnings: [warning, ...forecast.warnings] } : forecast;
 }
 
-function ofAction(action: Action, site: Site): Forecast {
-  const nodes = nodesIn(action).flatMap((address) => nodeAt(site, address) ?? []);
+function ofAction(action: Action, fleet: Fleet): Forecast {
+  const nodes = nodesIn(action).flatMap((address) => nodeAt(fleet, address) ?? []);
   switch (action.kind) {
     case "failover":
-      return ofFailover(site, nodes[0]!, action.mode);
+      return ofFailover(fleet, nodes[0]!, action.mode);
     case "sentinel-failover":
-      return ofGroup(site, action.group);
+      return ofGroup(fleet, action.group);
     case "add-node":
       return ofAddition(nodes[0]);
     case "remove-node":
-      return ofRemoval(site, nodes[0]!);
+      return ofRemoval(fleet, nodes[0]!);
     case "rebalance":
-      return ofMove(site, slotChanges(site));
+      return ofMove(fleet, slotChanges(fleet));
     case "save":
-      return ofSave(site, nodes);
+      return ofSave(fleet, nodes);
   }
 }
 
-function ofFailover(site: Site, replica: SiteNode, mode: FailoverMode): Forecast {
-  const primary = nodeAt(site, replica.primary)!;
+function ofFailover(fleet: Fleet, replica: FleetNode, mode: FailoverMode): Forecast {
+  const primary = nodeAt(fleet, replica.primary)!;
   const [now, former] = [replica.label, primary.label];
-  const isCluster = site.kind === "cluster";
-  const others = replicasOf(site, primary).filter((node) => node !== replica);
+  const isCluster = fleet.kind === "cluster";
+  const others = replicasOf(fleet, primary).filter((node) => node !== replica);
   const sentences = [
     `${now} becomes the primary${isCluster ? ` of ${counted(slotCountOf(primary), "slot")}` : ""}.`,
   ];
@@ -112,10 +112,10 @@ function ofFailover(site: Site, replica: SiteNode, mode: FailoverMode): Forecast
   return { sentences, warnings };
 }
 
-function ofGroup(site: Site, name: string): Forecast {
-  const { primary } = site.groups.find((group) => group.name === name)!;
-  const former = nodeAt(site, primary)?.label ?? primary;
-  const replicas = site.nodes.filter(({ group, role }) => group === name && role === "replica");
+function ofGroup(fleet: Fleet, name: string): Forecast {
+  const { primary } = fleet.groups.find((group) => group.name === name)!;
+  const former = nodeAt(fleet, primary)?.label ?? primary;
+  const replicas = fleet.nodes.filter(({ group, role }) => group === name && role === "replica");
   const choice = replicas.length > 1 ? `the best of ${namesOf(replicas)}` : namesOf(replicas);
   return {
     sentences: [
@@ -126,7 +126,7 @@ function ofGroup(site: Site, name: string): Forecast {
   };
 }
 
-function ofAddition(primary: SiteNode | undefined): Forecast {
+function ofAddition(primary: FleetNode | undefined): Forecast {
   const size = primary?.facts ? ` (${bytesText(primary.facts.memoryBytes)})` : "";
   const sentence =
     primary === undefined
@@ -135,15 +135,15 @@ function ofAddition(primary: SiteNode | undefined): Forecast {
   return { sentences: [sentence], warnings: [] };
 }
 
-function ofMove(site: Site, changes: readonly SlotChange[], leaving?: SiteNode): Forecast {
+function ofMove(fleet: Fleet, changes: readonly SlotChange[], leaving?: FleetNode): Forecast {
   const givers = changes.filter(({ before, after }) => after < before).map(({ node }) => node);
   const takers = changes.map(({ node }) => node).filter((node) => !givers.includes(node));
   const bytes = movedBytes(changes);
   const size = bytes > 0 ? `, with about ${bytesText(bytes)} of data` : "";
-  const bare = takers.filter((node) => node.slots.length === 0 && !replicasOf(site, node).length);
+  const bare = takers.filter((node) => node.slots.length === 0 && !replicasOf(fleet, node).length);
   const warnings = bare.length === 0 ? [] : [`${namesOf(bare)} will have slots, but no replica.`];
-  const remaining = new Set([...ownersOf(site), ...takers].filter((node) => node !== leaving));
-  if (ownersOf(site).length === 1 && remaining.size > 1)
+  const remaining = new Set([...ownersOf(fleet), ...takers].filter((node) => node !== leaving));
+  if (ownersOf(fleet).length === 1 && remaining.size > 1)
     warnings.push(
       "One primary has all slots now. Afterwards, transactions and scripts with keys of several slots fail on the plain ports, too. Job queues such as Sidekiq need them.",
     );
@@ -154,9 +154,9 @@ function ofMove(site: Site, changes: readonly SlotChange[], leaving?: SiteNode):
   return { sentences, warnings, changes };
 }
 
-function ofRemoval(site: Site, node: SiteNode): Forecast {
+function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
   const { label } = node;
-  const move = node.slots.length > 0 ? ofMove(site, slotChanges(site, node), node) : undefined;
+  const move = node.slots.length > 0 ? ofMove(fleet, slotChanges(fleet, node), node) : undefined;
   const sentences = [...(move?.sentences ?? [])];
   const warnings = [...(move?.warnings ?? [])];
   const then = move === undefined ? "The" : "Then the";
@@ -165,20 +165,21 @@ function ofRemoval(site: Site, node: SiteNode): Forecast {
       ? `${then} other nodes forget ${label}. It keeps running, alone and without data.`
       : `The other nodes forget ${label}. Delete its nodes.conf before it starts again.`,
   );
-  const replicas = replicasOf(site, node);
+  const replicas = replicasOf(fleet, node);
   if (replicas.length > 0)
     sentences.push(`${namesOf(replicas)} will copy and follow another primary.`);
-  const primary = nodeAt(site, node.primary);
-  const spare = primary && replicasOf(site, primary).find((it) => it !== node && isAnswering(it));
+  const primary = nodeAt(fleet, node.primary);
+  const spare = primary && replicasOf(fleet, primary).find((it) => it !== node && isAnswering(it));
   if (primary !== undefined && primary.slots.length > 0 && spare === undefined)
     warnings.push(
       isAnswering(primary)
         ? `${primary.label} is left without a replica. If it fails, its slots stop.`
         : `${primary.label} does not answer, and this may be the last copy of its data. Fail over first.`,
     );
-  const count = ownersOf(site).length - (move?.changes?.filter((it) => it.after === 0).length ?? 0);
+  const count =
+    ownersOf(fleet).length - (move?.changes?.filter((it) => it.after === 0).length ?? 0);
   const gained = move?.changes?.filter(({ before }) => before === 0).length ?? 0;
-  if (move && count + gained === 2 && !site.nodes.some(({ isWitness }) => isWitness))
+  if (move && count + gained === 2 && !fleet.nodes.some(({ isWitness }) => isWitness))
     warnings.push(
       "Two primaries are left. They do not fail over by themselves: one is no majority.",
     );
@@ -187,8 +188,8 @@ function ofRemoval(site: Site, node: SiteNode): Forecast {
   return { ...move, sentences, warnings };
 }
 
-function ofSave(site: Site, nodes: readonly SiteNode[]): Forecast {
-  const [{ label, facts }] = nodes as [SiteNode];
+function ofSave(fleet: Fleet, nodes: readonly FleetNode[]): Forecast {
+  const [{ label, facts }] = nodes as [FleetNode];
   const sentences =
     nodes.length === 1
       ? [`${label} writes a snapshot of its data to its disk, in place of the last one.`]
@@ -199,7 +200,7 @@ function ofSave(site: Site, nodes: readonly SiteNode[]): Forecast {
   if (nodes.length === 1 && facts !== null)
     sentences.push(`It has had ${counted(facts.save.changes, "change")} since then.`);
   sentences.push("Clients keep working meanwhile.");
-  const absent = nodes.length === 1 ? [] : site.nodes.filter((node) => !isAnswering(node));
+  const absent = nodes.length === 1 ? [] : fleet.nodes.filter((node) => !isAnswering(node));
   return { sentences, warnings: absent.length === 0 ? [] : [`Not reached: ${namesOf(absent)}.`] };
 }
 

@@ -18,7 +18,7 @@ export interface FollowedJob {
 }
 
 export function useJob(isWanted: boolean): FollowedJob {
-  const { reloadSite } = useSurroundings();
+  const { reloadFleet } = useSurroundings();
   const [latest, setLatest] = useState<Job | null>(null);
   const [dismissed, setDismissed] = useState(() => sessionStorage.getItem(dismissedKey));
   const isRunning = latest?.state === "running";
@@ -32,7 +32,7 @@ export function useJob(isWanted: boolean): FollowedJob {
     if (answer === undefined) return;
     const { job } = answer;
     if (latest !== null || job === null || job.endedAgoMs < newsMs) setLatest(job);
-    if (isRunning && job?.state !== "running") reloadSite();
+    if (isRunning && job?.state !== "running") reloadFleet();
   }, [answer]);
   return {
     job: latest === null || String(latest.id) === dismissed ? undefined : latest,

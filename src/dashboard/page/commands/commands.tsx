@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import type { SiteNode } from "../../site.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
@@ -16,7 +16,7 @@ import { LogList } from "./log-list.tsx";
 import { kinds, LogReader, orders, thresholdNames } from "./logs.ts";
 import "./commands.css";
 
-/** The node that serves the page passes on all replies, so a larger site is read less often. */
+/** The node that serves the page passes on all replies, so a larger fleet is read less often. */
 const everyMsMin = 3000;
 const everyMsPerNode = 100;
 
@@ -32,7 +32,7 @@ const rights = [
 export function CommandsView(): JSX.Element {
   const { query } = useRoute();
   const inquiry = useInquiry(rights);
-  const servers = useSurroundings().site.nodes.filter(({ role }) => role !== "sentinel");
+  const servers = useSurroundings().fleet.nodes.filter(({ role }) => role !== "sentinel");
   const chosen = query.get("node") ?? "";
   const nodes = servers.filter(({ address }) => chosen === "" || address === chosen);
   const tools = (servers.length > 1 || chosen !== "") && (
@@ -62,7 +62,7 @@ export function CommandsView(): JSX.Element {
 
 interface ListsProps {
   readonly inquiry: Inquiry;
-  readonly nodes: readonly SiteNode[];
+  readonly nodes: readonly FleetNode[];
   readonly query: URLSearchParams;
 }
 

@@ -1,6 +1,6 @@
 /** The most used keys of many nodes as one list. */
 import { fieldsOf } from "../../../resp/reply.ts";
-import type { SiteNode } from "../../site.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
 
 export const hotKeysDirective = "hotkeys-top-k";
@@ -17,11 +17,11 @@ export interface HotKeys {
   /** The most used first. */
   readonly keys: readonly HotKey[];
   /** Nodes that do not have the command. */
-  readonly unable: readonly SiteNode[];
+  readonly unable: readonly FleetNode[];
   readonly gaps: Gaps;
 }
 
-export async function readHotKeys(inquiry: Inquiry, nodes: readonly SiteNode[]): Promise<HotKeys> {
+export async function readHotKeys(inquiry: Inquiry, nodes: readonly FleetNode[]): Promise<HotKeys> {
   const outcomes = await inquiry.ask(nodes.map((node) => [node, [["HOTKEYS", "GET"]]]));
   const keys = outcomes.flatMap((outcome, at) =>
     (isGap(outcome) ? [] : (outcome[0]?.items ?? [])).map(fieldsOf).map((fields) => ({

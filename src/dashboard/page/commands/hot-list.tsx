@@ -3,8 +3,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { namesOf } from "../../findings/finding.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { countText } from "../../format.ts";
-import type { SiteNode } from "../../site.ts";
 import type { Inquiry } from "../data/inquiry.ts";
 import type { Change, Settings } from "../data/setting.ts";
 import { KeyLink } from "../parts/key-link.tsx";
@@ -29,7 +29,7 @@ const needs = "That needs Atoll or Valkey 9.2; the HOTKEYS of Redis is another c
 
 interface HotListProps {
   readonly inquiry: Inquiry;
-  readonly nodes: readonly SiteNode[];
+  readonly nodes: readonly FleetNode[];
   readonly hot: HotKeys;
   readonly settings: Settings;
   readonly onChanged: () => void;
@@ -37,7 +37,7 @@ interface HotListProps {
 
 export function HotList({ inquiry, nodes, hot, settings, onChanged }: HotListProps): JSX.Element {
   const able = nodes.filter((node) => !hot.unable.some(({ address }) => address === node.address));
-  const settingOf = ({ address }: SiteNode): string | undefined =>
+  const settingOf = ({ address }: FleetNode): string | undefined =>
     settings.get(address)?.get(hotKeysDirective);
   const off = able.filter((node) => settingOf(node) === "0");
   const isOn = able.some((node) => Number(settingOf(node)) > 0);

@@ -3,9 +3,9 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { namesOf } from "../../findings/finding.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { counted, countText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
-import type { SiteNode } from "../../site.ts";
 import type { Settings } from "../data/setting.ts";
 import { shown } from "../data/text.ts";
 import { NodeLink } from "../parts/nodes.tsx";
@@ -89,7 +89,7 @@ export function LogList({ logs, settings, kind, order, onChange }: LogListProps)
   );
 }
 
-function Remarks(props: { cutAt: number | undefined; onlySlow: readonly SiteNode[] }) {
+function Remarks(props: { cutAt: number | undefined; onlySlow: readonly FleetNode[] }) {
   const { cutAt, onlySlow } = props;
   if (cutAt === undefined && onlySlow.length === 0) return null;
   return (

@@ -1,8 +1,8 @@
 /** The slow and large commands of many nodes as one list. */
 import type { Reply } from "../../../resp/reply.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { bytesText, microsecondsText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
-import type { SiteNode } from "../../site.ts";
 import { type Gap, type Gaps, type Inquiry, isGap, type Outcome } from "../data/inquiry.ts";
 import type { Settings } from "../data/setting.ts";
 
@@ -34,7 +34,7 @@ export interface Logs {
   readonly entries: readonly Entry[];
   readonly gaps: Gaps;
   /** Nodes that tell only their slow commands. */
-  readonly onlySlow: readonly SiteNode[];
+  readonly onlySlow: readonly FleetNode[];
   /** The number of entries at which a log was cut; undefined if none has that many. */
   readonly cutAt: number | undefined;
 }
@@ -44,7 +44,7 @@ const entriesMax = 1024;
 const countMin = 10;
 const countMax = 256;
 
-type Log = readonly [node: SiteNode, kind: Kind];
+type Log = readonly [node: FleetNode, kind: Kind];
 
 function entryOf([{ address }, kind]: Log, { items }: Reply): Entry {
   const [serial, seconds, amount, words, client, name] = items;
@@ -67,15 +67,15 @@ export class LogReader {
 
   constructor(private readonly inquiry: Inquiry) {}
 
-  async read(nodes: readonly SiteNode[]): Promise<Logs> {
+  async read(nodes: readonly FleetNode[]): Promise<Logs> {
     const count = Math.min(countMax, Math.max(countMin, Math.floor(entriesMax / nodes.length)));
-    const hasAll = (node: SiteNode): boolean => !this.inquiry.obstacle(node, "COMMANDLOG GET");
+    const hasAll = (node: FleetNode): boolean => !this.inquiry.obstacle(node, "COMMANDLOG GET");
     const logs = nodes.flatMap((node) =>
       (hasAll(node) ? kinds : kinds.slice(0, 1)).map((kind): Log => [node, kind]),
     );
     const keyOf = ([{ address }, kind]: Log): string => `${address} ${kind}`;
     const known: typeof this.known = new Map();
-    const gaps = new Map<SiteNode, Gap>();
+    const gaps = new Map<FleetNode, Gap>();
     const take = (log: Log, outcome: Outcome): Entry[] | undefined => {
       if (!isGap(outcome)) return outcome[0]?.items.map((item) => entryOf(log, item)) ?? [];
       // The slow log may still be there.

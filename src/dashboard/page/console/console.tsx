@@ -4,8 +4,8 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CommandHelp, helpOfDocs } from "../../../commands/help.ts";
 import { splitArguments } from "../../../config/quoting.ts";
-import { type Session, type Words, wholeSite } from "../../protocol.ts";
-import { nodeAt, type Site } from "../../site.ts";
+import { type Fleet, nodeAt } from "../../fleet.ts";
+import { type Session, type Words, wholeFleet } from "../../protocol.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { hrefOf, useRoute } from "../data/route.ts";
@@ -32,31 +32,31 @@ interface Place {
 const cluster: Place = {
   key: "cluster",
   label: "cluster",
-  targets: wholeSite,
+  targets: wholeFleet,
   note: "Each command goes to the node that has its keys. For CLUSTER, CONFIG and INFO choose a node.",
 };
 
 /** The targets besides single nodes. */
-function groupsOf({ kind, nodes }: Site): Option[] {
+function groupsOf({ kind, nodes }: Fleet): Option[] {
   const each: Option[] = nodes.length > 1 || kind === "cluster" ? [["each", "Each node"]] : [];
   return kind === "cluster" ? [[cluster.key, "The cluster"], ...each] : each;
 }
 
-function placeOf(site: Site, key: string): Place | undefined {
-  const { kind, nodes } = site;
+function placeOf(fleet: Fleet, key: string): Place | undefined {
+  const { kind, nodes } = fleet;
   if (key === cluster.key && kind === "cluster") return cluster;
   if (key === "each") return { key, label: "each node", targets: nodes.map((it) => it.address) };
-  const node = nodeAt(site, key);
+  const node = nodeAt(fleet, key);
   return node && { key, label: node.label, targets: key };
 }
 
 export function ConsoleView(): JSX.Element {
-  const { session, site } = useSurroundings();
+  const { session, fleet } = useSurroundings();
   const dialogue = dialogues.get(session) ?? new Dialogue();
   dialogues.set(session, dialogue);
-  const self = site.nodes.find(({ isSelf }) => isSelf)?.address ?? "";
-  const key = useRoute().query.get("node") ?? (site.kind === "cluster" ? cluster.key : self);
-  const place = placeOf(site, key);
+  const self = fleet.nodes.find(({ isSelf }) => isSelf)?.address ?? "";
+  const key = useRoute().query.get("node") ?? (fleet.kind === "cluster" ? cluster.key : self);
+  const place = placeOf(fleet, key);
   const choice = (
     <>
       <span class="muted" aria-hidden="true">
@@ -65,8 +65,8 @@ export function ConsoleView(): JSX.Element {
       <NodeSelect
         label="Send to"
         value={key}
-        nodes={site.nodes}
-        others={groupsOf(site)}
+        nodes={fleet.nodes}
+        others={groupsOf(fleet)}
         onChange={(node) => location.assign(hrefOf("console", { node }))}
       />
     </>
@@ -86,10 +86,10 @@ export function ConsoleView(): JSX.Element {
 }
 
 function Terminal({ dialogue, place }: { dialogue: Dialogue; place: Place }): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const { targets } = place;
-  const self = site.nodes.find(({ isSelf }) => isSelf)?.address ?? wholeSite;
-  const source = nodeAt(site, place.key)?.address ?? self;
+  const self = fleet.nodes.find(({ isSelf }) => isSelf)?.address ?? wholeFleet;
+  const source = nodeAt(fleet, place.key)?.address ?? self;
   const commands = useLoaded(source, () => loadHelp(source)).value ?? [];
   const [changes, setChanges] = useState(0);
   const redraw = (): void => setChanges((count) => count + 1);
@@ -160,7 +160,7 @@ async function loadHelp(target: string): Promise<CommandHelp[]> {
 }
 
 function ExchangeLines({ exchange }: { exchange: Exchange }): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   return (
     <div class="console-exchange">
       <pre>
@@ -171,7 +171,7 @@ function ExchangeLines({ exchange }: { exchange: Exchange }): JSX.Element {
         <div key={node} class="console-result">
           {node !== undefined && <NodeLink address={node} />}
           <pre class={isError ? "console-error" : ""}>{text}</pre>
-          {node === undefined && nodeAt(site, owner) && (
+          {node === undefined && nodeAt(fleet, owner) && (
             <a href={hrefOf("console", { node: "cluster" })}>Send to the cluster instead</a>
           )}
         </div>

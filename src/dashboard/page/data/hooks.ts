@@ -1,10 +1,10 @@
-/** How components get data: the session, the site, and anything that is loaded again and again. */
+/** How components get data: the session, the fleet, and anything that is loaded again and again. */
 
 import { createContext } from "preact";
 import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";
+import type { Fleet } from "../../fleet.ts";
 import type { Session } from "../../protocol.ts";
-import type { Site } from "../../site.ts";
 import { NoAnswer } from "./api.ts";
 
 const retryMs = 2000;
@@ -69,8 +69,8 @@ export function useKept<Value>(value: Value | undefined): Value | undefined {
 export interface Surroundings {
   readonly session: Session;
   /** At most a few seconds old, unless the shell says that the node does not answer. */
-  readonly site: Site;
-  reloadSite(): void;
+  readonly fleet: Fleet;
+  reloadFleet(): void;
 }
 
 export const SurroundingsContext = createContext<Surroundings | undefined>(undefined);

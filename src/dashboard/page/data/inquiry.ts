@@ -2,8 +2,8 @@
 
 import type { Reply } from "../../../resp/reply.ts";
 import { namesOf } from "../../findings/finding.ts";
+import type { FleetNode, NodeFacts } from "../../fleet.ts";
 import type { Batch, Words } from "../../protocol.ts";
-import type { NodeFacts, SiteNode } from "../../site.ts";
 import { type Answer, isFailure } from "./api.ts";
 import { shown } from "./text.ts";
 
@@ -33,7 +33,7 @@ function isTooOld({ product, version }: NodeFacts, name: string): boolean {
   return first === null || (major - first[0] || minor - first[1]) < 0;
 }
 
-export function isSilent({ problem, standing }: SiteNode): boolean {
+export function isSilent({ problem, standing }: FleetNode): boolean {
   return problem?.code === "silent" || standing === "failed";
 }
 
@@ -42,7 +42,7 @@ const unknown = (name: string): Gap => ({ code: "unknown", text: `no such comman
 const denied = (name: string): Gap => ({ code: "denied", text: `this user may not run ${name}` });
 
 /** All commands of a request have the same name, which is their first two words. */
-export type Request = readonly [node: SiteNode, commands: readonly Words[]];
+export type Request = readonly [node: FleetNode, commands: readonly Words[]];
 
 export class Inquiry {
   /** Each repetition would be counted in the node's error statistics, or added to its ACL LOG. */
@@ -55,7 +55,7 @@ export class Inquiry {
   ) {}
 
   /** Returns why the node would not be sent this command, as far as that is known. */
-  obstacle(node: SiteNode, name: string): Gap | undefined {
+  obstacle(node: FleetNode, name: string): Gap | undefined {
     if (isSilent(node)) return silent;
     if (node.facts !== null && isTooOld(node.facts, name)) return unknown(name);
     return this.forbidden.includes(name) ? denied(name) : this.refusals.get(keyOf(node, name));
@@ -84,7 +84,7 @@ export function nameOf(commands: readonly Words[]): string {
 }
 
 /** A node that has been upgraded is asked again. */
-function keyOf({ address, facts }: SiteNode, name: string): string {
+function keyOf({ address, facts }: FleetNode, name: string): string {
   return `${address} ${facts?.version} ${name}`;
 }
 
@@ -101,12 +101,12 @@ function outcomeOf(answer: Answer, name: string): Outcome {
   return { code: "failed", text: shown(error).replace(/\.$/, "") };
 }
 
-export type Gaps = readonly (readonly [node: SiteNode, gap: Gap])[];
+export type Gaps = readonly (readonly [node: FleetNode, gap: Gap])[];
 
 /** Returns one sentence for each reason, such as `7001 and 7002: no answer.` */
 export function gapsText(gaps: Gaps): string {
   const reasons = [...new Set(gaps.map(([, { text }]) => text))];
-  const nodesOf = (reason: string): SiteNode[] =>
+  const nodesOf = (reason: string): FleetNode[] =>
     gaps.filter(([, { text }]) => text === reason).map(([node]) => node);
   return reasons.map((reason) => `${namesOf(nodesOf(reason))}: ${reason}.`).join(" ");
 }

@@ -1,6 +1,6 @@
 /** Reads and changes a directive at all nodes that have it. */
 import { fieldsOf } from "../../../resp/reply.ts";
-import type { SiteNode } from "../../site.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { type Gap, gapsText, type Inquiry, isGap, type Request } from "./inquiry.ts";
 
 /** The values by name, for each node that has answered. */
@@ -8,7 +8,7 @@ export type Settings = ReadonlyMap<string, ReadonlyMap<string, string>>;
 
 export async function readSettings(
   inquiry: Inquiry,
-  nodes: readonly SiteNode[],
+  nodes: readonly FleetNode[],
   names: readonly string[],
 ): Promise<Settings> {
   // Redis 6 takes only one name at a time.
@@ -24,16 +24,16 @@ export async function readSettings(
 }
 
 /** Returns the values to try at a node, in order; none if the node shall stay as it is. */
-export type Change = (node: SiteNode, old: string) => readonly string[];
+export type Change = (node: FleetNode, old: string) => readonly string[];
 
 /** Changes all nodes that it can, and then throws if there are others. */
 export async function changeSetting(
   inquiry: Inquiry,
-  nodes: readonly SiteNode[],
+  nodes: readonly FleetNode[],
   name: string,
   change: Change,
 ): Promise<void> {
-  const gaps = new Map<SiteNode, Gap>();
+  const gaps = new Map<FleetNode, Gap>();
   const olds = await inquiry.ask(nodes.map((node) => [node, [["CONFIG", "GET", name]]]));
   let open = nodes.flatMap((node, at) => {
     const outcome = olds[at]!;

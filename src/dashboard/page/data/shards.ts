@@ -1,14 +1,14 @@
 /** How all views order, name and colour nodes. */
 import { lagBytesHigh } from "../../findings/conditions.ts";
 import { isDown, linkStateOf } from "../../findings/finding.ts";
-import { replicasOf, type Site, type SiteNode } from "../../site.ts";
+import { type Fleet, type FleetNode, replicasOf } from "../../fleet.ts";
 import type { Tone } from "../parts/parts.tsx";
 
 /** Of `--series-0` and the following colours. */
 const seriesCount = 8;
 
 export interface Row {
-  readonly node: SiteNode;
+  readonly node: FleetNode;
   /** 0 for a primary, 1 for its replicas, 2 for theirs. */
   readonly depth: number;
   /** The name of a CSS variable; the same for all nodes of a shard. */
@@ -16,32 +16,32 @@ export interface Row {
 }
 
 /** Each primary with its replicas. They are in the order of their slots, which a failover does not change. */
-export function shardsOf(site: Site): Row[][] {
-  const seen = new Set<SiteNode>();
-  const rowsOf = (node: SiteNode, depth: number, colour: string): Row[] => {
+export function shardsOf(fleet: Fleet): Row[][] {
+  const seen = new Set<FleetNode>();
+  const rowsOf = (node: FleetNode, depth: number, colour: string): Row[] => {
     if (seen.has(node)) return [];
     seen.add(node);
-    const replicas = replicasOf(site, node).flatMap((each) => rowsOf(each, depth + 1, colour));
+    const replicas = replicasOf(fleet, node).flatMap((each) => rowsOf(each, depth + 1, colour));
     return [{ node, depth, colour }, ...replicas];
   };
   // Replicas come last, for those whose primary is not known.
-  const rankOf = ({ role, slots }: SiteNode): number =>
+  const rankOf = ({ role, slots }: FleetNode): number =>
     role === "replica" ? 2e5 : (slots[0]?.[0] ?? 1e5);
-  return site.nodes
+  return fleet.nodes
     .filter(({ role }) => role !== "sentinel")
     .sort((left, right) => rankOf(left) - rankOf(right))
     .map((node, index) => {
-      const hasData = site.kind !== "cluster" || node.slots.length > 0;
+      const hasData = fleet.kind !== "cluster" || node.slots.length > 0;
       return rowsOf(node, 0, hasData ? `--series-${index % seriesCount}` : "--muted");
     })
     .filter((rows) => rows.length > 0);
 }
 
-export function roleOf(node: SiteNode): string {
+export function roleOf(node: FleetNode): string {
   return node.isWitness ? "witness" : node.role;
 }
 
-export function stateOf(node: SiteNode): readonly [Tone, string] {
+export function stateOf(node: FleetNode): readonly [Tone, string] {
   const { standing, facts } = node;
   const link = linkStateOf(node);
   if (standing === "joining") return ["neutral", "Joining"];

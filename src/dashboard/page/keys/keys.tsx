@@ -29,18 +29,18 @@ const usualCalls: Calls = { runAll, may: (commands) => call("may", commands) };
 const sentinelCalls: Calls = { runAll, may: async (commands) => commands.map(() => true) };
 
 export function KeysView(): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const given = addressOf(useRoute().query);
-  const address = { ...given, group: given.group ?? site.groups[0]?.name };
-  const place = placeOf(site, address.group);
+  const address = { ...given, group: given.group ?? fleet.groups[0]?.name };
+  const place = placeOf(fleet, address.group);
   if (place !== undefined)
     return <Browser key={`${address.group} ${address.database}`} {...{ address, place }} />;
   return (
     <>
       <ViewTitle title="Keys" tools={<Groups address={address} />} />
       <Empty title="A sentinel has no keys of its own.">
-        {site.missingRight !== null
-          ? `To see the servers that it monitors, the user needs ${site.missingRight}.`
+        {fleet.missingRight !== null
+          ? `To see the servers that it monitors, the user needs ${fleet.missingRight}.`
           : `It monitors no ${address.group === undefined ? "server" : "group of this name"}.`}
       </Empty>
     </>
@@ -70,10 +70,10 @@ function useSearch(store: Store, { pattern, type }: Address, place: Place, round
 }
 
 function Browser({ address, place }: { address: Address; place: Place }): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const { database, key } = address;
   const { target, isReadOnly, missing } = place;
-  const calls = site.kind === "sentinel" ? sentinelCalls : usualCalls;
+  const calls = fleet.kind === "sentinel" ? sentinelCalls : usualCalls;
   const store = useMemo(() => new Store(calls, target, database), [calls, database]);
   store.target = target;
   const [round, setRound] = useState(0);
@@ -83,7 +83,7 @@ function Browser({ address, place }: { address: Address; place: Place }): JSX.El
   const reload = (): void => setRevision((it) => it + 1);
   const desk: Desk = { address, store, search, isReadOnly, revision, reload, open };
   const keyCount = keyCountIn(place, database);
-  const databases = databasesOf(site, place, database);
+  const databases = databasesOf(fleet, place, database);
   const find = (pattern: string): void => {
     if (pattern === address.pattern) setRound(round + 1);
     else go({ ...address, pattern });
@@ -182,7 +182,7 @@ function NewKey({ desk }: { desk: Desk }): JSX.Element | null {
 }
 
 function Groups({ address }: { address: Address }): JSX.Element | null {
-  const { groups } = useSurroundings().site;
+  const { groups } = useSurroundings().fleet;
   if (groups.length === 0) return null;
   return (
     <Select

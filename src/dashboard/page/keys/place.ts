@@ -1,6 +1,7 @@
-/** Decides by the site where the commands for keys go. */
-import { wholeSite } from "../../protocol.ts";
-import { nodeAt, type Site, type SiteNode } from "../../site.ts";
+/** Decides by the fleet where the commands for keys go. */
+
+import { type Fleet, type FleetNode, nodeAt } from "../../fleet.ts";
+import { wholeFleet } from "../../protocol.ts";
 
 export interface Place {
   /** For commands with keys. */
@@ -10,46 +11,46 @@ export interface Place {
   /** The targets of SCAN. */
   readonly sources: readonly string[];
   /** Primaries whose keys cannot be searched now. */
-  readonly missing: readonly SiteNode[];
+  readonly missing: readonly FleetNode[];
   /** The nodes whose keys are searched, as far as the user sees them. */
-  readonly holders: readonly SiteNode[];
+  readonly holders: readonly FleetNode[];
 }
 
-function isLost({ problem, standing }: SiteNode): boolean {
+function isLost({ problem, standing }: FleetNode): boolean {
   return problem !== null || standing === "failed";
 }
 
-function single(target: string, node: SiteNode | undefined, isReadOnly = false): Place {
+function single(target: string, node: FleetNode | undefined, isReadOnly = false): Place {
   return { target, isReadOnly, sources: [target], missing: [], holders: node ? [node] : [] };
 }
 
-/** Follows the chain of replication upwards. After a forced failover, a site can have a second primary. */
-function originOf(site: Site, replica: SiteNode): SiteNode | undefined {
-  let node: SiteNode | undefined = replica;
-  for (let steps = site.nodes.length; steps > 0 && node?.role === "replica"; steps--)
-    node = nodeAt(site, node.primary);
+/** Follows the chain of replication upwards. After a forced failover, a fleet can have a second primary. */
+function originOf(fleet: Fleet, replica: FleetNode): FleetNode | undefined {
+  let node: FleetNode | undefined = replica;
+  for (let steps = fleet.nodes.length; steps > 0 && node?.role === "replica"; steps--)
+    node = nodeAt(fleet, node.primary);
   return node;
 }
 
 /** Returns undefined if a sentinel has no such group. */
-export function placeOf(site: Site, group: string | undefined): Place | undefined {
-  if (site.kind === "sentinel") {
-    const primary = site.groups.find(({ name }) => name === group)?.primary;
-    return primary === undefined ? undefined : single(primary, nodeAt(site, primary));
+export function placeOf(fleet: Fleet, group: string | undefined): Place | undefined {
+  if (fleet.kind === "sentinel") {
+    const primary = fleet.groups.find(({ name }) => name === group)?.primary;
+    return primary === undefined ? undefined : single(primary, nodeAt(fleet, primary));
   }
-  if (site.kind === "servers") {
-    const self = site.nodes.find(({ isSelf }) => isSelf);
-    if (self?.role !== "replica") return single(wholeSite, self);
-    const primary = originOf(site, self);
+  if (fleet.kind === "servers") {
+    const self = fleet.nodes.find(({ isSelf }) => isSelf);
+    if (self?.role !== "replica") return single(wholeFleet, self);
+    const primary = originOf(fleet, self);
     const isUp = primary?.role === "primary" && !isLost(primary);
-    return isUp ? single(primary.address, primary) : single(wholeSite, self, true);
+    return isUp ? single(primary.address, primary) : single(wholeFleet, self, true);
   }
-  const primaries = site.missingRight === null ? site.nodes.filter(({ slots }) => slots[0]) : [];
+  const primaries = fleet.missingRight === null ? fleet.nodes.filter(({ slots }) => slots[0]) : [];
   const missing = primaries.filter(isLost);
   const holders = primaries.filter((node) => !isLost(node));
-  // The scan of the whole site misses no key while slots move, but cannot pass a shard that is down.
-  const sources = missing.length === 0 ? [wholeSite] : holders.map(({ address }) => address);
-  return { target: wholeSite, isReadOnly: false, sources, missing, holders };
+  // The scan of the whole fleet misses no key while slots move, but cannot pass a shard that is down.
+  const sources = missing.length === 0 ? [wholeFleet] : holders.map(({ address }) => address);
+  return { target: wholeFleet, isReadOnly: false, sources, missing, holders };
 }
 
 /** Returns undefined if the user does not see the numbers. */
@@ -60,8 +61,8 @@ export function keyCountIn({ holders }: Place, database: number): number | undef
 }
 
 /** Those that have keys, and outside of a cluster the sixteen that a server has by default. */
-export function databasesOf(site: Site, { holders }: Place, current: number): number[] {
-  const usual = Array.from({ length: site.kind === "cluster" ? 1 : 16 }, (_, at) => at);
+export function databasesOf(fleet: Fleet, { holders }: Place, current: number): number[] {
+  const usual = Array.from({ length: fleet.kind === "cluster" ? 1 : 16 }, (_, at) => at);
   const used = holders.flatMap(({ facts }) => facts?.keys.map(([database]) => database) ?? []);
   return [...new Set([...usual, ...used, current])].sort((a, b) => a - b);
 }

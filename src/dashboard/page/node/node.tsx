@@ -1,8 +1,8 @@
 /** The view of one node. */
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
+import { type FleetNode, nodeAt } from "../../fleet.ts";
 import { durationText } from "../../format.ts";
-import { nodeAt, type SiteNode } from "../../site.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { useRoute } from "../data/route.ts";
@@ -17,10 +17,10 @@ import { NodeTitle, Picker } from "./title.tsx";
 import "./node.css";
 
 export function NodeView(): JSX.Element {
-  const { site, session } = useSurroundings();
+  const { fleet, session } = useSurroundings();
   const { query } = useRoute();
   const address = query.get("address");
-  const node = address === null ? site.nodes.find(({ isSelf }) => isSelf) : nodeAt(site, address);
+  const node = address === null ? fleet.nodes.find(({ isSelf }) => isSelf) : nodeAt(fleet, address);
   const rights = useLoaded("rights", () =>
     call("may", [["INFO"], ["HISTORY", "HOUR"], ["CLIENT", "LIST"]]),
   );
@@ -29,9 +29,9 @@ export function NodeView(): JSX.Element {
       <>
         <ViewTitle title="Unknown node" tools={<Picker address="" />} />
         <Lack title={`No node has the address ${shown(fromTyped(address ?? ""), 80)}.`}>
-          {site.missingRight === null
+          {fleet.missingRight === null
             ? "It may have left, or have a new address."
-            : `This user may not run ${site.missingRight}, and so sees no other nodes.`}
+            : `This user may not run ${fleet.missingRight}, and so sees no other nodes.`}
         </Lack>
       </>
     );
@@ -70,7 +70,7 @@ function Lack({ title, children }: { title: string; children: string }): JSX.Ele
 }
 
 function NodeContent(props: {
-  node: SiteNode;
+  node: FleetNode;
   span: Span;
   mayAsk: boolean;
   mayList: boolean;
@@ -80,7 +80,7 @@ function NodeContent(props: {
   const isDenied = problem?.code === "denied";
   const last = useRef<Watched | undefined>(undefined);
   const read = async (): Promise<Watched | undefined> => {
-    // The site finds out when that changes, without a failed login every time.
+    // The fleet finds out when that changes, without a failed login every time.
     if (isDenied) return undefined;
     const { text } = await command({ target: address }, ["INFO"]);
     last.current = withReading(last.current, parseReading(text, Date.now()));

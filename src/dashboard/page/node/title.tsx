@@ -1,8 +1,8 @@
-/** Which node this is, its place in the site, and the way to the other nodes. */
+/** Which node this is, its place in the fleet, and the way to the other nodes. */
 
 import { Fragment, type JSX } from "preact";
+import { type FleetNode, replicasOf, slotCountOf } from "../../fleet.ts";
 import { bytesText, counted, durationText } from "../../format.ts";
-import { replicasOf, type SiteNode, slotCountOf } from "../../site.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith } from "../data/route.ts";
@@ -10,13 +10,13 @@ import { roleOf, shardsOf } from "../data/shards.ts";
 import { Mark, NodeLink, NodeSelect, StateBadge } from "../parts/nodes.tsx";
 import { ViewTitle } from "../parts/parts.tsx";
 
-export function NodeTitle({ node }: { node: SiteNode }): JSX.Element {
-  const { site } = useSurroundings();
+export function NodeTitle({ node }: { node: FleetNode }): JSX.Element {
+  const { fleet } = useSurroundings();
   const { facts, primary } = node;
-  const colour = shardsOf(site)
+  const colour = shardsOf(fleet)
     .flat()
     .find((row) => row.node === node)?.colour;
-  const replicas = replicasOf(site, node);
+  const replicas = replicasOf(fleet, node);
   const lagBytes = facts?.link?.lagBytes;
   const parts = [
     facts && `${facts.product} ${facts.version}`,
@@ -53,7 +53,7 @@ export function NodeTitle({ node }: { node: SiteNode }): JSX.Element {
         tools={
           <>
             <NodeActions key={node.address} node={node} />
-            {site.nodes.length > 1 && <Picker address={node.address} />}
+            {fleet.nodes.length > 1 && <Picker address={node.address} />}
           </>
         }
       />
@@ -67,7 +67,7 @@ export function Picker({ address }: { address: string }): JSX.Element {
     <NodeSelect
       label="Node"
       value={address}
-      nodes={useSurroundings().site.nodes}
+      nodes={useSurroundings().fleet.nodes}
       onChange={(chosen) => location.assign(hrefWith({ address: chosen }))}
     />
   );

@@ -1,7 +1,7 @@
 /** What has happened lately, as sentences. */
 
 import type { JSX } from "preact";
-import type { SiteEvent } from "../../../resp/history.ts";
+import type { HistoryEvent } from "../../../resp/history.ts";
 import { counted } from "../../format.ts";
 import { call, pollMsMax } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
@@ -56,7 +56,7 @@ export function Events(): JSX.Element {
   );
 }
 
-function describe(event: SiteEvent): readonly [Tone, readonly (JSX.Element | string)[]] {
+function describe(event: HistoryEvent): readonly [Tone, readonly (JSX.Element | string)[]] {
   const node = <NodeLink address={event.node} />;
   const from = event.from === null ? [] : [" from ", <NodeLink key="from" address={event.from} />];
   switch (event.kind) {

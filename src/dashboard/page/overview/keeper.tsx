@@ -40,7 +40,7 @@ export function Keeper({ keeping }: { keeping: Keeping }): JSX.Element {
 
 /** One node would be enough. With all of them, the pause outlives a restart of any box. */
 function Pause({ keeping }: { keeping: Keeping }): JSX.Element | null {
-  const { site, reloadSite } = useSurroundings();
+  const { fleet, reloadFleet } = useSurroundings();
   const inquiry = useInquiry(needed).value;
   const [asked, setAsked] = useState<"Pause" | "Resume">();
   const { nodes } = keeping;
@@ -50,10 +50,10 @@ function Pause({ keeping }: { keeping: Keeping }): JSX.Element | null {
   );
   const deed = nodes.some(pausesKeeper) || keeping.state === "paused" ? "Resume" : "Pause";
   const value = asked === "Pause" ? "yes" : "no";
-  const missed = site.nodes.filter((node) => node.facts === null && !isDown(node));
+  const missed = fleet.nodes.filter((node) => node.facts === null && !isDown(node));
   const close = (): void => {
     setAsked(undefined);
-    reloadSite();
+    reloadFleet();
   };
   return (
     <>

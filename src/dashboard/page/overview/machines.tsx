@@ -2,8 +2,8 @@
 
 import type { JSX } from "preact";
 import { isDown, machinesOf } from "../../findings/finding.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { bytesText, counted } from "../../format.ts";
-import type { SiteNode } from "../../site.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
 import { roleOf, shardsOf } from "../data/shards.ts";
@@ -13,23 +13,23 @@ import { Card } from "../parts/parts.tsx";
 const machinesShownMax = 4;
 
 export function Machines(): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const { query } = useRoute();
   const colours = new Map(
-    shardsOf(site)
+    shardsOf(fleet)
       .flat()
       .map(({ node, colour }) => [node, colour]),
   );
-  const all = machinesOf(site.nodes);
+  const all = machinesOf(fleet.nodes);
   const isCut = all.length > machinesShownMax && query.get("machines") !== "all";
-  const troubled = machinesOf(site.nodes.filter(isDown));
+  const troubled = machinesOf(fleet.nodes.filter(isDown));
   const hosts = isCut ? [...new Set([...troubled, ...all])].slice(0, machinesShownMax) : all;
   const href = hrefWith({ machines: isCut ? "all" : undefined });
   const tools = (
     <>
       <span class="overview-legend muted" aria-hidden="true">
         {["primary", "replica", "witness", "sentinel"]
-          .filter((role) => site.nodes.some((node) => roleOf(node) === role))
+          .filter((role) => fleet.nodes.some((node) => roleOf(node) === role))
           .map((role) => (
             <span key={role}>
               <i class={`node-mark ${role}`} /> {role}
@@ -45,7 +45,7 @@ export function Machines(): JSX.Element {
     <Card title="Machines" tools={tools}>
       <ul class="overview-machines">
         {hosts.map((host) => {
-          const nodes = site.nodes.filter((node) => node.host === host);
+          const nodes = fleet.nodes.filter((node) => node.host === host);
           const memory = nodes.reduce((sum, { facts }) => sum + (facts?.memoryBytes ?? 0), 0);
           return (
             <li key={host}>
@@ -71,7 +71,7 @@ export function Machines(): JSX.Element {
 
 /** `isShort`: the machine is named beside it, so the port is enough. */
 export function Chip(props: {
-  node: SiteNode;
+  node: FleetNode;
   colour?: string | undefined;
   isShort?: boolean;
 }): JSX.Element {

@@ -3,8 +3,8 @@
 import type { JSX } from "preact";
 import { memoryPartHigh, memoryPartOf } from "../../findings/conditions.ts";
 import type { Finding } from "../../findings/finding.ts";
+import { keyCountOf, type NodeFacts, nodeAt, rangesText, slotCountOf } from "../../fleet.ts";
 import { bytesText, counted, countText } from "../../format.ts";
-import { keyCountOf, type NodeFacts, nodeAt, rangesText, slotCountOf } from "../../site.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";
@@ -18,11 +18,11 @@ import { amountText } from "./totals.tsx";
 export const nodesAtAGlanceMax = 12;
 
 export function Nodes({ findings }: { findings: readonly Finding[] }): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const { query } = useRoute();
   const isNarrow = query.get("nodes") === "troubled";
   const troubled = new Set(findings.flatMap((it) => (it.severity === "remark" ? [] : it.nodes)));
-  const shards = shardsOf(site).filter(
+  const shards = shardsOf(fleet).filter(
     (rows) => !isNarrow || rows.some(({ node }) => troubled.has(node.address)),
   );
   const choose = (value: string): void => {
@@ -33,7 +33,7 @@ export function Nodes({ findings }: { findings: readonly Finding[] }): JSX.Eleme
     ["all", "All"],
     ["troubled", `Need attention (${troubled.size})`],
   ] as const;
-  const tools = (isNarrow || site.nodes.length > nodesAtAGlanceMax) && (
+  const tools = (isNarrow || fleet.nodes.length > nodesAtAGlanceMax) && (
     <Choice
       label="Nodes to show"
       value={isNarrow ? "troubled" : "all"}
@@ -53,9 +53,9 @@ export function Nodes({ findings }: { findings: readonly Finding[] }): JSX.Eleme
 }
 
 export function Groups(): JSX.Element {
-  const { site } = useSurroundings();
-  const shards = shardsOf(site);
-  if (site.groups.length === 0) {
+  const { fleet } = useSurroundings();
+  const shards = shardsOf(fleet);
+  if (fleet.groups.length === 0) {
     return (
       <Card title="Groups">
         <Empty title="There are no groups.">
@@ -64,7 +64,7 @@ export function Groups(): JSX.Element {
       </Card>
     );
   }
-  const cards = site.groups.map(({ name, primary, quorum, sentinels, ...group }) => (
+  const cards = fleet.groups.map(({ name, primary, quorum, sentinels, ...group }) => (
     <Card
       key={name}
       title={name}
@@ -75,7 +75,7 @@ export function Groups(): JSX.Element {
       <div class="overview-chips overview-sentinels">
         <span class="muted">Sentinels</span>
         {sentinels
-          .flatMap((it) => nodeAt(site, it) ?? [])
+          .flatMap((it) => nodeAt(fleet, it) ?? [])
           .map((node) => (
             <Chip key={node.address} node={node} />
           ))}
@@ -86,7 +86,7 @@ export function Groups(): JSX.Element {
 }
 
 function Shards(props: { label: string; shards: readonly (readonly Row[])[] }): JSX.Element {
-  const { kind, nodes } = useSurroundings().site;
+  const { kind, nodes } = useSurroundings().fleet;
   const columns = {
     // Elsewhere the label has the machine in it.
     hasMachine: nodes.some(({ label, address, role }) => role !== "sentinel" && label !== address),

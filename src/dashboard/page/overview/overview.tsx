@@ -1,10 +1,10 @@
-/** The first view: is all well, the site in figures, its machines and nodes, and what has happened lately. */
+/** The first view: is all well, the fleet in figures, its machines and nodes, and what has happened lately. */
 import type { JSX } from "preact";
 import { machinesOf } from "../../findings/finding.ts";
+import type { Fleet } from "../../fleet.ts";
 import { findingsOf } from "../../health.ts";
 import { keepingOf } from "../../keeper.ts";
-import type { Site } from "../../site.ts";
-import { SiteActions } from "../actions/buttons.tsx";
+import { FleetActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
 import { MayNot, ViewTitle } from "../parts/parts.tsx";
@@ -17,32 +17,32 @@ import { Verdict } from "./verdict.tsx";
 import "./overview.css";
 
 export function OverviewView(): JSX.Element {
-  const { site } = useSurroundings();
-  if (site.missingRight !== null) return <Forbidden right={site.missingRight} />;
-  const findings = findingsOf(site);
-  const keeping = keepingOf(site);
+  const { fleet } = useSurroundings();
+  if (fleet.missingRight !== null) return <Forbidden right={fleet.missingRight} />;
+  const findings = findingsOf(fleet);
+  const keeping = keepingOf(fleet);
   // Below a long list nobody would find them.
-  const isLong = site.nodes.length > nodesAtAGlanceMax;
+  const isLong = fleet.nodes.length > nodesAtAGlanceMax;
   const pair = (
     <div class="columns overview-pair">
-      {machinesOf(site.nodes).length > 1 && <Machines />}
+      {machinesOf(fleet.nodes).length > 1 && <Machines />}
       <Events />
     </div>
   );
   return (
     <>
-      <ViewTitle title="Overview" note={kindText(site)} tools={<SiteActions />} />
+      <ViewTitle title="Overview" note={kindText(fleet)} tools={<FleetActions />} />
       <Verdict findings={findings} />
       {keeping && <Keeper keeping={keeping} />}
       <Totals />
       {isLong && pair}
-      {site.kind === "sentinel" ? <Groups /> : <Nodes findings={findings} />}
+      {fleet.kind === "sentinel" ? <Groups /> : <Nodes findings={findings} />}
       {!isLong && pair}
     </>
   );
 }
 
-function kindText({ kind, nodes }: Site): string {
+function kindText({ kind, nodes }: Fleet): string {
   if (kind === "servers") return nodes.length === 1 ? "Single server" : "Primary with replicas";
   return kind === "cluster" ? "Cluster" : "Sentinel";
 }

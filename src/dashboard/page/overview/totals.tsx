@@ -1,12 +1,12 @@
-/** The site in figures. Replicas repeat what their primaries hold and do, so only their clients count. */
+/** The fleet in figures. Replicas repeat what their primaries hold and do, so only their clients count. */
 import type { JSX } from "preact";
 import { allSlotCount, isDown, machinesOf, ownersOf, slotSumOf } from "../../findings/finding.ts";
+import { type FleetNode, keyCountOf, type NodeFacts } from "../../fleet.ts";
 import { bytesText, counted, countText, percentText, roughText } from "../../format.ts";
-import { keyCountOf, type NodeFacts, type SiteNode } from "../../site.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Figure } from "../parts/parts.tsx";
 
-function sumOf(nodes: readonly SiteNode[], measure: (facts: NodeFacts) => number): number {
+function sumOf(nodes: readonly FleetNode[], measure: (facts: NodeFacts) => number): number {
   return nodes.reduce((sum, { facts }) => sum + (facts === null ? 0 : measure(facts)), 0);
 }
 
@@ -16,9 +16,9 @@ export function amountText(count: number): string {
 }
 
 export function Totals(): JSX.Element {
-  const { site } = useSurroundings();
-  const { nodes } = site;
-  const owners = ownersOf(site);
+  const { fleet } = useSurroundings();
+  const { nodes } = fleet;
+  const owners = ownersOf(fleet);
   const known = owners.filter(({ facts }) => facts !== null);
   const upCount = nodes.filter((node) => !isDown(node) && node.standing === "up").length;
   const served = slotSumOf(owners.filter((node) => !isDown(node)));
@@ -36,13 +36,13 @@ export function Totals(): JSX.Element {
           on {counted(machinesOf(nodes).length, "machine")}
         </Figure>
       )}
-      {site.kind === "cluster" && (
+      {fleet.kind === "cluster" && (
         <Figure label="Slots served" value={countText(served)}>
           {served === allSlotCount ? "all of them" : `${countText(allSlotCount - served)} are not`}
         </Figure>
       )}
-      {site.kind === "sentinel" && (
-        <Figure label="Groups" value={countText(site.groups.length)}>
+      {fleet.kind === "sentinel" && (
+        <Figure label="Groups" value={countText(fleet.groups.length)}>
           with {counted(servers.length, "server")}
         </Figure>
       )}

@@ -13,7 +13,7 @@ const badges = {
 } as const;
 
 export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const worst = findings.find(({ severity }) => severity !== "remark");
   const tone = worst?.severity ?? "good";
   const sentence = worst?.text ?? "All is well.";
@@ -29,7 +29,7 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
         </svg>
         <h2>{sentence}</h2>
         <p class="muted">
-          <Advice text={worst?.advice ?? reassuranceOf(site)} />
+          <Advice text={worst?.advice ?? reassuranceOf(fleet)} />
         </p>
       </div>
       {others.length > 0 && (

@@ -1,8 +1,8 @@
 /** For the views that ask many nodes: the user's rights, polling, and the notice of missing nodes. */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
+import type { Fleet, FleetNode } from "../../fleet.ts";
 import type { Words } from "../../protocol.ts";
-import type { Site, SiteNode } from "../../site.ts";
 import { call, command, runAll } from "../data/api.ts";
 import { type Loaded, useKept, useLoaded, useSurroundings } from "../data/hooks.ts";
 import { type Gaps, gapsText, Inquiry, isSilent, nameOf } from "../data/inquiry.ts";
@@ -13,11 +13,11 @@ import { Notice } from "./parts.tsx";
  * asked about CONFIG SET, which has a button.
  */
 async function rightsAtServers(
-  site: Site,
+  fleet: Fleet,
   user: string,
   commands: readonly Words[],
 ): Promise<boolean[]> {
-  const server = site.nodes.find(({ role, facts }) => role !== "sentinel" && facts !== null);
+  const server = fleet.nodes.find(({ role, facts }) => role !== "sentinel" && facts !== null);
   const may = async (words: Words): Promise<boolean> => {
     if (nameOf([words]) !== "CONFIG SET") return true;
     if (server === undefined) return false;
@@ -29,10 +29,10 @@ async function rightsAtServers(
 
 /** Returns an inquiry that knows which of these commands the user may run. */
 export function useInquiry(commands: readonly Words[]): Loaded<Inquiry> {
-  const { session, site } = useSurroundings();
+  const { session, fleet } = useSurroundings();
   const loaded = useLoaded("rights", () =>
-    site.kind === "sentinel"
-      ? rightsAtServers(site, session.user, commands)
+    fleet.kind === "sentinel"
+      ? rightsAtServers(fleet, session.user, commands)
       : call("may", commands),
   );
   const rights = loaded.value;
@@ -45,7 +45,7 @@ export function useInquiry(commands: readonly Words[]): Loaded<Inquiry> {
 
 /** Like `useLoaded`, but it loads anew when one of the nodes falls silent or returns, and keeps the value meanwhile. */
 export function usePolled<Value>(
-  nodes: readonly SiteNode[],
+  nodes: readonly FleetNode[],
   load: () => Promise<Value>,
   everyMs: number,
 ): Loaded<Value> {

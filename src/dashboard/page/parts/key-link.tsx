@@ -1,5 +1,5 @@
 import type { JSX } from "preact";
-import { nodeAt } from "../../site.ts";
+import { nodeAt } from "../../fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { shown } from "../data/text.ts";
 import { hrefTo } from "../keys/address.ts";
@@ -7,7 +7,7 @@ import { hrefTo } from "../keys/address.ts";
 /** Leads to a key of this node in the view of keys. */
 export function KeyLink(props: { name: string; database: number; node: string }): JSX.Element {
   const { name, database } = props;
-  const group = nodeAt(useSurroundings().site, props.node)?.group ?? undefined;
+  const group = nodeAt(useSurroundings().fleet, props.node)?.group ?? undefined;
   const href = hrefTo({ group, database, pattern: "", type: "", key: name, find: "" });
   return (
     <a class="mono key-link" href={href}>

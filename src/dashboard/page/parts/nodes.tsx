@@ -1,14 +1,14 @@
 /** A node looks the same in every view: its name, its mark, its state, and its place in a list to choose from. */
 import type { JSX } from "preact";
-import { nodeAt, type SiteNode } from "../../site.ts";
+import { type FleetNode, nodeAt } from "../../fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
 import { roleOf, stateOf } from "../data/shards.ts";
 import { Badge, type Option, Select } from "./parts.tsx";
 
-/** A node that has left the site is only named. */
+/** A node that has left the fleet is only named. */
 export function NodeLink({ address }: { address: string }): JSX.Element {
-  const node = nodeAt(useSurroundings().site, address);
+  const node = nodeAt(useSurroundings().fleet, address);
   if (node === undefined) return <span class="node-name">{address}</span>;
   return (
     <a class="node-name" href={hrefOf("node", { address })} title={address}>
@@ -18,12 +18,12 @@ export function NodeLink({ address }: { address: string }): JSX.Element {
 }
 
 /** Its shape tells the role, and its colour the shard. */
-export function Mark(props: { node: SiteNode; colour: string | undefined }): JSX.Element {
+export function Mark(props: { node: FleetNode; colour: string | undefined }): JSX.Element {
   const { node, colour } = props;
   return <i class={`node-mark ${roleOf(node)}`} style={{ color: colour && `var(${colour})` }} />;
 }
 
-export function StateBadge({ node }: { node: SiteNode }): JSX.Element {
+export function StateBadge({ node }: { node: FleetNode }): JSX.Element {
   const [tone, state] = stateOf(node);
   return <Badge tone={tone}>{state}</Badge>;
 }
@@ -32,12 +32,12 @@ export function StateBadge({ node }: { node: SiteNode }): JSX.Element {
 export function NodeSelect(props: {
   label: string;
   value: string;
-  nodes: readonly SiteNode[];
+  nodes: readonly FleetNode[];
   others?: readonly Option[];
   onChange: (value: string) => void;
 }): JSX.Element {
   const { nodes, others = [], ...rest } = props;
-  const optionOf = (node: SiteNode): Option => {
+  const optionOf = (node: FleetNode): Option => {
     const [tone, state] = stateOf(node);
     const trouble = tone === "good" ? "" : `, ${state.toLowerCase()}`;
     return [node.address, `${node.label} · ${roleOf(node)}${trouble}`];

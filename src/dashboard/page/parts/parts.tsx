@@ -205,7 +205,7 @@ export function Table(props: { label: string; children: ComponentChildren }): JS
 
 /** Counts by the node's clock, which may differ from the browser's. */
 export function Ago({ atMs }: { atMs: number }): JSX.Element {
-  const seconds = (useSurroundings().site.nowMs - atMs) / 1000;
+  const seconds = (useSurroundings().fleet.nowMs - atMs) / 1000;
   const date = new Date(atMs);
   return (
     <time dateTime={date.toJSON()} title={date.toLocaleString()}>

@@ -3,8 +3,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { namesOf } from "../../findings/finding.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { counted } from "../../format.ts";
-import type { SiteNode } from "../../site.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { type Change, changeSetting } from "../data/setting.ts";
 import { Question } from "./question.tsx";
@@ -14,7 +14,7 @@ type Direction = "on" | "off";
 interface SwitchProps {
   readonly inquiry: Inquiry;
   /** Those that can measure it. */
-  readonly nodes: readonly SiteNode[];
+  readonly nodes: readonly FleetNode[];
   /** What is measured, such as `hot keys`. */
   readonly subject: string;
   readonly directive: string;

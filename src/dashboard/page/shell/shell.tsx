@@ -1,4 +1,4 @@
-/** What is around every view: the navigation, the user, and the site, which it keeps up to date. */
+/** What is around every view: the navigation, the user, and the fleet, which it keeps up to date. */
 
 import type { ComponentChildren, ComponentType, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
@@ -18,7 +18,7 @@ import { Empty, Loading, Notice, ViewTitle } from "../parts/parts.tsx";
 import { SlotsView } from "../slots/slots.tsx";
 import { Brand } from "./brand.tsx";
 
-const siteEveryMs = 2000;
+const fleetEveryMs = 2000;
 
 interface View {
   readonly name: ViewName;
@@ -40,8 +40,8 @@ const views: readonly View[] = [
 export function Shell(props: { session: Session; onLogout: () => void }): JSX.Element {
   const { session } = props;
   const route = useRoute();
-  const loaded = useLoaded("site", () => call("site", null, pollMsMax), siteEveryMs);
-  const { value: site, error, reload: reloadSite } = loaded;
+  const loaded = useLoaded("site", () => call("site", null, pollMsMax), fleetEveryMs);
+  const { value: fleet, error, reload: reloadFleet } = loaded;
   const offered = views.filter(({ modes }) => modes?.includes(session.mode) ?? true);
   const view = offered.find(({ name }) => name === route.view);
   const Content = view?.Component ?? NotFound;
@@ -50,7 +50,7 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
     document.title = `${view?.title ?? "Not found"} · Atoll`;
     scrollTo(0, 0);
   }, [view]);
-  const logOut = (): Promise<void> => call("logout", null).then(props.onLogout, reloadSite);
+  const logOut = (): Promise<void> => call("logout", null).then(props.onLogout, reloadFleet);
   return (
     <>
       <header class="top">
@@ -71,7 +71,7 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
         </nav>
         <div class="tools">
           <span class="muted" title={`Atoll ${session.version}`}>
-            {site?.nodes.find(({ isSelf }) => isSelf)?.address}
+            {fleet?.nodes.find(({ isSelf }) => isSelf)?.address}
           </span>
           {session.hasLoggedIn && (
             <>
@@ -86,13 +86,13 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
       <main ref={main} class="view" tabIndex={-1}>
         {error !== undefined && (
           <Notice>
-            {error} {site && "What you see is out of date. "}Trying again…
+            {error} {fleet && "What you see is out of date. "}Trying again…
           </Notice>
         )}
-        {site === undefined ? (
+        {fleet === undefined ? (
           error === undefined && <Loading />
         ) : (
-          <SurroundingsContext.Provider value={{ session, site, reloadSite }}>
+          <SurroundingsContext.Provider value={{ session, fleet, reloadFleet }}>
             <Guarded>
               <WithActions>
                 <Guarded key={route.view}>
@@ -107,15 +107,15 @@ export function Shell(props: { session: Session; onLogout: () => void }): JSX.El
   );
 }
 
-/** A reply that cannot be shown must not take the navigation with it. Each new site brings another attempt. */
+/** A reply that cannot be shown must not take the navigation with it. Each new fleet brings another attempt. */
 function Guarded({ children }: { children: ComponentChildren }): JSX.Element {
   const [error, retry] = useErrorBoundary();
-  const { site } = useSurroundings();
-  const failedWith = useRef(site);
-  if (!error) failedWith.current = site;
+  const { fleet } = useSurroundings();
+  const failedWith = useRef(fleet);
+  if (!error) failedWith.current = fleet;
   useEffect(() => {
-    if (failedWith.current !== site) retry();
-  }, [site]);
+    if (failedWith.current !== fleet) retry();
+  }, [fleet]);
   if (!error) return <>{children}</>;
   return <Notice>This view has failed: {messageOf(error)}. Trying again…</Notice>;
 }

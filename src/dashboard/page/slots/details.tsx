@@ -5,9 +5,9 @@ import { useState } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { allSlotCount } from "../../findings/finding.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { microsecondsText } from "../../format.ts";
 import type { Words } from "../../protocol.ts";
-import type { SiteNode } from "../../site.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { gapsText, type Inquiry, isGap, isSilent } from "../data/inquiry.ts";
 import { fromTyped } from "../data/text.ts";
@@ -20,14 +20,14 @@ import type { SlotUse } from "./usage.ts";
 
 const sampleKeysMax = 6;
 
-async function askOne(inquiry: Inquiry, node: SiteNode, words: Words): Promise<Reply> {
+async function askOne(inquiry: Inquiry, node: FleetNode, words: Words): Promise<Reply> {
   const [outcome = []] = await inquiry.ask([[node, [words]]]);
   if (isGap(outcome)) throw new Error(gapsText([[node, outcome]]));
   return outcome[0]!;
 }
 
 export function Finder(props: { inquiry: Inquiry; onFound: (slot: number) => void }) {
-  const self = useSurroundings().site.nodes.find(({ isSelf }) => isSelf);
+  const self = useSurroundings().fleet.nodes.find(({ isSelf }) => isSelf);
   const [key, setKey] = useState("");
   const [error, setError] = useState<string>();
   if (self === undefined || props.inquiry.obstacle(self, "CLUSTER KEYSLOT")) return null;
@@ -115,7 +115,7 @@ export function Details(props: DetailsProps): JSX.Element {
 
 function SomeKeys(props: {
   inquiry: Inquiry;
-  node: SiteNode;
+  node: FleetNode;
   slot: number;
   count: number | undefined;
 }): JSX.Element | null {

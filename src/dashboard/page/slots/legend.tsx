@@ -2,8 +2,8 @@
 
 import type { JSX } from "preact";
 import { allSlotCount } from "../../findings/finding.ts";
+import { keyCountOf, rangesText, slotCountOf } from "../../fleet.ts";
 import { counted, countText, percentText } from "../../format.ts";
-import { keyCountOf, rangesText, slotCountOf } from "../../site.ts";
 import { isSilent } from "../data/inquiry.ts";
 import { Mark, NodeLink, StateBadge } from "../parts/nodes.tsx";
 import { Badge, Card, Empty, Loading, Meter, Table } from "../parts/parts.tsx";

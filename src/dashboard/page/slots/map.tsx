@@ -53,7 +53,7 @@ export function SlotMap({ picture, selected, onSelect }: MapProps): JSX.Element 
   const grid = useGrid(frame);
   const [hovered, setHovered] = useState<number>();
   const { ownership, scale, only } = picture;
-  // Each survey brings a new site, but mostly the same picture.
+  // Each census brings a new fleet, but mostly the same picture.
   const layout = useMemo(
     () =>
       JSON.stringify([

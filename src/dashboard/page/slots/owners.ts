@@ -1,7 +1,7 @@
-/** Who owns each slot, from the site alone. */
+/** Who owns each slot, from the fleet alone. */
 
 import { allSlotCount } from "../../findings/finding.ts";
-import type { Site } from "../../site.ts";
+import type { Fleet } from "../../fleet.ts";
 import { type Row, shardsOf } from "../data/shards.ts";
 
 export type Owner = Pick<Row, "node" | "colour">;
@@ -15,8 +15,8 @@ export interface Ownership {
   readonly moves: ReadonlyMap<number, string>;
 }
 
-export function ownershipOf(site: Site): Ownership {
-  const owners = shardsOf(site)
+export function ownershipOf(fleet: Fleet): Ownership {
+  const owners = shardsOf(fleet)
     .map(([head]) => head!)
     .filter(({ node }) => node.role === "primary" && node.slots.length > 0);
   const bySlot = new Array<Owner | undefined>(allSlotCount).fill(undefined);
@@ -26,7 +26,7 @@ export function ownershipOf(site: Site): Ownership {
     owners,
     bySlot,
     unownedCount: bySlot.filter((owner) => owner === undefined).length,
-    moves: new Map(site.nodes.flatMap(({ migrating }) => migrating)),
+    moves: new Map(fleet.nodes.flatMap(({ migrating }) => migrating)),
   };
 }
 

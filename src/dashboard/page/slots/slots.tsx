@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { namesOf } from "../../findings/finding.ts";
-import type { SiteNode } from "../../site.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { type Loaded, useSurroundings } from "../data/hooks.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
@@ -41,7 +41,7 @@ const rights = [
 ];
 
 export function SlotsView(): JSX.Element {
-  const { missingRight } = useSurroundings().site;
+  const { missingRight } = useSurroundings().fleet;
   const inquiry = useInquiry(rights);
   if (missingRight === null && inquiry.value !== undefined)
     return <Slots inquiry={inquiry.value} />;
@@ -88,7 +88,7 @@ function useSelection(
   return [ahead ?? inAddress, setAhead];
 }
 
-function paceText(inquiry: Inquiry, owners: readonly SiteNode[], by: Measure): string {
+function paceText(inquiry: Inquiry, owners: readonly FleetNode[], by: Measure): string {
   const everyMs = everyMsOf(owners);
   const usual = `read every ${everyMs / 1000} s`;
   const seldom = owners.filter((node) => !isSilent(node) && inquiry.obstacle(node, statsCommand));
@@ -97,14 +97,14 @@ function paceText(inquiry: Inquiry, owners: readonly SiteNode[], by: Measure): s
 }
 
 function Slots({ inquiry }: { inquiry: Inquiry }): JSX.Element {
-  const { site } = useSurroundings();
+  const { fleet } = useSurroundings();
   const { query } = useRoute();
   const by = (["keys", "traffic"] as const).find((name) => name === query.get("by"));
   const settled = slotOf(query.get("slot"));
   const [selected, select] = useSelection(settled, (slot) => hrefWith({ slot: slot?.toString() }));
   const panel = useRef<HTMLDivElement>(null);
 
-  const ownership = useMemo(() => ownershipOf(site), [site]);
+  const ownership = useMemo(() => ownershipOf(fleet), [fleet]);
   const showsRates = by === "traffic" || settled !== undefined;
   const { value: usage, error, reload } = useUsage(inquiry, ownership, showsRates);
   const scale = useMemo(() => scaleOf(usage?.slots ?? [], by ?? "keys"), [usage, by]);

@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { namesOf } from "../../findings/finding.ts";
-import type { SiteNode } from "../../site.ts";
+import type { FleetNode } from "../../fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { type Inquiry, isSilent } from "../data/inquiry.ts";
 import { Switch } from "../parts/switch.tsx";
@@ -15,13 +15,13 @@ const texts = {
 
 interface TrafficProps {
   readonly inquiry: Inquiry;
-  readonly owners: readonly SiteNode[];
+  readonly owners: readonly FleetNode[];
   readonly usage: Usage;
   readonly onChanged: () => void;
 }
 
 export function TrafficState({ inquiry, owners, usage, onChanged }: TrafficProps): JSX.Element {
-  const having = (code: string | undefined): SiteNode[] =>
+  const having = (code: string | undefined): FleetNode[] =>
     owners.filter((node) => inquiry.obstacle(node, statsCommand)?.code === code);
   const addressesOf = (isOn: boolean): Set<string | undefined> =>
     new Set(usage.slots.filter((use) => use && !use.total !== isOn).map((use) => use?.owner));
@@ -30,7 +30,7 @@ export function TrafficState({ inquiry, owners, usage, onChanged }: TrafficProps
   const isOn = onAddresses.size > 0;
   const [unable, denied] = [having("unknown"), having("denied")];
   // Replicas are included, so that a failover does not end it.
-  const nodes = useSurroundings().site.nodes.filter(
+  const nodes = useSurroundings().fleet.nodes.filter(
     (node) => isSilent(node) || inquiry.obstacle(node, statsCommand) === undefined,
   );
   return (

@@ -2,8 +2,8 @@
 
 import type { Reply } from "../../../resp/reply.ts";
 import { allSlotCount } from "../../findings/finding.ts";
+import { type FleetNode, slotCountOf } from "../../fleet.ts";
 import type { Words } from "../../protocol.ts";
-import { type SiteNode, slotCountOf } from "../../site.ts";
 import { type Gap, type Gaps, type Inquiry, isGap } from "../data/inquiry.ts";
 import type { Change } from "../data/setting.ts";
 
@@ -22,7 +22,7 @@ const secondSpanMs = 2000;
 const spanMsMin = 500;
 
 /** A reading costs an owner some microseconds for each slot, so those with many slots are read less often. */
-export function everyMsOf(owners: readonly SiteNode[]): number {
+export function everyMsOf(owners: readonly FleetNode[]): number {
   return 15_000 * Math.ceil(Math.max(1, ...owners.map(slotCountOf)) / 3000);
 }
 
@@ -55,7 +55,7 @@ export function amountOf(use: SlotUse | undefined, measure: Measure): number | u
   return measure === "keys" ? use?.keys : use?.rate && use.rate.bytesIn + use.rate.bytesOut;
 }
 
-function piecesOf({ slots }: SiteNode): number[][] {
+function piecesOf({ slots }: FleetNode): number[][] {
   const all = slots
     .toSorted(([left], [right]) => left - right)
     .flatMap(([first, last]) => Array.from({ length: last - first + 1 }, (_, at) => first + at));
@@ -130,12 +130,12 @@ export class UsageReader {
     private readonly nowMs: () => number,
   ) {}
 
-  async read(owners: readonly SiteNode[]): Promise<Usage> {
+  async read(owners: readonly FleetNode[]): Promise<Usage> {
     const { inquiry, last } = this;
     const slots = new Array<SlotUse | undefined>(allSlotCount).fill(undefined);
-    const gaps = new Map<SiteNode, Gap>();
-    const hasStats = (node: SiteNode): boolean => !inquiry.obstacle(node, statsCommand);
-    const isCounted = (node: SiteNode, slot: number): boolean =>
+    const gaps = new Map<FleetNode, Gap>();
+    const hasStats = (node: FleetNode): boolean => !inquiry.obstacle(node, statsCommand);
+    const isCounted = (node: FleetNode, slot: number): boolean =>
       last[slot]?.owner === node.address && this.nowMs() - last[slot].atMs < countEveryMs;
     let open = owners.map((node) => ({ node, pieces: piecesOf(node) }));
     open = open.filter(({ node, pieces }) => {

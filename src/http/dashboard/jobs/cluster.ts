@@ -1,23 +1,23 @@
 /** The actions on a cluster. Each returns the sentence that says what has happened. */
 import { isAnswering, typedAddress } from "../../../dashboard/action-plans.ts";
+import { type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../dashboard/fleet.ts";
 import { counted } from "../../../dashboard/format.ts";
 import type { FailoverMode } from "../../../dashboard/protocol.ts";
-import { nodeAt, replicasOf, type SiteNode, slotCountOf } from "../../../dashboard/site.ts";
 import { runTool } from "./tool.ts";
 import { JobFailure, type Work } from "./work.ts";
 
 export async function failOverInCluster(
   work: Work,
-  replica: SiteNode,
+  replica: FleetNode,
   mode: FailoverMode,
 ): Promise<string> {
-  const primary = nodeAt(work.site, replica.primary)!;
+  const primary = nodeAt(work.fleet, replica.primary)!;
   work.summary = `${replica.label} is taking over from ${primary.label}.`;
   await runTool(work, "failover", replica.address, ...(mode === "safe" ? [] : [`--${mode}`]));
   return `${replica.label} is now the primary of ${counted(slotCountOf(primary), "slot")}, in place of ${primary.label}.`;
 }
 
-export async function addNode(work: Work, typed: string, primary?: SiteNode): Promise<string> {
+export async function addNode(work: Work, typed: string, primary?: FleetNode): Promise<string> {
   const address = typedAddress(typed)!;
   work.summary = `Adding ${address}.`;
   // A node without a password would take the tool for a local client, wherever the visitor is.
@@ -37,13 +37,13 @@ export async function rebalance(work: Work): Promise<string> {
   return `${counted(work.progress?.total ?? 0, "slot")} have moved. Each primary has its share.`;
 }
 
-export async function removeNode(work: Work, node: SiteNode): Promise<string> {
+export async function removeNode(work: Work, node: FleetNode): Promise<string> {
   const from = entrance(work, node);
   if (node.slots.length > 0) {
     work.summary = `Moving the slots of ${node.label} to the other primaries.`;
     await runTool(work, "rebalance", from, "--use-empty-primaries", "--weight", `${node.id}=0`);
     // Without slots it may have become a replica. One that is loading would pass for dead, and not be reset.
-    for (const { address } of [node, ...replicasOf(work.site, node)].filter(isAnswering)) {
+    for (const { address } of [node, ...replicasOf(work.fleet, node)].filter(isAnswering)) {
       const state = (): Promise<unknown> =>
         work.tryAsk(address, ["CLUSTER", "NODES"]).then((reply) => reply?.text.split(" ", 1)[0]);
       await work.until(async () => (await state()) !== "LOADING");
@@ -60,8 +60,8 @@ export async function removeNode(work: Work, node: SiteNode): Promise<string> {
 }
 
 /** Returns the address of the node at which the tool learns of the others. */
-function entrance({ site, visitor }: Work, leaving?: SiteNode): string {
+function entrance({ fleet, visitor }: Work, leaving?: FleetNode): string {
   if (!leaving?.isSelf) return visitor.ownAddress;
-  const others = site.nodes.filter((node) => node !== leaving && isAnswering(node));
+  const others = fleet.nodes.filter((node) => node !== leaving && isAnswering(node));
   return (others.find(({ slots }) => slots.length > 0) ?? others[0] ?? leaving).address;
 }

@@ -2,22 +2,22 @@
 import { toByteText } from "../../../base/bytes.ts";
 import { jobCatchUpMsMax, jobSentinelMsMax } from "../../../base/limits.ts";
 import { isAnswering } from "../../../dashboard/action-plans.ts";
-import { nodeAt, replicasOf, type SiteNode } from "../../../dashboard/site.ts";
+import { type FleetNode, nodeAt, replicasOf } from "../../../dashboard/fleet.ts";
 import { infoText } from "../../../resp/info-fields.ts";
-import { isLocal, placeOf, portOf } from "../survey/round.ts";
+import { isLocal, placeOf, portOf } from "../census/round.ts";
 import { JobFailure, type Work } from "./work.ts";
 
 export async function failOverServers(
   work: Work,
-  replica: SiteNode,
+  replica: FleetNode,
   isForced: boolean,
 ): Promise<string> {
-  const primary = nodeAt(work.site, replica.primary)!;
+  const primary = nodeAt(work.fleet, replica.primary)!;
   work.summary = `${replica.label} is taking over from ${primary.label}.`;
   if (isForced) await work.ask(replica, "REPLICAOF", "NO", "ONE");
   else await handOver(work, primary, replica);
   const behind: string[] = [];
-  for (const other of replicasOf(work.site, primary)) {
+  for (const other of replicasOf(work.fleet, primary)) {
     if (other !== replica && !(await redirect(work, other, replica))) behind.push(other.label);
   }
   const former = isForced
@@ -27,7 +27,7 @@ export async function failOverServers(
   return `${replica.label} is the primary now. ${former}${rest}`;
 }
 
-async function handOver(work: Work, primary: SiteNode, replica: SiteNode): Promise<void> {
+async function handOver(work: Work, primary: FleetNode, replica: FleetNode): Promise<void> {
   const info = async (): Promise<string> => (await work.ask(primary, "INFO", "replication")).text;
   // FAILOVER takes the address by which the primary knows the replica.
   const port = portOf(replica);
@@ -50,7 +50,7 @@ async function handOver(work: Work, primary: SiteNode, replica: SiteNode): Promi
 }
 
 /** Returns false if the replica keeps its primary. */
-async function redirect(work: Work, replica: SiteNode, primary: SiteNode): Promise<boolean> {
+async function redirect(work: Work, replica: FleetNode, primary: FleetNode): Promise<boolean> {
   // On another machine, 127.0.0.1 would mean that machine.
   if (!isAnswering(replica) || (isLocal(primary.host) && !isLocal(replica.host))) return false;
   const reply = await work.tryAsk(replica.address, ["REPLICAOF", primary.host, portOf(primary)]);
@@ -75,5 +75,5 @@ export async function failOverGroup(work: Work, group: string): Promise<string> 
   const { address } = await look();
   if (address === before.address)
     throw new JobFailure(`The sentinel has given up: no replica of ${group} has taken over.`);
-  return `${nodeAt(work.site, address)?.label ?? address} is now the primary of ${group}.`;
+  return `${nodeAt(work.fleet, address)?.label ?? address} is now the primary of ${group}.`;
 }

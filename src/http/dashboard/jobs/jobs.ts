@@ -10,11 +10,11 @@ import {
 import { logText, printableUnicode } from "../../../base/printable.ts";
 import { nodesIn, obstacleTo, sentinelCount } from "../../../dashboard/action-plans.ts";
 import { actionCommands, rightName } from "../../../dashboard/action-rights.ts";
+import { type Fleet, nodeAt } from "../../../dashboard/fleet.ts";
 import { durationText } from "../../../dashboard/format.ts";
 import type { Action, Job } from "../../../dashboard/protocol.ts";
-import { nodeAt, type Site } from "../../../dashboard/site.ts";
 import type { BareNode } from "../../../node/bare-node.ts";
-import type { Survey } from "../survey/survey.ts";
+import type { Census } from "../census/census.ts";
 import { CallRefusal, type Visitor } from "../visitor.ts";
 import { addNode, failOverInCluster, rebalance, removeNode } from "./cluster.ts";
 import { failOverGroup, failOverServers } from "./failover.ts";
@@ -23,11 +23,11 @@ import { JobFailure, Work, type WorkModules } from "./work.ts";
 
 export interface JobsModules extends WorkModules {
   readonly node: Pick<BareNode, "clock" | "system" | "log">;
-  readonly survey: Pick<Survey, "site">;
+  readonly census: Pick<Census, "fleet">;
 }
 
 interface Entry extends Pick<Job, "id" | "action" | "user"> {
-  readonly siteKind: Site["kind"];
+  readonly fleetKind: Fleet["kind"];
   readonly startedMs: number;
   /** By a user. */
   isStopped?: boolean;
@@ -43,22 +43,22 @@ export class Jobs {
 
   /** `peer` is the visitor's address, for the log. Throws a `CallRefusal` if the job does not begin. */
   async start(visitor: Visitor, action: Action, peer: string): Promise<Job> {
-    const { survey, node } = this.modules;
-    const site = await survey.site(visitor);
-    const lack = lackOf(visitor, site.kind, action);
+    const { census, node } = this.modules;
+    const fleet = await census.fleet(visitor);
+    const lack = lackOf(visitor, fleet.kind, action);
     if (lack !== undefined) throw lack;
-    if (action.kind === "failover" && site.kind === "servers" && (await isMonitored(visitor)))
+    if (action.kind === "failover" && fleet.kind === "servers" && (await isMonitored(visitor)))
       throw new CallRefusal(409, "Sentinels manage these servers. Let a sentinel fail over.");
     // Only now, so that nothing is awaited between this check and the start.
     if (this.last?.work !== undefined)
       throw new CallRefusal(409, "Another action is running. Wait until it has ended.");
-    const obstacle = obstacleTo(action, site);
+    const obstacle = obstacleTo(action, fleet);
     if (obstacle !== undefined) throw new CallRefusal(409, obstacle);
-    const work = new Work(site, visitor, this.modules);
+    const work = new Work(fleet, visitor, this.modules);
     // The time keeps it different from those before a restart.
     const id = Math.max(Math.floor(node.clock.nowMs()), (this.last?.id ?? 0) + 1);
     const { user } = visitor;
-    this.last = { id, action, user, siteKind: site.kind, startedMs: work.nowMs, work };
+    this.last = { id, action, user, fleetKind: fleet.kind, startedMs: work.nowMs, work };
     this.log(
       "notice",
       `${callerText(visitor, peer)} starts ${JSON.stringify(action).slice(0, jobLineLengthMax)}`,
@@ -69,7 +69,7 @@ export class Jobs {
 
   job(visitor: Visitor): Job | null {
     const { last } = this;
-    const isShown = last !== undefined && !lackOf(visitor, last.siteKind, last.action);
+    const isShown = last !== undefined && !lackOf(visitor, last.fleetKind, last.action);
     return isShown ? this.describe(last) : null;
   }
 
@@ -127,7 +127,7 @@ function callerText({ user }: Visitor, peer: string): string {
   return `user '${printableUnicode(user)}' at ${peer}`;
 }
 
-function lackOf(visitor: Visitor, kind: Site["kind"], action: Action): CallRefusal | undefined {
+function lackOf(visitor: Visitor, kind: Fleet["kind"], action: Action): CallRefusal | undefined {
   const commands = actionCommands[kind][action.kind];
   if (commands === undefined) return new CallRefusal(400, "This site has no such action.");
   const missing = commands.filter((command) => !visitor.may(command)).map(rightName);
@@ -142,11 +142,11 @@ async function isMonitored(visitor: Visitor): Promise<boolean> {
 }
 
 async function perform(action: Action, work: Work): Promise<string> {
-  const { site } = work;
-  const nodes = [...new Set(nodesIn(action))].map((address) => nodeAt(site, address)!);
+  const { fleet } = work;
+  const nodes = [...new Set(nodesIn(action))].map((address) => nodeAt(fleet, address)!);
   switch (action.kind) {
     case "failover":
-      return site.kind === "cluster"
+      return fleet.kind === "cluster"
         ? failOverInCluster(work, nodes[0]!, action.mode)
         : failOverServers(work, nodes[0]!, action.mode !== "safe");
     case "sentinel-failover":

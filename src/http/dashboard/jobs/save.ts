@@ -1,7 +1,7 @@
 /** Saves nodes with BGSAVE, and waits for the results. */
 import { isAnswering } from "../../../dashboard/action-plans.ts";
+import type { FleetNode } from "../../../dashboard/fleet.ts";
 import { counted } from "../../../dashboard/format.ts";
-import type { SiteNode } from "../../../dashboard/site.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { failureOf, JobFailure, type Work } from "./work.ts";
 
@@ -9,13 +9,13 @@ import { failureOf, JobFailure, type Work } from "./work.ts";
 const isBusy = /already in progress|Another child process|Background append only/i;
 
 /** The nodes of a machine save one after the other, because they share its disk and its memory. */
-export async function save(work: Work, nodes: readonly SiteNode[]): Promise<string> {
+export async function save(work: Work, nodes: readonly FleetNode[]): Promise<string> {
   const total = nodes.length;
   const what = total === 1 ? nodes[0]!.label : counted(total, "node");
   const failures: string[] = [];
   let done = 0;
   work.summary = `Saving ${what}.`;
-  const saveInTurn = async (ofMachine: readonly SiteNode[]): Promise<void> => {
+  const saveInTurn = async (ofMachine: readonly FleetNode[]): Promise<void> => {
     for (const node of ofMachine) {
       if (work.stopReason !== undefined) return;
       if (total > 1) work.advance({ done, total, unit: "nodes" });
@@ -37,8 +37,8 @@ export async function save(work: Work, nodes: readonly SiteNode[]): Promise<stri
   throw new JobFailure(`${work.stopReason ?? failures[0]}${others}`);
 }
 
-async function saveOne(work: Work, node: SiteNode): Promise<void> {
-  // The address of a node that the survey could not ask may lead elsewhere.
+async function saveOne(work: Work, node: FleetNode): Promise<void> {
+  // The address of a node that the census could not ask may lead elsewhere.
   if (!isAnswering(node)) throw failureOf(node, "BGSAVE", undefined);
   const begin = async (): Promise<boolean> => {
     const reply = await work.tryAsk(node.address, ["BGSAVE"]);
@@ -57,7 +57,7 @@ async function saveOne(work: Work, node: SiteNode): Promise<void> {
   if (infoText(info, "rdb_last_bgsave_status") !== "ok") throw writeFailure(node);
 }
 
-function writeFailure({ label }: SiteNode): JobFailure {
+function writeFailure({ label }: FleetNode): JobFailure {
   return new JobFailure(
     `${label} could not write its snapshot. Check its disk and its directory; its log names the cause.`,
   );

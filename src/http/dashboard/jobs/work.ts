@@ -1,8 +1,8 @@
 /** What an action works with while it runs, and where it reports how far it is. */
 import { jobLineLengthMax, jobLinesMax, jobPollMs, jobStallMsMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
+import type { Fleet, FleetNode } from "../../../dashboard/fleet.ts";
 import type { Job, Words } from "../../../dashboard/protocol.ts";
-import type { Site, SiteNode } from "../../../dashboard/site.ts";
 import type { RunningTool } from "../../../io/process/own-tool.ts";
 import type { BareNode } from "../../../node/bare-node.ts";
 import type { Reply } from "../../../resp/reply.ts";
@@ -29,7 +29,7 @@ export class Work {
   private advancedMs: number;
 
   constructor(
-    readonly site: Site,
+    readonly fleet: Fleet,
     readonly visitor: Visitor,
     readonly modules: WorkModules,
   ) {
@@ -68,7 +68,7 @@ export class Work {
   }
 
   /** An error reply or silence ends the job. */
-  async ask(node: Pick<SiteNode, "address" | "label">, ...words: string[]): Promise<Reply> {
+  async ask(node: Pick<FleetNode, "address" | "label">, ...words: string[]): Promise<Reply> {
     const reply = await this.tryAsk(node.address, words);
     if (reply !== undefined && reply.type !== "error") return reply;
     throw failureOf(node, words[0]!, reply);
@@ -87,7 +87,7 @@ export class Work {
 }
 
 export function failureOf(
-  { label }: Pick<SiteNode, "label">,
+  { label }: Pick<FleetNode, "label">,
   command: string,
   reply: Reply | undefined,
 ): JobFailure {

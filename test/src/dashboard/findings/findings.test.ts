@@ -1,24 +1,24 @@
 import { expect, test } from "bun:test";
 import { shareText } from "../../../../src/dashboard/findings/finding.ts";
+import type { Fleet } from "../../../../src/dashboard/fleet.ts";
 import { findingsOf } from "../../../../src/dashboard/health.ts";
-import type { Site } from "../../../../src/dashboard/site.ts";
 import {
   changed,
   failedNode,
   keeperSays,
   kept,
   sampleFacts,
-  sampleSite,
+  sampleFleet,
   silentNode,
-} from "../../../support/sample-sites.ts";
+} from "../../../support/sample-fleets.ts";
 
-const six = sampleSite();
-const pair = sampleSite({ kind: "servers" });
-const single = sampleSite({ kind: "servers", replicas: 0 });
-const watched = sampleSite({ kind: "sentinel" });
-const shard = sampleSite({ primaries: 1, replicas: 2 });
-const withCluster = (site, state) => ({ ...site, cluster: { ...site.cluster, ...state } });
-const withGroup = (site, more) => ({ ...site, groups: [{ ...site.groups[0], ...more }] });
+const six = sampleFleet();
+const pair = sampleFleet({ kind: "servers" });
+const single = sampleFleet({ kind: "servers", replicas: 0 });
+const watched = sampleFleet({ kind: "sentinel" });
+const shard = sampleFleet({ primaries: 1, replicas: 2 });
+const withCluster = (fleet, state) => ({ ...fleet, cluster: { ...fleet.cluster, ...state } });
+const withGroup = (fleet, more) => ({ ...fleet, groups: [{ ...fleet.groups[0], ...more }] });
 const empty = { role: "primary", primary: null, facts: { link: null } };
 const witness = { ...empty, isWitness: true };
 const link = (state, lagBytes = null) => ({ facts: { link: { state, lagBytes } } });
@@ -26,16 +26,16 @@ const memory = (part, evicts = false) => ({
   facts: { memoryBytes: part, ceilingBytes: 100, evicts },
 });
 const save = (more) => ({ facts: { save: { ...sampleFacts().save, ...more } } });
-const seven = sampleSite({ replicas: 4 });
-const boxes = sampleSite({ machines: [1, 2, 3, 2, 3, 1] });
+const seven = sampleFleet({ replicas: 4 });
+const boxes = sampleFleet({ machines: [1, 2, 3, 2, 3, 1] });
 const uneven = changed(boxes, { 0: { slots: [[0, 99]] }, 1: { slots: [[100, 10_922]] } });
 
-/** The site, the kinds of its findings in their order, and the first one's severity and text. */
-const cases: Record<string, [Site, string, string?]> = {
+/** The fleet, the kinds of its findings in their order, and the first one's severity and text. */
+const cases: Record<string, [Fleet, string, string?]> = {
   "six machines": [six, ""],
-  "three machines, crosswise": [sampleSite({ machines: [1, 2, 3, 2, 3, 1] }), ""],
+  "three machines, crosswise": [sampleFleet({ machines: [1, 2, 3, 2, 3, 1] }), ""],
   "one machine": [
-    sampleSite({ machines: [1, 1, 1, 1, 1, 1] }),
+    sampleFleet({ machines: [1, 1, 1, 1, 1, 1] }),
     "one-machine",
     "remark: All 6 nodes run on one machine.",
   ],
@@ -59,26 +59,26 @@ const cases: Record<string, [Site, string, string?]> = {
     "warning: The box process on 10.0.0.1 is silent: if a node there ends, nothing starts it again.",
   ],
   "a single server": [single, ""],
-  "a cluster of one": [sampleSite({ primaries: 1, replicas: 0 }), ""],
+  "a cluster of one": [sampleFleet({ primaries: 1, replicas: 0 }), ""],
   "a primary with a replica": [pair, ""],
   "a sentinel": [watched, ""],
   "no replica": [
-    sampleSite({ replicas: 2 }),
+    sampleFleet({ replicas: 2 }),
     "no-replica",
     "warning: 7002 has no replica: a failure of this machine stops a third of the keys.",
   ],
   "no replicas at all": [
-    sampleSite({ primaries: 100, replicas: 0 }),
+    sampleFleet({ primaries: 100, replicas: 0 }),
     "no-replica",
     "warning: 7000, 7001 and 98 more have no replica: a failure of one machine can stop 1 % of the keys.",
   ],
   "a replica beside its primary": [
-    sampleSite({ machines: [1, 2, 3, 1, 3, 2] }),
+    sampleFleet({ machines: [1, 2, 3, 1, 3, 2] }),
     "replica-beside",
     "warning: 7000 has its replica on its own machine: a failure there takes both.",
   ],
   "two machines": [
-    sampleSite({ machines: [1, 1, 2, 2, 2, 1] }),
+    sampleFleet({ machines: [1, 1, 2, 2, 2, 1] }),
     "crowded-votes",
     "warning: 10.0.0.1 has 2 of the 3 voters: if that machine fails, nothing fails over.",
   ],
@@ -115,11 +115,11 @@ const cases: Record<string, [Site, string, string?]> = {
     "bad: 1 slot has no owner: that stops a few keys.",
   ],
   "no slots": [
-    changed(sampleSite({ primaries: 1, replicas: 0 }), { 0: { slots: [] } }),
+    changed(sampleFleet({ primaries: 1, replicas: 0 }), { 0: { slots: [] } }),
     "no-slots",
   ],
   "loading, before it knows its slots": [
-    changed(sampleSite({ primaries: 1, replicas: 0 }), {
+    changed(sampleFleet({ primaries: 1, replicas: 0 }), {
       0: { slots: [], facts: { isLoading: true } },
     }),
     "loading",
@@ -140,7 +140,7 @@ const cases: Record<string, [Site, string, string?]> = {
     "imbalance",
     "remark: The slots are spread unevenly: 7000 has 9,001, and 7001 has 1,922.",
   ],
-  "two shards": [sampleSite({ primaries: 2 }), "no-election"],
+  "two shards": [sampleFleet({ primaries: 2 }), "no-election"],
   "one shard without votes": [
     shard,
     "no-election",
@@ -217,7 +217,7 @@ const cases: Record<string, [Site, string, string?]> = {
     "few-sentinels",
   ],
   "sentinels on one machine": [
-    sampleSite({ kind: "sentinel", machines: [1, 2, 1, 1, 2] }),
+    sampleFleet({ kind: "sentinel", machines: [1, 2, 1, 1, 2] }),
     "crowded-votes",
   ],
   "sentinels fail over": [
@@ -226,8 +226,8 @@ const cases: Record<string, [Site, string, string?]> = {
   ],
 };
 
-test.each(Object.entries(cases))("%s", (_, [site, kinds, first]) => {
-  const findings = findingsOf(site);
+test.each(Object.entries(cases))("%s", (_, [fleet, kinds, first]) => {
+  const findings = findingsOf(fleet);
   expect(findings.map(({ kind }) => kind).join(" ")).toBe(kinds);
   if (first !== undefined) expect(`${findings[0]?.severity}: ${findings[0]?.text}`).toBe(first);
   for (const { text, advice } of findings) {
@@ -251,8 +251,8 @@ test.each([
 });
 
 test("with a running keeper, no advice works against it", () => {
-  const adviceOf = (site: Site) =>
-    findingsOf(site)
+  const adviceOf = (fleet: Fleet) =>
+    findingsOf(fleet)
       .map(({ advice }) => advice)
       .join(" ");
   const lost = changed(boxes, { 3: failedNode });

@@ -37,7 +37,7 @@ describeWithBrowser("the page", () => {
   });
 
   test("a hidden page waits with its calls until it is shown again", async () => {
-    // It counts who waits for the page to be shown: the site and INFO come first.
+    // It counts who waits for the page to be shown: the fleet and INFO come first.
     const initScript = `window.waiting = 0; window.isHidden = false;
       Object.defineProperty(document, "hidden", { get: () => isHidden });
       const add = document.addEventListener.bind(document);
@@ -72,14 +72,14 @@ describeWithBrowser("the page", () => {
     }
   });
 
-  test("a view that has failed comes back with the next site", async () => {
+  test("a view that has failed comes back with the next fleet", async () => {
     tab = await browser.open(node.httpPort);
     await tab.untilText("The server is up.");
     await tab.page.route("**/api/site", async (route) => {
       const response = await route.fetch();
-      const site = decode(await response.body());
-      site.nodes[0].facts.save = null;
-      await route.fulfill({ response, body: Buffer.from(encode(site)) });
+      const fleet = decode(await response.body());
+      fleet.nodes[0].facts.save = null;
+      await route.fulfill({ response, body: Buffer.from(encode(fleet)) });
     });
     await tab.untilText("This view has failed");
     await tab.page.unrouteAll({ behavior: "wait" });

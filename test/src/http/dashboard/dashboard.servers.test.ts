@@ -24,22 +24,22 @@ testWithLater(
   ["redis8", "valkey9"],
   "a user reaches each kind of node, all data, and a replica's keys",
   async () => {
-    const site = await DashboardCluster.start({
+    const fleet = await DashboardCluster.start({
       kinds: ["atoll", "redis8", "valkey9", "redis"],
       args: ["--slowlog-log-slower-than", "0"],
     });
-    running.push(site);
-    await site.stopLoad();
-    await site.onAll("ACL", "SETUSER", "ann", "on", ">her-word", "+@all", "~*");
-    const client = await site.client().logIn("ann", "her-word");
-    for (const member of site.cluster.members) {
+    running.push(fleet);
+    await fleet.stopLoad();
+    await fleet.onAll("ACL", "SETUSER", "ann", "on", ">her-word", "+@all", "~*");
+    const client = await fleet.client().logIn("ann", "her-word");
+    for (const member of fleet.cluster.members) {
       const { address, id } = member;
       expect(await client.run(address, "CLUSTER MYID")).toBe(`$40\r\n${id}\r\n`);
       expect(await client.run(address, "CLIENT INFO")).toMatch(/name=atoll-dashboard .* user=ann /);
       expect(await client.run(address, "SLOWLOG GET 128")).not.toMatch(/\nher-word/);
     }
     expect(await client.run("*", "SET a 1", "SET b 2", "GET a")).toBe("+OK\r\n+OK\r\n$1\r\n1\r\n");
-    const replica = site.member(3);
+    const replica = fleet.member(3);
     const read = () => client.run(replica.address, "READONLY", "GET b");
     await until(async () => (await read()) === "+OK\r\n$1\r\n2\r\n");
     expect(await client.run(replica.address, "GET b")).toStartWith("-MOVED");

@@ -3,7 +3,7 @@ import { encode } from "@msgpack/msgpack";
 import { latin1Text } from "../../../../src/base/bytes.ts";
 import { eventNodesPerCall } from "../../../../src/base/limits.ts";
 import { readEventList } from "../../../../src/http/dashboard/event-replies.ts";
-import { SiteEvents, sentinelEvents } from "../../../../src/http/dashboard/events.ts";
+import { FleetEvents, sentinelEvents } from "../../../../src/http/dashboard/events.ts";
 import { EventLog } from "../../../../src/node/history/event-log.ts";
 import { eventLines, steppedClock } from "../../../support/history.ts";
 
@@ -36,7 +36,7 @@ function rig(answers: Record<string, unknown>, kind = "cluster") {
     facts: { product: "Atoll", uptimeSeconds: 1000 },
   }));
   const system = { after: (_, end) => setImmediate(end) };
-  const events = new SiteEvents({ clock, system });
+  const events = new FleetEvents({ clock, system });
   const list = () => events.list(visitor, { kind, nodes });
   const lines = async () => eventLines(await list()).join(", ");
   return { clock, asked, denied, visitor, nodes, list, lines };

@@ -38,7 +38,7 @@ test("commands run as the user on each node, who needs no other right", async ()
   expect(rig.neighbour.must("ACL LOG")).toStartWith("*1\r\n");
 });
 
-test("the page reaches no address outside of the site", async () => {
+test("the page reaches no address outside of the fleet", async () => {
   const rig = new Rig();
   for (const target of [other, ""])
     expect(await rig.client().run(target, "PING")).toStartWith("refused: This is not the address");

@@ -30,7 +30,7 @@ test("`may` applies the user's rules, keys included, and logs nothing", async ()
   expect(rig.must("ACL LOG")).toBe("*0\r\n");
 });
 
-test("if the site is not known, only the batches for other nodes fail", async () => {
+test("if the fleet is not known, only the batches for other nodes fail", async () => {
   const batches = [batchOf("127.0.0.1:7002", "PING"), batchOf(own, "PING")];
   const knows = () => Promise.reject(new CallRefusal(503, "No list."));
   const results = await rig.visitor().visit.run(batches, knows);

@@ -6,28 +6,28 @@ import { DashboardCluster } from "../../../../support/dashboard.ts";
 import { freePorts } from "../../../../support/ports.ts";
 
 describeWithBrowser("actions", () => {
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   let spare: TestCluster;
   let browser: TestBrowser;
   let tab: Tab;
-  const port = (index: number) => site.member(index).port;
+  const port = (index: number) => fleet.member(index).port;
   const users = ["admin on >a ~* &* +@all", "reader on >r ~* +@read +info +cluster|nodes"];
 
   beforeAll(async () => {
-    [site, spare, browser] = await Promise.all([
+    [fleet, spare, browser] = await Promise.all([
       DashboardCluster.start({ args: ["--cluster-replica-no-failover", "yes"] }),
       TestCluster.start({ kinds: ["atoll"], nodeTimeoutMs: 3000 }),
       TestBrowser.start(),
     ]);
-    for (const member of [...site.cluster.members, ...spare.members])
+    for (const member of [...fleet.cluster.members, ...spare.members])
       for (const rules of users) await member.must("ACL", "SETUSER", ...rules.split(" "));
     tab = await open("admin", "a");
   });
-  afterAll(() => Promise.all([browser.stop(), site.stop(), spare.stop()]));
+  afterAll(() => Promise.all([browser.stop(), fleet.stop(), spare.stop()]));
 
   async function open(user: string, password: string): Promise<Tab> {
-    const { cookie } = await site.client().logIn(user, password);
-    return browser.open(site.httpPort(), { cookie });
+    const { cookie } = await fleet.client().logIn(user, password);
+    return browser.open(fleet.httpPort(), { cookie });
   }
 
   const bar = () => tab.page.getByRole("region", { name: "Action", exact: true });
@@ -59,12 +59,12 @@ describeWithBrowser("actions", () => {
     await keyboard.press("Enter");
     await tab.untilText(`${port(3)} is now the primary of 5,461 slots`);
     await tab.page.getByRole("button", { name: `Fail over to ${port(0)}` }).waitFor();
-    expect((await site.member(3).fields("replication")).get("role")).toBe("master");
+    expect((await fleet.member(3).fields("replication")).get("role")).toBe("master");
   });
 
   test("an open question stays when its node changes its role", async () => {
     await tab.press(`Fail over to ${port(4)}`);
-    await site.member(4).must("CLUSTER", "FAILOVER");
+    await fleet.member(4).must("CLUSTER", "FAILOVER");
     await tab.untilText(`${port(4)} is a primary already.`);
     expect(await tab.page.getByRole("dialog").locator("[type=submit]").isDisabled()).toBe(true);
     await tab.press("Cancel");
@@ -96,7 +96,7 @@ describeWithBrowser("actions", () => {
     await tab.expectSound("actions-rebalance");
     // The tool must copy this library to the paused node, so the page can be seen in the middle.
     const library = "#!lua name=held\nredis.register_function('held', function() end)";
-    await site.member(2).must("FUNCTION", "LOAD", library);
+    await fleet.member(2).must("FUNCTION", "LOAD", library);
     await added.must("CLIENT", "PAUSE", 120_000, "WRITE");
     await tab.press("Rebalance");
     await tab.untilText(/[\d,]+ of 4,096 slots/);
@@ -119,7 +119,7 @@ describeWithBrowser("actions", () => {
     await tab.press("Remove");
     await tab.untilText(`${label} has left the cluster.`);
     await tab.expectSound("actions-done-phone");
-    expect(String(await site.member(0).must("CLUSTER", "NODES"))).not.toContain(address);
+    expect(String(await fleet.member(0).must("CLUSTER", "NODES"))).not.toContain(address);
     await tab.page.setViewportSize({ width: 1280, height: 800 });
   });
 
@@ -139,7 +139,7 @@ describeWithBrowser("actions", () => {
   });
 
   test("a dead primary is replaced by force, after a warning", async () => {
-    await site.member(2).kill();
+    await fleet.member(2).kill();
     await tab.page.getByRole("button", { name: `Save ${port(2)}` }).waitFor({ state: "detached" });
     await tab.press(`Fail over to ${port(5)}`);
     await tab.untilText(`Writes that have not reached ${port(5)} are lost.`);
@@ -155,8 +155,8 @@ describeWithBrowser("actions", () => {
     await reader.untilText(String(port(5)));
     await reader.expectSound("actions-reader");
     expect(await reader.page.locator("[aria-haspopup=dialog], .job").count()).toBe(0);
-    const client = await site.client().logIn("reader", "r");
-    const save = client.call("start-job", { kind: "save", nodes: [site.member(0).address] });
+    const client = await fleet.client().logIn("reader", "r");
+    const save = client.call("start-job", { kind: "save", nodes: [fleet.member(0).address] });
     await expect(save).rejects.toThrow("403 This user may not run bgsave.");
   });
 });

@@ -1,15 +1,15 @@
 import { expect, test } from "bun:test";
+import type { Fleet } from "../../../../../src/dashboard/fleet.ts";
 import { forecastOf, progressText } from "../../../../../src/dashboard/page/actions/texts.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
-import type { Site } from "../../../../../src/dashboard/site.ts";
-import { changed, failedNode, kept, sampleSite } from "../../../../support/sample-sites.ts";
+import { changed, failedNode, kept, sampleFleet } from "../../../../support/sample-fleets.ts";
 
-const six = sampleSite();
+const six = sampleFleet();
 const at = (index: number) => six.nodes[index]!.address;
 
 /** Each warning follows an exclamation mark. */
-function said(action: Action, site: Site = six): string {
-  const { sentences, warnings } = forecastOf(action, site);
+function said(action: Action, fleet: Fleet = six): string {
+  const { sentences, warnings } = forecastOf(action, fleet);
   return [sentences.join(" "), ...warnings].join(" ! ");
 }
 
@@ -24,11 +24,11 @@ test("a failover says who gets what, and what may be lost", () => {
   expect(said({ ...action, mode: "takeover" })).toContain(
     "! Too few nodes are left for an election",
   );
-  expect(said({ ...action, replica: at(1) }, sampleSite({ kind: "servers", replicas: 2 }))).toMatch(
-    /7002 will follow 7001.*! Clients must write to 10.0.0.2:7001/,
-  );
   expect(
-    said({ kind: "sentinel-failover", group: "shop0" }, sampleSite({ kind: "sentinel" })),
+    said({ ...action, replica: at(1) }, sampleFleet({ kind: "servers", replicas: 2 })),
+  ).toMatch(/7002 will follow 7001.*! Clients must write to 10.0.0.2:7001/);
+  expect(
+    said({ kind: "sentinel-failover", group: "shop0" }, sampleFleet({ kind: "sentinel" })),
   ).toMatch(/^The sentinel makes 7001 the primary.*! Writes that 7000 accepts/);
 });
 
@@ -37,19 +37,19 @@ test("a rebalance says how many slots move, from whom to whom", () => {
   expect(said({ kind: "rebalance" }, changed(six, { 5: empty }))).toBe(
     "4,096 slots move from 7000, 7001 and 7002 to 7005, with about 300 MiB of data. Clients keep working meanwhile. ! 7005 will have slots, but no replica.",
   );
-  const single = changed(sampleSite({ primaries: 1 }), { 1: empty });
+  const single = changed(sampleFleet({ primaries: 1 }), { 1: empty });
   expect(said({ kind: "rebalance" }, single)).toContain("! One primary has all slots now.");
 });
 
 test("a removal says where slots and replicas go, and what is left unprotected", () => {
-  const remove = (index: number, site?: Site) =>
-    said({ kind: "remove-node", node: at(index) }, site);
+  const remove = (index: number, fleet?: Fleet) =>
+    said({ kind: "remove-node", node: at(index) }, fleet);
   expect(remove(2)).toMatch(
     /^5,461 slots move from 7002 to 7000 and 7001.*7005 will copy and follow another primary. ! Two primaries are left/,
   );
   expect(remove(0)).toContain("! 7000 serves this page");
   expect(remove(4)).toContain("! 7001 is left without a replica.");
-  expect(remove(3, sampleSite({ replicas: 6 }))).not.toContain("!");
+  expect(remove(3, sampleFleet({ replicas: 6 }))).not.toContain("!");
   expect(remove(4, changed(six, { 1: failedNode }))).toContain("may be the last copy of its data");
   expect(remove(4, changed(six, { 4: failedNode }))).toContain("Delete its nodes.conf");
 });
@@ -61,7 +61,7 @@ test("the time that is left follows from the speed so far", () => {
 });
 
 test("a running keeper is named first, unless the action only saves", () => {
-  const site = changed(sampleSite({ replicas: 4 }), {
+  const fleet = changed(sampleFleet({ replicas: 4 }), {
     6: { role: "primary", primary: null, facts: { link: null } },
   });
   const actions: Action[] = [
@@ -71,9 +71,9 @@ test("a running keeper is named first, unless the action only saves", () => {
     { kind: "rebalance" },
   ];
   for (const action of actions) {
-    expect(forecastOf(action, kept(site, "healthy")).warnings[0]).toContain("keeper");
+    expect(forecastOf(action, kept(fleet, "healthy")).warnings[0]).toContain("keeper");
     for (const state of ["paused", "absent"] as const)
-      expect(said(action, kept(site, state))).toBe(said(action, site));
+      expect(said(action, kept(fleet, state))).toBe(said(action, fleet));
   }
-  expect(said({ kind: "save", nodes: [at(0)] }, kept(site, "healthy"))).not.toContain("keeper");
+  expect(said({ kind: "save", nodes: [at(0)] }, kept(fleet, "healthy"))).not.toContain("keeper");
 });

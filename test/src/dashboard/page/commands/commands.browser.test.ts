@@ -10,18 +10,18 @@ const markup = "<img src=x onerror=alert(1)>";
 const clientName = "<img/src=x/onerror=alert(1)>";
 
 function views(): void {
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   let browser: TestBrowser;
   let tab: Tab;
   const open = async (at: string, options = {}) => {
-    tab = await browser.open(site.httpPort(), { at, ...options });
+    tab = await browser.open(fleet.httpPort(), { at, ...options });
   };
-  const label = (index: number) => `${site.member(index).port}`;
+  const label = (index: number) => `${fleet.member(index).port}`;
   const rows = () => tab.page.locator(".commands-row");
   const untilRows = (count: number) => until(async () => (await rows().count()) === count, 30_000);
   /** Runs one command while every command is slow, and no other: a loaded machine must add no entries. */
   const logSlow = async (index: number, ...words: string[]) => {
-    const client = await site.member(index).running.connect();
+    const client = await fleet.member(index).running.connect();
     const threshold = (value: number) => ["CONFIG", "SET", "slowlog-log-slower-than", value];
     await client.pipeline([
       ["CLIENT", "SETNAME", clientName],
@@ -33,18 +33,18 @@ function views(): void {
   };
 
   beforeAll(async () => {
-    site = await DashboardCluster.start({
+    fleet = await DashboardCluster.start({
       kinds: ["atoll", "atoll", "valkey9", "redis", "atoll", "atoll"],
       args: ["--slowlog-log-slower-than", "60000000"],
       atollArgs: ["--hotkeys-sampling-percentage", "100"],
     });
-    await site.onAll("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all", "-@write", "-@admin");
+    await fleet.onAll("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all", "-@write", "-@admin");
     browser = await TestBrowser.start();
   });
   afterEach(() => tab.close());
   afterAll(async () => {
     await browser?.stop();
-    await site?.stop();
+    await fleet?.stop();
   });
 
   test("without entries it shows the thresholds; hot keys are turned on and off", async () => {
@@ -58,7 +58,7 @@ function views(): void {
     await tab.press("Turn on");
     const tagged = `{${keyOfPart(0, 3)}}${markup}`;
     await until(async () => {
-      for (let count = 0; count < 10; count++) await site.member(0).must("GET", tagged);
+      for (let count = 0; count < 10; count++) await fleet.member(0).must("GET", tagged);
       await pace(20);
       return (await tab.page.getByRole("link", { name: tagged }).count()) > 0;
     }, 30_000);
@@ -68,16 +68,17 @@ function views(): void {
     await tab.press("Turn off");
     await tab.untilText("Hot keys are turned off.");
     for (const index of [2, 3])
-      expect(await site.member(index).must("INFO", "errorstats")).not.toContain("errorstat_ERR");
+      expect(await fleet.member(index).must("INFO", "errorstats")).not.toContain("errorstat_ERR");
   });
 
   test("slow and large commands of Atoll, Valkey and Redis are one list", async () => {
-    await site.member(1).must("SET", `{${keyOfPart(1, 3)}}:report`, "r".repeat(3 << 20));
-    await site.member(2).must("SET", `{${keyOfPart(2, 3)}}:video`, Buffer.alloc(2 << 20, 0xff));
-    await site.member(2).must("GET", `{${keyOfPart(2, 3)}}:video`);
+    await fleet.member(1).must("SET", `{${keyOfPart(1, 3)}}:report`, "r".repeat(3 << 20));
+    await fleet.member(2).must("SET", `{${keyOfPart(2, 3)}}:video`, Buffer.alloc(2 << 20, 0xff));
+    await fleet.member(2).must("GET", `{${keyOfPart(2, 3)}}:video`);
     await logSlow(0, "ECHO", markup);
     await logSlow(3, "KEYS", "session:*");
-    for (const index of [0, 1]) await site.member(index).must("CONFIG", "SET", "hotkeys-top-k", 16);
+    for (const index of [0, 1])
+      await fleet.member(index).must("CONFIG", "SET", "hotkeys-top-k", 16);
     await open("#/commands");
     await rows().filter({ hasText: markup }).filter({ hasText: clientName }).waitFor();
     await rows()
@@ -97,7 +98,7 @@ function views(): void {
     await tab.press("Large request");
     // Each replica has logged it, too.
     await untilRows(4);
-    await tab.page.getByLabel("Node").selectOption(site.member(2).address);
+    await tab.page.getByLabel("Node").selectOption(fleet.member(2).address);
     await untilRows(1);
     await tab.page.reload();
     await rows().getByText("SET").click();
@@ -113,7 +114,7 @@ function views(): void {
   });
 
   test("a user who may only read is told the missing rights, and no node logs a refusal", async () => {
-    await site.member(0).must("ACL", "SETUSER", "default", ">secret");
+    await fleet.member(0).must("ACL", "SETUSER", "default", ">secret");
     try {
       await open("#/commands", { login: ["reader", "pw"] });
       await tab.untilText("+slowlog|get");
@@ -121,28 +122,28 @@ function views(): void {
       expect(await tab.page.getByRole("button", { name: /Turn/ }).count()).toBe(0);
       await tab.expectSound("commands-reader");
     } finally {
-      await site.member(0).must("ACL", "SETUSER", "default", "nopass");
+      await fleet.member(0).must("ACL", "SETUSER", "default", "nopass");
     }
-    for (const member of site.cluster.members) expect(await member.must("ACL", "LOG")).toEqual([]);
+    for (const member of fleet.cluster.members) expect(await member.must("ACL", "LOG")).toEqual([]);
   });
 
   test("nodes that deny the command or are killed are named, and the others stay", async () => {
-    await site.member(3).must("ACL", "SETUSER", "default", "-slowlog");
+    await fleet.member(3).must("ACL", "SETUSER", "default", "-slowlog");
     await open("#/commands");
     await tab.untilText(`${label(3)}: this user may not run SLOWLOG GET.`);
-    await site.member(5).kill();
+    await fleet.member(5).kill();
     await tab.untilText(`${label(5)}: no answer.`);
     await tab.untilText("3 MiB");
     await tab.expectSound("commands-left-out");
-    site.member(4).pause();
+    fleet.member(4).pause();
     try {
       await logSlow(0, "ECHO", "while a node hangs");
       await tab.untilText("while a node hangs");
       await tab.untilText(`${label(4)} and ${label(5)}: no answer.`);
     } finally {
-      site.member(4).resume();
+      fleet.member(4).resume();
     }
-    const log = await site.member(3).must("ACL", "LOG");
+    const log = await fleet.member(3).must("ACL", "LOG");
     expect(log.map((entry) => entry.slice(0, 2))).toEqual([["count", 1]]);
   });
 

@@ -5,11 +5,11 @@ import { until } from "../../../../support/server.ts";
 
 describeWithBrowser("the console", () => {
   let browser: TestBrowser;
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   beforeAll(async () => {
-    [browser, site] = await Promise.all([TestBrowser.start(), DashboardCluster.start()]);
+    [browser, fleet] = await Promise.all([TestBrowser.start(), DashboardCluster.start()]);
   });
-  afterAll(() => Promise.all([browser.stop(), site.stop()]));
+  afterAll(() => Promise.all([browser.stop(), fleet.stop()]));
 
   const inputOf = ({ page }: Tab) => page.getByRole("combobox", { name: "Command" });
   async function type(tab: Tab, line: string): Promise<void> {
@@ -27,7 +27,7 @@ describeWithBrowser("the console", () => {
   }
 
   test("reaches the cluster, one node and each node, and shows bytes as text", async () => {
-    const tab = await browser.open(site.httpPort(3), { at: "#/console" });
+    const tab = await browser.open(fleet.httpPort(3), { at: "#/console" });
     await tab.untilText("Type a command");
     await tab.expectSound("console-empty");
     const markup = "<img src=x onerror=alert(1)>";
@@ -44,22 +44,22 @@ describeWithBrowser("the console", () => {
     // It blocks this target, but no other.
     await type(tab, "blpop nothing 0");
     await tab.untilText("Waiting for the reply");
-    await tab.page.getByLabel("Send to").selectOption(site.member(0).address);
-    await tab.untilText(`${site.member(0).port}>`);
-    expect(tab.page.url()).toEndWith(`#/console?node=${site.member(0).address}`);
-    expect(await send(tab, "get a")).toEqual([`(error) MOVED 15495 ${site.member(2).address}`]);
+    await tab.page.getByLabel("Send to").selectOption(fleet.member(0).address);
+    await tab.untilText(`${fleet.member(0).port}>`);
+    expect(tab.page.url()).toEndWith(`#/console?node=${fleet.member(0).address}`);
+    expect(await send(tab, "get a")).toEqual([`(error) MOVED 15495 ${fleet.member(2).address}`]);
     await tab.untilText("Send to the cluster instead");
 
     await tab.go("#/console?node=each");
     await tab.untilText("each node>");
-    const ids = site.cluster.members.map(({ id }) => `"${id}"`);
+    const ids = fleet.cluster.members.map(({ id }) => `"${id}"`);
     expect((await send(tab, "cluster myid")).sort()).toEqual(ids.sort());
     await tab.expectSound("console");
     await tab.close();
   });
 
   test("completes by the keyboard, and brings back lines without passwords", async () => {
-    const tab = await browser.open(site.httpPort(), { at: "#/console", colorScheme: "dark" });
+    const tab = await browser.open(fleet.httpPort(), { at: "#/console", colorScheme: "dark" });
     const { keyboard } = tab.page;
     await send(tab, "echo first");
     await send(tab, "config set masterauth hush");
@@ -79,12 +79,12 @@ describeWithBrowser("the console", () => {
     await keyboard.press("ArrowDown");
     expect(await inputOf(tab).inputValue()).toBe("expire k");
     expect(await tab.page.content()).not.toContain("hush");
-    await site.member(0).must("CONFIG", "SET", "masterauth", "");
+    await fleet.member(0).must("CONFIG", "SET", "masterauth", "");
     await tab.close();
   });
 
   test("asks before it deletes all keys, also on a phone", async () => {
-    const tab = await browser.open(site.httpPort(), { at: "#/console", viewport: phone });
+    const tab = await browser.open(fleet.httpPort(), { at: "#/console", viewport: phone });
     await send(tab, "set a kept");
     await type(tab, "FlushAll");
     await tab.untilText("It deletes all keys of all databases.");
@@ -95,12 +95,12 @@ describeWithBrowser("the console", () => {
     await type(tab, "flushall");
     await tab.untilText("It deletes all keys of all databases.");
     await tab.press("Send");
-    await until(async () => (await site.member(2).must("EXISTS", "a")) === 0, 30_000);
+    await until(async () => (await fleet.member(2).must("EXISTS", "a")) === 0, 30_000);
     await tab.close();
   });
 
   test("says which node does not answer, and keeps to the user's rights", async () => {
-    await site.onAll(
+    await fleet.onAll(
       "ACL",
       "SETUSER",
       "reader",
@@ -111,16 +111,16 @@ describeWithBrowser("the console", () => {
       "+info",
       "+cluster|nodes",
     );
-    await site.member(5).kill();
-    await site.member(4).must("ACL", "SETUSER", "default", ">other");
-    const tab = await browser.open(site.httpPort(4), {
+    await fleet.member(5).kill();
+    await fleet.member(4).must("ACL", "SETUSER", "default", ">other");
+    const tab = await browser.open(fleet.httpPort(4), {
       at: "#/console",
       login: ["reader", "secret"],
     });
     expect(await send(tab, "strlen nothing")).toEqual(["(integer) 0"]);
     expect(await send(tab, "set a 1")).toEqual([expect.stringContaining("NOPERM")]);
-    await tab.go(`#/console?node=${site.member(5).address}`);
-    await tab.untilText(`${site.member(5).port}>`);
+    await tab.go(`#/console?node=${fleet.member(5).address}`);
+    await tab.untilText(`${fleet.member(5).port}>`);
     expect(await send(tab, "dbsize")).toEqual([expect.stringContaining("Connection refused")]);
     await tab.go("#/console?node=192.0.2.1:7000");
     await tab.untilText("The site has no such node.");

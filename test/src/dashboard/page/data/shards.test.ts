@@ -1,11 +1,11 @@
 import { expect, test } from "bun:test";
 import { shardsOf, stateOf } from "../../../../../src/dashboard/page/data/shards.ts";
-import { changed, failedNode, sampleSite, silentNode } from "../../../../support/sample-sites.ts";
+import { changed, failedNode, sampleFleet, silentNode } from "../../../../support/sample-fleets.ts";
 
-const six = sampleSite();
+const six = sampleFleet();
 const addressOf = (index) => six.nodes[index]!.address;
-const outline = (site) =>
-  shardsOf(site).map((rows) => rows.map(({ node, depth }) => `${node.label}/${depth}`).join(" "));
+const outline = (fleet) =>
+  shardsOf(fleet).map((rows) => rows.map(({ node, depth }) => `${node.label}/${depth}`).join(" "));
 
 test("a shard keeps its place and its colour after a failover", () => {
   const after = changed(six, {

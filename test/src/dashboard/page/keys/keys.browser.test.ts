@@ -12,9 +12,9 @@ const farMs = Date.now() + 30 * 86_400_000;
 
 describeWithBrowser("the view of keys", () => {
   let browser: TestBrowser;
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   let tab: Tab;
-  const call = (...args: Argument[]) => site.cluster.callCluster(...args);
+  const call = (...args: Argument[]) => fleet.cluster.callCluster(...args);
   const lua = (key: Argument, code: string) => call("EVAL", code, 1, key);
   const names = (on = tab) => on.page.locator(".keys-names tbody td:first-child").allInnerTexts();
   const panel = (on = tab) => on.page.locator(".keys-open");
@@ -40,8 +40,8 @@ describeWithBrowser("the view of keys", () => {
 
   beforeAll(async () => {
     const args = ["--cluster-require-full-coverage", "no"];
-    [browser, site] = await Promise.all([TestBrowser.start(), DashboardCluster.start({ args })]);
-    await site.onAll("ACL", "SETUSER", "reader", "on", ">secret", "~app:*", "+@read");
+    [browser, fleet] = await Promise.all([TestBrowser.start(), DashboardCluster.start({ args })]);
+    await fleet.onAll("ACL", "SETUSER", "reader", "on", ">secret", "~app:*", "+@read");
     await call("SET", "app:profile:1042", json, "PXAT", farMs);
     await call(
       "HSET",
@@ -64,9 +64,9 @@ describeWithBrowser("the view of keys", () => {
     await call("SET", binaryName, Buffer.from("\xac\xed\x00\x05a\r\nb ", "latin1"));
     await call("HSET", markup, markup, markup);
     for (let at = 0; at < 120; at++) await call("SET", `session:${at}`, "v", "EX", 3600 + at * 97);
-    tab = await browser.open(site.httpPort(3), { at: "#/keys" });
+    tab = await browser.open(fleet.httpPort(3), { at: "#/keys" });
   });
-  afterAll(() => Promise.all([browser?.stop(), site?.stop()]));
+  afterAll(() => Promise.all([browser?.stop(), fleet?.stop()]));
 
   test("finds the keys of all shards in pages, by the keyboard", async () => {
     await tab.page.getByRole("searchbox").fill("session:*");
@@ -223,14 +223,14 @@ describeWithBrowser("the view of keys", () => {
 
   test("a user who may only read sees no button to change, on a dark phone", async () => {
     const options = { viewport: phone, colorScheme: "dark" } as const;
-    const own = await browser.open(site.httpPort(0), { ...options, at: "#/keys?pattern=app:*" });
+    const own = await browser.open(fleet.httpPort(0), { ...options, at: "#/keys?pattern=app:*" });
     await own.page.getByRole("cell", { name: "Sorted set" }).waitFor();
     await untilNames(6, own);
     await own.expectSound("keys-phone-list");
     await own.page.getByRole("link", { name: "app:user:1042" }).click();
     await own.untilText("zoe@example.org");
     await own.expectSound("keys-phone-hash");
-    const login = await site.client(0).logIn("reader", "secret");
+    const login = await fleet.client(0).logIn("reader", "secret");
     const [name, value] = login.cookie.split("=");
     await own.page.context().addCookies([{ name, value, url: own.url }]);
     await own.page.reload();
@@ -248,7 +248,7 @@ describeWithBrowser("the view of keys", () => {
     await own.expectSound("keys-phone-reader");
     const buttons = await own.page.getByRole("main").getByRole("button").allInnerTexts();
     expect(buttons.filter((text) => text !== "Show")).toEqual(["Reload"]);
-    for (const member of site.cluster.members) expect(await member.call("ACL", "LOG")).toEqual([]);
+    for (const member of fleet.cluster.members) expect(await member.call("ACL", "LOG")).toEqual([]);
     await own.close();
   });
 
@@ -316,12 +316,12 @@ describeWithBrowser("the view of keys", () => {
   });
 
   test("with a shard down, it finds the keys of the others", async () => {
-    const [lost, ...rest] = [2, 0, 1].map((index) => site.member(index));
+    const [lost, ...rest] = [2, 0, 1].map((index) => fleet.member(index));
     const kept = (
       await Promise.all(rest.map((member) => member.call("KEYS", "session:1?")))
     ).flat();
-    await site.stopLoad();
-    await Promise.all([lost.kill(), site.member(5).kill()]);
+    await fleet.stopLoad();
+    await Promise.all([lost.kill(), fleet.member(5).kill()]);
     await tab.go("#/keys?pattern=session:1?");
     await tab.untilText(`The keys of ${lost.port} are missing`);
     await untilNames(kept.length);

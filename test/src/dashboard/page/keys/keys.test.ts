@@ -1,4 +1,4 @@
-/** The view's reads and changes, without a browser, on Atoll and on the other servers that a site can have. */
+/** The view's reads and changes, without a browser, on Atoll and on the other servers that a fleet can have. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import {
   keySearchBudget,

@@ -16,7 +16,7 @@ const node = (address: string, more = {}) => ({
   facts,
   ...more,
 });
-const siteOf = (kind: string, nodes: unknown[], more = {}) => ({
+const fleetOf = (kind: string, nodes: unknown[], more = {}) => ({
   kind,
   nodes,
   groups: [],
@@ -32,25 +32,25 @@ test("a cluster is scanned as a whole, and primary by primary while one is down"
     node("b", { slots }),
     node("r", { role: "replica", ...silent }),
   ];
-  const whole = placeOf(siteOf("cluster", well));
+  const whole = placeOf(fleetOf("cluster", well));
   expect([whole.target, whole.sources, keyCountIn(whole, 0)]).toEqual(["*", ["*"], 10]);
-  expect(databasesOf(siteOf("cluster", well), whole, 3)).toEqual([0, 3, 20]);
+  expect(databasesOf(fleetOf("cluster", well), whole, 3)).toEqual([0, 3, 20]);
   const lost = node("c", { slots, ...silent });
-  expect(placeOf(siteOf("cluster", [...well, lost]))).toMatchObject({
+  expect(placeOf(fleetOf("cluster", [...well, lost]))).toMatchObject({
     sources: ["a", "b"],
     missing: [lost],
   });
-  const blind = placeOf(siteOf("cluster", [lost], { missingRight: "INFO" }));
+  const blind = placeOf(fleetOf("cluster", [lost], { missingRight: "INFO" }));
   expect([blind.sources, keyCountIn(blind, 0)]).toEqual([["*"], undefined]);
 });
 
 test("a replica leads to its primary, or is read-only", () => {
   const self = node("r", { role: "replica", isSelf: true, primary: "p" });
-  expect(placeOf(siteOf("servers", [self, node("p")]))).toMatchObject({
+  expect(placeOf(fleetOf("servers", [self, node("p")]))).toMatchObject({
     target: "p",
     isReadOnly: false,
   });
-  expect(placeOf(siteOf("servers", [self, node("p", silent)]))).toMatchObject({
+  expect(placeOf(fleetOf("servers", [self, node("p", silent)]))).toMatchObject({
     target: "*",
     isReadOnly: true,
   });
@@ -59,12 +59,13 @@ test("a replica leads to its primary, or is read-only", () => {
 test("a replica leads along its own chain, and never to another primary", () => {
   const self = node("r", { role: "replica", isSelf: true, primary: "m" });
   const between = (primary) => node("m", { role: "replica", primary });
-  const targetIn = (...nodes) => placeOf(siteOf("servers", [node("stray"), self, ...nodes])).target;
+  const targetIn = (...nodes) =>
+    placeOf(fleetOf("servers", [node("stray"), self, ...nodes])).target;
   expect(targetIn(between("p"), node("p"))).toBe("p");
   expect([targetIn(between("p"), node("p", silent)), targetIn(between("r"))]).toEqual(["*", "*"]);
 });
 
 test("a sentinel leads to the primary of the group", () => {
-  const site = siteOf("sentinel", [node("p")], { groups: [{ name: "g", primary: "p" }] });
-  expect([placeOf(site, "g").sources, placeOf(site, "other")]).toEqual([["p"], undefined]);
+  const fleet = fleetOf("sentinel", [node("p")], { groups: [{ name: "g", primary: "p" }] });
+  expect([placeOf(fleet, "g").sources, placeOf(fleet, "other")]).toEqual([["p"], undefined]);
 });

@@ -9,7 +9,7 @@ const hasRedis = toolsAreRequired() || Bun.which("redis-server") !== null;
 
 describeWithBrowser("the view of a node", () => {
   let browser: TestBrowser;
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   beforeAll(async () => {
     const kinds = [
       "atoll",
@@ -19,20 +19,20 @@ describeWithBrowser("the view of a node", () => {
       "atoll",
       "atoll",
     ] as const;
-    [browser, site] = await Promise.all([TestBrowser.start(), DashboardCluster.start({ kinds })]);
+    [browser, fleet] = await Promise.all([TestBrowser.start(), DashboardCluster.start({ kinds })]);
   }, 120_000);
-  afterAll(() => Promise.all([browser?.stop(), site?.stop()]));
+  afterAll(() => Promise.all([browser?.stop(), fleet?.stop()]));
 
-  const at = (index: number) => `#/node?address=${site.member(index).address}`;
+  const at = (index: number) => `#/node?address=${fleet.member(index).address}`;
   const plotOf = (page, title: string) =>
     page.locator(".node-plot", { has: page.getByRole("heading", { name: title }) });
   const untilMatches = (locator, pattern: RegExp) =>
     until(async () => pattern.test(await locator.innerText()), 40_000);
 
   test("figures, curves with one cursor, connections and INFO", async () => {
-    const client = await site.member(0).running.connect();
+    const client = await fleet.member(0).running.connect();
     await client.must("CLIENT", "SETNAME", hostileName);
-    const tab = await browser.open(site.httpPort(), { at: "#/node" });
+    const tab = await browser.open(fleet.httpPort(), { at: "#/node" });
     const { page } = tab;
     await tab.untilText("serves this page");
     await tab.untilText(hostileName);
@@ -51,7 +51,7 @@ describeWithBrowser("the view of a node", () => {
     await page.getByLabel("Filter the fields").fill("tcp_port");
     await untilMatches(
       page.locator(".node-sections"),
-      new RegExp(`^Server\\s+tcp_port\\s+${site.member(0).port}$`),
+      new RegExp(`^Server\\s+tcp_port\\s+${fleet.member(0).port}$`),
     );
     await page.getByText("The curves as a table").click();
     await tab.untilText("Network, out");
@@ -60,8 +60,8 @@ describeWithBrowser("the view of a node", () => {
     expect(page.url()).toEndWith("span=day");
     await tab.expectSound("node-unfolded");
 
-    await page.getByLabel("Node", { exact: true }).selectOption(site.member(3).address);
-    await tab.untilText(`replica of ${site.member(0).port}`);
+    await page.getByLabel("Node", { exact: true }).selectOption(fleet.member(3).address);
+    await tab.untilText(`replica of ${fleet.member(0).port}`);
     expect(page.url()).toEndWith(`${at(3)}&span=day`);
     await tab.go("#/node?address=<b>nowhere");
     await tab.untilText("No node has the address <b>nowhere.");
@@ -71,7 +71,7 @@ describeWithBrowser("the view of a node", () => {
   }, 120_000);
 
   test("the curves follow the theme and the width, also where the language is no valid tag", async () => {
-    const tab = await browser.open(site.httpPort(), { at: at(1) });
+    const tab = await browser.open(fleet.httpPort(), { at: at(1) });
     const { page } = tab;
     await page.addInitScript(
       `Object.defineProperty(Navigator.prototype, "language", { value: "en-US@posix" })`,
@@ -97,9 +97,9 @@ describeWithBrowser("the view of a node", () => {
     "Redis gets curves from INFO, and is never asked for a history",
     async () => {
       const errors = async () =>
-        /_ERR:count=\d+/.exec(String(await site.member(2).must("INFO")))?.[0];
+        /_ERR:count=\d+/.exec(String(await fleet.member(2).must("INFO")))?.[0];
       const before = await errors();
-      const tab = await browser.open(site.httpPort(), { at: at(2) });
+      const tab = await browser.open(fleet.httpPort(), { at: at(2) });
       await tab.untilText("Redis keeps no history.");
       await untilMatches(plotOf(tab.page, "Commands"), /[1-9][\d.]*\/s/);
       await tab.expectSound("node-redis");
@@ -110,7 +110,7 @@ describeWithBrowser("the view of a node", () => {
   );
 
   test("a user is told which right is missing", async () => {
-    await site
+    await fleet
       .member(0)
       .must(
         "ACL",
@@ -122,14 +122,14 @@ describeWithBrowser("the view of a node", () => {
         "+cluster|nodes",
         "+cluster|info",
       );
-    const { cookie } = await site.client().logIn("watcher", "secret");
-    const tab = await browser.open(site.httpPort(), { at: "#/node", cookie });
+    const { cookie } = await fleet.client().logIn("watcher", "secret");
+    const tab = await browser.open(fleet.httpPort(), { at: "#/node", cookie });
     await tab.untilText("This user may not run HISTORY.");
     await tab.untilText("ACL SETUSER watcher +client|list");
     await tab.go(at(1));
     await tab.untilText("does not let this user in.");
     await tab.expectSound("node-denied");
-    await site.member(0).must("ACL", "SETUSER", "watcher", "-info");
+    await fleet.member(0).must("ACL", "SETUSER", "watcher", "-info");
     await tab.go("#/node");
     await tab.page.reload();
     await tab.untilText("ACL SETUSER watcher +info");
@@ -137,15 +137,15 @@ describeWithBrowser("the view of a node", () => {
   }, 120_000);
 
   test("what a killed node last said stays, until it is back", async () => {
-    const tab = await browser.open(site.httpPort(), { at: at(4) });
+    const tab = await browser.open(fleet.httpPort(), { at: at(4) });
     await tab.untilText("resident");
-    await site.member(4).kill();
+    await fleet.member(4).kill();
     await tab.untilText("This is what it last said");
     await tab.untilText("resident");
     await tab.expectSound("node-silent");
     await tab.page.reload();
     await tab.untilText("This view fills when it is back.");
-    await site.member(4).start();
+    await fleet.member(4).start();
     await tab.untilText("resident");
     await tab.expectSound("node-young");
     await tab.close();

@@ -5,7 +5,7 @@ import { apiType } from "../../../../../src/dashboard/protocol.ts";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
 import { testWithLater } from "../../../../support/later-servers.ts";
-import { changed, failedNode, sampleSite } from "../../../../support/sample-sites.ts";
+import { changed, failedNode, sampleFleet } from "../../../../support/sample-fleets.ts";
 import { startServer } from "../../../../support/server.ts";
 
 describeWithBrowser("the overview", () => {
@@ -39,13 +39,13 @@ describeWithBrowser("the overview", () => {
   const untilSentence = ({ page }: Tab, name) => page.getByRole("heading", { name }).waitFor();
 
   test("six nodes under load, of which one is killed and returns", async () => {
-    const site = await started(DashboardCluster.start());
-    const [victim, heir] = [site.member(2), site.member(5)];
-    const tab = await open(site.httpPort());
+    const fleet = await started(DashboardCluster.start());
+    const [victim, heir] = [fleet.member(2), fleet.member(5)];
+    const tab = await open(fleet.httpPort());
     await untilSentence(tab, "All is well.");
     await tab.untilText("3 primaries serve all 16,384 slots, and 3 replicas are in sync.");
     await tab.untilText("All 6 nodes run on one machine.");
-    const order = [0, 3, 1, 4, 2, 5].map((index) => String(site.member(index).port));
+    const order = [0, 3, 1, 4, 2, 5].map((index) => String(fleet.member(index).port));
     expect(await tab.page.getByRole("rowheader").getByRole("link").allInnerTexts()).toEqual(order);
     await tab.expectSound("overview-six");
 
@@ -77,33 +77,33 @@ describeWithBrowser("the overview", () => {
     "Redis and Valkey in a cluster, a frozen node, and a user who may only read",
     async () => {
       const kinds = ["atoll", "redis8", "valkey9", "redis"] as const;
-      const site = await started(
+      const fleet = await started(
         DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 60_000 }),
       );
-      const tab = await open(site.httpPort());
+      const tab = await open(fleet.httpPort());
       for (const [index, version] of [
         /^Atoll \d/,
         /^Redis 8\./,
         /^Valkey 9\./,
         /^Redis 7\./,
       ].entries())
-        await untilRow(tab, site.member(index).port, version);
+        await untilRow(tab, fleet.member(index).port, version);
       await untilSentence(
         tab,
         /have no replica: a failure of this machine stops two thirds of the keys/,
       );
-      site.member(1).pause();
-      await untilSentence(tab, `${site.member(1).port} does not answer`);
+      fleet.member(1).pause();
+      await untilSentence(tab, `${fleet.member(1).port} does not answer`);
       await tab.expectSound("overview-mixed");
-      site.member(1).resume();
-      await untilRow(tab, site.member(1).port, "Up");
+      fleet.member(1).resume();
+      await untilRow(tab, fleet.member(1).port, "Up");
 
-      await site.onAll("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read");
-      await site.member(0).must("ACL", "SETUSER", "default", "resetpass", ">other");
-      const reader = await open(site.httpPort(), { login: ["reader", "secret"] });
+      await fleet.onAll("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read");
+      await fleet.member(0).must("ACL", "SETUSER", "default", "resetpass", ">other");
+      const reader = await open(fleet.httpPort(), { login: ["reader", "secret"] });
       await reader.untilText("ACL SETUSER reader +info");
       await reader.expectSound("overview-reader");
-      const log = await site.member(0).must("ACL", "LOG");
+      const log = await fleet.member(0).must("ACL", "LOG");
       expect(JSON.stringify(log)).not.toContain("reader");
       await reader.page.getByRole("link", { name: "Browse the keys" }).click();
       await untilSentence(reader, "Keys");
@@ -148,12 +148,12 @@ describeWithBrowser("the overview", () => {
   }, 180_000);
 
   test("the keeper's outlook, its pause, and its warning before an action", async () => {
-    const site = await started(DashboardCluster.start({ hasLoad: false }));
-    const tab = await open(site.httpPort());
+    const fleet = await started(DashboardCluster.start({ hasLoad: false }));
+    const tab = await open(fleet.httpPort());
     const card = tab.page.getByRole("region", { name: "Keeper" });
     const dialog = tab.page.getByRole("dialog");
     const tell = async (state: string, text: string) => {
-      await site.onAll("CLUSTER", "KEEPER", state, text);
+      await fleet.onAll("CLUSTER", "KEEPER", state, text);
       await card.getByText(text).waitFor();
     };
     const answer = async (name: string) => {
@@ -162,7 +162,7 @@ describeWithBrowser("the overview", () => {
     };
     const values = () =>
       Promise.all(
-        site.cluster.members.map(
+        fleet.cluster.members.map(
           async (each) => (await each.must("CONFIG", "GET", "cluster-keeper-paused"))[1],
         ),
       );
@@ -173,7 +173,7 @@ describeWithBrowser("the overview", () => {
     await tab.untilText("Keeper: 2 of 3 boxes; <b>192.0.2.12:7000</b>");
     await tab.expectSound("keeper-waiting");
     await tell("healthy", "3 boxes");
-    await tab.press(`Fail over to ${site.member(3).port}`);
+    await tab.press(`Fail over to ${fleet.member(3).port}`);
     await tab.untilText("The keeper may move the primary back.");
     await tab.expectSound("keeper-warning");
     await answer("Cancel");
@@ -191,9 +191,9 @@ describeWithBrowser("the overview", () => {
     await answer("Resume");
     expect(await values()).toEqual(Array(6).fill("no"));
 
-    await site.onAll("ACL", "SETUSER", "looker", "on", ">secret", "~*", "+@all", "-config|set");
-    await site.member(0).must("ACL", "SETUSER", "default", "resetpass", ">other");
-    const looker = await open(site.httpPort(), { login: ["looker", "secret"] });
+    await fleet.onAll("ACL", "SETUSER", "looker", "on", ">secret", "~*", "+@all", "-config|set");
+    await fleet.member(0).must("ACL", "SETUSER", "default", "resetpass", ">other");
+    const looker = await open(fleet.httpPort(), { login: ["looker", "secret"] });
     await looker.page.getByRole("button", { name: "Rebalance" }).waitFor();
     await looker.page.getByRole("region", { name: "Keeper" }).waitFor();
     await looker.expectSound("keeper-looker");
@@ -205,16 +205,16 @@ describeWithBrowser("the overview", () => {
     const tab = await open(httpPort);
     const machines = Array.from({ length: 100 }, (_, index) => 1 + (index % 20));
     const behind = (mebibytes) => ({ facts: { link: { state: "up", lagBytes: mebibytes << 20 } } });
-    let site = changed(sampleSite({ primaries: 50, machines }), { 60: behind(20) });
-    await tab.page.route(`**${apiPath}site`, (route) =>
-      route.fulfill({ contentType: apiType, body: Buffer.from(encode(site)) }),
+    let fleet = changed(sampleFleet({ primaries: 50, machines }), { 60: behind(20) });
+    await tab.page.route(`**${apiPath}fleet`, (route) =>
+      route.fulfill({ contentType: apiType, body: Buffer.from(encode(fleet)) }),
     );
     await untilSentence(tab, "7060 is 20 MiB behind");
-    site = changed(site, { 60: behind(30) });
+    fleet = changed(fleet, { 60: behind(30) });
     await untilSentence(tab, "7060 is 30 MiB behind");
     // A screen reader does not hear of each new number.
     expect(await spokenIn(tab)).toContain("20 MiB");
-    site = changed(site, { 79: failedNode });
+    fleet = changed(fleet, { 79: failedNode });
     await untilSentence(tab, "7079 has failed");
     expect(await tab.page.getByRole("rowheader").count()).toBe(100);
     const machineList = tab.page.getByRole("region", { name: "Machines" }).getByRole("listitem");

@@ -10,20 +10,20 @@ const markup = "<img src=x onerror=alert(1)>";
 const tags = ["{cart}", "{feed}", "{jobs}", "{rank}"];
 
 function views(): void {
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   let browser: TestBrowser;
   let tab: Tab;
   const open = async (at: string, options = {}) => {
-    tab = await browser.open(site.httpPort(), { at, ...options });
+    tab = await browser.open(fleet.httpPort(), { at, ...options });
   };
-  const label = (index: number) => `${site.member(index).port}`;
+  const label = (index: number) => `${fleet.member(index).port}`;
   const card = (name: string) => tab.page.getByRole("region", { name, exact: true });
   const untilIn = (name: string, text: string | RegExp) =>
     card(name).getByText(text).first().waitFor();
   const untilSlot = (slot: number) => tab.page.waitForURL(new RegExp(`slot=${slot}(&|$)`));
   const settings = () =>
     Promise.all(
-      site.cluster.members.map(
+      fleet.cluster.members.map(
         async (member) => (await member.must("CONFIG", "GET", "cluster-slot-stats-enabled"))[1],
       ),
     );
@@ -41,29 +41,29 @@ function views(): void {
     );
 
   beforeAll(async () => {
-    site = await DashboardCluster.start({
+    fleet = await DashboardCluster.start({
       kinds: ["atoll", "redis8", "redis", "valkey9", "atoll", "atoll"],
       primaries: 4,
     });
-    await site.onAll("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all", "-@write", "-@admin");
+    await fleet.onAll("ACL", "SETUSER", "reader", "on", ">pw", "~*", "+@all", "-@write", "-@admin");
     const keys = Array.from({ length: 60_000 }, (_, at) => `user:${at}`);
     for (const [at, tag] of tags.entries())
       for (let count = 0; count < 400 / 2 ** at; count++) keys.push(`${tag}:${count}`);
     // The first slot stays empty, and that of the markup has so few keys that all are listed.
     const stored = keys.filter((key) => ![0, hashSlot(markup)].includes(hashSlot(key)));
     for (let index = 0; index < 4; index++) {
-      const client = await site.member(index).running.connect();
+      const client = await fleet.member(index).running.connect();
       const own = stored.filter((key) => Math.floor(hashSlot(key) / 4096) === index);
       await client.pipeline(own.map((key) => ["SET", key, "1"]));
       client.close();
     }
-    await site.cluster.callCluster("SET", markup, "1");
+    await fleet.cluster.callCluster("SET", markup, "1");
     browser = await TestBrowser.start();
   });
   afterEach(() => tab.close());
   afterAll(async () => {
     await browser?.stop();
-    await site?.stop();
+    await fleet?.stop();
   });
 
   test("owners; selection by keyboard, pointer and key", async () => {
@@ -101,21 +101,21 @@ function views(): void {
     await untilFirstCell("--slots-step-0");
     await tab.expectSound("slots-keys-dark");
     // This key is in the first slot.
-    await site.cluster.callCluster("SET", "{06S}", "1");
+    await fleet.cluster.callCluster("SET", "{06S}", "1");
     await tab.press("Read now");
     await untilFirstCell("--slots-step-1");
   });
 
   test("a user who may only read gets no button, and no node logs a refusal", async () => {
-    await site.member(0).must("ACL", "SETUSER", "default", ">secret");
+    await fleet.member(0).must("ACL", "SETUSER", "default", ">secret");
     try {
       await open("#/slots?by=traffic", { login: ["reader", "pw"] });
       await tab.untilText("Traffic is not measured");
       expect(await tab.page.getByRole("button", { name: /Turn/ }).count()).toBe(0);
     } finally {
-      await site.member(0).must("ACL", "SETUSER", "default", "nopass");
+      await fleet.member(0).must("ACL", "SETUSER", "default", "nopass");
     }
-    for (const member of site.cluster.members) expect(await member.must("ACL", "LOG")).toEqual([]);
+    for (const member of fleet.cluster.members) expect(await member.must("ACL", "LOG")).toEqual([]);
   });
 
   test("traffic is turned on at all nodes that can measure it, and off again", async () => {
@@ -138,11 +138,11 @@ function views(): void {
     await tab.press("Turn off");
     await tab.untilText("Traffic is not measured");
     await until(async () => (await settings()).every((value = "no") => value === "no"), 30_000);
-    expect(await site.member(2).must("INFO", "errorstats")).not.toContain("errorstat_ERR");
+    expect(await fleet.member(2).must("INFO", "errorstats")).not.toContain("errorstat_ERR");
   });
 
   test("on a phone, with a slot that is being moved", async () => {
-    await site.member(0).must("CLUSTER", "SETSLOT", 2000, "MIGRATING", site.member(1).id);
+    await fleet.member(0).must("CLUSTER", "SETSLOT", 2000, "MIGRATING", fleet.member(1).id);
     await open("#/slots?by=keys&slot=2000", { viewport: phone });
     await tab.untilText("1 slot being moved");
     await untilIn("Selected slot", label(1));
@@ -195,7 +195,7 @@ function views(): void {
   test("a node is killed while the page is open", async () => {
     await open("#/slots?by=keys&slot=9000");
     await untilIn("Fullest slots", `${hashSlot(tags[0])}`);
-    await site.member(2).kill();
+    await fleet.member(2).kill();
     await tab.untilText("4,096 slots of an owner that does not answer");
     await tab.untilText(`${label(2)}: no answer.`);
     await untilIn("Selected slot", /No answer|Failed/);

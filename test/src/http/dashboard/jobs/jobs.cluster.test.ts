@@ -5,8 +5,8 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { actionCommands, rightName } from "../../../../../src/dashboard/action-rights.ts";
+import { nodeAt, slotCountOf } from "../../../../../src/dashboard/fleet.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
-import { nodeAt, slotCountOf } from "../../../../../src/dashboard/site.ts";
 import { descriptorTargets } from "../../../../../src/io/process/open-files.ts";
 import { TestCluster, useExecutable } from "../../../../support/cluster/cluster.ts";
 import {
@@ -15,7 +15,7 @@ import {
   dashboardArgs,
   startDashboard,
 } from "../../../../support/dashboard.ts";
-import { outcomeOf, untilJob, untilSurveyed } from "../../../../support/jobs.ts";
+import { outcomeOf, untilCensus, untilJob } from "../../../../support/jobs.ts";
 import { describeWithLater } from "../../../../support/later-servers.ts";
 import { describeWithRedis } from "../../../../support/oracle.ts";
 import { freePorts } from "../../../../support/ports.ts";
@@ -49,23 +49,23 @@ async function expectAllKeys(cluster: TestCluster): Promise<void> {
 }
 
 describe("six nodes under load", () => {
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   let spare: TestCluster;
   let client: DashboardClient;
-  const address = (index: number) => site.member(index).address;
-  const port = (index: number) => site.member(index).port;
+  const address = (index: number) => fleet.member(index).address;
+  const port = (index: number) => fleet.member(index).port;
   const run = async (action: Action, silentCount = 0) => {
-    await untilSurveyed(client, silentCount);
+    await untilCensus(client, silentCount);
     return outcomeOf(client, action);
   };
   const seen = async (at: string) => nodeAt(await client.call("site", null), at);
 
   beforeAll(async () => {
-    site = await DashboardCluster.start();
+    fleet = await DashboardCluster.start();
     spare = await TestCluster.start({ kinds: ["atoll", "atoll"], nodeTimeoutMs: 3000 });
     // Its name looks like an option of the tool.
-    for (const cluster of [site.cluster, spare]) await addOperator(cluster, "--force");
-    await site.onAll(
+    for (const cluster of [fleet.cluster, spare]) await addOperator(cluster, "--force");
+    await fleet.onAll(
       "ACL",
       "SETUSER",
       "reader",
@@ -76,15 +76,15 @@ describe("six nodes under load", () => {
       "+info",
       "+cluster|nodes",
     );
-    await site.onAll("ACL", "SETUSER", "shop", "on", ">s", "~shop:*", "+@all");
-    await fill(site.cluster);
-    client = await site.client().logIn("--force", password);
+    await fleet.onAll("ACL", "SETUSER", "shop", "on", ">s", "~shop:*", "+@all");
+    await fill(fleet.cluster);
+    client = await fleet.client().logIn("--force", password);
   });
-  afterAll(() => Promise.all([site.stop(), spare.stop()]));
+  afterAll(() => Promise.all([fleet.stop(), spare.stop()]));
 
   test("a failover, which is logged, and hidden from a user who may only read", async () => {
     const action: Action = { kind: "failover", replica: address(4), mode: "safe" };
-    const reader = await site.client().logIn("reader", "r");
+    const reader = await fleet.client().logIn("reader", "r");
     await expect(reader.call("start-job", action)).rejects.toThrow(
       "403 This user may not run cluster|failover.",
     );
@@ -93,13 +93,13 @@ describe("six nodes under load", () => {
     );
     expect((await seen(address(4)))?.role).toBe("primary");
     expect(await reader.call("job", null)).toBeNull();
-    await site.member(0).running.untilLogged("Dashboard: failover done");
-    expect(site.member(0).log).toContain(`user '--force' at 127.0.0.1 starts {"kind":"failover"`);
-    expect(site.member(0).log).not.toContain("pass w");
+    await fleet.member(0).running.untilLogged("Dashboard: failover done");
+    expect(fleet.member(0).log).toContain(`user '--force' at 127.0.0.1 starts {"kind":"failover"`);
+    expect(fleet.member(0).log).not.toContain("pass w");
   });
 
   test("a user who has only some keys may not move slots", async () => {
-    const shop = await site.client().logIn("shop", "s");
+    const shop = await fleet.client().logIn("shop", "s");
     await expect(shop.call("start-job", { kind: "rebalance" })).rejects.toThrow(
       "403 This user may not run migrate for all keys, restore-asking for all keys.",
     );
@@ -115,9 +115,9 @@ describe("six nodes under load", () => {
     try {
       const at = `127.0.0.1:${single.port}`;
       expect(await add(at)).toStartWith(`failed: ${at} cannot be added. The node does not accept`);
-      expect(await outcomeOf(site.client(), { kind: "add-node", address: at, primary: null })).toBe(
-        `failed: Node ${at} runs without "cluster-enabled yes".`,
-      );
+      expect(
+        await outcomeOf(fleet.client(), { kind: "add-node", address: at, primary: null }),
+      ).toBe(`failed: Node ${at} runs without "cluster-enabled yes".`);
     } finally {
       await single.stop();
     }
@@ -131,7 +131,7 @@ describe("six nodes under load", () => {
     expect(
       await run({ kind: "add-node", address: replica.address, primary: primary.address }),
     ).toBe(`done: ${replica.address} has joined as a replica of ${primary.port}.`);
-    await untilSurveyed(client);
+    await untilCensus(client);
     await client.call("start-job", { kind: "rebalance" });
     await expect(client.call("start-job", { kind: "save", nodes: [address(0)] })).rejects.toThrow(
       "409 Another action is running.",
@@ -149,7 +149,7 @@ describe("six nodes under load", () => {
     expect(await primary.clusterNodes()).toHaveLength(1);
     expect(await primary.must("DBSIZE")).toBe(0);
     await until(async () => (await seen(replica.address))?.primary != null, 20_000);
-    await expectAllKeys(site.cluster);
+    await expectAllKeys(fleet.cluster);
   });
 
   test("a silent node is removed", async () => {
@@ -163,9 +163,9 @@ describe("six nodes under load", () => {
   });
 
   test("all nodes save", async () => {
-    const nodes = site.cluster.members.map((member) => member.address);
+    const nodes = fleet.cluster.members.map((member) => member.address);
     expect(await run({ kind: "save", nodes })).toBe("done: 6 nodes have saved their data.");
-    for (const { directory } of site.cluster.members)
+    for (const { directory } of fleet.cluster.members)
       expect(readFileSync(join(directory, "dump.rdb"), "latin1")).toContain("key:");
   });
 
@@ -174,34 +174,34 @@ describe("six nodes under load", () => {
       `done: ${port(0)} has left the cluster. It serves this page`,
     );
     expect((await client.call("site", null)).nodes).toHaveLength(1);
-    const rest = await site.member(2).clusterNodes();
+    const rest = await fleet.member(2).clusterNodes();
     expect([rest.length, rest.filter(({ slots }) => slots.length > 0).length]).toEqual([5, 2]);
   });
 });
 
 describeWithRedis("slots that move one by one", () => {
-  let site: DashboardCluster;
+  let fleet: DashboardCluster;
   beforeAll(async () => {
     const kinds = ["atoll", "redis"] as const;
-    site = await DashboardCluster.start({
+    fleet = await DashboardCluster.start({
       kinds,
       primaries: 2,
       hasLoad: false,
       nodeTimeoutMs: 15_000,
     });
-    await addOperator(site.cluster, "operator");
-    await fill(site.cluster);
+    await addOperator(fleet.cluster, "operator");
+    await fill(fleet.cluster);
   });
-  afterAll(() => site.stop());
+  afterAll(() => fleet.stop());
 
   async function begin(): Promise<{ client: DashboardClient; id: number; toolPid: string }> {
-    await site.cluster.untilOk();
-    await site.cluster.untilAgreed();
-    const client = await site.client().logIn("operator", password);
-    await untilSurveyed(client);
-    await client.call("start-job", { kind: "remove-node", node: site.member(1).address });
+    await fleet.cluster.untilOk();
+    await fleet.cluster.untilAgreed();
+    const client = await fleet.client().logIn("operator", password);
+    await untilCensus(client);
+    await client.call("start-job", { kind: "remove-node", node: fleet.member(1).address });
     const { id } = await untilJob(client, ({ progress }) => (progress?.done ?? 0) > 20);
-    const { pid } = site.member(0);
+    const { pid } = fleet.member(0);
     return {
       client,
       id,
@@ -210,7 +210,7 @@ describeWithRedis("slots that move one by one", () => {
   }
 
   async function expectNoOpenSlot(): Promise<void> {
-    for (const member of site.cluster.members)
+    for (const member of fleet.cluster.members)
       expect((await member.viewOf(member))?.openSlots).toEqual([]);
   }
 
@@ -221,7 +221,7 @@ describeWithRedis("slots that move one by one", () => {
       /(?:^|\0)(?:PATH|HOME)=|pass w/,
     );
     expect(readFileSync(`/proc/${toolPid}/oom_score_adj`, "latin1")).toBe("1000\n");
-    const ofNode = [...descriptorTargets(site.member(0).pid).values()];
+    const ofNode = [...descriptorTargets(fleet.member(0).pid).values()];
     const shared = [...descriptorTargets(Number(toolPid)).values()].filter(
       (target) => target.startsWith("socket:") && ofNode.includes(target),
     );
@@ -229,15 +229,15 @@ describeWithRedis("slots that move one by one", () => {
     await client.call("stop-job", id);
     expect((await untilJob(client)).state).toBe("stopped");
     await expectNoOpenSlot();
-    await expectAllKeys(site.cluster);
+    await expectAllKeys(fleet.cluster);
   });
 
   test("a shutdown first ends the tool, between two slots", async () => {
     const { toolPid } = await begin();
-    expect(await site.member(0).running.signal("SIGTERM")).toBe(0);
+    expect(await fleet.member(0).running.signal("SIGTERM")).toBe(0);
     expect(() => process.kill(Number(toolPid), 0)).toThrow();
-    expect(site.member(0).log).toContain("Stopping the dashboard's action before shutting down.");
-    await site.member(0).start();
+    expect(fleet.member(0).log).toContain("Stopping the dashboard's action before shutting down.");
+    await fleet.member(0).start();
     await expectNoOpenSlot();
   });
 });
@@ -245,13 +245,13 @@ describeWithRedis("slots that move one by one", () => {
 describeWithLater(["redis8", "valkey9"], "beside Redis 8 and Valkey", () => {
   test("Redis takes over from Atoll and saves; the keys of Valkey are not sent to it", async () => {
     const kinds = ["atoll", "valkey9", "valkey9", "redis8"] as const;
-    const site = await DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 10_000 });
+    const fleet = await DashboardCluster.start({ kinds, hasLoad: false, nodeTimeoutMs: 10_000 });
     try {
-      await fill(site.cluster);
-      const [client, valkey, redis] = [site.client(), site.member(1), site.member(3)];
-      const run = (action: Action) => untilSurveyed(client).then(() => outcomeOf(client, action));
+      await fill(fleet.cluster);
+      const [client, valkey, redis] = [fleet.client(), fleet.member(1), fleet.member(3)];
+      const run = (action: Action) => untilCensus(client).then(() => outcomeOf(client, action));
       const failOverTo = async ({ address }: { address: string }) => {
-        await site.cluster.untilInSync();
+        await fleet.cluster.untilInSync();
         return run({ kind: "failover", replica: address, mode: "safe" });
       };
       const removal: Action = { kind: "remove-node", node: valkey.address };
@@ -259,9 +259,9 @@ describeWithLater(["redis8", "valkey9"], "beside Redis 8 and Valkey", () => {
       expect(await failOverTo(redis)).toStartWith("done: ");
       expect(await run(save)).toStartWith("done: ");
       await expect(run(removal)).rejects.toThrow(/^409 .*Redis.* cannot read the keys of .*Valkey/);
-      expect(await failOverTo(site.member(0))).toStartWith("done: ");
+      expect(await failOverTo(fleet.member(0))).toStartWith("done: ");
     } finally {
-      await site.stop();
+      await fleet.stop();
     }
   });
 });
@@ -322,7 +322,7 @@ test("with TLS the tool uses the node's certificate, and checks the names of pee
   }
 });
 
-test("with TLS and a password: the survey, a failover and a rebalance; the tool keeps to tls-protocols", async () => {
+test("with TLS and a password: the census, a failover and a rebalance; the tool keeps to tls-protocols", async () => {
   const authority = new TestAuthority();
   const httpPort = freePorts(1);
   const cluster = await TestCluster.start({
@@ -340,7 +340,7 @@ test("with TLS and a password: the survey, a failover and a rebalance; the tool 
       await member.must("CONFIG", "SET", "masterauth", "secret", "requirepass", "secret");
     const client = await new DashboardClient(httpPort).logIn("operator", password);
     const run = async (action: Action) => {
-      await untilSurveyed(client);
+      await untilCensus(client);
       return outcomeOf(client, action);
     };
     const failover = (index: number) =>
@@ -349,7 +349,7 @@ test("with TLS and a password: the survey, a failover and a rebalance; the tool 
     await cluster.untilAgreed();
     expect(await run({ kind: "rebalance" })).toStartWith("done: 4,096 slots");
     await expectAllKeys(cluster);
-    // The survey still has its connections.
+    // The census still has its connections.
     await cluster.member(0).must("CONFIG", "SET", "tls-protocols", "TLSv1.3");
     await cluster.member(3).must("CONFIG", "SET", "tls-protocols", "TLSv1.2");
     const removal = await run({ kind: "remove-node", node: cluster.member(4).address });

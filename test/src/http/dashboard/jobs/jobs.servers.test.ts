@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
 import { type DashboardServer, startDashboard } from "../../../../support/dashboard.ts";
-import { outcomeOf, untilSurveyed } from "../../../../support/jobs.ts";
+import { outcomeOf, untilCensus } from "../../../../support/jobs.ts";
 import { until } from "../../../../support/server.ts";
 
 const started: DashboardServer[] = [];
@@ -40,7 +40,7 @@ test("a replica takes over, and the others follow it; by force only from a dead 
   const first = await start();
   const [second, third] = [await startReplica(first), await startReplica(first)];
   const { client } = third;
-  await untilSurveyed(client);
+  await untilCensus(client);
   await expect(outcomeOf(client, failoverTo(second, "force"))).rejects.toThrow(
     "no force is needed",
   );
@@ -48,9 +48,9 @@ test("a replica takes over, and the others follow it; by force only from a dead 
     `done: ${second.server.port} is the primary now. ${first.server.port} is its replica.`,
   );
   for (const replica of [first, third]) await untilFollows(replica, second);
-  await untilSurveyed(client);
+  await untilCensus(client);
   await second.server.signal("SIGKILL");
-  await untilSurveyed(client, 1);
+  await untilCensus(client, 1);
   expect(await outcomeOf(client, failoverTo(third, "force"))).toStartWith(
     `done: ${third.server.port} is the primary now. Make ${second.server.port} its replica`,
   );
@@ -61,7 +61,7 @@ test("a primary that cannot log in at its replica stays the primary, and accepts
   const primary = await start("--requirepass", "secret");
   const client = await primary.client.logIn("default", "secret");
   const replica = await startReplica(primary, "--requirepass", "secret", "--masterauth", "secret");
-  await untilSurveyed(client);
+  await untilCensus(client);
   expect(await outcomeOf(client, failoverTo(replica))).toMatch(
     /^failed: \d+ stays the primary.*masterauth/,
   );

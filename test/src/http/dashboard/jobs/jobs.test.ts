@@ -10,10 +10,10 @@ import {
 import type { StartTool } from "../../../../../src/http/context.ts";
 import { Jobs, type JobsModules } from "../../../../../src/http/dashboard/jobs/jobs.ts";
 import type { Visitor } from "../../../../../src/http/dashboard/visitor.ts";
-import { changed, sampleSite } from "../../../../support/sample-sites.ts";
+import { changed, sampleFleet } from "../../../../support/sample-fleets.ts";
 import { until } from "../../../../support/server.ts";
 
-const site = changed(sampleSite(), { 5: { role: "primary", primary: null } });
+const fleet = changed(sampleFleet(), { 5: { role: "primary", primary: null } });
 
 class Rig {
   nowMs = 0;
@@ -28,7 +28,7 @@ class Rig {
       system: { after: (_: number, action: () => void) => this.timers.push(action) },
       log: { notice() {}, warning() {} },
     } as unknown as JobsModules["node"],
-    survey: { site: async () => site },
+    census: { fleet: async () => fleet },
     startTool: (start) => {
       this.tool = start;
       return { ended: this.exit.promise, signal: (name) => this.signals.push(name) };
@@ -36,7 +36,7 @@ class Rig {
   });
 
   constructor(password = "secret") {
-    const ownAddress = site.nodes[0]!.address;
+    const ownAddress = fleet.nodes[0]!.address;
     this.visitor = { user: "anna", password, ownAddress, may: () => true, ask: async () => [] };
   }
 

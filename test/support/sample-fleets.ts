@@ -1,5 +1,5 @@
-/** Sites for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
-import type { NodeFacts, Site, SiteNode } from "../../src/dashboard/site.ts";
+/** Fleets for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
+import type { Fleet, FleetNode, NodeFacts } from "../../src/dashboard/fleet.ts";
 import type { KeeperState } from "../../src/resp/keeper-info.ts";
 
 const mebibyte = 1024 * 1024;
@@ -23,7 +23,7 @@ export function sampleFacts(more: Partial<NodeFacts> = {}): NodeFacts {
 }
 
 export interface SampleShape {
-  readonly kind?: Site["kind"];
+  readonly kind?: Fleet["kind"];
   readonly primaries?: number;
   /** Of all primaries together, which get them in turns. */
   readonly replicas?: number;
@@ -31,15 +31,15 @@ export interface SampleShape {
   readonly machines?: readonly number[];
 }
 
-/** A site with which all is well. A sentinel's has three sentinels, after the servers. */
-export function sampleSite(shape: SampleShape = {}): Site {
+/** A fleet with which all is well. A sentinel's has three sentinels, after the servers. */
+export function sampleFleet(shape: SampleShape = {}): Fleet {
   const { kind = "cluster", primaries = kind === "cluster" ? 3 : 1, replicas = primaries } = shape;
   const servers = primaries + replicas;
   const hostOf = (index: number) => `10.0.0.${shape.machines?.[index] ?? index + 1}`;
   const addressOf = (index: number) => `${hostOf(index)}:${7000 + index}`;
   const edge = (index: number) => Math.round((index * 16_384) / primaries);
   const length = servers + (kind === "sentinel" ? 3 : 0);
-  const nodes = Array.from({ length }, (_, index): SiteNode => {
+  const nodes = Array.from({ length }, (_, index): FleetNode => {
     const role = index < primaries ? "primary" : index < servers ? "replica" : "sentinel";
     return {
       address: addressOf(index),
@@ -69,14 +69,14 @@ export function sampleSite(shape: SampleShape = {}): Site {
   return { kind, nowMs: 0, nodes, groups, missingRight: null, ...cluster };
 }
 
-export type NodeChange = Omit<Partial<SiteNode>, "facts"> & { facts?: Partial<NodeFacts> | null };
+export type NodeChange = Omit<Partial<FleetNode>, "facts"> & { facts?: Partial<NodeFacts> | null };
 
 export const silentNode: NodeChange = { facts: null, problem: { code: "silent", text: "No way." } };
 export const failedNode: NodeChange = { ...silentNode, standing: "failed" };
 
 /** Changes nodes by their numbers. Facts are merged. */
-export function changed(site: Site, changes: Readonly<Record<number, NodeChange>>): Site {
-  const nodes = site.nodes.map((node, index) => {
+export function changed(fleet: Fleet, changes: Readonly<Record<number, NodeChange>>): Fleet {
+  const nodes = fleet.nodes.map((node, index) => {
     const { facts, ...rest } = changes[index] ?? {};
     return {
       ...node,
@@ -84,7 +84,7 @@ export function changed(site: Site, changes: Readonly<Record<number, NodeChange>
       facts: facts === null ? null : node.facts && { ...node.facts, ...facts },
     };
   });
-  return { ...site, nodes };
+  return { ...fleet, nodes };
 }
 
 export function keeperSays(state: KeeperState, next = "", isPausedHere = false): NodeChange {
@@ -92,6 +92,6 @@ export function keeperSays(state: KeeperState, next = "", isPausedHere = false):
 }
 
 /** The same site, with a keeper that has told all nodes the same. */
-export function kept(site: Site, ...news: Parameters<typeof keeperSays>): Site {
-  return changed(site, { ...site.nodes.map(() => keeperSays(...news)) });
+export function kept(fleet: Fleet, ...news: Parameters<typeof keeperSays>): Fleet {
+  return changed(fleet, { ...fleet.nodes.map(() => keeperSays(...news)) });
 }

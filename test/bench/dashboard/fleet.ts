@@ -32,17 +32,17 @@ const SLOW_LOG_LENGTH = 128;
 const FORMED_WITHIN_MS = 600_000;
 
 /** Half of its nodes are replicas. The first node is a primary with the first slots, and all serve the page. */
-export class BenchSite implements AsyncDisposable {
+export class BenchFleet implements AsyncDisposable {
   readonly servers: BenchServer[] = [];
   readonly httpPorts: number[] = [];
 
-  static async start(programs: Programs, nodes: number, keys: number): Promise<BenchSite> {
+  static async start(programs: Programs, nodes: number, keys: number): Promise<BenchFleet> {
     if (nodes < 6 || nodes % 2 === 1) throw new Error("--nodes must be even, and at least 6");
-    const site = new BenchSite();
+    const fleet = new BenchFleet();
     try {
       progress(`starting ${nodes} nodes`);
-      while (site.servers.length < nodes) await site.add(programs, nodes > 6);
-      const addresses = site.servers.map(({ port }) => `127.0.0.1:${port}`);
+      while (fleet.servers.length < nodes) await fleet.add(programs, nodes > 6);
+      const addresses = fleet.servers.map(({ port }) => `127.0.0.1:${port}`);
       const create = [
         "cluster",
         "create",
@@ -52,13 +52,13 @@ export class BenchSite implements AsyncDisposable {
         "--cluster-yes",
       ];
       await outputOf([programs.atoll[0], ...create]);
-      await site.untilReady();
+      await fleet.untilReady();
       progress(`writing ${keys} keys`);
-      await site.fill(keys);
-      await site.untilReady();
-      return site;
+      await fleet.fill(keys);
+      await fleet.untilReady();
+      return fleet;
     } catch (error) {
-      await site[Symbol.asyncDispose]();
+      await fleet[Symbol.asyncDispose]();
       throw error;
     }
   }
@@ -67,7 +67,7 @@ export class BenchSite implements AsyncDisposable {
     const httpPort = freePort();
     const directives = ["--cluster-enabled", "yes", "--cluster-slot-stats-enabled", "yes"];
     directives.push(...dashboardArgs(httpPort));
-    // With the usual timeout, the pings of 100 nodes fill two cores. At a real site they do not run beside the browser.
+    // With the usual timeout, the pings of 100 nodes fill two cores. At a real fleet they do not run beside the browser.
     if (isLarge) directives.push("--cluster-node-timeout", "600000");
     // In the mode "cluster" it would take all slots.
     const options = { name: "atoll", command: atoll, mode: "standalone", directives } as const;

@@ -1,7 +1,7 @@
 /** Evaluates INFO of Atoll, Redis and Valkey. */
 import { keeperTextBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
-import type { NodeFacts } from "../../../dashboard/site.ts";
+import type { NodeFacts } from "../../../dashboard/fleet.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import type { Answer } from "./readings.ts";

@@ -1,16 +1,16 @@
-/** The survey against scripted nodes. The overview's browser test has real ones. */
+/** The census against scripted nodes. The overview's browser test has real ones. */
 import { describe, expect, test } from "bun:test";
 import {
-  surveyDenialMs,
-  surveyEagerNodesMax,
-  surveyKnownMs,
-  surveyMissedMs,
-  surveyRestMs,
-  surveyServersMax,
-  surveyWaitMs,
+  censusDenialMs,
+  censusEagerNodesMax,
+  censusKnownMs,
+  censusMissedMs,
+  censusRestMs,
+  censusServersMax,
+  censusWaitMs,
 } from "../../../../../src/base/limits.ts";
-import { nodeAt, type Site } from "../../../../../src/dashboard/site.ts";
-import { Survey } from "../../../../../src/http/dashboard/survey/survey.ts";
+import { type Fleet, nodeAt } from "../../../../../src/dashboard/fleet.ts";
+import { Census } from "../../../../../src/http/dashboard/census/census.ts";
 
 const own = "127.0.0.1:7000";
 const text = (value) => ({ type: "string", text: value, items: [] });
@@ -31,7 +31,7 @@ const line = (id, address, flags, of = "-", slots = "") =>
 /** `infos` has the reply to INFO by address, or a failure, or a promise of either. Other addresses refuse the connection. */
 function setUp(mode, infos, ownReplies = {}, forbidden = "") {
   const world = { nowMs: 1e6, asked: [] as string[], deadlines: [] as (() => void)[] };
-  const survey = new Survey({
+  const census = new Census({
     configuration: { mode },
     clock: { monotonicMs: () => world.nowMs, nowMs: () => world.nowMs },
     system: { after: (_, action) => world.deadlines.push(action), soon: (action) => action() },
@@ -46,8 +46,8 @@ function setUp(mode, infos, ownReplies = {}, forbidden = "") {
       return "code" in reply ? reply : [reply];
     },
   };
-  const site = async (): Promise<Site> => {
-    const result = survey.site(visitor);
+  const fleet = async (): Promise<Fleet> => {
+    const result = census.fleet(visitor);
     result.catch(() => {});
     await new Promise(setImmediate);
     for (const end of world.deadlines.splice(0)) end();
@@ -56,14 +56,14 @@ function setUp(mode, infos, ownReplies = {}, forbidden = "") {
   const timesAsked = (address) => world.asked.filter((each) => each === address).length;
   return {
     world,
-    site,
-    start: () => survey.site(visitor),
+    fleet,
+    start: () => census.fleet(visitor),
     timesAsked,
-    knows: (address) => survey.knows(visitor, address),
+    knows: (address) => census.knows(visitor, address),
   };
 }
 
-const outline = ({ nodes }: Site) =>
+const outline = ({ nodes }: Fleet) =>
   nodes.map(
     (it) =>
       `${it.label} ${it.role} ${it.primary ?? "-"} ${it.standing} ${it.problem?.code ?? "ok"}`,
@@ -81,21 +81,21 @@ describe("a cluster", () => {
   const pair = (infos, forbidden = "") => cluster([line("b", other, "master")], infos, forbidden);
 
   test("has roles, slots and standings, with IPv6 and host names", async () => {
-    const site = await cluster(
+    const fleet = await cluster(
       [
         "b fd00::2:7001@17001,two.example master,fail? - 0 0 1 connected 100-199",
         line("c", "10.0.0.10:7001", "slave,fail", "a"),
         line("d", "10.0.0.9:7003", "slave", "b"),
       ],
       { "[fd00::2]:7001": primary("b"), "10.0.0.9:7003": replica("d", ["fd00::2", 7001]) },
-    ).site();
-    expect(outline(site)).toEqual([
+    ).fleet();
+    expect(outline(fleet)).toEqual([
       "7003 replica [fd00::2]:7001 up ok",
       `10.0.0.10:7001 replica ${own} failed silent`,
       "7000 primary - up ok",
       "[fd00::2]:7001 primary - suspected ok",
     ]);
-    expect(nodeAt(site, own)).toMatchObject({
+    expect(nodeAt(fleet, own)).toMatchObject({
       host: "127.0.0.1",
       isSelf: true,
       slots: [
@@ -107,7 +107,7 @@ describe("a cluster", () => {
   });
 
   test("sends no password to a handshake, and gives each address to one node", async () => {
-    const { site, knows, world } = cluster(
+    const { fleet, knows, world } = cluster(
       [
         line("old", other, "master,fail"),
         line("b", other, "master"),
@@ -117,19 +117,19 @@ describe("a cluster", () => {
       ],
       { [other]: primary("b") },
     );
-    expect((await site()).nodes.map(({ id }) => id)).toEqual(["a", "b", "new", "lost", "old"]);
+    expect((await fleet()).nodes.map(({ id }) => id)).toEqual(["a", "b", "new", "lost", "old"]);
     expect(new Set(world.asked)).toEqual(new Set([own, other]));
     const addresses = [own, other, "127.0.0.1:7009", "lost:0", "127.0.0.1:22"];
     expect(await Promise.all(addresses.map(knows))).toEqual([true, true, false, false, false]);
   });
 
-  test("knows its nodes without a page, and surveys again only after a while", async () => {
+  test("knows its nodes without a page, and censuses again only after a while", async () => {
     const { knows, world, timesAsked } = pair({ [other]: primary("b") });
     expect([await knows(other), await knows("x:1"), timesAsked(other)]).toEqual([true, false, 1]);
-    world.nowMs += surveyWaitMs + 1;
+    world.nowMs += censusWaitMs + 1;
     expect([await knows(other), timesAsked(other)]).toEqual([true, 1]);
     expect([await knows("x:1"), timesAsked(other)]).toEqual([false, 2]);
-    world.nowMs += surveyKnownMs + 1;
+    world.nowMs += censusKnownMs + 1;
     expect([await knows(other), timesAsked(other)]).toEqual([true, 3]);
   });
 
@@ -140,15 +140,15 @@ describe("a cluster", () => {
       addresses.map((it) => line(it, it, "master")),
       Object.fromEntries(addresses.map((it, at) => [it, answers[at].promise])),
     );
-    const site = start();
+    const fleet = start();
     for (const answer of [answers[0], answers[1], undefined]) {
       await new Promise(setImmediate);
-      world.nowMs += surveyWaitMs;
+      world.nowMs += censusWaitMs;
       answer?.resolve(primary("b"));
       await new Promise(setImmediate);
       for (const end of world.deadlines.splice(0)) end();
     }
-    expect((await site).nodes.map(({ facts }) => facts !== null)).toEqual([
+    expect((await fleet).nodes.map(({ facts }) => facts !== null)).toEqual([
       true,
       true,
       true,
@@ -157,87 +157,87 @@ describe("a cluster", () => {
   });
 
   test("has the state and the witnesses, if the user may see them", async () => {
-    expect(await pair({}).site()).toMatchObject({
+    expect(await pair({}).fleet()).toMatchObject({
       cluster: { isDown: true, replicasVote: false },
       nodes: [{}, { isWitness: true }],
     });
-    const { cluster, nodes } = await pair({}, "CLUSTER INFO").site();
+    const { cluster, nodes } = await pair({}, "CLUSTER INFO").fleet();
     expect([cluster, nodes.length]).toEqual([undefined, 2]);
   });
 
-  test("a large site is asked less often, unless a node is down", async () => {
+  test("a large fleet is asked less often, unless a node is down", async () => {
     const addresses = Array.from(
-      { length: surveyEagerNodesMax },
+      { length: censusEagerNodesMax },
       (_, at) => `127.0.0.1:${7001 + at}`,
     );
     const infos = Object.fromEntries(addresses.map((it) => [it, primary(it)]));
-    const { site, world, timesAsked } = cluster(
+    const { fleet, world, timesAsked } = cluster(
       addresses.map((it) => line(it, it, "master")),
       infos,
     );
-    await site();
-    await site();
+    await fleet();
+    await fleet();
     expect(timesAsked(other)).toBe(1);
     delete infos[other];
-    world.nowMs += surveyRestMs;
-    await site();
-    await site();
+    world.nowMs += censusRestMs;
+    await fleet();
+    await fleet();
     expect(timesAsked(other)).toBe(3);
   });
 
-  test("two tabs share one survey", async () => {
-    const { site, timesAsked } = pair({ [other]: primary("b") });
-    await Promise.all([site(), site()]);
+  test("two tabs share one census", async () => {
+    const { fleet, timesAsked } = pair({ [other]: primary("b") });
+    await Promise.all([fleet(), fleet()]);
     expect(timesAsked(other)).toBe(1);
   });
 
   test("a frozen node gets one request, and its late answer counts", async () => {
     const { promise, resolve } = Promise.withResolvers();
     const infos = { [other]: promise };
-    const { site, timesAsked } = pair(infos);
+    const { fleet, timesAsked } = pair(infos);
     for (let round = 0; round < 3; round++)
-      expect(nodeAt(await site(), other)?.problem?.code).toBe("silent");
+      expect(nodeAt(await fleet(), other)?.problem?.code).toBe("silent");
     expect(timesAsked(other)).toBe(1);
     infos[other] = new Promise(() => {});
     resolve(primary("b"));
     await new Promise(setImmediate);
-    expect([nodeAt(await site(), other)?.problem, timesAsked(other)]).toEqual([null, 2]);
+    expect([nodeAt(await fleet(), other)?.problem, timesAsked(other)]).toEqual([null, 2]);
   });
 
   test.each([[{ code: "denied", text: "WRONGPASS" }], [error("NOPERM no")]])(
     "a node that refuses the user is left alone for a while: %j",
     async (refusal) => {
       const infos = { [other]: refusal };
-      const { site, world, timesAsked } = pair(infos);
-      await site();
-      expect([nodeAt(await site(), other)?.problem?.code, timesAsked(other)]).toEqual([
+      const { fleet, world, timesAsked } = pair(infos);
+      await fleet();
+      expect([nodeAt(await fleet(), other)?.problem?.code, timesAsked(other)]).toEqual([
         "denied",
         1,
       ]);
       infos[other] = primary("b");
-      world.nowMs += surveyDenialMs + 1;
-      expect(nodeAt(await site(), other)?.problem).toBeNull();
+      world.nowMs += censusDenialMs + 1;
+      expect(nodeAt(await fleet(), other)?.problem).toBeNull();
     },
   );
 
   test("a script is named as the cause", async () => {
-    const site = await pair({ [other]: error("BUSY Redis is busy") }).site();
-    expect(nodeAt(site, other)?.problem?.text).toContain("SCRIPT KILL");
-    await expect(setUp("cluster", { [own]: error("BUSY") }).site()).rejects.toThrow("SCRIPT KILL");
+    const fleet = await pair({ [other]: error("BUSY Redis is busy") }).fleet();
+    expect(nodeAt(fleet, other)?.problem?.text).toContain("SCRIPT KILL");
+    await expect(setUp("cluster", { [own]: error("BUSY") }).fleet()).rejects.toThrow("SCRIPT KILL");
   });
 
   test("a node that is loading shows itself", async () => {
     const replies = { "CLUSTER NODES": error("LOADING") };
-    const site = await setUp("cluster", { [own]: info("loading:1") }, replies).site();
-    expect(site.nodes.map(({ facts }) => facts?.isLoading)).toEqual([true]);
+    const fleet = await setUp("cluster", { [own]: info("loading:1") }, replies).fleet();
+    expect(fleet.nodes.map(({ facts }) => facts?.isLoading)).toEqual([true]);
   });
 
   test.each([
     ["INFO", 0],
     ["CLUSTER NODES", 1],
   ])("without %s, it is not tried", async (right, count) => {
-    const { site, knows, world } = pair({}, right);
-    expect(await site()).toMatchObject({ missingRight: right, nodes: [{ address: own }] });
+    const { fleet, knows, world } = pair({}, right);
+    expect(await fleet()).toMatchObject({ missingRight: right, nodes: [{ address: own }] });
     expect([world.asked.length, await knows(other)]).toEqual([count, false]);
   });
 });
@@ -247,35 +247,35 @@ describe("servers", () => {
 
   test("are followed up and down a chain, and this node is listed once", async () => {
     const self = replica("me", ["10.0.0.2", 7002]);
-    const site = await setUp("standalone", {
+    const fleet = await setUp("standalone", {
       [own]: self,
       "10.0.0.5:7000": self,
       "10.0.0.2:7002": replica("mid", ["top.example", 7001], ["10.0.0.5", 7000], ["10.0.0.8", 0]),
       "top.example:7001": primary("top", ["10.0.0.2", 7002], ["127.0.0.1", 7003]),
       "top.example:7003": replica("side", ["127.0.0.1", 7001]),
-    }).site();
-    expect(outline(site)).toEqual([
+    }).fleet();
+    expect(outline(fleet)).toEqual([
       "7002 replica top.example:7001 up ok",
       "7000 replica 10.0.0.2:7002 up ok",
       "7001 primary - up ok",
       "7003 replica top.example:7001 up ok",
     ]);
-    expect(nodeAt(site, own)?.host).toBe("10.0.0.5");
+    expect(nodeAt(fleet, own)?.host).toBe("10.0.0.5");
   });
 
   test("this node is listed once if its other address does not answer", async () => {
-    const site = await setUp("standalone", {
+    const fleet = await setUp("standalone", {
       [own]: replica("me", ["10.0.0.1", 7001]),
       [top]: primary("top", ["10.0.0.5", 7000]),
-    }).site();
-    expect(outline(site)).toEqual(["7001 primary - up ok", `7000 replica ${top} up ok`]);
+    }).fleet();
+    expect(outline(fleet)).toEqual(["7001 primary - up ok", `7000 replica ${top} up ok`]);
   });
 
   test("a primary learns the name of its machine from a replica", async () => {
     const { nodes } = await setUp("standalone", {
       [own]: primary("me", ["10.0.0.1", 7001], ["::1", 7002]),
       [top]: replica("b", ["10.0.0.5", 7000]),
-    }).site();
+    }).fleet();
     expect(nodes.map(({ host }) => host)).toEqual(["10.0.0.1", "10.0.0.5", "10.0.0.5"]);
   });
 
@@ -286,7 +286,7 @@ describe("servers", () => {
       "slave0:ip=10.0.0.1",
       listed(["10.0.0.2", 7001], 1),
     );
-    const { nodes } = await setUp("standalone", { [own]: cut }).site();
+    const { nodes } = await setUp("standalone", { [own]: cut }).fleet();
     expect(nodes.map(({ address }) => address)).toEqual(["10.0.0.2:7001", own]);
   });
 
@@ -296,11 +296,11 @@ describe("servers", () => {
       [top]: replica("b", ["127.0.0.1", 7000]),
     };
     ring["10.0.0.1:7000"] = ring[own];
-    expect((await setUp("standalone", ring).site()).nodes).toHaveLength(2);
+    expect((await setUp("standalone", ring).fleet()).nodes).toHaveLength(2);
     const chain = {};
     for (let port = 7000; port < 7300; port++)
       chain[`127.0.0.1:${port}`] = replica(port, ["127.0.0.1", port + 1]);
-    expect((await setUp("standalone", chain).site()).nodes).toHaveLength(surveyServersMax);
+    expect((await setUp("standalone", chain).fleet()).nodes).toHaveLength(censusServersMax);
   });
 
   test.each([
@@ -312,20 +312,20 @@ describe("servers", () => {
       [own]: primary("me", ["10.0.0.1", 7001]),
       [top]: replica("b", ["10.0.0.5", 7000]),
     };
-    const { site, world } = setUp("standalone", infos);
-    await site();
+    const { fleet, world } = setUp("standalone", infos);
+    await fleet();
     Object.assign(infos, { [own]: primary("me"), [top]: later });
-    await site();
-    expect((await site()).nodes).toHaveLength(count);
-    world.nowMs += surveyMissedMs;
-    expect((await site()).nodes).toHaveLength(1);
+    await fleet();
+    expect((await fleet()).nodes).toHaveLength(count);
+    world.nowMs += censusMissedMs;
+    expect((await fleet()).nodes).toHaveLength(1);
   });
 });
 
 test("a sentinel shows what it knows of servers that refuse the user", async () => {
   const at = (port, flags, rest = {}) => ({ ip: "10.0.0.1", port: String(port), flags, ...rest });
   const denied = { code: "denied", text: "WRONGPASS" };
-  const site = await setUp(
+  const fleet = await setUp(
     "sentinel",
     { [own]: info(), "10.0.0.1:1": denied, "10.0.0.1:2": denied, "10.0.0.1:4": info() },
     {
@@ -338,8 +338,8 @@ test("a sentinel shows what it knows of servers that refuse the user", async () 
       ),
       "SENTINEL SENTINELS g": instances(at(4, "sentinel"), at(5, "s_down,sentinel")),
     },
-  ).site();
-  expect(outline(site)).toEqual([
+  ).fleet();
+  expect(outline(fleet)).toEqual([
     "1 primary - failed denied",
     "2 replica 10.0.0.1:1 up denied",
     "3 replica 10.0.0.1:1 failed silent",
@@ -347,8 +347,8 @@ test("a sentinel shows what it knows of servers that refuse the user", async () 
     "5 sentinel - failed silent",
     "7000 sentinel - up ok",
   ]);
-  expect(site.nodes[1]).toMatchObject({ group: "g", reportedLink: "up" });
-  expect(site.groups).toEqual([
+  expect(fleet.nodes[1]).toMatchObject({ group: "g", reportedLink: "up" });
+  expect(fleet.groups).toEqual([
     {
       name: "g",
       primary: "10.0.0.1:1",

@@ -1,12 +1,15 @@
-/** All nodes that the dashboard's node knows, as the user may see them. Every view starts from it. */
+/**
+ * The fleet: all nodes that the dashboard's node knows, as the user may see them. It may be a cluster, servers without one,
+ * or what a sentinel monitors. Every view starts from it.
+ */
 import type { KeeperInfo } from "../resp/keeper-info.ts";
 
-export interface Site {
+export interface Fleet {
   /** `servers`: a single server, or a primary with its replicas. */
   readonly kind: "cluster" | "servers" | "sentinel";
   /** By the clock of the node that serves the page. */
   readonly nowMs: number;
-  readonly nodes: readonly SiteNode[];
+  readonly nodes: readonly FleetNode[];
   /** Only for a sentinel. */
   readonly groups: readonly Group[];
   /** From CLUSTER INFO, if the user may run that. */
@@ -15,11 +18,11 @@ export interface Site {
   readonly missingRight: string | null;
 }
 
-export interface SiteNode {
+export interface FleetNode {
   /** `host:port`, with brackets for IPv6. It is the node's key in calls and in the page's addresses. */
   readonly address: string;
   readonly host: string;
-  /** The shortest name that is unique in the site: `7002` if no other node has that port, else the address. */
+  /** The shortest name that is unique in the fleet: `7002` if no other node has that port, else the address. */
   readonly label: string;
   /** In a cluster; else empty. */
   readonly id: string;
@@ -89,24 +92,24 @@ export interface Group {
   readonly isFailingOver: boolean;
 }
 
-export function slotCountOf({ slots }: SiteNode): number {
+export function slotCountOf({ slots }: FleetNode): number {
   return slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 }
 
-export function keyCountOf({ facts }: SiteNode): number {
+export function keyCountOf({ facts }: FleetNode): number {
   return facts?.keys.reduce((sum, [, count]) => sum + count, 0) ?? 0;
 }
 
-export function replicasOf({ nodes }: Site, { address }: SiteNode): SiteNode[] {
+export function replicasOf({ nodes }: Fleet, { address }: FleetNode): FleetNode[] {
   return nodes.filter(({ primary }) => primary === address);
 }
 
-export function nodeAt({ nodes }: Site, address: string | null): SiteNode | undefined {
+export function nodeAt({ nodes }: Fleet, address: string | null): FleetNode | undefined {
   return nodes.find((node) => node.address === address);
 }
 
 /** `0–5460, 6000`, or the first ranges and the number of the others. */
-export function rangesText({ slots }: SiteNode, countMax = 2): string {
+export function rangesText({ slots }: FleetNode, countMax = 2): string {
   const texts = slots
     .slice(0, countMax)
     .map(([first, last]) => (first === last ? first : `${first}–${last}`));

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { factsOf } from "../../../../../src/http/dashboard/survey/facts.ts";
+import { factsOf } from "../../../../../src/http/dashboard/census/facts.ts";
 
 const answer = (fields: string, keyspace = "", answeredMs = 0) => ({
   info: `# Server\r\n${fields.replaceAll(" ", "\r\n")}\r\n# Clients\r\n# Keyspace\r\n${keyspace}`,

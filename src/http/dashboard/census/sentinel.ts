@@ -1,6 +1,6 @@
 /** What a sentinel monitors: its groups with their servers, and the other sentinels. */
 import { fromByteText } from "../../../base/bytes.ts";
-import type { Group, SiteNode } from "../../../dashboard/site.ts";
+import type { FleetNode, Group } from "../../../dashboard/fleet.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { CallRefusal } from "../visitor.ts";
 import { problemOf } from "./readings.ts";
@@ -13,7 +13,7 @@ interface Instance {
   field(name: string): string;
 }
 
-export async function surveySentinel(round: Round): Promise<Members> {
+export async function censusOfSentinel(round: Round): Promise<Members> {
   const reply = (await round.askSelf([["SENTINEL", "MASTERS"]]))[0]!;
   if (reply.type === "error") throw new CallRefusal(503, problemOf(reply).text);
   const primaries = instancesOf(reply);
@@ -56,7 +56,7 @@ export async function surveySentinel(round: Round): Promise<Members> {
 }
 
 /** Only a primary is ever agreed to be down. For the others, this sentinel's opinion is all that there is. */
-function standingOf(flags: readonly string[]): SiteNode["standing"] {
+function standingOf(flags: readonly string[]): FleetNode["standing"] {
   if (flags.includes("o_down")) return "failed";
   if (!flags.includes("s_down")) return "up";
   return flags.includes("master") ? "suspected" : "failed";

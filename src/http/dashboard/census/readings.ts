@@ -1,13 +1,13 @@
 /** Asks nodes for INFO as one user, so that a frozen node costs neither time nor a growing queue of requests. */
 import { fromByteText } from "../../../base/bytes.ts";
-import { surveyDenialMs, surveyReplyMsMax } from "../../../base/limits.ts";
+import { censusDenialMs, censusReplyMsMax } from "../../../base/limits.ts";
+import type { FleetNode } from "../../../dashboard/fleet.ts";
 import type { Failure } from "../../../dashboard/protocol.ts";
-import type { SiteNode } from "../../../dashboard/site.ts";
 import type { Clock } from "../../../node/clock.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Visitor } from "../visitor.ts";
 
-export type Problem = NonNullable<SiteNode["problem"]>;
+export type Problem = NonNullable<FleetNode["problem"]>;
 
 /** The node wrote `info` at some time between the two. */
 export interface Answer {
@@ -32,7 +32,7 @@ export class Readings {
   /** When the last answer came. */
   answeredMs = Number.NEGATIVE_INFINITY;
   private readonly asking = new Set<string>();
-  /** Denials, and readings that came too late for their survey. */
+  /** Denials, and readings that came too late for their census. */
   private readonly kept = new Map<string, { reading: Reading; untilMs: number }>();
 
   constructor(
@@ -40,7 +40,7 @@ export class Readings {
     private readonly clock: Pick<Clock, "monotonicMs">,
   ) {}
 
-  /** A node that is always slow is shown as it was one survey ago. */
+  /** A node that is always slow is shown as it was one census ago. */
   read(address: string, deadline: Promise<void>): Promise<Reading> {
     const kept = this.kept.get(address)?.reading ?? noAnswer;
     // Each refused login or command is an entry in the node's ACL LOG.
@@ -63,7 +63,7 @@ export class Readings {
     this.asking.add(address);
     // Servers before Redis 7.0 take only one section, and the default ones are hardly more than we need.
     const replies = await this.visitor
-      .ask(address, [["INFO"]], surveyReplyMsMax)
+      .ask(address, [["INFO"]], censusReplyMsMax)
       .finally(() => this.asking.delete(address));
     if (!Array.isArray(replies)) return problemOf(replies);
     const reply = replies[0]!;
@@ -79,7 +79,7 @@ export class Readings {
 
   private keep(address: string, reading: Reading, isLate: boolean): void {
     const isDenied = !isAnswer(reading) && reading.code === "denied";
-    const untilMs = this.clock.monotonicMs() + (isDenied ? surveyDenialMs : surveyReplyMsMax);
+    const untilMs = this.clock.monotonicMs() + (isDenied ? censusDenialMs : censusReplyMsMax);
     if (isDenied || isLate) this.kept.set(address, { reading, untilMs });
     else this.kept.delete(address);
   }

@@ -1,12 +1,12 @@
 /** The nodes of a cluster, as this node sees them. */
-import type { SiteNode } from "../../../dashboard/site.ts";
+import type { FleetNode } from "../../../dashboard/fleet.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../../resp/node-lines.ts";
 import { CallRefusal, type Visitor } from "../visitor.ts";
 import { problemOf, silence } from "./readings.ts";
 import { type Member, type Members, type Place, placeOf, type Round } from "./round.ts";
 
-export async function surveyCluster(round: Round, visitor: Visitor): Promise<Members> {
+export async function censusOfCluster(round: Round, visitor: Visitor): Promise<Members> {
   const commands = [
     ["CLUSTER", "NODES"],
     ["CLUSTER", "INFO"],
@@ -49,7 +49,7 @@ export async function surveyCluster(round: Round, visitor: Visitor): Promise<Mem
   return { members, ...(state && { cluster: { isDown: state !== "ok", replicasVote } }) };
 }
 
-function standingOf({ flags }: NodeLine): SiteNode["standing"] {
+function standingOf({ flags }: NodeLine): FleetNode["standing"] {
   if (flags.includes("handshake")) return "joining";
   if (flags.includes("fail")) return "failed";
   return flags.includes("fail?") ? "suspected" : "up";

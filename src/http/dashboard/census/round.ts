@@ -1,9 +1,8 @@
-/** One survey: what the three kinds of sites work with, and what they return. */
-
+/** One census: what the three kinds of fleets work with, and what they return. */
 import { addressText } from "../../../base/address.ts";
 import { isLoopback } from "../../../base/ip.ts";
+import type { Fleet, FleetNode, Group } from "../../../dashboard/fleet.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
-import type { Group, Site, SiteNode } from "../../../dashboard/site.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import type { Answer, Reading } from "./readings.ts";
 
@@ -17,15 +16,15 @@ export interface Round {
   readonly ownReading: Answer;
   /** Returns one reply for each command. Throws if this node does not answer. */
   askSelf(commands: readonly Words[]): Promise<Reply[]>;
-  /** Asks each node once, and waits until the survey's deadline at most. */
+  /** Asks each node once, and waits until the census's deadline at most. */
   read(address: string): Promise<Reading>;
 }
 
 /** A node before its INFO is evaluated. */
 export type Member = Place &
-  Pick<SiteNode, "role"> &
-  Partial<Pick<SiteNode, "id" | "primary" | "group" | "slots" | "migrating" | "standing">> &
-  Pick<SiteNode, "isWitness" | "reportedLink"> & {
+  Pick<FleetNode, "role"> &
+  Partial<Pick<FleetNode, "id" | "primary" | "group" | "slots" | "migrating" | "standing">> &
+  Pick<FleetNode, "isWitness" | "reportedLink"> & {
     readonly reading: Reading;
     /** True if the address is not known to lead to this node, so that it must not get the user's password. */
     readonly isUnverified?: boolean;
@@ -34,7 +33,7 @@ export type Member = Place &
 export interface Members {
   readonly members: readonly Member[];
   readonly groups?: readonly Group[];
-  readonly cluster?: Site["cluster"];
+  readonly cluster?: Fleet["cluster"];
 }
 
 export function placeOf(host: string, port: number | string): Place {

@@ -1,5 +1,5 @@
 /** Servers without a cluster: follows replication from this node up to the primary, and down to all replicas. */
-import { surveyServersMax } from "../../../base/limits.ts";
+import { censusServersMax } from "../../../base/limits.ts";
 import { infoText } from "../../../resp/info-fields.ts";
 import { isReplica } from "./facts.ts";
 import { isAnswer, type Reading } from "./readings.ts";
@@ -13,10 +13,10 @@ interface Server extends Place {
 }
 
 /**
- * A primary forgets a replica when its link ends. So `recent` has the servers of earlier surveys: one of them stays
+ * A primary forgets a replica when its link ends. So `recent` has the servers of earlier censuses: one of them stays
  * while it is silent, or still wants to follow the same primary.
  */
-export async function surveyServers(
+export async function censusOfServers(
   round: Round,
   recent: readonly Omit<Member, "reading">[],
 ): Promise<{ linked: Member[]; missed: Member[] }> {
@@ -101,7 +101,7 @@ class Walk {
   private replicasOf(primary: Server): Place[] {
     if (!isAnswer(primary.reading) || this.isFull) return [];
     return [...primary.reading.info.matchAll(/^slave\d+:ip=([^,\s]+),port=([1-9]\d*)/gm)]
-      .slice(0, surveyServersMax)
+      .slice(0, censusServersMax)
       .map(([, host = "", port = ""]) => this.seenFrom(primary, host, port));
   }
 
@@ -113,7 +113,7 @@ class Walk {
   }
 
   private get isFull(): boolean {
-    return this.servers.length >= surveyServersMax;
+    return this.servers.length >= censusServersMax;
   }
 }
 
