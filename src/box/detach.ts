@@ -1,7 +1,9 @@
 /** `atoll up --join --detach`: runs the same command in the background, and returns when the cluster is served, or a box is missing. */
+
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
+import { ownWords } from "../io/process/own-program.ts";
 import { fail, type UpModules } from "../supervisor/modules.ts";
 import { suggest } from "../supervisor/suggestion.ts";
 import { askBox, type BoxState } from "./control-socket.ts";
@@ -40,7 +42,7 @@ export async function detach(given: string, modules: UpModules): Promise<number>
   try {
     const log = openSync(path, "a");
     offset = fstatSync(log).size;
-    const command = new Executable().command(withoutDetach(process.argv.slice(2)));
+    const command = new Executable().command(withoutDetach(ownWords()));
     child = Bun.spawn(command, {
       detached: true,
       stdio: ["ignore", log, log],

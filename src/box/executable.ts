@@ -1,34 +1,32 @@
 /** The file that a box runs. An upgrade replaces it, or the link that leads to it, while the box continues. */
+
 import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
+import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
 import { isSameFile } from "../supervisor/node.ts";
 
-/** Leads to the running program, also after its file was replaced. */
-const RUNNING = "/proc/self/exe";
 const CHECK_WITHIN_MS = 20_000;
 
 export class Executable {
   /** As the user has called it, so that a link is followed anew. */
   readonly path: string;
-  /** Bun's script, during development. */
-  private readonly script = Bun.main.startsWith("/$bunfs/") ? [] : [Bun.main];
 
   constructor(private readonly serverCommand: readonly string[] = []) {
     const { argv0, execPath } = process;
     const called = argv0.includes("/") ? resolve(argv0) : Bun.which(argv0);
-    this.path = called !== null && isSameFile(called, RUNNING) ? called : execPath;
+    this.path = called !== null && isSameFile(called, RUNNING_PROGRAM) ? called : execPath;
   }
 
   /** Nodes have the version of their box until that restarts, and never run a file that is half written. */
   get nodeCommand(): readonly string[] {
     const [program = "", ...words] = this.serverCommand;
-    const isReplaced = program === process.execPath && !isSameFile(program, RUNNING);
-    return isReplaced ? [RUNNING, ...words] : this.serverCommand;
+    const isReplaced = program === process.execPath && !isSameFile(program, RUNNING_PROGRAM);
+    return isReplaced ? [RUNNING_PROGRAM, ...words] : this.serverCommand;
   }
 
   /** Returns the command line that runs the file which is at the path now. */
   command(words: readonly string[]): string[] {
-    return [this.path, ...this.script, ...words];
+    return ownCommand(words, this.path);
   }
 
   /** Returns why that file cannot run a box. */
@@ -52,9 +50,8 @@ export class Executable {
 
   /** Replaces this process, which keeps its ID and its arguments. Returns only if that fails, with the reason. */
   runAgain(): string {
-    const words = [process.argv0, ...this.script, ...process.argv.slice(2)];
     try {
-      process.execve?.(this.path, words, process.env);
+      execAgain(process.env, this.path);
       return `cannot run ${this.path}`;
     } catch (error) {
       return `cannot run ${this.path}: ${messageOf(error)}`;

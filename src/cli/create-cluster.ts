@@ -2,11 +2,13 @@
  * `atoll create-cluster`: starts and stops many cluster nodes in the current directory, for experiments. It has the
  * commands, files and settings of the script `utils/create-cluster` of Redis. `atoll up` is the simpler way.
  */
+
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { didYouMean } from "../base/spelling.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
+import { ownCommand } from "../io/process/own-program.ts";
 import { poll } from "../remote/poll.ts";
-import { currentDirectory, serverCommand } from "../terminal/environment.ts";
+import { currentDirectory } from "../terminal/environment.ts";
 import { cli } from "./client/client.ts";
 import { reportError } from "./shared/own-options.ts";
 
@@ -116,7 +118,7 @@ function ports({ PORT, NODES }: Settings): number[] {
 
 async function start(settings: Settings): Promise<number> {
   const { BIN_PATH, PROTECTED_MODE, TIMEOUT, ADDITIONAL_OPTIONS } = settings;
-  const program = BIN_PATH === "" ? serverCommand() : [`${BIN_PATH}/redis-server`];
+  const program = BIN_PATH === "" ? ownCommand(["server"]) : [`${BIN_PATH}/redis-server`];
   const starts = ports(settings).map((port) => {
     process.stdout.write(`Starting ${port}\n`);
     const options = {

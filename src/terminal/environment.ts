@@ -1,4 +1,4 @@
-/** How the tools were started: their environment variables, their program and their directory. */
+/** How the tools were started: their environment variables and their directory. */
 import { attempt } from "../base/attempt.ts";
 
 /** Returns the value of `REDISCLI_<name>` or `VALKEYCLI_<name>`. If both are set, the program's own name decides. */
@@ -8,11 +8,6 @@ export function clientVariable(
   const [redis, valkey] = [process.env[`REDISCLI_${name}`], process.env[`VALKEYCLI_${name}`]];
   const isValkey = [process.argv0, process.argv[2]].some((word) => word?.endsWith("valkey-cli"));
   return isValkey ? (valkey ?? redis) : (redis ?? valkey);
-}
-
-/** Returns the command that starts a server: this executable, or Bun with the source during development. */
-export function serverCommand(): string[] {
-  return [process.execPath, ...(Bun.main.startsWith("/$bunfs/") ? [] : [Bun.main]), "server"];
 }
 
 /** Returns undefined if the directory was deleted. */

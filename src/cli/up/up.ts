@@ -2,16 +2,17 @@
  * `atoll up`: starts a whole cluster, or a Sentinel setup, on this machine with one command. This file checks
  * everything that can be checked before a node is started; `session.ts` does the rest.
  */
+
 import { existsSync, fstatSync, readFileSync, writeSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../../base/attempt.ts";
 import { BOX_FILE } from "../../box/paths.ts";
+import { ownCommand } from "../../io/process/own-program.ts";
 import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
 import { fail, type UpModules } from "../../supervisor/modules.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { plainPortProblem, portProblem } from "../../supervisor/ports.ts";
 import { directoryProblem, suggest } from "../../supervisor/suggestion.ts";
-import { serverCommand } from "../../terminal/environment.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { errorText } from "../shared/own-options.ts";
@@ -105,7 +106,7 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
 function processModules(): UpModules {
   const { stdout, stderr } = process;
   return {
-    serverCommand: serverCommand(),
+    serverCommand: ownCommand(["server"]),
     write: (text) => void stdout.write(text),
     writeToFile: attempt(() => fstatSync(1).isFile())
       ? (text) => void attempt(() => writeSync(1, text))

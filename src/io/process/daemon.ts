@@ -3,11 +3,13 @@
  * its standard input everything that the first process has read. The first process exits when the second one serves
  * clients. If that fails to start, the first process prints its output.
  */
+
 import { FFIType } from "bun:ffi";
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { enterDirectory, pathBytes } from "../files/path.ts";
 import { systemFunctions } from "../system-library.ts";
+import { execAgain, ownCommand, ownWords } from "./own-program.ts";
 
 /** Set in the environment of the second process. */
 const daemonMark = "ATOLL_DAEMON";
@@ -40,7 +42,7 @@ export function receiveInput(): StartInput {
  * one.
  */
 export async function startDaemon(input: StartInput): Promise<number> {
-  const child = Bun.spawn(ownCommand(), {
+  const child = Bun.spawn(ownCommand(ownWords()), {
     detached: true,
     stdin: Buffer.from(JSON.stringify(input)),
     stdout: "pipe",
@@ -64,24 +66,10 @@ export function runAgain(directory: string): void {
   execAgain(givenEnvironment());
 }
 
-/** Replaces the process by a new run of its command line. */
-export function execAgain(environment: NodeJS.ProcessEnv): void {
-  process.execve?.(process.execPath, [process.argv0, ...ownCommand().slice(1)], environment);
-}
-
 /** Returns the environment that the user has given this process, for another program. */
 export function givenEnvironment(): NodeJS.ProcessEnv {
   const { [daemonMark]: _, ...environment } = process.env;
   return environment;
-}
-
-/** Returns the command that runs this program with the same arguments. */
-function ownCommand(): string[] {
-  const script = process.argv[1] ?? "";
-  const compiled = script.startsWith("/$bunfs/");
-  return compiled
-    ? [process.execPath, ...process.argv.slice(2)]
-    : [process.execPath, script, ...process.argv.slice(2)];
 }
 
 /** Sets the name by which the program was called, which a fork would have kept. Called in the daemon. */

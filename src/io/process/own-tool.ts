@@ -1,10 +1,10 @@
 /** Runs a tool of this executable as a child process. */
+
 import { existsSync, writeFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
+import { ownCommand, RUNNING_PROGRAM } from "./own-program.ts";
 
-/** Still leads to the running program after an upgrade has replaced its file. */
-const runningProgram = "/proc/self/exe";
 /** What the loader, TLS and the runtime need to work as they do in this process. */
 const keptVariables = /^(?:LD_LIBRARY_PATH|SSL_CERT_(?:FILE|DIR)|OPENSSL_\w+|BUN_JSC_\w+)$/;
 
@@ -25,10 +25,9 @@ export interface RunningTool {
 
 /** Uses no shell. Throws the system's error. */
 export function startOwnTool(start: ToolStart): RunningTool {
-  const program = existsSync(runningProgram) ? runningProgram : process.execPath;
-  const script = Bun.main.startsWith("/$bunfs/") ? [] : [Bun.main];
+  const program = existsSync(RUNNING_PROGRAM) ? RUNNING_PROGRAM : process.execPath;
   const kept = Object.entries(process.env).filter(([name]) => keptVariables.test(name));
-  const child = Bun.spawn([program, ...script, ...start.words], {
+  const child = Bun.spawn(ownCommand(start.words, program), {
     // Under a name such as `redis-server` the program is a server.
     argv0: "atoll",
     cwd: "/",

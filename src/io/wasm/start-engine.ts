@@ -3,8 +3,8 @@ import { isRefusal } from "../../base/allocation.ts";
 import { Engine } from "../../engine/engine.ts";
 import { instantiate } from "../../engine/instantiate.ts";
 import { describeBound, type MemoryBound } from "../../node/stats/memory-limit.ts";
-import { execAgain } from "../process/daemon.ts";
 import { addressLimit } from "../process/machine-memory.ts";
+import { execAgain } from "../process/own-program.ts";
 
 /** Above this limit, the runtime has room for its compiler on x64, which reserves 1 GiB. */
 const compilerLimitBytes = 3 * 2 ** 30;

@@ -1,0 +1,20 @@
+/** How this executable runs itself again: as a node, a daemon, a box or a tool. */
+
+/** Leads to the running program, also after an upgrade has replaced its file. */
+export const RUNNING_PROGRAM = "/proc/self/exe";
+
+/** Returns the command line that runs Atoll with these words. During development `program` is Bun, and needs the script. */
+export function ownCommand(words: readonly string[], program = process.execPath): string[] {
+  const isCompiled = Bun.main.startsWith("/$bunfs/");
+  return [program, ...(isCompiled ? [] : [Bun.main]), ...words];
+}
+
+/** Returns the words with which this process was started. */
+export function ownWords(): string[] {
+  return process.argv.slice(2);
+}
+
+/** Replaces the process by a new run of its command line. It keeps its ID, and the name by which it was called. */
+export function execAgain(environment: NodeJS.ProcessEnv, program = process.execPath): void {
+  process.execve?.(program, ownCommand(ownWords(), process.argv0), environment);
+}
