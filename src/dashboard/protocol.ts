@@ -9,8 +9,8 @@ export const apiType = "application/msgpack";
 
 export interface Calls {
   /** Needs no login. Null: the visitor must log in. */
-  readonly session: Call<null, Session | null>;
-  readonly login: Call<{ readonly user: string; readonly password: string }, Session>;
+  readonly session: Call<null, SessionInfo | null>;
+  readonly login: Call<{ readonly user: string; readonly password: string }, SessionInfo>;
   readonly logout: Call<null, null>;
   /** For each command, whether this node's rules let the user run it. Nothing runs, and nothing is logged. Missing arguments count as empty. */
   readonly may: Call<readonly Words[], readonly boolean[]>;
@@ -41,7 +41,7 @@ export interface CallError {
   readonly error: string;
 }
 
-export interface Session {
+export interface SessionInfo {
   readonly user: string;
   /** False for a local visitor of a node without a password, who has nothing to log out of. */
   readonly hasLoggedIn: boolean;

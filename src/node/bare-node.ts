@@ -6,8 +6,8 @@ import { ClientRegistry } from "./clients/registry.ts";
 import type { Commons } from "./commons.ts";
 import { Cron } from "./cron.ts";
 import { Execution } from "./execution/execution.ts";
+import { Lifecycle } from "./execution/lifecycle.ts";
 import type { ExecutionParts } from "./execution/parts.ts";
-import { Sessions } from "./execution/sessions.ts";
 import { Gates } from "./gates.ts";
 import { HostHandlers } from "./host-command.ts";
 import { Journal } from "./journal/journal.ts";
@@ -22,7 +22,7 @@ import { Tracking } from "./tracking/tracking.ts";
 /** A node that runs its clients' commands on data in memory. It has no files, no replicas and no cluster. */
 export interface BareNode extends ExecutionParts {
   readonly execution: Execution;
-  readonly sessions: Sessions;
+  readonly lifecycle: Lifecycle;
   readonly cron: Cron;
 }
 
@@ -36,7 +36,7 @@ export function createBareNode(modules: NodeModules): BareNode {
   const gates = new Gates(engine);
   const clients: ClientRegistry = new ClientRegistry(modules, {
     subscriptionsOf: (client) => publisher.countsOf(client),
-    onDropped: (client) => sessions.close(client),
+    onDropped: (client) => lifecycle.close(client),
   });
   const limits = new ClientLimits(modules, clients, diagnostics.stats);
   const commons: Commons = {
@@ -65,7 +65,7 @@ export function createBareNode(modules: NodeModules): BareNode {
   );
   const parts: ExecutionParts = { ...commons, publisher, access, scripts, libraries, tracking };
   const execution = new Execution(parts);
-  const sessions = new Sessions(parts, execution);
+  const lifecycle = new Lifecycle(parts, execution);
   engine.setCommands(commands.engineRows());
-  return { ...parts, execution, sessions, cron: new Cron(commons, execution) };
+  return { ...parts, execution, lifecycle, cron: new Cron(commons, execution) };
 }

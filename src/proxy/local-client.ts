@@ -20,10 +20,10 @@ export function openLocal(
   keys: PlainKeys,
   login?: Login,
 ): Client | undefined {
-  const client = node.sessions.open(link);
+  const client = node.lifecycle.open(link);
   if (client === undefined) return undefined;
   if (login !== undefined && !node.access.logInWithoutPassword(client, login.user)) {
-    node.sessions.close(client);
+    node.lifecycle.close(client);
     return undefined;
   }
   if (!node.configuration.get("cluster-enabled")) return client;
@@ -51,11 +51,11 @@ export class DirectClient implements PlainClient {
   }
 
   onDrained(): void {
-    this.node.sessions.onDrained(this.client);
+    this.node.lifecycle.onDrained(this.client);
   }
 
   onPeerDone(): void {
-    this.node.sessions.onPeerDone(this.client);
+    this.node.lifecycle.onPeerDone(this.client);
   }
 
   onInputEnd(): void {
@@ -73,7 +73,7 @@ export class DirectClient implements PlainClient {
   }
 
   close(): void {
-    this.node.sessions.close(this.client);
+    this.node.lifecycle.close(this.client);
   }
 }
 
@@ -97,6 +97,6 @@ function closeAfterReplies(node: BareNode, client: Client): void {
   const { link } = client;
   if (node.publisher.hasWaiting) node.publisher.flushTo(client);
   link.closeAfterSending();
-  node.sessions.close(client);
+  node.lifecycle.close(client);
   if (link.pendingBytes > 0) node.system.after(plainEndingMsMax, () => link.destroy());
 }

@@ -16,12 +16,12 @@ export interface OtherConnections {
 export function nodeClients(node: BareNode, others?: OtherConnections): ClientHost<Client> {
   const { clients, log } = node;
   return {
-    open: (link) => node.sessions.open(link),
+    open: (link) => node.lifecycle.open(link),
     input: node.execution,
     onClosed: (client, byPeer) => {
       if (byPeer && !client.closed && log.shows("verbose"))
         log.verbose(`Client closed connection ${clients.describeForLog(client)}`);
-      node.sessions.close(client);
+      node.lifecycle.close(client);
     },
     clientCount: () => clients.size + (others?.plainCount() ?? 0),
     busLinkCount: () => others?.busLinkCount(),
@@ -32,8 +32,8 @@ export function nodeClients(node: BareNode, others?: OtherConnections): ClientHo
       const user = certificateUser(node, certificate, () => clients.describe(client));
       if (user !== undefined) node.access.logInWithoutPassword(client, user);
     },
-    onDrained: (client) => node.sessions.onDrained(client),
-    onPeerDone: (client) => node.sessions.onPeerDone(client),
+    onDrained: (client) => node.lifecycle.onDrained(client),
+    onPeerDone: (client) => node.lifecycle.onPeerDone(client),
     replyBarrier: node.journal.barrier,
     pendingMemory: {
       counts: (client) => client.kind !== "replica",

@@ -140,7 +140,7 @@ export class SpreadRig {
     const { client, say } = linkClient(this.node);
     this.node.access.trust(client);
     const reply = say(line);
-    this.node.sessions.close(client);
+    this.node.lifecycle.close(client);
     return reply;
   }
 

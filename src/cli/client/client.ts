@@ -5,6 +5,7 @@ import { redisVersion } from "../../base/version.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { isTerminal } from "../../terminal/terminal.ts";
 import { byteArguments } from "./arguments.ts";
+import { Conversation } from "./conversation.ts";
 import { Exit } from "./exit.ts";
 import { readLine } from "./input.ts";
 import { evaluateFile, runCommand, withInput } from "./one-command.ts";
@@ -12,7 +13,6 @@ import type { Options } from "./options.ts";
 import { Output } from "./output.ts";
 import { parseOptions } from "./parse-options.ts";
 import type { LineSource } from "./read-eval.ts";
-import { Session } from "./session.ts";
 import { usage } from "./usage.ts";
 
 /** Returns the exit code. `program` is the name for the help: `redis-cli`, `atoll cli`, `atoll cluster`. */
@@ -38,25 +38,25 @@ export async function cli(words: readonly string[], program = "redis-cli"): Prom
 
 async function run(options: Options, output: Output): Promise<number> {
   if (options.cluster !== undefined) return runCluster(options, output);
-  const session = new Session(options, output);
+  const conversation = new Conversation(options, output);
   const { mode, scriptPath, command } = options;
-  if (mode !== undefined) return (await import("./modes/run.ts")).runMode(session, mode);
+  if (mode !== undefined) return (await import("./modes/run.ts")).runMode(conversation, mode);
   if (scriptPath !== undefined) {
-    return (await session.connect()) ? evaluateFile(session, scriptPath) : 1;
+    return (await conversation.connect()) ? evaluateFile(conversation, scriptPath) : 1;
   }
   if (command.length > 0) {
     // After a refused password the command is sent nevertheless, to show the server's reply.
-    await session.connect(true);
-    return runCommand(session);
+    await conversation.connect(true);
+    return runCommand(conversation);
   }
   process.on("SIGINT", () => {
-    if (!session.interrupt()) process.exit(1);
+    if (!conversation.interrupt()) process.exit(1);
   });
-  await session.connect();
+  await conversation.connect();
   if (!isTerminal(0) || isPlainTerminal()) {
-    return (await import("./read-eval.ts")).readAndRun(session, await plainLines(output));
+    return (await import("./read-eval.ts")).readAndRun(conversation, await plainLines(output));
   }
-  return (await import("./terminal/interactive.ts")).interact(session);
+  return (await import("./terminal/interactive.ts")).interact(conversation);
 }
 
 async function runCluster(options: Options, output: Output): Promise<number> {

@@ -4,8 +4,8 @@ import { didYouMean } from "../../base/spelling.ts";
 import { redisVersion } from "../../base/version.ts";
 import type { CommandHelp } from "../../commands/help.ts";
 import { loadCommandHelp } from "./command-help.ts";
+import type { Conversation } from "./conversation.ts";
 import type { Output } from "./output.ts";
-import type { Session } from "./session.ts";
 
 const genericHelp = `redis-cli ${redisVersion}
 To get help about Redis commands type:
@@ -21,14 +21,17 @@ Set your preferences in ~/.redisclirc
 `;
 
 /** Prints help for a command (its first words are enough) or for a group such as `@string`. Returns false if there is none. */
-export async function printHelp(session: Session, topic: readonly string[]): Promise<boolean> {
-  const { output } = session;
+export async function printHelp(
+  conversation: Conversation,
+  topic: readonly string[],
+): Promise<boolean> {
+  const { output } = conversation;
   if (topic.length === 0) {
     output.print(genericHelp);
     return true;
   }
-  if (session.connection === undefined) await session.connect(true);
-  const commands = await loadCommandHelp(session);
+  if (conversation.connection === undefined) await conversation.connect(true);
+  const commands = await loadCommandHelp(conversation);
   const [first = ""] = topic;
   const group = first.startsWith("@") ? first.slice(1).toLowerCase() : undefined;
   const start = topic.join(" ").toUpperCase();

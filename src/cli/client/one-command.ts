@@ -2,36 +2,39 @@
 import { readFileSync } from "node:fs";
 import { latin1Text } from "../../base/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";
+import type { Conversation } from "./conversation.ts";
 import { Exit } from "./exit.ts";
 import { printHelp } from "./help.ts";
 import { readAll } from "./input.ts";
 import { type Options, unquoteAll } from "./options.ts";
 import { type Output, refuse } from "./output.ts";
-import type { Session } from "./session.ts";
 
 /** Returns the exit code. */
-export async function runCommand(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function runCommand(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   const args = await completeArguments(options, output);
-  return (await issue(session, args, options.repeat)) ? 0 : 1;
+  return (await issue(conversation, args, options.repeat)) ? 0 : 1;
 }
 
 /** `help` and `sync` are handled here; all else is sent. */
 export async function issue(
-  session: Session,
+  conversation: Conversation,
   args: readonly string[],
   repeat: number,
 ): Promise<boolean> {
   if (/^(?:help|\?)$/i.test(args[0] ?? "")) {
-    return printHelp(session, args.slice(1));
+    return printHelp(conversation, args.slice(1));
   }
   // The reply is a file and a stream of commands, which only the mode of --replica can read.
   if (args.length === 1 && /^sync$/i.test(args[0]!)) {
-    if (session.connection === undefined && !(await session.connect())) return false;
-    session.output.print("Entering replica output mode...  (press Ctrl-C to quit)\n");
-    return (await import("./modes/replica.ts")).printReplication(session.connection!, session);
+    if (conversation.connection === undefined && !(await conversation.connect())) return false;
+    conversation.output.print("Entering replica output mode...  (press Ctrl-C to quit)\n");
+    return (await import("./modes/replica.ts")).printReplication(
+      conversation.connection!,
+      conversation,
+    );
   }
-  return session.run(args, repeat);
+  return conversation.run(args, repeat);
 }
 
 async function completeArguments(options: Options, output: Output): Promise<readonly string[]> {
@@ -57,8 +60,8 @@ export async function withInput(
 }
 
 /** Sends the script at `path` with EVAL. In the arguments, a comma separates keys from values. */
-export async function evaluateFile(session: Session, path: string): Promise<number> {
-  const { options, output } = session;
+export async function evaluateFile(conversation: Conversation, path: string): Promise<number> {
+  const { options, output } = conversation;
   let script: string;
   try {
     script = latin1Text(readFileSync(Buffer.from(path, "latin1")));
@@ -70,5 +73,5 @@ export async function evaluateFile(session: Session, path: string): Promise<numb
   const keys = comma < 0 ? options.command : options.command.slice(0, comma);
   const values = comma < 0 ? [] : options.command.slice(comma + 1);
   const args = ["EVAL", script, String(keys.length), ...keys, ...values];
-  return (await session.run(args, options.repeat)) ? 0 : 1;
+  return (await conversation.run(args, options.repeat)) ? 0 : 1;
 }

@@ -1,10 +1,10 @@
 /** Reads commands line by line, from a terminal or from a pipe, and runs them. */
 import { hasSecret } from "../../commands/secrets.ts";
 import { splitArguments } from "../../config/quoting.ts";
+import type { Conversation } from "./conversation.ts";
 import { Exit } from "./exit.ts";
 import { issue } from "./one-command.ts";
 import { integerOf } from "./options.ts";
-import type { Session } from "./session.ts";
 
 /** Where lines come from. */
 export interface LineSource {
@@ -19,14 +19,14 @@ export interface LineSource {
 const SLOW_MS = 500;
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
-export async function readAndRun(session: Session, lines: LineSource): Promise<number> {
-  session.isInteractive = true;
+export async function readAndRun(conversation: Conversation, lines: LineSource): Promise<number> {
+  conversation.isInteractive = true;
   for (;;) {
-    session.output.flush();
-    const line = await lines.next(session.prompt);
+    conversation.output.flush();
+    const line = await lines.next(conversation.prompt);
     if (line === undefined) return 0;
     try {
-      await runLine(session, lines, line);
+      await runLine(conversation, lines, line);
     } catch (error) {
       if (error instanceof Exit) return error.code;
       throw error;
@@ -34,8 +34,8 @@ export async function readAndRun(session: Session, lines: LineSource): Promise<n
   }
 }
 
-async function runLine(session: Session, lines: LineSource, line: string): Promise<void> {
-  const { output } = session;
+async function runLine(conversation: Conversation, lines: LineSource, line: string): Promise<void> {
+  const { output } = conversation;
   const words = splitArguments(line);
   if (words === undefined) {
     output.print("Invalid argument(s)\n");
@@ -52,17 +52,17 @@ async function runLine(session: Session, lines: LineSource, line: string): Promi
   }
   const command = isRepeated ? words.slice(1) : words;
   if (!hasSecret(command)) lines.remember?.(line);
-  if (await runOwnCommand(session, lines, words)) return;
+  if (await runOwnCommand(conversation, lines, words)) return;
 
   const startedAt = performance.now();
-  await issue(session, command, repeat);
+  await issue(conversation, command, repeat);
   const elapsedMs = performance.now() - startedAt;
   if (lines.setHints !== undefined && isForShell(command)) {
     output.print(
       "This is a line for the shell. Leave this prompt with 'quit' before you enter it.\n",
     );
   }
-  if (elapsedMs >= SLOW_MS && session.options.format === "standard") {
+  if (elapsedMs >= SLOW_MS && conversation.options.format === "standard") {
     output.print(`(${(elapsedMs / 1000).toFixed(2)}s)\n`);
   }
 }
@@ -77,11 +77,11 @@ function isForShell([name = "", subcommand = ""]: readonly string[]): boolean {
 
 /** Runs the commands that are not for the server. Returns false for all others. */
 async function runOwnCommand(
-  session: Session,
+  conversation: Conversation,
   lines: LineSource,
   words: readonly string[],
 ): Promise<boolean> {
-  const { output } = session;
+  const { output } = conversation;
   const name = words[0]!.toLowerCase();
   if (name === "quit" || name === "exit") throw new Exit(0);
   if (name.startsWith(":")) {
@@ -89,9 +89,9 @@ async function runOwnCommand(
   } else if (name === "restart") {
     output.print("Use 'restart' only in Lua debugging mode.\n");
   } else if (name === "connect" && words.length === 3) {
-    session.host = words[1]!;
-    session.port = integerOf(words[2]!);
-    await session.connect();
+    conversation.host = words[1]!;
+    conversation.port = integerOf(words[2]!);
+    await conversation.connect();
   } else if (name === "clear" && words.length === 1) {
     output.printVerbatim(CLEAR_SCREEN);
   } else {

@@ -120,18 +120,18 @@ class OwnLink extends SocketlessLink<AnyNode> {
   }
 
   private openOrdinary(user: string): PlainClient | undefined {
-    const { sessions, access, execution } = this.node;
-    const client = sessions.open(this);
+    const { lifecycle, access, execution } = this.node;
+    const client = lifecycle.open(this);
     if (client === undefined) return undefined;
     if (!access.logInWithoutPassword(client, user)) {
-      sessions.close(client);
+      lifecycle.close(client);
       return undefined;
     }
     return {
       receive: (chunk) => execution.receive(client, chunk),
-      onDrained: () => sessions.onDrained(client),
-      onPeerDone: () => sessions.onPeerDone(client),
-      close: () => sessions.close(client),
+      onDrained: () => lifecycle.onDrained(client),
+      onPeerDone: () => lifecycle.onPeerDone(client),
+      close: () => lifecycle.close(client),
     };
   }
 

@@ -4,17 +4,17 @@ import type { Reply } from "../../resp/reply.ts";
 import type { Caller } from "./admission.ts";
 import { errorReply } from "./formats.ts";
 import { judge } from "./policy.ts";
-import { SessionPool } from "./pool.ts";
+import { LinkPool } from "./pool.ts";
 import { Refusal } from "./refusal.ts";
-import type { Answer, Session } from "./session.ts";
+import type { Answer, RequestLink } from "./request-link.ts";
 import type { Words } from "./words.ts";
 
 /** Runs the commands of requests. */
 export class Runner {
-  private readonly pool: SessionPool;
+  private readonly pool: LinkPool;
 
   constructor(private readonly node: Node) {
-    this.pool = new SessionPool(node);
+    this.pool = new LinkPool(node);
   }
 
   /** Returns one reply for each command. With `isAtomic`, they run in a transaction or not at all. */
@@ -33,24 +33,24 @@ export class Runner {
       return verdicts.map((it) => (it.error ? errorReply(it.error) : (replies[next++] as Reply)));
     };
     if (admitted.length === 0) return withErrors([]);
-    const session = this.pool.take(caller, peer);
-    if (session instanceof Refusal) return session;
+    const link = this.pool.take(caller, peer);
+    if (link instanceof Refusal) return link;
     const finish = (answer: Answer): Answer => {
       const hasFailed = answer instanceof Refusal;
-      this.pool.release(session, caller, !hasFailed && !verdicts.some((it) => it.mayLeaveState));
+      this.pool.release(link, caller, !hasFailed && !verdicts.some((it) => it.mayLeaveState));
       return hasFailed || error === undefined ? answer : withErrors(answer);
     };
-    const answer = isAtomic ? transact(session, admitted) : session.run(admitted);
+    const answer = isAtomic ? transact(link, admitted) : link.run(admitted);
     return answer instanceof Promise ? answer.then(finish) : finish(answer);
   }
 }
 
-async function transact(session: Session, commands: readonly Words[]): Promise<Answer> {
+async function transact(link: RequestLink, commands: readonly Words[]): Promise<Answer> {
   // If MULTI is refused, commands that were sent with it would run one by one.
-  const begun = await session.run([["MULTI"]]);
+  const begun = await link.run([["MULTI"]]);
   if (begun instanceof Refusal) return begun;
   if (begun[0]?.type === "error") return new Refusal(400, begun[0].text);
-  const replies = await session.run([...commands, ["EXEC"]]);
+  const replies = await link.run([...commands, ["EXEC"]]);
   if (replies instanceof Refusal) return replies;
   const results = replies.at(-1) as Reply;
   if (results.type === "array") return [...results.items];

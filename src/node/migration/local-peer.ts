@@ -15,7 +15,7 @@ function connectLocally(node: BareNode, events: SocketEvents): LinkSocket {
   const { system } = node;
   const deliver = (bytes: Uint8Array): void => system.soon(() => events.onData(bytes));
   const lose = (): void => system.soon(() => events.onClose("out of memory, or killed"));
-  const client = node.sessions.open(new LocalLink(deliver, lose));
+  const client = node.lifecycle.open(new LocalLink(deliver, lose));
   if (client !== undefined) node.access.trust(client);
   return {
     unsentBytes: 0,
@@ -25,7 +25,7 @@ function connectLocally(node: BareNode, events: SocketEvents): LinkSocket {
         else node.execution.receive(client, bytes);
       }),
     close: () => {
-      if (client !== undefined) node.sessions.close(client);
+      if (client !== undefined) node.lifecycle.close(client);
     },
   };
 }

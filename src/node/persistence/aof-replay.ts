@@ -63,7 +63,7 @@ export class AofReplay {
     events: ReplayEvents,
   ): AofReplay | undefined {
     let replay: AofReplay | undefined;
-    const client = node.sessions.open(new ReplayLink((text) => replay?.onReply(text)));
+    const client = node.lifecycle.open(new ReplayLink((text) => replay?.onReply(text)));
     if (client === undefined) return undefined;
     replay = new AofReplay(node, client, { source, start, events });
     return replay;
@@ -152,7 +152,7 @@ export class AofReplay {
     const { node, client, file, error, failures } = this;
     const offset = file.start + node.engine.consumed(client.handle) - this.consumedAtStart;
     const lastCommand = node.clients.lastCommand(client);
-    if (!client.closed) node.sessions.close(client);
+    if (!client.closed) node.lifecycle.close(client);
     file.source.close();
     file.events.done({
       end: this.isRefused

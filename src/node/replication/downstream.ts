@@ -48,8 +48,8 @@ export class Downstream {
       readonly streamDatabase: () => number;
     },
   ) {
-    node.sessions.closed.add((client) => this.onClientClosed(client));
-    node.sessions.replicaDrained.add((client) => {
+    node.lifecycle.closed.add((client) => this.onClientClosed(client));
+    node.lifecycle.replicaDrained.add((client) => {
       outputs.onDrained(client);
       modules.onDrained();
     });

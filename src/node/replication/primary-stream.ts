@@ -97,7 +97,7 @@ export class PrimaryStream {
   begin(socket: PrimarySocket): boolean {
     const { node } = this;
     this.end();
-    const client = node.sessions.open(new StreamLink(socket, this.events));
+    const client = node.lifecycle.open(new StreamLink(socket, this.events));
     if (client === undefined) return false;
     client.kind = "master";
     node.access.trust(client);
@@ -116,7 +116,7 @@ export class PrimaryStream {
     const { client } = this;
     if (client === undefined) return;
     this.forget();
-    this.node.sessions.close(client);
+    this.node.lifecycle.close(client);
   }
 
   private forget(): void {

@@ -8,9 +8,9 @@ import type { OwnerSocket } from "./owner-link.ts";
 
 /** Connects to this node itself, as an ordinary client with the rights of `user`. */
 export function connectLocally(node: BareNode, user: string, events: SocketEvents): OwnerSocket {
-  const { sessions, execution, access, system } = node;
-  const link = new LocalLink(node, events, () => client && sessions.onDrained(client));
-  const client = sessions.open(link);
+  const { lifecycle, execution, access, system } = node;
+  const link = new LocalLink(node, events, () => client && lifecycle.onDrained(client));
+  const client = lifecycle.open(link);
   if (client === undefined) link.destroy();
   else if (access.logInWithoutPassword(client, user))
     node.engine.setClientFlag(client.handle, ClientFlag.NoEvict, true);
@@ -26,7 +26,7 @@ export function connectLocally(node: BareNode, user: string, events: SocketEvent
     unsentBytes: 0,
     write,
     send: (memory, offset, length) => write(memory.slice(offset, offset + length)),
-    close: () => system.soon(() => client && sessions.close(client)),
+    close: () => system.soon(() => client && lifecycle.close(client)),
   };
 }
 

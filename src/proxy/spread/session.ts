@@ -97,7 +97,7 @@ export class Session implements PlainClient, PipelineClient, Turns {
   }
 
   onDrained(): void {
-    this.shared.node.sessions.onDrained(this.home.client);
+    this.shared.node.lifecycle.onDrained(this.home.client);
     this.pipeline.settle();
   }
 
@@ -112,7 +112,7 @@ export class Session implements PlainClient, PipelineClient, Turns {
 
   close(): void {
     this.end();
-    this.shared.node.sessions.close(this.home.client);
+    this.shared.node.lifecycle.close(this.home.client);
   }
 
   private end(): void {

@@ -142,7 +142,7 @@ export function connectClient(node: Node, isDead: () => boolean = () => false): 
     end: () => undefined,
   };
   const connection = new Connection(socket, nodeClients(node), "client:1", "server:1", false);
-  connection.client = node.sessions.open(connection);
+  connection.client = node.lifecycle.open(connection);
   return (words, done = () => undefined) => {
     waiting.push(done);
     connection.onData(encodeCommand(words));

@@ -2,8 +2,8 @@
 import { quote } from "../../../config/quoting.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import type { Reply } from "../../../resp/reply.ts";
+import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
-import type { Session } from "../session.ts";
 import { fixed, percentage } from "./numbers.ts";
 import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
 
@@ -31,18 +31,18 @@ export const knownTypes: readonly (readonly [name: string, sizeCommand: string, 
 /** The type that redis-cli names first if it has seen no key, or one key. Its hash table is still growing then. */
 const firstOfFew = ["hash", "string"];
 
-export async function findBigKeys(session: Session): Promise<number> {
-  const { output } = session;
-  const search = new Search(session);
+export async function findBigKeys(conversation: Conversation): Promise<number> {
+  const { output } = conversation;
+  const search = new Search(conversation);
   const stop = untilInterrupted();
-  const total = await countKeys(session);
+  const total = await countKeys(conversation);
   output.print(
     "\n# Scanning the entire keyspace to find biggest keys as well as\n" +
       "# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec\n" +
       "# per 100 SCAN commands (not usually needed).\n\n",
   );
   let progress = "";
-  for await (const keys of surveyKeys(session, total, stop)) {
+  for await (const keys of surveyKeys(conversation, total, stop)) {
     progress = percentage(search.sampled, total);
     await search.add(keys, progress);
   }
@@ -56,15 +56,15 @@ class Search {
   private readonly byMemory: boolean;
   private readonly types: Map<string, TypeTotals>;
 
-  constructor(private readonly session: Session) {
-    this.byMemory = session.options.mode === "memkeys";
+  constructor(private readonly conversation: Conversation) {
+    this.byMemory = conversation.options.mode === "memkeys";
     this.types = new Map(knownTypes.map(([name, ...rest]) => [name, this.totals(name, ...rest)]));
   }
 
   async add(keys: readonly string[], progress: string): Promise<void> {
     const types = (
       await callAll(
-        this.session,
+        this.conversation,
         keys.map((key) => ["TYPE", key]),
       )
     ).map((reply) => this.typeOf(reply));
@@ -107,7 +107,7 @@ class Search {
 
   /** Returns undefined for a key that does not exist any more. */
   private typeOf({ type, text }: Reply): TypeTotals | undefined {
-    if (type === "error") refuse(this.session.output, `TYPE returned an error: ${text}`);
+    if (type === "error") refuse(this.conversation.output, `TYPE returned an error: ${text}`);
     if (text === "none") return undefined;
     const known = this.types.get(text) ?? this.totals(text);
     this.types.set(text, known);
@@ -118,7 +118,7 @@ class Search {
     keys: readonly string[],
     types: readonly (TypeTotals | undefined)[],
   ): Promise<number[]> {
-    const { memorySamples } = this.session.options;
+    const { memorySamples } = this.conversation.options;
     const samples = memorySamples === "0" ? [] : ["SAMPLES", memorySamples];
     const commands = keys.map((key, index) => {
       const type = types[index];
@@ -127,7 +127,7 @@ class Search {
       return type.sizeCommand === undefined ? undefined : [type.sizeCommand, key];
     });
     const replies = await callAll(
-      this.session,
+      this.conversation,
       commands.filter((command) => command !== undefined),
     );
     return commands.map((command) => {
@@ -136,7 +136,7 @@ class Search {
       if (reply?.type === "integer") return Number(reply.text);
       const name = this.byMemory ? "MEMORY USAGE" : command[0];
       const key = this.byMemory ? command[2] : command[1];
-      this.session.output.printError(
+      this.conversation.output.printError(
         `Warning:  ${name} on '${key}' failed (may have changed type)\n`,
       );
       return 0;
@@ -144,7 +144,7 @@ class Search {
   }
 
   private addKey(key: string, type: TypeTotals, size: number, progress: string): void {
-    const { output } = this.session;
+    const { output } = this.conversation;
     type.size += size;
     type.count++;
     this.keyBytes += key.length;
@@ -163,7 +163,7 @@ class Search {
   }
 }
 
-export async function countKeys({ connection, output }: Session): Promise<number> {
+export async function countKeys({ connection, output }: Conversation): Promise<number> {
   const reply = await connection?.call("DBSIZE").catch(() => undefined);
   if (reply?.type === "integer") return Number(reply.text);
   refuse(output, reply === undefined ? "\nI/O error" : `Couldn't determine DBSIZE: ${reply.text}`);
@@ -171,7 +171,7 @@ export async function countKeys({ connection, output }: Session): Promise<number
 
 /** Sends all commands at once and returns their replies. */
 export async function callAll(
-  { connection, output }: Session,
+  { connection, output }: Conversation,
   commands: readonly (readonly string[])[],
 ): Promise<Reply[]> {
   connection?.sendBytes(Buffer.concat(commands.map(encodeCommand)));

@@ -1,8 +1,8 @@
 /** `--hotkeys`: finds the keys with the highest access counters. The server must have an LFU policy. */
 import { quote } from "../../../config/quoting.ts";
 import type { Reply } from "../../../resp/reply.ts";
+import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
-import type { Session } from "../session.ts";
 import { callAll, countKeys } from "./big-keys.ts";
 import { percentage } from "./numbers.ts";
 import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
@@ -14,10 +14,10 @@ interface HotKey {
 
 const SHOWN_MAX = 16;
 
-export async function findHotKeys(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function findHotKeys(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   const stop = untilInterrupted();
-  const total = await countKeys(session);
+  const total = await countKeys(conversation);
   output.print(
     "\n# Scanning the entire keyspace to find hot keys as well as\n" +
       "# average sizes per key type.  You can use -i 0.1 to sleep 0.1 sec\n" +
@@ -27,10 +27,10 @@ export async function findHotKeys(session: Session): Promise<number> {
   const hottest: HotKey[] = [];
   let sampled = 0;
   let progress = "";
-  for await (const keys of surveyKeys(session, total, stop)) {
+  for await (const keys of surveyKeys(conversation, total, stop)) {
     progress = percentage(sampled, total);
     const replies = await callAll(
-      session,
+      conversation,
       keys.map((key) => ["OBJECT", "FREQ", key]),
     );
     for (const [index, reply] of replies.entries()) {
@@ -38,7 +38,10 @@ export async function findHotKeys(session: Session): Promise<number> {
       if (sampled % PROGRESS_EVERY === 0) {
         output.print(`[${progress}] Sampled ${sampled} keys so far\n`);
       }
-      const found = { key: quote(keys[index]!), counter: counterOf(session, reply, keys[index]!) };
+      const found = {
+        key: quote(keys[index]!),
+        counter: counterOf(conversation, reply, keys[index]!),
+      };
       if (!insert(hottest, found, options.topCount ?? SHOWN_MAX)) continue;
       output.print(
         `[${progress}] Hot key '${found.key}' found so far with counter ${found.counter}\n`,
@@ -55,7 +58,7 @@ export async function findHotKeys(session: Session): Promise<number> {
   return 0;
 }
 
-function counterOf({ output }: Session, { type, text }: Reply, key: string): number {
+function counterOf({ output }: Conversation, { type, text }: Reply, key: string): number {
   if (type === "integer") return Number(text);
   if (type === "error") refuse(output, `Error: ${text}`);
   output.printError(`Warning: OBJECT freq on '${quote(key)}' failed (may have been deleted)\n`);

@@ -1,5 +1,5 @@
 /** `--intrinsic-latency`: measures for how long the system stops a process that only computes. Needs no server. */
-import type { Session } from "../session.ts";
+import type { Conversation } from "../conversation.ts";
 import { fixed } from "./numbers.ts";
 import { untilInterrupted } from "./scan.ts";
 
@@ -7,7 +7,7 @@ const ROUNDS = 1000;
 /** How often the process looks whether Ctrl-C was pressed. */
 const YIELD_EVERY_MS = 100;
 
-export async function measureIntrinsicLatency({ options, output }: Session): Promise<number> {
+export async function measureIntrinsicLatency({ options, output }: Conversation): Promise<number> {
   const stop = untilInterrupted();
   const durationUs = (Number.parseInt(options.modeValue, 10) || 0) * 1_000_000;
   const endAt = performance.now() + durationUs / 1000;

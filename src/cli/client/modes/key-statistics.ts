@@ -1,7 +1,7 @@
 /** `--keystats`: the largest keys by memory and by elements, and how the sizes are distributed. */
 import { quote } from "../../../config/quoting.ts";
+import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
-import type { Session } from "../session.ts";
 import { callAll, countKeys, knownTypes } from "./big-keys.ts";
 import { fixed, humanBytes } from "./numbers.ts";
 import { surveyKeys, untilInterrupted } from "./scan.ts";
@@ -25,15 +25,15 @@ interface TypeTotals {
 const TOP_COUNT = 10;
 const PERCENTILES = [0, 25, 50, 75, 90, 99, 99.9, 100];
 
-export async function showKeyStatistics(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function showKeyStatistics(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   const statistics = new KeyStatistics(options.topCount ?? TOP_COUNT);
   const stop = untilInterrupted();
-  const total = await countKeys(session);
+  const total = await countKeys(conversation);
   output.print(`\n# Scanning ${total} keys. Ctrl-C shows the result so far.\n\n`);
   output.flush();
-  for await (const keys of surveyKeys(session, total, stop)) {
-    for (const facts of await measure(session, keys)) statistics.add(facts);
+  for await (const keys of surveyKeys(conversation, total, stop)) {
+    for (const facts of await measure(conversation, keys)) statistics.add(facts);
   }
   output.print(statistics.describe());
   if (options.scanCursor !== "0") {
@@ -43,16 +43,16 @@ export async function showKeyStatistics(session: Session): Promise<number> {
 }
 
 /** Leaves out the keys that have disappeared meanwhile. */
-async function measure(session: Session, keys: readonly string[]): Promise<KeyFacts[]> {
-  const { memorySamples } = session.options;
+async function measure(conversation: Conversation, keys: readonly string[]): Promise<KeyFacts[]> {
+  const { memorySamples } = conversation.options;
   const samples = memorySamples === "0" ? [] : ["SAMPLES", memorySamples];
   const questions = keys.flatMap((key) => [
     ["TYPE", key],
     ["MEMORY", "USAGE", key, ...samples],
   ]);
-  const replies = await callAll(session, questions);
+  const replies = await callAll(conversation, questions);
   const error = replies.find(({ type }) => type === "error");
-  if (error !== undefined) refuse(session.output, `Error: ${error.text}`);
+  if (error !== undefined) refuse(conversation.output, `Error: ${error.text}`);
   const found = keys
     .map((key, at) => ({
       key,
@@ -62,7 +62,7 @@ async function measure(session: Session, keys: readonly string[]): Promise<KeyFa
     .filter(({ type, bytes }) => type !== "none" && bytes > 0);
   const counted = found.filter(({ type }) => known(type) !== undefined);
   const lengths = await callAll(
-    session,
+    conversation,
     counted.map(({ key, type }) => [known(type)![1], key]),
   );
   const lengthOf = new Map(counted.map(({ key }, at) => [key, Number(lengths[at]!.text) || 0]));

@@ -1,5 +1,5 @@
 /** `--latency-dist`: shows how latencies are distributed, as a line of colours per interval. */
-import type { Session } from "../session.ts";
+import type { Conversation } from "../conversation.ts";
 import { callPersistently } from "./reconnecting.ts";
 
 const SAMPLE_EVERY_MS = 10;
@@ -31,8 +31,8 @@ F,G,H,I,J        .1,.2,.3,.4,.5       seconds
 K,L,M,N,O,P,Q,?  1,2,4,8,16,30,60,>60 seconds
 `;
 
-export async function showLatencySpectrum(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function showLatencySpectrum(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   const palette = options.monochrome ? greys : colours;
   const intervalMs = options.intervalMs || INTERVAL_MS;
   const counts = buckets.map(() => 0);
@@ -40,7 +40,7 @@ export async function showLatencySpectrum(session: Session): Promise<number> {
   let startedAt = performance.now();
   for (let lines = 0; ; ) {
     const sentAt = performance.now();
-    await callPersistently(session, "PING");
+    await callPersistently(conversation, "PING");
     const latencyUs = (performance.now() - sentAt) * 1000;
     counts[buckets.findIndex(([maxUs]) => latencyUs <= maxUs)]!++;
     total++;

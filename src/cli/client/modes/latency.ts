@@ -1,6 +1,7 @@
 /** `--latency` and `--latency-history`: measure how long a PING takes. */
+
+import type { Conversation } from "../conversation.ts";
 import type { OutputFormat } from "../format.ts";
-import type { Session } from "../session.ts";
 import { fixed } from "./numbers.ts";
 import { callPersistently } from "./reconnecting.ts";
 
@@ -17,15 +18,15 @@ interface Samples {
   count: number;
 }
 
-export async function measureLatency(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function measureLatency(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   const { format, history, intervalMs } = options;
   const isStandard = format === "standard";
   let samples: Samples = { min: 0, max: 0, total: 0, count: 0 };
   let startedAt = Date.now();
   for (;;) {
     const sentAt = Date.now();
-    await callPersistently(session, "PING");
+    await callPersistently(conversation, "PING");
     add(samples, Date.now() - sentAt);
     if (isStandard) output.printVerbatim(CLEAR_LINE);
     if (isStandard || history) output.print(describe(samples, format));

@@ -1,5 +1,5 @@
 /** `--lru-test`: uses the server as a cache whose keys are used unequally, and prints how many reads hit. */
-import type { Session } from "../session.ts";
+import type { Conversation } from "../conversation.ts";
 import { callAll } from "./big-keys.ts";
 import { fixed } from "./numbers.ts";
 
@@ -9,9 +9,9 @@ const BATCH = 250;
 const EXPONENT = 6.2;
 const VALUE_LENGTH = 5;
 
-export async function testLru(session: Session): Promise<number> {
-  const keyCount = Number.parseInt(session.options.modeValue, 10) || 0;
-  const { output } = session;
+export async function testLru(conversation: Conversation): Promise<number> {
+  const keyCount = Number.parseInt(conversation.options.modeValue, 10) || 0;
+  const { output } = conversation;
   for (;;) {
     const startedAt = Date.now();
     let hits = 0;
@@ -19,11 +19,11 @@ export async function testLru(session: Session): Promise<number> {
     while (Date.now() - startedAt < CYCLE_MS) {
       const batch = Array.from({ length: BATCH }, () => `lru:${randomNumber(keyCount)}`);
       await callAll(
-        session,
+        conversation,
         batch.map((key) => ["SET", key, randomValue()]),
       );
       const reads = batch.map(() => ["GET", `lru:${randomNumber(keyCount)}`]);
-      for (const { type, text } of await callAll(session, reads)) {
+      for (const { type, text } of await callAll(conversation, reads)) {
         if (type === "error") output.printError(`${text}\n`);
         else if (type === "nil") misses++;
         else hits++;

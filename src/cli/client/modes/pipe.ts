@@ -1,13 +1,13 @@
 /** `--pipe`: sends standard input, which is in the Redis protocol, as fast as the server takes it. */
 import { latin1 } from "../../../base/bytes.ts";
+import type { Conversation } from "../conversation.ts";
 import { readSome } from "../input.ts";
-import type { Session } from "../session.ts";
 import { asPlainText } from "../text-input.ts";
 
 const MARK_LENGTH = 20;
 const TIMEOUT_POLL_MS = 100;
 
-export async function pipeInput({ connection, options, output }: Session): Promise<number> {
+export async function pipeInput({ connection, options, output }: Conversation): Promise<number> {
   if (connection === undefined) return 1;
   const mark = crypto.getRandomValues(Buffer.alloc(MARK_LENGTH)).toString("latin1");
   let isAllSent = false;

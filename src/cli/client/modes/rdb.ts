@@ -2,12 +2,12 @@
 import { closeSync, fsyncSync, openSync } from "node:fs";
 import { systemText } from "../../../remote/system-text.ts";
 import type { ServerConnection } from "../connection.ts";
+import type { Conversation } from "../conversation.ts";
 import { Exit } from "../exit.ts";
 import { type Output, writeAll } from "../output.ts";
-import type { Session } from "../session.ts";
 import { fail, receiveRdb, sendReplconf, startSync } from "./rdb-transfer.ts";
 
-export async function fetchRdb({ connection, options, output }: Session): Promise<number> {
+export async function fetchRdb({ connection, options, output }: Conversation): Promise<number> {
   if (connection === undefined) return 1;
   await sendReplconf(connection, output, "capa", "eof");
   await sendReplconf(connection, output, "rdb-only", "1");

@@ -2,24 +2,24 @@
 
 import { ReplyReader } from "../../../resp/reader.ts";
 import type { ServerConnection } from "../connection.ts";
+import type { Conversation } from "../conversation.ts";
 import { formatReply } from "../format.ts";
-import type { Session } from "../session.ts";
 import { fail, receiveRdb, sendReplconf, startSync } from "./rdb-transfer.ts";
 
 const ONLINE_AFTER_MS = 1000;
 
-export async function followAsReplica(session: Session): Promise<number> {
-  const { connection, output } = session;
+export async function followAsReplica(conversation: Conversation): Promise<number> {
+  const { connection, output } = conversation;
   if (connection === undefined) return 1;
   await sendReplconf(connection, output, "capa", "eof");
   await sendReplconf(connection, output, "rdb-filter-only", "");
-  return printReplication(connection, session);
+  return printReplication(connection, conversation);
 }
 
 /** Sends SYNC, discards the file, and prints commands until the connection ends. */
 export async function printReplication(
   connection: ServerConnection,
-  { options, output }: Session,
+  { options, output }: Conversation,
 ): Promise<never> {
   const end = await startSync(connection, output);
   const what = "mark" in end ? "bytes of bulk transfer until EOF marker" : "";

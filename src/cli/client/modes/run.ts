@@ -1,8 +1,9 @@
 /** Starts what an option such as --scan asks for. */
-import type { Mode } from "../options.ts";
-import type { Session } from "../session.ts";
 
-type Run = (session: Session) => Promise<number>;
+import type { Conversation } from "../conversation.ts";
+import type { Mode } from "../options.ts";
+
+type Run = (conversation: Conversation) => Promise<number>;
 
 const modes: Readonly<Record<Mode, () => Promise<Run>>> = {
   bigkeys: async () => (await import("./big-keys.ts")).findBigKeys,
@@ -22,8 +23,8 @@ const modes: Readonly<Record<Mode, () => Promise<Run>>> = {
 };
 
 /** Returns the exit code. */
-export async function runMode(session: Session, mode: Mode): Promise<number> {
+export async function runMode(conversation: Conversation, mode: Mode): Promise<number> {
   const run = await modes[mode]();
-  if (mode !== "intrinsic-latency" && !(await session.connect())) return 1;
-  return run(session);
+  if (mode !== "intrinsic-latency" && !(await conversation.connect())) return 1;
+  return run(conversation);
 }

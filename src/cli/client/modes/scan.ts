@@ -1,7 +1,7 @@
 /** `--scan`: lists keys. Also the SCAN loop of the other modes that look at all keys. */
 import { quote } from "../../../config/quoting.ts";
+import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
-import type { Session } from "../session.ts";
 
 /** With the default of SCAN, most of the time would be spent waiting for replies. */
 const KEYS_PER_SCAN = "500";
@@ -17,10 +17,10 @@ interface Interruption {
 
 /** Yields the keys of each SCAN reply, until the end or until Ctrl-C. `options.scanCursor` is where the next keys begin. */
 async function* scanKeys(
-  session: Session,
+  conversation: Conversation,
   keyCount = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<readonly string[]> {
-  const { connection, options, output } = session;
+  const { connection, options, output } = conversation;
   const { pattern, keyType, intervalMs } = options;
   // Who asks for pauses wants small steps.
   const hasSmallSteps = intervalMs > 0 || keyCount <= FEW_KEYS;
@@ -44,13 +44,13 @@ async function* scanKeys(
 
 /** The same for the modes that end with a summary: they pause only after many steps, and stop at Ctrl-C. */
 export async function* surveyKeys(
-  session: Session,
+  conversation: Conversation,
   keyCount: number,
   stop: Interruption,
 ): AsyncGenerator<readonly string[]> {
-  const { options, output } = session;
+  const { options, output } = conversation;
   let steps = 0;
-  for await (const keys of scanKeys(session, keyCount)) {
+  for await (const keys of scanKeys(conversation, keyCount)) {
     yield keys;
     output.flush();
     if (options.intervalMs > 0 && ++steps % STEPS_PER_PAUSE === 0)
@@ -59,10 +59,10 @@ export async function* surveyKeys(
   }
 }
 
-export async function listKeys(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function listKeys(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   const stop = untilInterrupted();
-  for await (const keys of scanKeys(session)) {
+  for await (const keys of scanKeys(conversation)) {
     const shown = options.format === "standard" ? keys.map(quote) : keys;
     output.printReply(shown.map((key) => `${key}\n`).join(""), options.format);
     if (stop.isRequested) break;

@@ -1,7 +1,7 @@
 /** `--stat`: a line of statistics per interval. */
 
 import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
-import type { Session } from "../session.ts";
+import type { Conversation } from "../conversation.ts";
 import { humanBytes } from "./numbers.ts";
 import { callPersistently } from "./reconnecting.ts";
 
@@ -16,11 +16,11 @@ const head =
 
 const childTexts = ["", "SAVE", "AOF", "SAVE+AOF", "LOAD"];
 
-export async function showStatistics(session: Session): Promise<number> {
-  const { options, output } = session;
+export async function showStatistics(conversation: Conversation): Promise<number> {
+  const { options, output } = conversation;
   let lastRequests = 0;
   for (let lines = 0; ; lines++) {
-    const { text: info } = await callPersistently(session, "INFO");
+    const { text: info } = await callPersistently(conversation, "INFO");
     const number = (field: string): number => infoNumber(info, field) ?? 0;
     const counted = infoDatabases(info).filter(({ database }) => database < DATABASES_MAX);
     const keys = counted.reduce((sum, each) => sum + each.keys, 0);

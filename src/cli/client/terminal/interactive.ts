@@ -3,22 +3,22 @@ import { fromByteText, toByteText } from "../../../base/bytes.ts";
 import { type CommandHelp, completionsOf, hintFor } from "../../../commands/help.ts";
 import { splitArguments } from "../../../config/quoting.ts";
 import { loadCommandHelp } from "../command-help.ts";
+import type { Conversation } from "../conversation.ts";
 import type { Output } from "../output.ts";
 import { type LineSource, readAndRun, setPreference } from "../read-eval.ts";
-import type { Session } from "../session.ts";
 import { Editor, maskedInput } from "./editor.ts";
 import { dotFile, History, readLines } from "./history.ts";
 import { KeyReader } from "./keys.ts";
 
-export async function interact(session: Session): Promise<number> {
-  const lines = new TypedLines(session);
+export async function interact(conversation: Conversation): Promise<number> {
+  const lines = new TypedLines(conversation);
   for (const line of readLines(dotFile("RCFILE", ".redisclirc"))) {
     const words = splitArguments(line);
     if (words === undefined || words.length === 0) continue;
     const problem = setPreference(lines, words);
-    if (problem !== "") session.output.print(`.redisclirc: ${problem}`);
+    if (problem !== "") conversation.output.print(`.redisclirc: ${problem}`);
   }
-  return readAndRun(session, lines);
+  return readAndRun(conversation, lines);
 }
 
 class TypedLines implements LineSource {
@@ -29,15 +29,15 @@ class TypedLines implements LineSource {
   private areFromServer = false;
   private hasHints = true;
 
-  constructor(private readonly session: Session) {}
+  constructor(private readonly conversation: Conversation) {}
 
   async next(prompt: string): Promise<string | undefined> {
-    const isConnected = this.session.connection !== undefined;
+    const isConnected = this.conversation.connection !== undefined;
     if (this.commands.length === 0 || (isConnected && !this.areFromServer)) {
-      this.commands = await loadCommandHelp(this.session);
+      this.commands = await loadCommandHelp(this.conversation);
       this.areFromServer = isConnected;
     }
-    const editor = new Editor(prompt, this.keys, this.session.output, {
+    const editor = new Editor(prompt, this.keys, this.conversation.output, {
       history: this.history.lines,
       hintFor: (line) => (this.hasHints ? hintFor(line, this.commands) : ""),
       completionsOf: (line) => completionsOf(line, this.commands),

@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type CommandHelp, helpOfDocs } from "../../../commands/help.ts";
 import { splitArguments } from "../../../config/quoting.ts";
 import { type Fleet, nodeAt } from "../../fleet.ts";
-import { type Session, type Words, wholeFleet } from "../../protocol.ts";
+import { type SessionInfo, type Words, wholeFleet } from "../../protocol.ts";
 import { call, command } from "../data/api.ts";
 import { useLoaded, useSurroundings } from "../data/hooks.ts";
 import { hrefOf, useRoute } from "../data/route.ts";
@@ -19,7 +19,7 @@ import { warningOf } from "./warnings.ts";
 import "./console.css";
 
 /** They outlast a change of the view, but not the session. */
-const dialogues = new WeakMap<Session, Dialogue>();
+const dialogues = new WeakMap<SessionInfo, Dialogue>();
 
 interface Place {
   /** In the view's address. */

@@ -4,7 +4,7 @@ import { createContext } from "preact";
 import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";
 import type { Fleet } from "../../fleet.ts";
-import type { Session } from "../../protocol.ts";
+import type { SessionInfo } from "../../protocol.ts";
 import { NoAnswer } from "./api.ts";
 
 const retryMs = 2000;
@@ -67,7 +67,7 @@ export function useKept<Value>(value: Value | undefined): Value | undefined {
 }
 
 export interface Surroundings {
-  readonly session: Session;
+  readonly session: SessionInfo;
   /** At most a few seconds old, unless the shell says that the node does not answer. */
   readonly fleet: Fleet;
   reloadFleet(): void;

@@ -3,7 +3,7 @@
 import type { ComponentChildren, ComponentType, JSX } from "preact";
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { messageOf } from "../../../base/attempt.ts";
-import type { Session } from "../../protocol.ts";
+import type { SessionInfo } from "../../protocol.ts";
 import { WithActions } from "../actions/actions.tsx";
 import { CommandsView } from "../commands/commands.tsx";
 import { ConsoleView } from "../console/console.tsx";
@@ -25,7 +25,7 @@ interface View {
   readonly title: string;
   readonly Component: ComponentType;
   /** Default: all. */
-  readonly modes?: readonly Session["mode"][];
+  readonly modes?: readonly SessionInfo["mode"][];
 }
 
 const views: readonly View[] = [
@@ -37,7 +37,7 @@ const views: readonly View[] = [
   { name: "console", title: "Console", Component: ConsoleView },
 ];
 
-export function Shell(props: { session: Session; onLogout: () => void }): JSX.Element {
+export function Shell(props: { session: SessionInfo; onLogout: () => void }): JSX.Element {
   const { session } = props;
   const route = useRoute();
   const loaded = useLoaded("site", () => call("site", null, pollMsMax), fleetEveryMs);

@@ -43,11 +43,11 @@ export class Neighbour extends InnerNode {
   sourceIp = "127.0.0.1";
 
   accept(events: SocketEvents): NodeSocket {
-    const { sessions, execution } = this.node;
+    const { lifecycle, execution } = this.node;
     const ignore = (): undefined => undefined;
     const destroy = (): void => void setImmediate(() => events.onClose("Connection reset by peer"));
     this.dialCount++;
-    const client = sessions.open({
+    const client = lifecycle.open({
       ...{ remoteAddress: `${this.sourceIp}:1`, localAddress: "", fileDescriptor: -1 },
       ...{ unixSocket: false, pendingBytes: 0, pendingCount: 0, offer: () => 0 },
       ...{ pauseReading: ignore, resumeReading: ignore, closeAfterSending: destroy, destroy },
@@ -59,7 +59,7 @@ export class Neighbour extends InnerNode {
       unsentBytes: 0,
       write: (bytes) =>
         void setImmediate(() => this.isFrozen || client.closed || execution.receive(client, bytes)),
-      close: () => void setImmediate(() => sessions.close(client)),
+      close: () => void setImmediate(() => lifecycle.close(client)),
     };
   }
 }

@@ -57,7 +57,7 @@ const chunks = [
   ["EVAL", script, "1", "key:1"],
   ["DEL", "key:1"],
 ].map(encode);
-const client = node.sessions.open(link);
+const client = node.lifecycle.open(link);
 if (client === undefined) throw new Error("no memory for a client");
 
 /** `process.stderr` would queue a line while the pipe is full of the collector's log, and lose it at the exit. */

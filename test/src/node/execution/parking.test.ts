@@ -24,7 +24,7 @@ test("it gets an error before its connection ends, and the log hides its name", 
       replies += latin1Text(memory.subarray(at, at + length));
     },
   };
-  const client = node.sessions.open(link)!;
+  const client = node.lifecycle.open(link)!;
   const { park } = engine;
   engine.park = (handle) => {
     entry(build, "limitMemoryChecks")(0);

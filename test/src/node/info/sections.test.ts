@@ -31,7 +31,7 @@ test("blocked clients and their keys", () => {
   open("XREADGROUP GROUP g two BLOCK 0 STREAMS s >");
   expect(counts()).toEqual([4, 1, 3, 1]);
   say("LPUSH a x");
-  node.sessions.close(reader.client);
+  node.lifecycle.close(reader.client);
   expect(counts()).toEqual([2, 1, 2, 1]);
   say("DEL s");
   say(`CLIENT UNBLOCK ${timed.client.id}`);
@@ -51,7 +51,7 @@ test("a key that several clients watch counts once", () => {
   expect(counts()).toEqual([2, 3]);
   first.say("UNWATCH");
   expect(counts()).toEqual([1, 2]);
-  node.sessions.close(second.client);
+  node.lifecycle.close(second.client);
   expect(counts()).toEqual([0, 0]);
 });
 
@@ -69,7 +69,7 @@ test("subscribers and replicas", () => {
   expect(counts()).toEqual([4, 3]);
   first.say("UNSUBSCRIBE");
   second.say("RESET");
-  for (const client of [third.client, replica]) node.sessions.close(client);
+  for (const client of [third.client, replica]) node.lifecycle.close(client);
   expect(counts()).toEqual([3, 0]);
 });
 
@@ -79,7 +79,7 @@ test("the memory of clients follows the cron, and their end at once", () => {
   const { client } = open("MULTI", `SET k ${"v".repeat(20_000)}`);
   node.cron.tick();
   expect(numbers("mem_clients_normal")[0]).toBeGreaterThan(before + 20_000);
-  node.sessions.close(client);
+  node.lifecycle.close(client);
   expect(numbers("mem_clients_normal")).toEqual([before]);
 });
 

@@ -13,7 +13,7 @@ const node = wholeNode();
 function run(input: string): string {
   const { client, say } = linkClient(node);
   if (input !== "") node.execution.receive(client, latin1(input));
-  node.sessions.close(client);
+  node.lifecycle.close(client);
   return say();
 }
 

@@ -93,7 +93,7 @@ export class Pair {
     entry.configuration.overwrite("masterauth", credentials?.[1] ?? "");
     this.toEntry = new TextLink(entryAddress);
     this.toEntry.reads = this.toPrimary.reads = false;
-    this.carrier = this.primary.sessions.open(this.toEntry) as Client;
+    this.carrier = this.primary.lifecycle.open(this.toEntry) as Client;
     const owner = { id: "a", host: "primary", port: 1 };
     this.tunnel = new Tunnel(entry, (_host, _port, events) => this.connect(events), owner, {
       onReady: () => this.events.push("ready"),
@@ -159,10 +159,10 @@ export class Pair {
     if (toPrimary.text !== "") {
       primary.execution.receive(carrier, this.piece(toPrimary));
       if (toPrimary.text === "") this.socket.onDrained?.();
-    } else if (toPrimary.end !== undefined) primary.sessions.close(carrier);
+    } else if (toPrimary.end !== undefined) primary.lifecycle.close(carrier);
     if (toEntry.text !== "") {
       this.socket.onData(this.piece(toEntry));
-      if (toEntry.text === "") primary.sessions.onDrained(carrier);
+      if (toEntry.text === "") primary.lifecycle.onDrained(carrier);
     } else if (toEntry.end !== undefined) this.socket.onClose("Connection reset by peer");
     this.runTurn();
   }

@@ -19,7 +19,7 @@ type Stream = "monitor" | "pubsub" | undefined;
 const REDIRECTS_MAX = 16;
 const REDIRECTED_WITHIN_MS = 5000;
 
-export class Session {
+export class Conversation {
   host: string;
   port: number;
   /** True when commands are read from the input. Then a lost connection does not end the program. */
@@ -242,7 +242,7 @@ export class Session {
     return true;
   }
 
-  /** Updates what the session knows about the connection after some commands. */
+  /** Updates what the conversation knows about the connection after some commands. */
   private async follow(name: string, args: readonly string[], reply: Reply): Promise<void> {
     const isError = reply.type === "error";
     if (name === "auth" && (args.length === 2 || args.length === 3)) {

@@ -16,9 +16,9 @@ test("all parts have forgotten a dropped client before its owner, and then the o
   ];
   expect(known()).toEqual([1, 1, 1, 1, 1]);
   const seen: string[] = [];
-  node.sessions.closed.add(() => seen.push("observer"));
+  node.lifecycle.closed.add(() => seen.push("observer"));
   client.onClosed = () => seen.push(`owner ${known()}`);
   clients.drop(client);
-  node.sessions.close(client);
+  node.lifecycle.close(client);
   expect(seen).toEqual(["owner 0,0,0,0,0", "observer"]);
 });

@@ -21,7 +21,7 @@ const tooLong = new Refusal(
 );
 
 /** A client that runs the commands of one request after the other. */
-export class Session extends RestLink {
+export class RequestLink extends RestLink {
   /** How often the pool has found it in its present state, busy or idle. */
   seconds = 0;
   private readonly reader = new ReplyReader({ bytesMax: restReplyBytesMax });

@@ -4,7 +4,7 @@ import type { Execution } from "./execution.ts";
 import type { ExecutionParts } from "./parts.ts";
 
 /** The beginning and the end of each client, in all parts that know it. */
-export class Sessions {
+export class Lifecycle {
   readonly closed = new Observers<Client>();
   /** A replica's connection has sent all pending bytes. */
   readonly replicaDrained = new Observers<Client>();
