@@ -1,11 +1,14 @@
-import { afterEach, beforeEach, expect, test } from "bun:test";
+import { afterEach, test as anyTest, beforeEach, expect } from "bun:test";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { commitName, findCommit } from "../../build/commit.ts";
 import { releaseVersion } from "../../build/release/release.ts";
 import { root } from "../../build/tools.ts";
+import { missingProgram, unless } from "../support/needs.ts";
 import { commitAll, outputOf } from "../support/programs.ts";
+
+const test = unless(missingProgram("git", "tar"), anyTest);
 
 let directory: string;
 let id: string;

@@ -7,7 +7,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
-import type { Needs } from "../install/needs.ts";
+import type { Needs } from "../support/needs.ts";
 import type { Example } from "./markdown.ts";
 
 /** For a page that hangs. */

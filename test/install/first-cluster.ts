@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { fromByteText } from "../../src/base/bytes.ts";
 import { RespClient } from "../../src/remote/resp-client.ts";
+import type { Needs } from "../support/needs.ts";
 import { freePorts } from "../support/ports.ts";
 import { outputOf } from "../support/programs.ts";
 import { until } from "../support/server.ts";
 import { pace } from "../support/time.ts";
-import type { Needs } from "./needs.ts";
 
 export interface Emulator {
   readonly program: string;

@@ -4,10 +4,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildExecutable } from "../../build/executable.ts";
 import { root } from "../../build/tools.ts";
+import { describeWith } from "../support/needs.ts";
 import { until } from "../support/server.ts";
 import { boxAddresses, client, type InstalledBox, startBox } from "./boxes.ts";
-import { describeWith, SLOW_MS } from "./needs.ts";
 import { ScratchRoot, type Served, scratchRootNeeds } from "./scratch-root.ts";
+import { SLOW_MS } from "./slow.ts";
 
 const dockerfile = readFileSync(join(root, "Dockerfile"), "utf8");
 const instruction = (name: string): string =>

@@ -17,7 +17,7 @@ import { freePorts } from "../support/ports.ts";
 import { commitAll, outputOf, runProgram } from "../support/programs.ts";
 import { until } from "../support/server.ts";
 import { expectKeyAfterKilledPrimary } from "./first-cluster.ts";
-import { SLOW_MS } from "./needs.ts";
+import { SLOW_MS } from "./slow.ts";
 
 const work = mkdtempSync(join(tmpdir(), "atoll-npm-"));
 afterAll(() => rmSync(work, { recursive: true }));

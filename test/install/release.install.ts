@@ -4,11 +4,12 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { root } from "../../build/tools.ts";
+import { describeWith } from "../support/needs.ts";
 import { outputOf, runProgram } from "../support/programs.ts";
 import { boxAddresses, client, startBox } from "./boxes.ts";
 import { ARM64, emulation, expectKeyAfterKilledPrimary, WITHOUT_AVX } from "./first-cluster.ts";
-import { describeWith, SLOW_MS } from "./needs.ts";
 import { ScratchRoot, scratchRootNeeds } from "./scratch-root.ts";
+import { SLOW_MS } from "./slow.ts";
 
 const release = join(root, "build/out/release");
 const work = mkdtempSync(join(tmpdir(), "atoll-release-"));

@@ -1,17 +1,16 @@
-/** A headless Chromium for the tests of the dashboard. Without one they are skipped, or fail where tools are required. */
-import { describe, expect, test } from "bun:test";
+/** A headless Chromium for the tests of the dashboard. Without one they are skipped. */
+
+import { expect } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { source as axeSource } from "axe-core";
 import { type Browser, chromium, type Page, type Request } from "playwright-core";
-import { toolsAreRequired } from "./oracle.ts";
+import { describeWith } from "./needs.ts";
 
 const program = Bun.which("chromium");
 
 export function describeWithBrowser(name: string, body: () => void): void {
-  if (program !== null) describe(name, body);
-  else if (toolsAreRequired()) test(name, () => expect(program, "no chromium here").not.toBeNull());
-  else describe.skip(`${name} (no chromium here)`, body);
+  describeWith({ programs: ["chromium"] }, name, body);
 }
 
 /** The list replaces that of Playwright. */

@@ -1,12 +1,9 @@
-/**
- * Redis 8.8 and Valkey 9.1, which `.ci/later-servers` installs. Without them their tests are skipped, and say so; with
- * `ATOLL_REQUIRE_REDIS=1` they fail.
- */
+/** Redis 8.8 and Valkey 9.1, which `.ci/later-servers` installs. Without them their tests are skipped, and say so. */
 import { describe, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { standIn } from "./oracle.ts";
+import { standIn } from "./needs.ts";
 
 export type LaterServer = "redis8" | "valkey9";
 

@@ -2,9 +2,12 @@
  * A network of Linux namespaces, one for each node, so that tests can cut real connections. The test's own process can
  * always reach all nodes. It needs root and the program `ip`; tests that cannot have them are skipped, and say why.
  */
+
 import { test } from "bun:test";
 import { existsSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import type { Place } from "./member.ts";
+import { standIn, unless } from "./needs.ts";
 
 /** The range 198.18.0.0/15 is for tests of networks (RFC 2544). Each network takes 16 addresses of it. */
 const NETWORKS = 2 ** 13;
@@ -162,5 +165,16 @@ export function missingNetwork(): string | undefined {
 export function testWithNetwork(name: string, body: () => Promise<void>, timeoutMs: number): void {
   const reason = missingNetwork();
   if (reason === undefined) test(name, body, timeoutMs);
-  else test.skip(`${name} (skipped: ${reason})`, () => {});
+  else standIn(name, reason);
 }
+
+/** An address of this machine that is not one of the loopback interface. */
+export const outsideAddress = Object.values(networkInterfaces())
+  .flatMap((list) => list ?? [])
+  .find(({ family, internal }) => family === "IPv4" && !internal)?.address;
+
+/** Like `test`, for a test that needs `outsideAddress`. */
+export const testWithOutsideAddress = unless(
+  outsideAddress ? undefined : "no network interface",
+  test,
+);

@@ -1,39 +1,19 @@
 /**
  * Tests that use programs outside of this repository: `redis-server`, `redis-cli`, `redis-benchmark`,
- * `qemu-aarch64-static`. Without the program such a test is skipped, and its name says why. With
- * `ATOLL_REQUIRE_REDIS=1` in the environment (set by CI) it fails instead.
+ * `qemu-aarch64-static`. Without the program such a test is skipped, and its name says why.
  */
-import { describe, expect, test } from "bun:test";
+
+import { describe, test } from "bun:test";
+import { standIn } from "./needs.ts";
 
 export type Tool = "redis-server" | "redis-cli" | "redis-benchmark" | `qemu-${string}-static`;
 
 /** Redis's own programs must have this version, because replies are compared byte for byte. */
 export const ORACLE_VERSION = "7.0.";
 
-/** Returns true if a missing program is a failure instead of a skip. */
-export function toolsAreRequired(): boolean {
-  const value = process.env["ATOLL_REQUIRE_REDIS"];
-  return value !== undefined && value !== "" && value !== "0";
-}
-
 /** Returns the program's path, or undefined if it is not installed. */
 export function toolPath(tool: Tool): string | undefined {
   return Bun.which(tool) ?? undefined;
-}
-
-/** Returns the path of `redis-server`, or undefined if it is not installed. */
-export function redisServerPath(): string | undefined {
-  return toolPath("redis-server");
-}
-
-/** Returns the path of `redis-cli`, or undefined if it is not installed. */
-export function redisCliPath(): string | undefined {
-  return toolPath("redis-cli");
-}
-
-/** Returns the path of `redis-benchmark`, or undefined if it is not installed. */
-export function redisBenchmarkPath(): string | undefined {
-  return toolPath("redis-benchmark");
 }
 
 /** Returns the program's path. For tests that are skipped without the program. */
@@ -98,15 +78,4 @@ export function testWithRedis(
 /** Like `describe`, for a group that needs `redis-server` and `redis-cli`. */
 export function describeWithRedis(name: string, body: () => void): void {
   describeWithTools(["redis-server", "redis-cli"], name, body);
-}
-
-/** Takes the place of a test or group that cannot run here: as a skip, or as a failure if the programs are required. */
-export function standIn(name: string, reason: string): void {
-  if (toolsAreRequired()) {
-    test(name, () => {
-      expect.unreachable(`${reason}, and ATOLL_REQUIRE_REDIS asks for it`);
-    });
-  } else {
-    test.skip(`${name} (skipped: ${reason})`, () => {});
-  }
 }

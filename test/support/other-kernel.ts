@@ -2,9 +2,14 @@
  * Runs a server under the rules of another kernel, disk or machine. Each file in `kernels/` replaces some functions of
  * the C library, and is loaded before it.
  */
+import { test } from "bun:test";
 import { mkdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { modifiedAt, outputDirectory } from "../../build/wasm.ts";
+import { missingProgram, unless } from "./needs.ts";
+
+/** Like `test`, for those that use `otherKernel`. */
+export const testWithCompiler = unless(missingProgram("cc"), test);
 
 /** Compiles `kernels/<name>.c` if necessary. Returns the environment that makes a program use it. */
 export function otherKernel(name: string): { LD_PRELOAD: string } {

@@ -1,7 +1,7 @@
 /** Debian's job queues on the plain port of a replica. `test/bench/job-queues.ts` runs more jobs, and prints times. */
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
-import { standIn } from "../../support/oracle.ts";
+import { standIn } from "../../support/needs.ts";
 import { type Fault, startShard } from "./queues/brokers.ts";
 import { type QueueResult, runQueue } from "./queues/scenario.ts";
 import { type QueueSystem, queueSystems } from "./queues/systems.ts";

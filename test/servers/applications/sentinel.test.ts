@@ -1,8 +1,10 @@
 /** Client libraries in their Sentinel modes. Each is set up once, and only repeats a write that has failed. */
+
 import { expect, test } from "bun:test";
 import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { createSentinel } from "redis";
+import { standIn } from "../../support/needs.ts";
 import { GROUP, PASSWORD, SETTLE_MS, TestGroup } from "../../support/sentinel/processes.ts";
 import { until } from "../../support/server.ts";
 import {
@@ -82,6 +84,7 @@ async function untilAllWrite(group: TestGroup, writers: readonly Writer[]): Prom
 }
 
 const python = pythonWithRedis();
+if (python === undefined) standIn("redis-py among the clients", "no redis-py here");
 
 test(
   `ioredis, node-redis, BullMQ and redis-py${python ? "" : " (not installed)"} follow a demoted and a killed primary`,

@@ -2,9 +2,11 @@
  * Stops a primary while clients write. Its replica must take over, the clients must recover by themselves, and the old
  * primary must return as a replica. How long that takes is measured by `npm run bench -- --tests failover`.
  */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
+import { standIn } from "../../support/needs.ts";
 import { until } from "../../support/server.ts";
 import {
   type Confirmed,
@@ -23,6 +25,9 @@ const WRITES_AFTER_RECOVERY = 30;
 /** Replication is asynchronous: the last writes that a primary has confirmed before it dies may be lost. */
 const LOST_PER_WRITER_MAX = 50;
 
+const python = pythonWithRedis();
+if (python === undefined) standIn("redis-py among the clients", "no redis-py here");
+
 describe("a primary is lost under load", () => {
   let cluster: TestCluster;
   const writers: Writer[] = [];
@@ -37,9 +42,7 @@ describe("a primary is lost under load", () => {
     await cluster.form(3);
     const ports = cluster.members.map(({ port }) => port);
     writers.push(ioredisWriter(ports), await nodeRedisWriter(ports), plainWriter(ports));
-    const python = pythonWithRedis();
-    if (python === undefined) console.log("redis-py is not installed: three kinds of clients");
-    else writers.push(await redisPyWriter(python, ports));
+    if (python !== undefined) writers.push(await redisPyWriter(python, ports));
   }, TIMEOUT_MS);
 
   afterEach(() => {

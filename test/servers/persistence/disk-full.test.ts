@@ -1,8 +1,10 @@
 /** An append-only file on a disk that becomes full, and has room again later. */
+
 import { describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { unless } from "../../support/needs.ts";
 import { type Reply, ReplyError, type RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
 import { infoFields } from "../../support/shared-server.ts";
@@ -29,9 +31,7 @@ function unmount(directory: string): void {
 }
 
 const probe = mountDisk();
-if (probe === undefined) {
-  process.stderr.write("disk-full.test.ts: skipped, this user may not mount a tmpfs\n");
-} else unmount(probe);
+if (probe !== undefined) unmount(probe);
 
 /** Writes until the disk is full. Returns how many writes were acknowledged. */
 async function fillDisk(server: TestServer): Promise<number> {
@@ -51,7 +51,7 @@ async function refusal(client: RespClient): Promise<Reply> {
   return reply instanceof ReplyError ? reply.message : reply;
 }
 
-describe.skipIf(probe === undefined)("a full disk", () => {
+unless(probe ? undefined : "this user may not mount a tmpfs", describe)("a full disk", () => {
   for (const policy of ["always", "everysec"]) {
     test(`refuses writes until there is room, and loses none, appendfsync ${policy}`, async () => {
       const directory = mountDisk() as string;

@@ -1,8 +1,10 @@
 /** Syncs that fail. Linux drops the pages that it could not write, so the next sync of that file proves nothing. */
-import { expect, test } from "bun:test";
+
+import { expect } from "bun:test";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { FaultySystem, type Started } from "../../support/faults.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
+import { testWithCompiler as test } from "../../support/other-kernel.ts";
 import { encodeCommand, type RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { infoFields } from "../../support/shared-server.ts";

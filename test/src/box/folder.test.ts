@@ -6,6 +6,7 @@ import { defaultDirectory } from "../../../src/cli/up/command.ts";
 import { parseUpArguments } from "../../../src/cli/up/options.ts";
 import { up } from "../../../src/cli/up/up.ts";
 import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
+import { missingRoot, unless } from "../../support/needs.ts";
 
 const newFolder = folders();
 
@@ -77,7 +78,7 @@ test.each(["atoll-up.json", "7000", "6379", "dump.rdb", "appendonlydir", "nodes.
   },
 );
 
-test.if(process.geteuid?.() === 0)("root does not start the box of another user", () => {
+unless(missingRoot, test)("root does not start the box of another user", () => {
   const directory = member();
   chownSync(join(directory, "atoll-box.json"), 999, 999);
   expect(matchFolder(directory, boxOptions())).toContain("of user 999; start it as that user");

@@ -1,5 +1,5 @@
 import { afterAll, expect, test } from "bun:test";
-import { networkInterfaces } from "node:os";
+import { outsideAddress, testWithOutsideAddress } from "../../support/network.ts";
 import { sendAndEnd } from "../../support/plain.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
@@ -33,12 +33,8 @@ test("without cluster mode it is a second port, which CONFIG SET moves and maxcl
   }
 });
 
-const ownAddress = Object.values(networkInterfaces())
-  .flatMap((list) => list ?? [])
-  .find(({ family, internal }) => family === "IPv4" && !internal)?.address;
-
-test.skipIf(ownAddress === undefined)("it follows bind and protected mode", async () => {
-  const address = { host: ownAddress ?? "", port: freePort() };
+testWithOutsideAddress("it follows bind and protected mode", async () => {
+  const address = { host: outsideAddress ?? "", port: freePort() };
   const server = await startServer({
     args: ["--bind", "127.0.0.1", "--cluster-plain-port", String(address.port)],
   });

@@ -1,15 +1,17 @@
 /** The names in certificates, with both libraries: users of clients, and the names of other servers. */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { copyFileSync } from "node:fs";
 import { type CertificateRequest, createIdentity } from "../../../src/tls/certificates.ts";
 import { OpenSsl } from "../../../src/tls/openssl/library.ts";
-import { toolsAreRequired } from "../../support/oracle.ts";
+import { standIn } from "../../support/needs.ts";
 import { BUS_PORT_OFFSET, freePort } from "../../support/ports.ts";
 import type { RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
 import { TestAuthority, visit } from "../../support/tls.ts";
 
-const hasOpenSsl = toolsAreRequired() || OpenSsl.load() !== undefined;
+const hasOpenSsl = OpenSsl.load() !== undefined;
+if (!hasOpenSsl) standIn("the same with the OpenSSL of the system", "no OpenSSL here");
 const users = `
 user default on >pw +@all ~*
 user shop on +@all

@@ -1,11 +1,12 @@
 /** The TLS port, with both libraries: who may connect, settings, new certificates, and slow or hostile clients. */
+
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { createPrivateKey, randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type ConnectionOptions, connect } from "node:tls";
 import { OpenSsl } from "../../../src/tls/openssl/library.ts";
-import { toolsAreRequired } from "../../support/oracle.ts";
+import { standIn } from "../../support/needs.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { spawnServer, startServer, type TestServer, until } from "../../support/server.ts";
@@ -15,7 +16,8 @@ const authority = new TestAuthority();
 const foreign = new TestAuthority();
 const tls = authority.clientOptions;
 const anonymous = { ca: tls.ca };
-const hasOpenSsl = toolsAreRequired() || OpenSsl.load() !== undefined;
+const hasOpenSsl = OpenSsl.load() !== undefined;
+if (!hasOpenSsl) standIn("the same with the OpenSSL of the system", "no OpenSSL here");
 
 afterAll(() => {
   authority.remove();
@@ -257,16 +259,17 @@ describe.each(hasOpenSsl ? ["OpenSSL", "built-in"] : ["built-in"])("%s", (librar
     await untilInfo("blocked_clients:0");
   });
 
-  test.if(isOpenSsl)("a new connection can kill an endless script", async () => {
-    await set("busy-reply-threshold", "1");
-    const replies = admin.pipeline([
-      ["EVAL", "while true do end", 0],
-      ["ECHO", "after"],
-    ]);
-    await server.untilLogged("Slow script detected");
-    expect((await visit(server.port, tls, "SCRIPT KILL\r\nQUIT\r\n")).reply).toStartWith("+OK");
-    expect(String(await replies)).toMatch(/Script killed.*,after$/);
-  });
+  if (isOpenSsl)
+    test("a new connection can kill an endless script", async () => {
+      await set("busy-reply-threshold", "1");
+      const replies = admin.pipeline([
+        ["EVAL", "while true do end", 0],
+        ["ECHO", "after"],
+      ]);
+      await server.untilLogged("Slow script detected");
+      expect((await visit(server.port, tls, "SCRIPT KILL\r\nQUIT\r\n")).reply).toStartWith("+OK");
+      expect(String(await replies)).toMatch(/Script killed.*,after$/);
+    });
 });
 
 test("TLS works in the runtime's event loop", async () => {

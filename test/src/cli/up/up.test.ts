@@ -1,4 +1,5 @@
 /** Tests `atoll up` with the built executable: creating a cluster, stopping it and restarting it. */
+
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,6 +8,7 @@ import { buildExecutable } from "../../../../build/executable.ts";
 import { RespClient } from "../../../../src/remote/resp-client.ts";
 import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
 import { suspension } from "../../../../src/supervisor/node.ts";
+import { missingNeed, unless } from "../../../support/needs.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
 import { until } from "../../../support/server.ts";
@@ -379,7 +381,10 @@ describe("atoll up", () => {
   );
 
   // A process in a user namespace of its own may not look at others, as one of another user.
-  test.skipIf(Bun.which("unshare") === null || !Bun.spawnSync(["unshare", "-r", "true"]).success)(
+  unless(
+    missingNeed({ probe: { command: ["unshare", "-r", "true"], what: "user namespaces" } }),
+    test,
+  )(
     "atoll down does not report success for nodes that it may not stop",
     async () => {
       const layout = ["--nodes", "3", "--replicas", "0", "--port", String(freePorts(3))];

@@ -1,5 +1,7 @@
 /** Compares `/metrics` with what redis_exporter makes of the same server. */
+
 import { afterEach, expect, test } from "bun:test";
+import { missingProgram, unless } from "../../../support/needs.ts";
 import { freePort } from "../../../support/ports.ts";
 import { until } from "../../../support/server.ts";
 import { HttpNode, parseMetrics } from "../support.ts";
@@ -33,7 +35,7 @@ async function differences(node: HttpNode, exporterPort: number): Promise<string
   return [...types, ...series].filter((line) => !aboutExporter.test(line) && !isMadeUp(line));
 }
 
-test.skipIf(exporter === "")(
+unless(missingProgram("prometheus-redis-exporter"), test)(
   "names, types, labels and values are those of redis_exporter",
   async () => {
     const primary = await HttpNode.start(

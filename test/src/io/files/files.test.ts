@@ -1,5 +1,6 @@
 /** Files as operators arrange them: links, mounts, other file systems, and those that cannot be written. */
-import { expect, test } from "bun:test";
+
+import { expect } from "bun:test";
 import {
   chmodSync,
   chownSync,
@@ -14,6 +15,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { FaultySystem, type Started } from "../../../support/faults.ts";
+import { testWithCompiler as test } from "../../../support/other-kernel.ts";
 import { encodeCommand } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 

@@ -1,6 +1,8 @@
 /** A kernel without IPv6, or a sandbox that forbids it: no such socket can be created. */
-import { expect, test } from "bun:test";
+
+import { expect } from "bun:test";
 import { type ErrorName, FaultySystem } from "../../../support/faults.ts";
+import { testWithCompiler as test } from "../../../support/other-kernel.ts";
 import { freePort } from "../../../support/ports.ts";
 import { RespClient } from "../../../support/resp-client.ts";
 import { atollCommand } from "../../../support/server.ts";

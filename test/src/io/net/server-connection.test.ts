@@ -1,4 +1,5 @@
 /** Connections to another server, in both event loops: by its name, and with more output than the socket accepts. */
+
 import { afterAll, beforeAll, describe, expect, spyOn, test } from "bun:test";
 import { createServer, type Server, type Socket } from "node:net";
 import { dialIn } from "../../../../src/io/epoll/dial.ts";
@@ -8,6 +9,7 @@ import { descriptorTargets } from "../../../../src/io/process/open-files.ts";
 import type { SocketEvents } from "../../../../src/resp/link.ts";
 import { createTlsContext } from "../../../../src/tls/context.ts";
 import type { OpenSession } from "../../../../src/tls/session.ts";
+import { unless } from "../../../support/needs.ts";
 import { until } from "../../../support/server.ts";
 import { TestAuthority } from "../../../support/tls.ts";
 
@@ -96,7 +98,7 @@ describe.each([
     expect(await connect("localhost")).toEndWith(`:${port}`);
   });
 
-  test.if(hasIpv6 !== false)("IPv6", async () => {
+  unless(hasIpv6 === false ? "no IPv6 here" : undefined, test)("IPv6", async () => {
     expect(await connect("::1")).toBe(`[::1]:${port}`);
   });
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { Session, startEngines } from "../../../support/engine/harness.ts";
-import { otherKernel } from "../../../support/other-kernel.ts";
+import { otherKernel, testWithCompiler } from "../../../support/other-kernel.ts";
 import { startServer } from "../../../support/server.ts";
 
 /** Without the pages of the executable, which come and go. */
@@ -10,7 +10,7 @@ function residentMegabytes(pid: number): number {
   return Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1]) / 1024;
 }
 
-test.each([16, 64])(
+testWithCompiler.each([16, 64])(
   "pages of %d KiB: free memory returns, and its neighbours stay",
   async (kib) => {
     const env = { ...otherKernel("large-pages"), PAGE_BYTES: String(kib * 1024) };

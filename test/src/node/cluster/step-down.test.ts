@@ -1,7 +1,9 @@
 /** Tests how a primary stops: with `failover`, a replica takes over before. */
+
 import { afterEach, describe, expect, test } from "bun:test";
 import { type NodeKind, TestCluster } from "../../../support/cluster/cluster.ts";
-import { redisServerPath, toolsAreRequired } from "../../../support/oracle.ts";
+import { unless } from "../../../support/needs.ts";
+import { missingReason } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
 import { PlainPool, plainWriter, type Writer } from "../../../support/writers.ts";
 
@@ -33,7 +35,7 @@ describe("a primary that stops with failover", () => {
   } as const;
 
   for (const replica of ["atoll", "redis"] as const) {
-    test.skipIf(replica === "redis" && redisServerPath() === undefined && !toolsAreRequired())(
+    unless(replica === "redis" ? missingReason(["redis-server"]) : undefined, test)(
       `SIGTERM: a replica (${replica}) takes over, and no confirmed write is lost`,
       async () => {
         await start(replica);

@@ -1,8 +1,9 @@
 /** Connection commands, authentication, and the handling of bad input and slow readers. */
+
 import { describe, expect, test } from "bun:test";
 import { connect } from "node:net";
-import { networkInterfaces } from "node:os";
 import { settle } from "../../../support/barriers.ts";
+import { outsideAddress, testWithOutsideAddress } from "../../../support/network.ts";
 import { ReplyError, RespClient } from "../../../support/resp-client.ts";
 import { testSeed as seed } from "../../../support/seed.ts";
 import { startServer, until } from "../../../support/server.ts";
@@ -108,26 +109,19 @@ describe("authentication", () => {
 });
 
 describe("protected mode", () => {
-  const outside = Object.values(networkInterfaces())
-    .flatMap((list) => list ?? [])
-    .find(({ family, internal }) => family === "IPv4" && !internal)?.address;
-
-  test.skipIf(outside === undefined)(
-    "refuses remote clients while there is no password",
-    async () => {
-      const server = await startServer();
-      const address = { port: server.port, host: outside ?? "" };
-      const stranger = await RespClient.connect(address);
-      expect(String(await stranger.next())).toStartWith(
-        "ReplyError: DENIED Redis is running in protected mode because protected mode is enabled",
-      );
-      await stranger.untilClosed();
-      const local = await server.connect();
-      expect(await local.call("CONFIG", "SET", "protected-mode", "no")).toBe("OK");
-      expect(await (await RespClient.connect(address)).call("PING")).toBe("PONG");
-      await server.stop();
-    },
-  );
+  testWithOutsideAddress("refuses remote clients while there is no password", async () => {
+    const server = await startServer();
+    const address = { port: server.port, host: outsideAddress ?? "" };
+    const stranger = await RespClient.connect(address);
+    expect(String(await stranger.next())).toStartWith(
+      "ReplyError: DENIED Redis is running in protected mode because protected mode is enabled",
+    );
+    await stranger.untilClosed();
+    const local = await server.connect();
+    expect(await local.call("CONFIG", "SET", "protected-mode", "no")).toBe("OK");
+    expect(await (await RespClient.connect(address)).call("PING")).toBe("PONG");
+    await server.stop();
+  });
 });
 
 describe("bad input", () => {

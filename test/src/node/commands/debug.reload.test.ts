@@ -1,12 +1,16 @@
 /** DEBUG RELOAD: writes the RDB file and reads it back, after a flush or over the existing data. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { unlinkSync } from "node:fs";
 import { join } from "node:path";
-import { redisServerPath } from "../../../support/oracle.ts";
+import { standIn } from "../../../support/needs.ts";
+import { missingReason } from "../../../support/oracle.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer } from "../../../support/server.ts";
 
-const kinds = redisServerPath() === undefined ? ["atoll"] : ["atoll", "redis-server"];
+const missing = missingReason(["redis-server"]);
+if (missing !== undefined) standIn("the same in redis-server", missing);
+const kinds = missing === undefined ? ["atoll", "redis-server"] : ["atoll"];
 
 for (const kind of kinds) {
   let server: TestServer;

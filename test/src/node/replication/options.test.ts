@@ -5,7 +5,7 @@
 import { expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { missingReason, testWithRedis } from "../../../support/oracle.ts";
+import { describeWithRedis, missingReason, testWithRedis } from "../../../support/oracle.ts";
 import { field, follow, type Peer, Peers, settled } from "../../../support/replication/pair.ts";
 import { until } from "../../../support/server.ts";
 import { elapse, expectAtLeast } from "../../../support/time.ts";
@@ -240,7 +240,7 @@ bothServers("SHUTDOWN waits for the first append-only file", async (start) => {
   expect(server.process.exitCode).toBe(0);
 });
 
-if (missingReason(["redis-server"]) === undefined) {
+describeWithRedis("with a primary of Redis", () => {
   bothServers("masteruser and masterauth", async (start) => {
     const peers = new Peers();
     try {
@@ -261,7 +261,7 @@ if (missingReason(["redis-server"]) === undefined) {
       await peers.stop();
     }
   });
-}
+});
 
 bothServers("replicaof shows the last REPLICAOF, which ends blocked clients", async (start) => {
   const { client, server } = await start(["--replicaof", "127.0.0.1 1"]);

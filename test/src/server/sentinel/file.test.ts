@@ -1,8 +1,10 @@
 /** What a sentinel saves when its file includes others, and where it cannot save. */
+
 import { afterEach, expect, test } from "bun:test";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { missingProgram, unless } from "../../../support/needs.ts";
 import { freePort } from "../../../support/ports.ts";
 import { spawnServer, startServer } from "../../../support/server.ts";
 
@@ -84,7 +86,7 @@ const isRoot = process.getuid?.() === 0;
 /** Without these capabilities, permissions bind root, too. */
 const wrapper = isRoot ? ["setpriv", "--bounding-set", "-dac_override"] : [];
 
-test.skipIf(isRoot && Bun.which("setpriv") === null)(
+unless(missingProgram(...wrapper.slice(0, 1)), test)(
   "a read-only directory is named as the reason",
   async () => {
     const { directory } = newFile("redis.conf", "");

@@ -1,15 +1,16 @@
 /** The errors for files that OpenSSL cannot use. Connections are tested with both libraries in `../tls.test.ts`. */
+
 import { afterAll, expect, test } from "bun:test";
 import { OpenSslContext } from "../../../../src/tls/openssl/context.ts";
 import { OpenSsl } from "../../../../src/tls/openssl/library.ts";
-import { toolsAreRequired } from "../../../support/oracle.ts";
+import { unless } from "../../../support/needs.ts";
 import { TestAuthority } from "../../../support/tls.ts";
 
 const openSsl = OpenSsl.load();
 const authority = new TestAuthority();
 afterAll(() => authority.remove());
 
-test.if(toolsAreRequired() || openSsl !== undefined).each([
+unless(openSsl ? undefined : "no OpenSSL here", test).each([
   ["certFile", "missing.crt", /^Failed to load certificate: \S+missing\.crt: .*No such file/],
   ["keyFile", "client.key", /^Failed to load private key: \S+client\.key: .*mismatch/],
   [

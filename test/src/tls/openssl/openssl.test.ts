@@ -1,15 +1,16 @@
 /** A client and a server of the system's OpenSSL, joined in memory. */
+
 import { afterAll, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { OpenSslContext } from "../../../../src/tls/openssl/context.ts";
 import { OpenSsl } from "../../../../src/tls/openssl/library.ts";
 import type { TlsSession } from "../../../../src/tls/session.ts";
-import { toolsAreRequired } from "../../../support/oracle.ts";
+import { unless } from "../../../support/needs.ts";
 import { TestAuthority } from "../../../support/tls.ts";
 
 const openSsl = OpenSsl.load();
-const testWithOpenSsl = test.if(toolsAreRequired() || openSsl !== undefined);
+const testWithOpenSsl = unless(openSsl ? undefined : "no OpenSSL here", test);
 const authority = new TestAuthority();
 afterAll(() => authority.remove());
 

@@ -1,11 +1,12 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { describeWithBrowser, phone, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
-import { toolsAreRequired } from "../../../../support/oracle.ts";
+import { missingProgram, unless } from "../../../../support/needs.ts";
 import { startServer, until } from "../../../../support/server.ts";
 
 const hostileName = "<img/src=x/onerror=alert(1)>";
-const hasRedis = toolsAreRequired() || Bun.which("redis-server") !== null;
+const missingRedis = missingProgram("redis-server");
+const hasRedis = missingRedis === undefined;
 
 describeWithBrowser("the view of a node", () => {
   let browser: TestBrowser;
@@ -93,7 +94,7 @@ describeWithBrowser("the view of a node", () => {
     await tab.close();
   }, 120_000);
 
-  test.if(hasRedis)(
+  unless(missingRedis, test)(
     "Redis gets curves from INFO, and is never asked for a history",
     async () => {
       const errors = async () =>
