@@ -5,13 +5,14 @@
  *
  *   --checks    the checks without the tests
  *   --install   afterwards also the slow tests of the packages, test/install/*.install.ts
- *   <pattern>   only test files whose path contains it
+ *   --no-skips  a skipped test counts as failed
+ *   <pattern>   only test files whose path contains it, also slow ones
  */
 
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { effort, longTests } from "../test/support/effort.ts";
+import { effort, isFull } from "../test/support/effort.ts";
 import { buildExecutable, executablePath } from "./executable.ts";
 import { root, runTool } from "./tools.ts";
 import { buildStale, outputDirectory, serverModules } from "./wasm.ts";
@@ -23,15 +24,25 @@ const TEST_TIMEOUT_MS = 60_000;
  * `test/support/ports.ts` has ports for eight.
  */
 const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(1.5, 1)), 8);
+/** These take long at any size, and run only with `ATOLL_FULL=1`. */
+const SLOW_FILES = "test/**/*.slow.test.ts";
+const FLAGS = ["--checks", "--install", "--no-skips"];
 /** A longer run is stuck. */
 const RUN_MINUTES_MAX = 60;
 /** Lines shown per failure in the list at the end. */
 const REASON_LINES_MAX = 60;
 
-interface Counts {
+interface Results {
   passed: number;
   failed: number;
-  skipped: number;
+  /** What has failed. One line may stand for several failures. */
+  readonly failures: string[];
+  /** The file and the name of each skipped test. */
+  readonly skipped: string[];
+}
+
+function noResults(): Results {
+  return { passed: 0, failed: 0, failures: [], skipped: [] };
 }
 
 interface Check {
@@ -60,27 +71,23 @@ const CHECKS: readonly Check[] = [
   { name: "the executable (bun build)", run: () => buildExecutable() },
 ];
 
-async function runCheck(check: Check, counts: Counts, failures: string[]): Promise<void> {
+async function runCheck(check: Check, results: Results): Promise<void> {
   const startedAt = performance.now();
   say(`${check.name}...`);
   try {
     await check.run();
-    counts.passed += 1;
+    results.passed += 1;
     say(`(pass) ${check.name} [${((performance.now() - startedAt) / 1000).toFixed(1)} s]`);
   } catch (error) {
-    counts.failed += 1;
-    failures.push(check.name);
+    results.failed += 1;
+    results.failures.push(check.name);
     say(error instanceof Error ? error.message : String(error));
     say(`(fail) ${check.name}`);
   }
 }
 
 /** Runs `bun test`, shows its output, and counts the results from its report. */
-async function runTests(
-  patterns: readonly string[],
-  counts: Counts,
-  failures: string[],
-): Promise<void> {
+async function runTests(selection: readonly string[], results: Results): Promise<void> {
   const report = join(outputDirectory, `tests.${process.pid}.xml`);
   mkdirSync(outputDirectory, { recursive: true });
   const child = Bun.spawn(
@@ -93,9 +100,7 @@ async function runTests(
       "--no-isolate",
       "--reporter=junit",
       `--reporter-outfile=${report}`,
-      ...(patterns.length > 0
-        ? patterns
-        : [...longTests.map((glob) => `--path-ignore-patterns=${glob}`), "./test"]),
+      ...selection,
     ],
     {
       cwd: root,
@@ -120,18 +125,20 @@ async function runTests(
   rmSync(report, { force: true });
   // Repeats the failures at the end, where they are visible after a long run.
   for (const reason of reasons) say(`\n${reason}`);
-  counts.passed += found.passed;
-  counts.failed += found.failed;
-  counts.skipped += found.skipped;
-  failures.push(...found.failures);
+  results.passed += found.passed;
+  results.failed += found.failed;
+  results.skipped.push(...found.skipped);
+  results.failures.push(...found.failures);
   // The report does not contain files that failed to load, crashes and hangs. Bun's own count includes the first.
   const unreported = Math.max(
     failedByName - found.failed,
     status !== 0 && found.failed === 0 ? 1 : 0,
   );
   if (unreported > 0) {
-    counts.failed += unreported;
-    failures.push(`${unreported} outside any test: a file that does not load, a crash or a hang`);
+    results.failed += unreported;
+    results.failures.push(
+      `${unreported} outside any test: a file that does not load, a crash or a hang`,
+    );
   }
 }
 
@@ -168,27 +175,28 @@ async function passThrough(
 }
 
 /** Counts the tests in a JUnit report one by one. The totals of nested suites would count them twice. */
-function countReport(path: string): Counts & { failures: string[] } {
-  const counts = { passed: 0, failed: 0, skipped: 0, failures: [] as string[] };
+function countReport(path: string): Results {
+  const results = noResults();
   let text: string;
   try {
     text = readFileSync(path, "utf8");
   } catch {
-    return counts;
+    return results;
   }
   for (const [, attributes = "", end, body = ""] of text.matchAll(
     /<testcase\b((?:[^>"]|"[^"]*")*?)(\/>|>([\s\S]*?)<\/testcase>)/g,
   )) {
+    const name = `${attribute(attributes, "file")}: ${attribute(attributes, "name")}`;
     if (end !== "/>" && /<(?:failure|error)\b/.test(body)) {
-      counts.failed += 1;
-      counts.failures.push(`${attribute(attributes, "file")}: ${attribute(attributes, "name")}`);
+      results.failed += 1;
+      results.failures.push(name);
     } else if (end !== "/>" && /<skipped\b/.test(body)) {
-      counts.skipped += 1;
+      results.skipped.push(name);
     } else {
-      counts.passed += 1;
+      results.passed += 1;
     }
   }
-  return counts;
+  return results;
 }
 
 function attribute(text: string, name: string): string {
@@ -211,28 +219,41 @@ function say(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
+/** Says how many tests were skipped for each reason: see `standIn` in `test/support/needs.ts`. */
+function saySkips(skipped: readonly string[]): void {
+  const reasonOf = (name: string): string => /\(skipped: (.*)\)$/.exec(name)?.[1] ?? name;
+  for (const [reason, { length }] of Map.groupBy(skipped, reasonOf)) {
+    say(`skipped ${length} (tests or groups): ${reason}`);
+  }
+}
+
+function filesOf(glob: string): string[] {
+  return [...new Bun.Glob(glob).scanSync(root)].sort().map((path) => `./${path}`);
+}
+
 async function main(args: readonly string[]): Promise<number> {
-  const counts: Counts = { passed: 0, failed: 0, skipped: 0 };
-  const failures: string[] = [];
-  for (const check of CHECKS) await runCheck(check, counts, failures);
-  const patterns = args.filter((each) => each !== "--checks" && each !== "--install");
-  if (!args.includes("--checks")) await runTests(patterns, counts, failures);
-  if (args.includes("--install")) {
-    const files = [...new Bun.Glob("test/install/*.install.ts").scanSync(root)];
-    await runTests(
-      files.sort().map((path) => `./${path}`),
-      counts,
-      failures,
-    );
-  }
+  const results = noResults();
+  for (const check of CHECKS) await runCheck(check, results);
+  const patterns = args.filter((each) => !FLAGS.includes(each));
+  const hasTests = !args.includes("--checks");
+  const leavesSlowOut = hasTests && patterns.length === 0 && !isFull;
+  const all = [...(leavesSlowOut ? [`--path-ignore-patterns=${SLOW_FILES}`] : []), "./test"];
+  if (hasTests) await runTests(patterns.length > 0 ? patterns : all, results);
+  if (args.includes("--install")) await runTests(filesOf("test/install/*.install.ts"), results);
   say("");
-  if (!args.includes("--checks") && patterns.length === 0) {
-    for (const glob of longTests) say(`only with ATOLL_FULL=1: ${glob}`);
+  if (leavesSlowOut)
+    say(`only with ATOLL_FULL=1: ${filesOf(SLOW_FILES).length} files ${SLOW_FILES}`);
+  if (args.includes("--no-skips")) {
+    results.failed += results.skipped.length;
+    results.failures.push(...results.skipped.splice(0).map((name) => `--no-skips: ${name}`));
   }
+  const { passed, failed, failures, skipped } = results;
+  saySkips(skipped);
   for (const failure of failures) say(`failed: ${failure}`);
-  const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : "";
-  say(`${counts.passed} passed, ${counts.failed} failed${skipped}`);
-  return counts.failed > 0 ? 1 : 0;
+  say(
+    `${passed} passed, ${failed} failed${skipped.length > 0 ? `, ${skipped.length} skipped` : ""}`,
+  );
+  return failed > 0 ? 1 : 0;
 }
 
 process.exit(await main(process.argv.slice(2)));

@@ -1,0 +1,43 @@
+/** One run of each kind of site with real boxes. The slow files beside this one have all other cases. */
+import { expect, test } from "bun:test";
+import { freePorts } from "../../support/ports.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
+import { underLoad } from "./scenarios.ts";
+
+test(
+  "three boxes found a site, and lose no confirmed write when one dies",
+  async () => {
+    await using site = await TestSite.create();
+    await site.found();
+    expect(await site.box(0).must("status")).toContain("3 primaries and 3 replicas");
+    await underLoad(site, 1, async () => {
+      await site.box(1).kill();
+      await site.untilServed();
+    });
+  },
+  SITE_TIMEOUT_MS,
+);
+
+test(
+  "a site of one shard is one server on each plain port, also after its primary has died",
+  async () => {
+    const port = freePorts(10);
+    await using site = await TestSite.create({
+      args: ["--shards", "1", "--plain-port", `${port}`],
+    });
+    await site.found();
+    const [primary] = ownersOf(await site.look());
+    const other = site.boxes.find((box) => box !== primary.node.box);
+    const ask = async (...commands) => {
+      const client = await RespClient.connect({ host: other.host, port });
+      await client.must("AUTH", other.password);
+      return await client.pipeline(commands).finally(() => client.close());
+    };
+    expect(await ask(["MSET", "a", "1", "b", "2"], ["WAIT", 2, 0])).toEqual(["OK", 2]);
+    await primary.node.box.kill();
+    await site.untilServed();
+    expect(await ask(["MGET", "a", "b"])).toEqual([["1", "2"]]);
+  },
+  SITE_TIMEOUT_MS,
+);
