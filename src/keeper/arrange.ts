@@ -1,17 +1,18 @@
 /** The steps from the shards as they are to their placement. A copy is given up only when all wanted ones are ready. */
+import { assert } from "../base/assert.ts";
 import { nodesPerBoxMax } from "./limits.ts";
-import type { Placed } from "./placement.ts";
-import type { Box, BoxNode, Survey } from "./survey.ts";
-import type { Task, Verdict } from "./verdict.ts";
+import { isLive, type Placed } from "./placement.ts";
+import type { Box, BoxNode, Replica, Survey } from "./survey.ts";
+import { type Task, task, type Wait, wait } from "./verdict.ts";
 
+/** Returns true if the node has nothing to lose, and no other node depends on it. */
 export function isFree(survey: Survey, node: BoxNode): boolean {
   const isEmpty = node.slots.length === 0 && !node.hasKeys && !node.hasOpenSlots;
   return isEmpty && node.primaryId === undefined && survey.followersOf(node.id).length === 0;
 }
 
-export function release(node: BoxNode): Task {
-  const action = { kind: "release", port: node.port, primaryId: node.primaryId! } as const;
-  return { box: node.box, action, text: `empty the spare replica ${node.shown}` };
+export function release({ box, port, primaryId, shown }: Replica): Task {
+  return task(box, { kind: "release", port, primaryId }, `empty the spare replica ${shown}`);
 }
 
 export class Arrangement {
@@ -34,17 +35,18 @@ export class Arrangement {
   }
 
   /** Adds a replica to a shard with slots that has too few. */
-  protect(): Verdict {
+  protect(): Task | Wait | undefined {
     return this.addCopy(
       this.shards.filter((shard) => this.lacksReplica(shard) && shard.primary?.slots.length),
     );
   }
 
   /** Returns the reason if a shard lacks a replica for which there is no place. */
-  shortage(): string | undefined {
+  shortage(): Wait | undefined {
     const shard = this.shards.find(({ wanted }) => wanted.length <= this.replicas);
     return (
-      shard && `no box has the memory for a replica of ${shard.primary?.shown ?? "a new shard"}`
+      shard &&
+      wait(`no box has the memory for a replica of ${shard.primary?.shown ?? "a new shard"}`)
     );
   }
 
@@ -52,36 +54,43 @@ export class Arrangement {
   spread(): Task | undefined {
     const primariesOn = (box: Box): number =>
       this.shards.filter(({ primary }) => primary?.box === box).length;
-    const [shard] = this.shards
-      .filter(
-        ({ copies, home, primary }) => primary?.box !== home && copies.get(home)?.isSynchronized,
-      )
-      .sort((left, right) => primariesOn(left.home) - primariesOn(right.home));
-    if (shard === undefined) return undefined;
-    const { box, port, shown } = shard.copies.get(shard.home)!;
-    const text = `let ${shown} take over from ${shard.primary!.shown}`;
-    return { box, action: { kind: "failover", port }, text };
+    const [next] = this.shards
+      .filter(isLive)
+      .flatMap(({ copies, home, primary }) => {
+        const heir = copies.get(home);
+        return primary.box !== home && heir?.isSynchronized ? { primary, heir } : [];
+      })
+      .sort((left, right) => primariesOn(left.heir.box) - primariesOn(right.heir.box));
+    if (next === undefined) return undefined;
+    const { box, port, shown } = next.heir;
+    const text = `let ${shown} take over from ${next.primary.shown}`;
+    return task(box, { kind: "failover", port }, text);
   }
 
   /** Returns what is awaited if a wanted replica is not ready. */
-  synchronization(): string | undefined {
-    for (const { wanted, copies, primary } of this.shards) {
+  synchronization(): Wait | undefined {
+    for (const { wanted, copies, primary } of this.shards.filter(isLive)) {
       const node = wanted
         .map((box) => copies.get(box))
         .find((copy) => copy && copy !== primary && !copy.isSynchronized);
-      if (node !== undefined) return `${node.shown} synchronizes with ${primary!.shown}`;
+      if (node !== undefined) return wait(`${node.shown} synchronizes with ${primary.shown}`);
     }
     return undefined;
   }
 
-  /** Call it only while all wanted replicas that exist are synchronized. */
-  relocate(): Verdict {
+  /** Gives each shard a node at its home, then frees the replicas that are too many, then adds the wanted ones. */
+  relocate(): Task | Wait | undefined {
+    assert(
+      this.synchronization() === undefined,
+      "a copy moves only while the wanted ones are ready",
+    );
     const homeless = this.shards.filter(({ home, copies }) => !copies.has(home));
     if (homeless.length > 0)
       return this.addCopy(homeless.map((shard) => ({ ...shard, wanted: [shard.home] })));
     for (const { primary, wanted, copies } of this.shards) {
+      assert(primary !== undefined, "a shard with a node has a primary");
       const kept = wanted.map((box) => copies.get(box));
-      const spare = this.survey.followersOf(primary!.id).find((node) => !kept.includes(node));
+      const spare = this.survey.followersOf(primary.id).find((node) => !kept.includes(node));
       if (spare !== undefined && !kept.includes(undefined)) return release(spare);
     }
     return this.addCopy(this.shards);
@@ -95,7 +104,7 @@ export class Arrangement {
     );
     if (node === undefined) return undefined;
     const action = { kind: "removeNode", port: node.port } as const;
-    return { box: node.box, action, text: `stop the spare node ${node.shown}` };
+    return task(node.box, action, `stop the spare node ${node.shown}`);
   }
 
   private lacksReplica({ copies }: Placed): boolean {
@@ -107,7 +116,7 @@ export class Arrangement {
   }
 
   /** Prefers a copy for which a node is free: the one that it replaces may then serve for the next. */
-  private addCopy(shards: readonly Placed[]): Verdict {
+  private addCopy(shards: readonly Placed[]): Task | Wait | undefined {
     const missing = shards.flatMap(({ primary, wanted, copies }) =>
       wanted
         .filter((box) => !copies.has(box))
@@ -118,9 +127,10 @@ export class Arrangement {
     const { primary, box, node } = next;
     if (node !== undefined && primary !== undefined) {
       const action = { kind: "replicate", port: node.port, primaryId: primary.id } as const;
-      return { box, action, text: `make ${node.shown} a replica of ${primary.shown}` };
+      return task(box, action, `make ${node.shown} a replica of ${primary.shown}`);
     }
-    if (box.report.nodes.length >= nodesPerBoxMax) return `${box.shown} can run no more nodes`;
-    return { box, action: { kind: "addNode" }, text: `start another node on ${box.shown}` };
+    if (box.report.nodes.length >= nodesPerBoxMax)
+      return wait(`${box.shown} can run no more nodes`);
+    return task(box, { kind: "addNode" }, `start another node on ${box.shown}`);
   }
 }

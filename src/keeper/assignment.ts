@@ -4,8 +4,9 @@
  *
  * The keeper needs the exact optimum. Each of its steps lowers that, so it cannot go round in circles.
  */
+import { assert } from "../base/assert.ts";
 
-export interface Task<Item, Place> {
+export interface Problem<Item, Place> {
   readonly items: readonly Item[];
   readonly places: readonly Place[];
   readonly countEach: number;
@@ -15,25 +16,30 @@ export interface Task<Item, Place> {
   readonly crowding: (place: Place, count: number) => number;
 }
 
-interface Path<Item, Place> {
+interface Path<Place> {
   readonly cost: number;
-  readonly moves: readonly { readonly item: Item; readonly from?: Place; readonly to: Place }[];
+  /** `held` is the set of an item's places, which the move changes. */
+  readonly moves: readonly {
+    readonly held: Set<Place>;
+    readonly from: Place | undefined;
+    readonly to: Place;
+  }[];
 }
 
-/** An item gets fewer places if no more are possible. */
-export function assign<Item, Place>(task: Task<Item, Place>): Map<Item, Set<Place>> {
-  const given = new Map(task.items.map((item) => [item, new Set<Place>()]));
-  for (const item of task.items) {
-    for (let unit = 0; unit < task.countEach; unit++) {
-      let best: Path<Item, Place> | undefined;
-      for (const [place, path] of pathsOf(item, task, given)) {
+/** Returns the places of each item, in the order of the items. An item gets fewer if no more are possible. */
+export function assign<Item, Place>(problem: Problem<Item, Place>): Map<Item, Set<Place>> {
+  const given = new Map(problem.items.map((item) => [item, new Set<Place>()]));
+  for (const entry of given) {
+    for (let unit = 0; unit < problem.countEach; unit++) {
+      let best: Path<Place> | undefined;
+      for (const [place, path] of pathsOf(entry, problem, given)) {
         const count = [...given.values()].filter((places) => places.has(place)).length;
-        const cost = path.cost + task.crowding(place, count);
+        const cost = path.cost + problem.crowding(place, count);
         if (best === undefined || cost < best.cost) best = { ...path, cost };
       }
-      for (const move of best?.moves ?? []) {
-        if (move.from !== undefined) given.get(move.item)!.delete(move.from);
-        given.get(move.item)!.add(move.to);
+      for (const { held, from, to } of best?.moves ?? []) {
+        if (from !== undefined) held.delete(from);
+        held.add(to);
       }
     }
   }
@@ -42,27 +48,29 @@ export function assign<Item, Place>(task: Task<Item, Place>): Map<Item, Set<Plac
 
 /** Returns the cheapest way to bring one more unit into each place. */
 function pathsOf<Item, Place>(
-  first: Item,
-  { places, cost }: Task<Item, Place>,
-  given: ReadonlyMap<Item, ReadonlySet<Place>>,
-): Map<Place, Path<Item, Place>> {
-  const paths = new Map<Place, Path<Item, Place>>();
+  first: [Item, Set<Place>],
+  { places, cost }: Problem<Item, Place>,
+  given: ReadonlyMap<Item, Set<Place>>,
+): Map<Place, Path<Place>> {
+  const paths = new Map<Place, Path<Place>>();
   const changed: Place[] = [];
-  const extend = (path: Path<Item, Place>, item: Item, from?: Place): void => {
-    const saved = from === undefined ? 0 : cost(item, from)!;
+  const extend = (path: Path<Place>, [item, held]: typeof first, from?: Place): void => {
+    const saved = from === undefined ? 0 : cost(item, from);
+    assert(saved !== undefined, "an item has only places that are possible for it");
     for (const to of places) {
-      const price = given.get(item)!.has(to) ? undefined : cost(item, to);
+      const price = held.has(to) ? undefined : cost(item, to);
       if (price === undefined) continue;
       const total = path.cost - saved + price;
       if (total >= (paths.get(to)?.cost ?? Number.POSITIVE_INFINITY)) continue;
-      const move = from === undefined ? { item, to } : { item, from, to };
-      paths.set(to, { cost: total, moves: [...path.moves, move] });
+      paths.set(to, { cost: total, moves: [...path.moves, { held, from, to }] });
       changed.push(to);
     }
   };
   extend({ cost: 0, moves: [] }, first);
   for (const place of changed) {
-    for (const [item, held] of given) if (held.has(place)) extend(paths.get(place)!, item, place);
+    const path = paths.get(place);
+    assert(path !== undefined, "a place has changed by getting a path");
+    for (const [item, held] of given) if (held.has(place)) extend(path, [item, held], place);
   }
   return paths;
 }

@@ -40,6 +40,7 @@ export function farewells(survey: Survey, own: readonly OwnNode[]): KeeperEffect
     !survey.nodes.some((node) => node.box.ip === host && node.port === port);
   const isLost = (line: NodeLine): boolean =>
     isFailing(line) || (!line.isConnected && isRemoved(line));
+  // A replica needs its primary for the election, and a forgotten primary's slots would be given out again.
   const isForgettable = ({ id, flags, slots }: NodeLine): boolean =>
     !flags.includes("handshake") &&
     !survey.nodes.some((node) => node.id === id) &&
@@ -63,6 +64,7 @@ export function areSeatsClaiming({ site }: Survey): boolean {
   return !site.wasWhole && site.members.every(({ state }) => state !== "gone");
 }
 
+/** The slots follow from the seats, which never change, so no two boxes take the same ones. */
 export function firstSlots(survey: Survey): KeeperEffect[] {
   if (!survey.isComplete || !areSeatsClaiming(survey)) return [];
   const { site, own, unowned } = survey;
@@ -73,9 +75,9 @@ export function firstSlots(survey: Survey): KeeperEffect[] {
     .sort();
   const joinedAs = site.members.find(({ id }) => id === own.id)?.joinedAs;
   const effects: KeeperEffect[] = [];
+  const startOf = (shard: number): number => Math.round((shard * SLOT_COUNT) / shards);
   for (let shard = 0; shard < shards; shard++) {
-    const [first, end] = [shard, shard + 1].map((each) => Math.round((each * SLOT_COUNT) / shards));
-    const slots = common([{ first: first!, last: end! - 1 }], unowned);
+    const slots = common([{ first: startOf(shard), last: startOf(shard + 1) - 1 }], unowned);
     if (hosts[shard % hosts.length] !== joinedAs || countOf(slots) === 0) continue;
     const bounds = slots.flatMap((range) => [range.first, range.last]).map(String);
     const port = own.port + Math.floor(shard / hosts.length);

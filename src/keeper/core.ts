@@ -4,12 +4,16 @@
  *
  * One round is `look`, calling all `contacts` with the `report`, and `round` with their answers. The next begins after
  * `pauseMs`. `onCall` and `wish` may come at any time.
+ *
+ * A box without a record only looks for its site (`founding.ts`). With its first record it is a member, and never
+ * founds again (`membership.ts`).
  */
+import { assert } from "../base/assert.ts";
 import { farewells, firstSlots, isReached, meetings } from "./chores.ts";
 import { Contacts } from "./contacts.ts";
 import { isWhole } from "./decide.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
-import { isSameList, searchSite } from "./founding.ts";
+import { Founding, isSameList } from "./founding.ts";
 import { Judge } from "./judge.ts";
 import {
   busyPauseMs,
@@ -20,7 +24,7 @@ import {
   turnTimeouts,
   urgentPauseMs,
 } from "./limits.ts";
-import { changeMember, dismissal, firstRecord, removalProblem, renamed } from "./membership.ts";
+import { dismissal, Membership, removalProblem, renamed } from "./membership.ts";
 import {
   type AbsentNode,
   type Answer,
@@ -30,7 +34,7 @@ import {
   type NodeReport,
   reportOf,
 } from "./report.ts";
-import { type BoxRecord, type Member, mergeSites, type Site } from "./site.ts";
+import type { BoxRecord, Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { keyOf, type Task } from "./verdict.ts";
@@ -44,8 +48,9 @@ interface Failure {
 }
 
 export class Keeper {
-  outlook: Outlook = { state: "forming", text: "looking for the other boxes" };
+  outlook: Outlook;
   pauseMs = urgentPauseMs;
+  private stage: Founding | Membership;
   private readonly book: Contacts;
   private readonly backing: Backing;
   private readonly judge: Judge;
@@ -55,8 +60,6 @@ export class Keeper {
   private reachedIds: readonly string[] = [];
   private survey: Survey | undefined;
   private name: string | undefined;
-  private proposal: string | undefined;
-  private firstRoundMs: number | undefined;
   private wantsRestart = false;
   /** The step for which this box asks for the turn. */
   private asked: string | undefined;
@@ -66,12 +69,20 @@ export class Keeper {
   constructor(
     private readonly settings: BoxSettings,
     private readonly runId: string,
-    public record: BoxRecord | undefined,
+    record: BoxRecord | undefined,
   ) {
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
-    this.name = this.member?.name;
+    const founding = new Founding(settings.nodeTimeoutMs);
+    const membership = record && new Membership(record);
+    this.stage = membership ?? founding;
+    this.name = membership?.own.name;
+    this.outlook = { state: "forming", text: founding.text };
+  }
+
+  get record(): BoxRecord | undefined {
+    return this.stage instanceof Membership ? this.stage.record : undefined;
   }
 
   look(look: Look): void {
@@ -90,7 +101,7 @@ export class Keeper {
   }
 
   report(): BoxReport {
-    const { runId, name, proposal, nodes, ownerIds, wantsRestart, doing, record, seen } = this;
+    const { runId, name, stage, nodes, ownerIds, wantsRestart, doing, record, seen } = this;
     const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword } = this.settings;
     // The record may have nodes that the last look did not know.
     const absent: AbsentNode[] = [];
@@ -107,7 +118,7 @@ export class Keeper {
       isWitness,
       list,
       shape,
-      proposal,
+      proposal: stage instanceof Founding ? stage.proposal : undefined,
       site: record?.site,
       nodes,
       absent,
@@ -136,31 +147,33 @@ export class Keeper {
   }
 
   round(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
-    this.firstRoundMs ??= nowMs;
     this.book.onAnswers(answers, nowMs);
-    const before = this.record;
-    const effects = before === undefined ? this.search(answers, nowMs) : this.keep(answers, nowMs);
+    const { stage, record: before } = this;
+    const effects =
+      stage instanceof Founding
+        ? this.search(stage, answers, nowMs)
+        : this.keep(stage, answers, nowMs);
     this.backing.hear(this.report(), nowMs);
     return [...this.saving(before), ...effects];
   }
 
   wish(wish: Wish): { refusal: string } | { effects: KeeperEffect[] } {
-    const { survey, record: before, member } = this;
-    if (survey === undefined || member === undefined)
+    const { survey, stage, record: before } = this;
+    if (survey === undefined || stage instanceof Founding)
       return { refusal: "this box is in no site yet" };
-    if (member.state === "gone") return { refusal: "this box has left its site" };
+    const { id, state } = stage.own;
+    if (state === "gone") return { refusal: "this box has left its site" };
     if (wish.kind === "dismiss") {
-      const site = dismissal(survey, wish.name, wish.losesData);
-      if (typeof site === "string") return { refusal: site };
-      this.merge(site);
+      const result = dismissal(survey, wish.name, wish.losesData);
+      if (result.kind === "refused") return { refusal: result.reason };
+      stage.merge(result.site);
     } else if (wish.kind === "leave") {
-      const refusal = removalProblem(survey, member.id);
+      const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
-      this.changeMember(member.id, { state: "leaving" });
+      stage.setState(id, "leaving");
     } else {
       this.wantsRestart = wish.kind === "restart";
-      if (wish.kind === "stay" && member.state === "leaving")
-        this.changeMember(member.id, { state: "member" });
+      if (wish.kind === "stay" && state === "leaving") stage.setState(id, "member");
     }
     this.outlook = { state: "working", text: "looking at the site again" };
     return { effects: this.saving(before) };
@@ -175,60 +188,38 @@ export class Keeper {
     return this.survey?.lines() ?? [];
   }
 
-  private get member(): Member | undefined {
-    return this.record?.site.members.find(({ id }) => id === this.record?.id);
-  }
-
+  /** The record is saved before all other effects, so that no other box learns what a crash could take back. */
   private saving(before: BoxRecord | undefined): KeeperEffect[] {
     const { record } = this;
     return record === undefined || record === before ? [] : [{ kind: "save", record }];
   }
 
-  private merge(other: Site): void {
-    const site = mergeSites(this.record!.site, other);
-    if (site !== this.record!.site) this.record = { ...this.record!, site };
-  }
-
-  private changeMember(id: string, change: Partial<Member>): void {
-    this.merge(changeMember(this.record!.site, id, change));
-  }
-
-  private search(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
-    const { list, nodeTimeoutMs } = this.settings;
+  private search(founding: Founding, answers: readonly Answer[], nowMs: number): KeeperEffect[] {
     this.name = this.book.ownName(this.report(), answers);
-    const found = searchSite(this.report(), answers);
-    const isAnswered = answers.every((answer) => "report" in answer);
-    this.pauseMs = isAnswered ? urgentPauseMs : busyPauseMs;
-    this.proposal = "waiting" in found ? found.proposal : undefined;
-    if ("waiting" in found) {
-      this.outlook = { state: "forming", text: found.waiting };
-      return [];
-    }
-    // A silent entry may be this box, under a name that cannot be resolved yet.
-    const isNameSure =
-      list.includes(this.name!) || isAnswered || nowMs - this.firstRoundMs! >= nodeTimeoutMs;
-    if (!isNameSure) return [];
-    this.record = firstRecord(this.report(), this.name!, found.site);
-    this.outlook = { state: "forming", text: "the nodes start" };
-    return [
-      { kind: "log", text: `${found.isNew ? "Founded" : "Joined"} the site ${found.site.id}.` },
-    ];
+    this.pauseMs = answers.every((answer) => "report" in answer) ? urgentPauseMs : busyPauseMs;
+    const found = founding.round(this.report(), answers, nowMs);
+    this.outlook = { state: "forming", text: found ? "the nodes start" : founding.text };
+    if (found === undefined) return [];
+    const { record, isNew } = found;
+    this.stage = new Membership(record);
+    return [{ kind: "log", text: `${isNew ? "Founded" : "Joined"} the site ${record.site.id}.` }];
   }
 
-  private keep(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
-    const { id, site } = this.record!;
+  private keep(membership: Membership, answers: readonly Answer[], nowMs: number): KeeperEffect[] {
+    const { id, site } = membership.record;
     const copies = answers.flatMap((answer) => {
       const report = "report" in answer && answer.report.id !== id ? answer.report : undefined;
       return report?.site?.id === site.id ? report.site : [];
     });
-    for (const copy of copies) this.merge(copy);
-    if (this.member!.state === "gone") return this.end(copies);
-    this.name = this.book.ownName(this.report(), answers)!;
-    this.merge(renamed(this.record!.site, this.member!, this.name));
-    const effects = this.finishStep(nowMs);
-    const survey = new Survey(this.record!.site, this.report(), answers);
+    for (const copy of copies) membership.merge(copy);
+    if (membership.own.state === "gone") return this.end(membership, copies);
+    this.name = this.book.ownName(this.report(), answers);
+    assert(this.name !== undefined, "a member never loses its name");
+    membership.merge(renamed(membership.site, membership.own, this.name));
+    const effects = this.finishStep(membership, nowMs);
+    const survey = new Survey(membership.site, this.report(), answers);
     this.survey = survey;
-    if (!site.wasWhole && isWhole(survey)) this.merge({ ...site, wasWhole: true });
+    if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
     const { outlook, due } = this.judge.judge(survey, nowMs);
     this.outlook = outlook;
     if (outlook.state === "healthy") this.failure = undefined;
@@ -236,7 +227,7 @@ export class Keeper {
     if (survey.twins === undefined && !this.judge.isPaused) {
       effects.push(...farewells(survey, this.seen.nodes), ...firstSlots(survey));
     }
-    effects.push(...this.take(due, survey, nowMs));
+    effects.push(...this.take(membership, due, survey, nowMs));
     const idleMs = Math.min(idlePauseMs, this.settings.nodeTimeoutMs / 5);
     const isUrgent = this.asked !== undefined || (survey.isUnused && survey.awaited.length === 0);
     const isBusy = this.outlook.state === "working" || this.outlook.state === "forming";
@@ -244,20 +235,20 @@ export class Keeper {
     return effects;
   }
 
-  /** The box goes on answering until another one knows that it is gone. */
-  private end(copies: readonly Site[]): KeeperEffect[] {
-    const { id, hasEnded } = this.record!;
+  /** The box goes on answering until another one knows that it is gone. Otherwise they would wait for it for ever. */
+  private end(membership: Membership, copies: readonly Site[]): KeeperEffect[] {
+    const { id, hasEnded } = membership.record;
     const isKnown = copies.some(({ members }) =>
       members.some((each) => each.id === id && each.state === "gone"),
     );
     this.asked = undefined;
     this.outlook = { state: "working", text: "telling the other boxes that this one has left" };
     if (!isKnown && !hasEnded) return [];
-    this.record = { ...this.record!, hasEnded: true };
+    membership.end();
     return [{ kind: "end", text: "This box is no member of its site any more." }];
   }
 
-  private finishStep(nowMs: number): KeeperEffect[] {
+  private finishStep(membership: Membership, nowMs: number): KeeperEffect[] {
     const { doing, seen, failure } = this;
     if (doing === undefined || seen.ended === undefined) return [];
     const { problem } = seen.ended;
@@ -265,12 +256,11 @@ export class Keeper {
     this.doing = undefined;
     this.failure = undefined;
     if (problem === undefined) {
-      if (doing.action.kind === "removeNode")
-        this.record = { ...this.record!, nodeCount: this.record!.nodeCount - 1 };
+      if (doing.action.kind === "removeNode") membership.addNodes(-1);
       return [];
     }
     const count = failure?.count ?? 0;
-    const waitMs = this.record!.site.wasWhole
+    const waitMs = membership.site.wasWhole
       ? this.settings.nodeTimeoutMs * steadyTimeouts
       : busyPauseMs;
     const text = `could not ${doing.text}: ${problem}`;
@@ -284,26 +274,33 @@ export class Keeper {
   }
 
   /** Asks for the turn if the step is this box's, and takes it if the last round has brought the turn. */
-  private take(task: Task | undefined, survey: Survey, nowMs: number): KeeperEffect[] {
+  private take(
+    membership: Membership,
+    task: Task | undefined,
+    survey: Survey,
+    nowMs: number,
+  ): KeeperEffect[] {
     const { runId, asked } = this;
     this.asked = undefined;
     if (task === undefined) return [];
+    assert(this.doing === undefined, "no step is due while one runs");
     const { action, text, box } = task;
     const key = keyOf(task);
     // Another step may be urgent, and does not wait for the one that has failed.
     if (key !== this.failure?.key) this.failure = undefined;
     if (box.report.runId !== runId || nowMs < (this.failure?.retryMs ?? 0)) return [];
     const backers = survey.boxes.filter(({ report }) => report.backs === runId);
+    // Two rounds in a row must find the same step, so it is checked against reports from after the request.
     if (key !== asked || !survey.isMajority(backers.length)) {
+      // Boxes that ask together could split the backing for ever, so the lowest run ID goes first.
       const yields = survey.boxes.some(({ report }) => report.wantsTurn && report.runId < runId);
       if (!yields) this.asked = key;
       return [];
     }
     const log = { kind: "log", text: `Keeper: ${text}.` } as const;
-    if (action.kind === "addNode")
-      this.record = { ...this.record!, nodeCount: this.record!.nodeCount + 1 };
-    else if (action.kind === "dismiss") this.changeMember(action.memberId, { state: "gone" });
-    else if (action.kind === "depart") this.changeMember(this.record!.id, { state: "gone" });
+    if (action.kind === "addNode") membership.addNodes(1);
+    else if (action.kind === "dismiss") membership.setState(action.memberId, "gone");
+    else if (action.kind === "depart") membership.setState(membership.own.id, "gone");
     else {
       this.doing = task;
       return [log, { kind: "begin", step: action }];

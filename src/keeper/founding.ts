@@ -4,68 +4,134 @@
  * The ID of a new site is made of the IDs of its founders. Each proposes it, and founds the site only when all propose
  * the same. A box that has a site proposes nothing, so one box that keeps its files prevents a second founding.
  */
+import { assert } from "../base/assert.ts";
 import { boxesMax, membersMax } from "./limits.ts";
+import { nextGeneration } from "./membership.ts";
 import type { Answer, BoxReport } from "./report.ts";
-import { shapeProblem, shapeText } from "./shape.ts";
-import { mergeSites, type Site, shortName } from "./site.ts";
+import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
+import { type BoxRecord, mergeSites, type Seat, type Site, shortName, withMember } from "./site.ts";
 
 export type Search =
-  | { readonly site: Site; readonly isNew: boolean }
-  | { readonly waiting: string; readonly proposal?: string };
+  | { readonly kind: "found"; readonly site: Site; readonly isNew: boolean }
+  | { readonly kind: "wait"; readonly text: string; readonly proposal?: string };
+
+type Shown = BoxReport & { readonly shown: string };
+
+/** The state of a box until it has its first record. From then on it has a `Membership`. */
+export class Founding {
+  /** The ID of the site that this box is ready to found. */
+  proposal: string | undefined;
+  /** Why the box has no site yet. */
+  text = "looking for the other boxes";
+  private firstRoundMs: number | undefined;
+
+  constructor(private readonly nodeTimeoutMs: number) {}
+
+  /** Returns the first record, once the box has a site and knows its own name. */
+  round(
+    own: BoxReport,
+    answers: readonly Answer[],
+    nowMs: number,
+  ): { record: BoxRecord; isNew: boolean } | undefined {
+    this.firstRoundMs ??= nowMs;
+    const search = searchSite(own, answers);
+    this.proposal = search.kind === "wait" ? search.proposal : undefined;
+    if (search.kind === "wait") {
+      this.text = search.text;
+      return undefined;
+    }
+    const { name, list } = own;
+    assert(name !== undefined, "any answer tells a box its address");
+    // A silent entry may be this box, under a name that cannot be resolved yet.
+    const isNameSure =
+      list.includes(name) ||
+      answers.every((answer) => "report" in answer) ||
+      nowMs - this.firstRoundMs >= this.nodeTimeoutMs;
+    if (!isNameSure) return undefined;
+    return { record: firstRecord(own, name, search.site), isNew: search.isNew };
+  }
+}
 
 /** `own` is the report that the others have got in this round. */
 export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
-  const listed = answers.filter(({ contact }) => own.list.includes(contact));
-  const reportsIn = (some: readonly Answer[]) =>
-    some.flatMap((answer) =>
-      "report" in answer ? { ...answer.report, shown: shortName(answer.contact, own.port) } : [],
-    );
-  const found = reportsIn(listed);
-  const settled = reportsIn(answers).flatMap(({ site, shown }) => (site ? { site, shown } : []));
+  const settled = reportsIn(own, answers).flatMap(({ site, shown }) =>
+    site ? { site, shown } : [],
+  );
   const [first] = settled;
-  if (first !== undefined) {
-    const other = settled.find(({ site }) => site.id !== first.site.id);
-    if (other !== undefined) {
-      return { waiting: `${first.shown} and ${other.shown} belong to different sites` };
-    }
-    const site = settled.map((each) => each.site).reduce(mergeSites);
-    const problem = joinProblem(own, site);
-    return problem === undefined ? { site, isNew: false } : { waiting: problem };
+  if (first === undefined) return foundSite(own, answers);
+  // Only an operator knows which of two sites is meant.
+  const other = settled.find(({ site }) => site.id !== first.site.id);
+  if (other !== undefined) {
+    return { kind: "wait", text: `${first.shown} and ${other.shown} belong to different sites` };
   }
+  const site = settled.map((each) => each.site).reduce(mergeSites);
+  const text = joinProblem(own, site);
+  return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
+}
 
+/** No box that answers has a site. */
+function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
+  const listed = answers.filter(({ contact }) => own.list.includes(contact));
+  const found = reportsIn(own, listed);
   const silent = listed.flatMap((answer) =>
     "silence" in answer ? `${shortName(answer.contact, own.port)} ${answer.silence}` : [],
   );
   const count = `${found.length} of ${own.list.length} boxes`;
-  if (found.length < own.list.length) return { waiting: [count, ...silent].join("; ") };
+  // A majority is not enough: the silent box may be the one that still has the site, and its data.
+  if (found.length < own.list.length) return { kind: "wait", text: [count, ...silent].join("; ") };
+  // The others do not call this box, so they would never propose a site that includes it.
   if (!found.some(({ id }) => id === own.id)) {
-    return {
-      waiting: "this box is not in the list, and waits until those in it have founded the site",
-    };
+    const text = "this box is not in the list, and waits until those in it have founded the site";
+    return { kind: "wait", text };
   }
 
   const founders = [...new Map(found.map((box) => [box.id, box])).values()];
   founders.sort((left, right) => (left.id < right.id ? -1 : 1));
+  // Each founder makes the record by itself, and merging never changes the shape.
   const odd = founders.find(({ shape }) => shapeText(shape) !== shapeText(own.shape));
   if (odd !== undefined) {
-    return {
-      waiting: `${odd.shown} has ${shapeText(odd.shape)}, but this box has ${shapeText(own.shape)}`,
-    };
+    const text = `${odd.shown} has ${shapeText(odd.shape)}, but this box has ${shapeText(own.shape)}`;
+    return { kind: "wait", text };
   }
   const problem = shapeProblem(own.shape, founders);
-  if (problem !== undefined) return { waiting: `${count}; ${problem}` };
+  if (problem !== undefined) return { kind: "wait", text: `${count}; ${problem}` };
 
+  // Equal proposals show that all have seen the same founders.
   const mixed = founders.reduce((sum, { id }) => sum ^ BigInt(`0x${id}`), 0n);
   const proposal = mixed.toString(16).padStart(own.id.length, "0");
-  const undecided = founders.find((box) => box.proposal !== proposal || box.name === undefined);
-  if (undecided !== undefined) {
-    const { list } = undecided;
-    const reason = isSameList(list, own.list) ? "is not ready" : `has another list: ${list.join()}`;
-    return { proposal, waiting: `${count}; ${undecided.shown} ${reason}` };
+  const seats: Seat[] = [];
+  for (const { name, isWitness, list, shown, proposal: theirs } of founders) {
+    if (theirs !== proposal || name === undefined) {
+      const reason = isSameList(list, own.list)
+        ? "is not ready"
+        : `has another list: ${list.join()}`;
+      return { kind: "wait", text: `${count}; ${shown} ${reason}`, proposal };
+    }
+    seats.push({ name, isWitness });
   }
-  const seats = founders.map(({ name, isWitness }) => ({ name: name!, isWitness }));
   const empty = { members: [], wasWhole: false, abandoned: [] };
-  return { site: { id: proposal, shape: own.shape, seats, ...empty }, isNew: true };
+  return { kind: "found", site: { id: proposal, shape: own.shape, seats, ...empty }, isNew: true };
+}
+
+function reportsIn(own: BoxReport, answers: readonly Answer[]): Shown[] {
+  return answers.flatMap((answer) =>
+    "report" in answer ? { ...answer.report, shown: shortName(answer.contact, own.port) } : [],
+  );
+}
+
+/** The box enters itself as a member, with as many nodes as it is going to need. */
+export function firstRecord({ id, isWitness }: BoxReport, name: string, found: Site): BoxRecord {
+  const generation = nextGeneration(found);
+  const entry = { id, name, joinedAs: name, generation, isWitness };
+  const site = withMember(found, { ...entry, version: 1, state: "member" });
+  const boxes = [
+    ...(site.wasWhole ? [] : site.seats),
+    ...site.members.filter(({ state }) => state === "member"),
+  ];
+  const { nodesPerHost } = sizeOf(site.shape, [
+    ...new Map(boxes.map((box) => [box.name, box])).values(),
+  ]);
+  return { id, site, nodeCount: isWitness ? 1 : nodesPerHost, hasEnded: false };
 }
 
 export function isSameList(left: readonly string[], right: readonly string[]): boolean {

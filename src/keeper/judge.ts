@@ -3,7 +3,7 @@ import { decide, restart } from "./decide.ts";
 import type { Outlook } from "./effects.ts";
 import { absenceTimeouts, electionTimeouts, steadyTimeouts } from "./limits.ts";
 import type { Survey } from "./survey.ts";
-import type { Task } from "./verdict.ts";
+import { idle, type Task } from "./verdict.ts";
 
 export interface Judgement {
   readonly outlook: Outlook;
@@ -32,19 +32,21 @@ export class Judge {
       return { outlook: { state: wasWhole || state === "paused" ? state : "forming", text } };
     };
     const doing = survey.boxes.find(({ report }) => report.doing !== undefined)?.report.doing;
+    // A step that runs changes what the reports show, so the next is not chosen before its end.
     if (doing !== undefined) return say("working", `now: ${doing}`);
 
     // An operator's restart is no decision of the keeper, so a pause does not hold it up.
-    const verdict = this.isPaused ? restart(survey) : decide(survey);
-    if (verdict === undefined) {
+    const verdict = this.isPaused ? (restart(survey) ?? idle) : decide(survey);
+    if (verdict.kind === "idle") {
       const [pauser] = this.pausers.values();
       if (this.isPaused) return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
       return survey.isComplete
         ? say("healthy", "nothing to do", ...survey.differences())
         : say("waiting");
     }
-    if (typeof verdict === "string") return say("waiting", verdict);
+    if (verdict.kind === "wait") return say("waiting", verdict.text);
 
+    // After a box or a node has come or gone, the nodes' own failover goes first. A new site has none to wait for.
     const { box, text, isForAbsence, action } = verdict;
     const isFounding = !wasWhole && action.kind === "replicate";
     const timeouts = isForAbsence ? absenceTimeouts : isFounding ? 0 : steadyTimeouts;

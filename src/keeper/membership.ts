@@ -1,35 +1,52 @@
-/** The changes that a box makes to the members in its record. */
-
-import { staying } from "./decide.ts";
-import type { BoxReport } from "./report.ts";
-import { shapeProblem, sizeOf } from "./shape.ts";
-import { type BoxRecord, type Member, type Site, withMember } from "./site.ts";
+/** A box that has a site: its record, and the rules by which members change their names, leave, and are given up. */
+import { assert } from "../base/assert.ts";
+import { shapeProblem } from "./shape.ts";
+import { type BoxRecord, type Member, mergeSites, type Site, withMember } from "./site.ts";
 import type { SilentBox, Survey } from "./survey.ts";
 
-export function firstRecord({ id, isWitness }: BoxReport, name: string, found: Site): BoxRecord {
-  const generation = nextGeneration(found);
-  const entry = {
-    id,
-    name,
-    joinedAs: name,
-    generation,
-    isWitness,
-    version: 1,
-    state: "member",
-  } as const;
-  const site = withMember(found, entry);
-  const boxes = [
-    ...(site.wasWhole ? [] : site.seats),
-    ...site.members.filter(({ state }) => state === "member"),
-  ];
-  const { nodesPerHost } = sizeOf(site.shape, [
-    ...new Map(boxes.map((box) => [box.name, box])).values(),
-  ]);
-  return { id, site, nodeCount: isWitness ? 1 : nodesPerHost, hasEnded: false };
+/** Each change makes a new record, by which the keeper sees that it has to be saved. */
+export class Membership {
+  constructor(public record: BoxRecord) {}
+
+  get site(): Site {
+    return this.record.site;
+  }
+
+  /** The box makes its first record with its own entry, and refuses a file without it. */
+  get own(): Member {
+    return memberOf(this.site, this.record.id);
+  }
+
+  /** Every change of the site is a merge, so none can take back what another box has learned. */
+  merge(other: Site): void {
+    assert(other.id === this.site.id, "sites do not merge");
+    const site = mergeSites(this.site, other);
+    if (site !== this.site) this.record = { ...this.record, site };
+  }
+
+  setState(id: string, state: Member["state"]): void {
+    assert(id === this.record.id || state === "gone", "a box changes only its own entry");
+    this.merge(changeMember(this.site, id, { state }));
+  }
+
+  addNodes(count: 1 | -1): void {
+    this.record = { ...this.record, nodeCount: this.record.nodeCount + count };
+  }
+
+  end(): void {
+    assert(this.own.state === "gone", "only a box that is gone ends");
+    this.record = { ...this.record, hasEnded: true };
+  }
 }
 
-export function changeMember(site: Site, id: string, change: Partial<Member>): Site {
-  const member = site.members.find((each) => each.id === id)!;
+function memberOf({ members }: Site, id: string): Member {
+  const member = members.find((each) => each.id === id);
+  assert(member !== undefined, "no entry is ever removed from a site");
+  return member;
+}
+
+function changeMember(site: Site, id: string, change: Partial<Member>): Site {
+  const member = memberOf(site, id);
   return withMember(site, { ...member, ...change, version: member.version + 1 });
 }
 
@@ -41,8 +58,18 @@ export function renamed(site: Site, member: Member, name: string): Site {
   return changeMember(site, member.id, { name, joinedAs, generation: nextGeneration(site) });
 }
 
-function nextGeneration({ members }: Site): number {
+export function nextGeneration({ members }: Site): number {
   return Math.max(0, ...members.map(({ generation }) => generation)) + 1;
+}
+
+/** Returns the members without those that may leave. Of several, only so many may that a site remains. */
+export function staying({ site, boxes, awaited }: Survey): Member[] {
+  let members = [...boxes, ...awaited].map(({ member }) => member);
+  for (const leaver of members.filter(({ state }) => state === "leaving")) {
+    const rest = members.filter((member) => member !== leaver);
+    if (shapeProblem(site.shape, rest) === undefined) members = rest;
+  }
+  return members;
 }
 
 /** Returns why the site cannot do without this member, or undefined. */
@@ -54,32 +81,48 @@ export function removalProblem(survey: Survey, id: string): string | undefined {
   return problem && `let another box join first: ${problem}`;
 }
 
+export type Dismissal =
+  | { readonly kind: "granted"; readonly site: Site }
+  | { readonly kind: "refused"; readonly reason: string };
+
 /** Returns the site without the silent box that an operator means, or why that cannot be given up. */
-export function dismissal(survey: Survey, name: string, losesData: boolean): Site | string {
+export function dismissal(survey: Survey, name: string, losesData: boolean): Dismissal {
+  const refuse = (reason: string): Dismissal => ({ kind: "refused", reason });
   const isMeant = ({ member, shown }: Pick<SilentBox, "member" | "shown">): boolean =>
     [member.name, shown].includes(name);
   const { site, heir, lostOwnerIds } = survey;
   const box = survey.silent.find(isMeant);
-  if (box === undefined && !survey.boxes.some(isMeant)) return `the site has no box ${name}`;
-  // A box that answers may have lost the folder of one node.
+  if (box === undefined && !survey.boxes.some(isMeant)) {
+    return refuse(`the site has no box ${name}`);
+  }
+  // A box that answers can hand over its data first. But it may have lost the folder of one node.
   if (box === undefined && !(losesData && survey.isComplete && lostOwnerIds.length > 0)) {
-    return `${name} answers; run atoll leave on that box`;
+    return refuse(`${name} answers; run atoll leave on that box`);
   }
+  // Otherwise each side of a split network could give up the other, and become a majority.
   if (!survey.isMajority()) {
-    return "this box does not reach the majority of the boxes; let more boxes join first";
+    return refuse("this box does not reach the majority of the boxes; let more boxes join first");
   }
+  // The rest must still survive the loss of a box. With a successor, their number stays the same.
   const isRemoval = box !== undefined && box.successor === undefined;
   const problem = isRemoval ? removalProblem(survey, box.member.id) : undefined;
-  if (problem !== undefined) return problem;
+  if (problem !== undefined) return refuse(problem);
   const rest = box === undefined ? site : changeMember(site, box.member.id, { state: "gone" });
-  if (survey.unserved.length === 0) return rest;
+  if (survey.unserved.length === 0) return { kind: "granted", site: rest };
+  // Their slots would get a second primary.
   if (survey.unattendedIds.length > 0) {
-    return "the nodes of a silent box still serve slots; start that box again, or stop them there with atoll down";
+    return refuse(
+      "the nodes of a silent box still serve slots; start that box again, or stop them there with atoll down",
+    );
   }
+  // Data that still exists is never given up, even with --lose-data.
   if (heir !== undefined) {
-    return `${heir.shown} has the data of a lost primary; wait for its election, or send it CLUSTER FAILOVER TAKEOVER`;
+    return refuse(
+      `${heir.shown} has the data of a lost primary; wait for its election, or send it CLUSTER FAILOVER TAKEOVER`,
+    );
   }
-  return losesData
-    ? { ...rest, abandoned: lostOwnerIds }
-    : "some slots have no copy on an answering box; with --lose-data they begin again without keys";
+  if (losesData) return { kind: "granted", site: { ...rest, abandoned: lostOwnerIds } };
+  return refuse(
+    "some slots have no copy on an answering box; with --lose-data they begin again without keys",
+  );
 }

@@ -1,34 +1,41 @@
 /** The next move of slots, towards equal shares. */
+import { assert } from "../base/assert.ts";
 import { sharesOf, transfersOf } from "../base/slot-shares.ts";
 import { moveBytesMax, slotTolerance } from "./limits.ts";
-import { bytesNeeded, type Shard } from "./placement.ts";
+import { bytesNeeded, isLive, type Shard } from "./placement.ts";
 import { countOf, lastOf } from "./ranges.ts";
-import { megabytes, type Verdict } from "./verdict.ts";
+import { megabytes, type Task, task, type Wait, wait } from "./verdict.ts";
 
-/** All shards have a primary. The last `dissolved` of them get no slots. */
-export function nextMove(shards: readonly Shard[], dissolved = 0): Verdict {
+/** The last `dissolved` shards get no slots. */
+export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait | undefined {
+  assert(shards.every(isLive), "a shard gets its primary before slots move");
   const holders = shards.map((node, at) => ({
     node,
-    slotCount: countOf(node.primary!.slots),
+    slotCount: countOf(node.primary.slots),
     weight: at < shards.length - dissolved ? 1 : 0,
   }));
   const [transfer] = transfersOf(sharesOf(holders, slotTolerance) ?? []);
   if (transfer === undefined) return undefined;
-  const [source, target] = [transfer.source.primary!, transfer.target.primary!];
+  const [source, target] = [transfer.source.primary, transfer.target.primary];
   const bytesPerSlot = source.usedBytes / countOf(source.slots);
   const count = Math.max(1, Math.min(transfer.count, Math.floor(moveBytesMax / bytesPerSlot)));
   const bytes = count * bytesPerSlot;
   const what = `${count} slots from ${source.shown} to ${target.shown}`;
+  // Each copy of the target gets the data, so each must have the room.
   for (const node of transfer.target.copies.values()) {
     const { shown, report } = node.box;
     if (report.freeBytes < bytesNeeded(bytes)) {
-      return `${what} need ${megabytes(bytesNeeded(bytes))}, but ${shown} has ${megabytes(report.freeBytes)} free`;
+      return wait(
+        `${what} need ${megabytes(bytesNeeded(bytes))}, but ${shown} has ${megabytes(report.freeBytes)} free`,
+      );
     }
     if (!node.evicts && node.usedBytes + bytes > node.limitBytes) {
-      return `${what} need ${megabytes(bytes)}, which is beyond the memory limit of ${node.shown}`;
+      return wait(
+        `${what} need ${megabytes(bytes)}, which is beyond the memory limit of ${node.shown}`,
+      );
     }
   }
   const slots = lastOf(source.slots, count);
   const action = { kind: "move", port: source.port, slots, targetId: target.id } as const;
-  return { box: source.box, action, text: `move ${what}` };
+  return task(source.box, action, `move ${what}`);
 }

@@ -12,6 +12,14 @@ export interface Shard {
   readonly bytes: number;
 }
 
+export interface LiveShard extends Shard {
+  readonly primary: BoxNode;
+}
+
+export function isLive<Some extends Shard>(shard: Some): shard is Some & LiveShard {
+  return shard.primary !== undefined;
+}
+
 export interface Placed extends Shard {
   /** The box for its primary. */
   readonly home: Box;
@@ -19,7 +27,7 @@ export interface Placed extends Shard {
   readonly wanted: readonly Box[];
 }
 
-export interface Rules {
+export interface Terms {
   readonly hosts: readonly Box[];
   readonly leaving: readonly Box[];
   readonly replicas: number;
@@ -27,7 +35,7 @@ export interface Rules {
   readonly movesCopies: boolean;
 }
 
-export function shardOf(survey: Survey, primary: BoxNode, bytes = primary.usedBytes): Shard {
+export function shardOf(survey: Survey, primary: BoxNode, bytes = primary.usedBytes): LiveShard {
   const copies = new Map([[primary.box, primary]]);
   for (const node of survey.followersOf(primary.id)) {
     const known = copies.get(node.box);
@@ -59,8 +67,8 @@ const unevenCost = 1e7;
 const forbiddenCost = 1e11;
 
 /** Spreads the primaries first, because they are the votes, and then all nodes. It changes as little as possible. */
-export function place(shards: readonly Shard[], rules: Rules): Placed[] {
-  const { hosts, leaving, replicas, movesCopies } = rules;
+export function place(shards: readonly Shard[], terms: Terms): Placed[] {
+  const { hosts, leaving, replicas, movesCopies } = terms;
   const takes = (box: Box, shard: Shard): boolean => !leaving.includes(box) && hasRoom(box, shard);
   const crowding = (box: Box, count: number): number =>
     count * unevenCost + (movesCopies && leaving.includes(box) ? forbiddenCost : 0);
@@ -84,8 +92,8 @@ export function place(shards: readonly Shard[], rules: Rules): Placed[] {
       return movesCopies && takes(box, shard) ? copyCost + copies.size : undefined;
     },
   });
-  const housed = shards.flatMap((shard) =>
-    [...homes.get(shard)!].map((home) => ({ ...shard, home })),
+  const housed = [...homes].flatMap(([shard, boxes]) =>
+    [...boxes].map((home) => ({ ...shard, home })),
   );
 
   const others = assign({
@@ -103,5 +111,5 @@ export function place(shards: readonly Shard[], rules: Rules): Placed[] {
       return movesCopies ? copyCost : forbiddenCost;
     },
   });
-  return housed.map((shard) => ({ ...shard, wanted: [shard.home, ...others.get(shard)!] }));
+  return [...others].map(([shard, boxes]) => ({ ...shard, wanted: [shard.home, ...boxes] }));
 }

@@ -5,6 +5,13 @@ export function countOf(ranges: readonly SlotRange[]): number {
   return ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0);
 }
 
+type Holder = { readonly slots: readonly SlotRange[] };
+
+/** Sorts the one with fewer slots first. */
+export function bySlots(left: Holder, right: Holder): number {
+  return countOf(left.slots) - countOf(right.slots);
+}
+
 /** `removed` may be in any order. */
 export function without(ranges: readonly SlotRange[], removed: readonly SlotRange[]): SlotRange[] {
   let rest = [...ranges];

@@ -26,10 +26,11 @@ export function shapeProblem(shape: Shape, boxes: Boxes): string | undefined {
   if (boxes.length < boxesMin) return "a site needs three boxes, or two and a witness";
   if (boxes.length > boxesMax) return `a site has at most ${boxesMax} boxes`;
   if (hosts < 2) return "a site needs two boxes that are no witnesses";
-  if (replicas < (shape.replicas ?? 0)) {
-    return `--replicas ${shape.replicas} needs ${shape.replicas! + 1} boxes for data, not ${hosts}`;
+  if (shape.replicas !== undefined && replicas < shape.replicas) {
+    return `--replicas ${shape.replicas} needs ${shape.replicas + 1} boxes for data, not ${hosts}`;
   }
   if (nodesPerHost > nodesPerBoxMax) return `a box runs at most ${nodesPerBoxMax} nodes`;
+  // A failover needs the majority of the votes, so the other boxes must have it without the fullest one.
   const votes = (shards === 1 ? 1 + replicas : shards) + witnesses;
   const mostOnOneBox = Math.ceil(shards / hosts);
   if (replicas === 0 || (votes - mostOnOneBox) * 2 > votes) return undefined;

@@ -53,7 +53,7 @@ export interface BoxRecord {
   readonly hasEnded: boolean;
 }
 
-/** Returns `own` itself if the other copy has no news. */
+/** Each part only grows or advances, so an old copy undoes nothing. Returns `own` itself if the other has no news. */
 export function mergeSites(own: Site, other: Site): Site {
   const site = other.members.reduce(withMember, own);
   const wasWhole = own.wasWhole || other.wasWhole;
@@ -74,6 +74,7 @@ export function withMember(site: Site, member: Member): Site {
 
 /** Returns true if `next` has come with an empty disk to the place of `old`. */
 export function succeeds(next: Member, old: Member): boolean {
+  // A box that has moved to this address with its files has joined under another name, and replaces nobody.
   const isThere = next.name === old.name && next.joinedAs === old.name;
   return isThere && next.id !== old.id && next.generation >= old.generation;
 }

@@ -29,6 +29,10 @@ export interface BoxNode extends NodeReport {
   readonly shown: string;
 }
 
+export interface Replica extends BoxNode {
+  readonly primaryId: string;
+}
+
 export class Survey {
   /** Sorted by ID, so that all boxes decide alike. */
   readonly boxes: Box[] = [];
@@ -36,6 +40,7 @@ export class Survey {
   readonly nodes: BoxNode[];
   /** The primaries with slots. */
   readonly owners: BoxNode[];
+  readonly replicas: Replica[];
   /** Two running boxes that have the same ID. */
   readonly twins: string | undefined;
 
@@ -72,6 +77,7 @@ export class Survey {
       box.report.nodes.map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
     );
     this.owners = this.nodes.filter(({ slots }) => slots.length > 0);
+    this.replicas = this.nodes.filter((node): node is Replica => node.primaryId !== undefined);
   }
 
   /** The silent boxes whose place no other has taken. */
@@ -86,6 +92,7 @@ export class Survey {
     return names.filter((name) => !members.some(({ joinedAs }) => joinedAs === name));
   }
 
+  /** A silent member counts against it, until it is gone or a box with an empty disk has its place. */
   isMajority(count = this.boxes.length): boolean {
     return count * 2 > this.boxes.length + this.awaited.length + this.emptySeats.length;
   }
@@ -122,15 +129,13 @@ export class Survey {
 
   /** Returns true if all answering nodes know the same owners of all slots. */
   get isAgreed(): boolean {
-    return this.nodes.every(({ layout }) => layout === this.nodes[0]!.layout);
+    return this.nodes.every(({ layout }) => layout === this.nodes[0]?.layout);
   }
 
   /** The replicas of primaries that do not answer. */
-  get orphans(): BoxNode[] {
+  get orphans(): Replica[] {
     const ids = this.nodes.map(({ id }) => id);
-    return this.nodes.filter(
-      ({ primaryId }) => primaryId !== undefined && !ids.includes(primaryId),
-    );
+    return this.replicas.filter(({ primaryId }) => !ids.includes(primaryId));
   }
 
   /** The IDs of the primaries with slots that do not answer. */
@@ -149,12 +154,12 @@ export class Survey {
   get heir(): BoxNode | undefined {
     const { lostOwnerIds } = this;
     return this.orphans.find(
-      ({ hasKeys, primaryId }) => hasKeys && lostOwnerIds.includes(primaryId!),
+      ({ hasKeys, primaryId }) => hasKeys && lostOwnerIds.includes(primaryId),
     );
   }
 
-  followersOf(id: string): BoxNode[] {
-    return this.nodes.filter(({ primaryId }) => primaryId === id);
+  followersOf(id: string): Replica[] {
+    return this.replicas.filter(({ primaryId }) => primaryId === id);
   }
 
   lines(): BoxLine[] {

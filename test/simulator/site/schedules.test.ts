@@ -142,7 +142,7 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
         const { name } = keeper.lines().find(({ silence }) => silence) ?? {};
         const member = keeper.record?.site.members.find((each) => each.name === name);
         if (member === undefined || !keeper.record?.site.wasWhole) return effects;
-        keeper["changeMember"](member.id, { state: "gone" });
+        keeper["stage"].setState(member.id, "gone");
         return [{ kind: "save", record: keeper.record }];
       },
     ),

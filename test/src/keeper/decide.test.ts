@@ -49,6 +49,25 @@ describe("no step is taken", () => {
   });
 });
 
+test.each([
+  ["need the majority", { a: "X -", b: "silent x", c: "silent x", d: "-" }],
+  ["replace a box", { a: "X Z", b: "Y x", c: "silent -", c2: "- -" }],
+  ["report the loss", { a: "restart X z", b: "Y -", c: "silent Z y" }],
+  ["await a starting node", { a: "X Z", b: "Y x starting", c: "z y" }],
+  ["spread the primaries", { a: "X Z", b: "Y x loading", c: "z y" }],
+  ["await a loading node", { a: "X -", b: "Y x loading", c: "Z y" }],
+  ["add a missing replica", { a: "restart X Z", b: "Y -", c: "z y" }],
+  ["restart a box", { a: "restart X Z", b: "Y x", c: "z y" }],
+  ["spread the primaries", { a: "X Z", b: "Y x?", c: "z y" }],
+  ["await a synchronization", { a: "X z W=0", b: "Y x? w", c: "Z y" }],
+  ["release a stray replica", { a: "X z W=0", b: "Y x w", c: "Z y x" }],
+  ["relocate a copy", { a: "X=9000 z", b: "Y x", c: "Z y x" }],
+  ["even out the slots", { a: "X=9000 z", b: "Y x", c: "Z y -" }],
+  ["stop a spare node", { ...usual, c: "Z y -", d: "leaving - -" }],
+])("the rule '%s' comes before the others that apply to %j", (rule, boxes) => {
+  expect(decide(surveyOf(boxes)).rule).toBe(rule);
+});
+
 describe("replicas and primaries", () => {
   test("a primary gets a replica on another box", () => {
     expect(next({ ...usual, a: "X z -", b: "Y -" })).toBe("make b:7001 a replica of a:7000");

@@ -16,6 +16,7 @@ function search(changes: Record<string, Partial<BoxReport>> = {}, own = "a") {
 test("all boxes of the list found the site when all propose it", () => {
   const seats = [..."abc"].map((id) => ({ name: `${id}:7000`, isWitness: id === "c" }));
   expect(search({ c: { isWitness: true } })).toEqual({
+    kind: "found",
     site: { id: "d", shape: {}, seats, members: [], wasWhole: false, abandoned: [] },
     isNew: true,
   });
@@ -26,46 +27,55 @@ test.each([
   [{ proposal: "e" }, "3 of 3 boxes; b is not ready"],
   [{ name: undefined }, "3 of 3 boxes; b is not ready"],
   [{ proposal: "e", list: ["b:7000"] }, "3 of 3 boxes; b has another list: b:7000"],
-])("a box proposes and waits while another has %j", (b, waiting) => {
-  expect(search({ b })).toEqual({ proposal: "d", waiting });
+])("a box proposes and waits while another has %j", (b, text) => {
+  expect(search({ b })).toEqual({ kind: "wait", text, proposal: "d" });
 });
 
 test("the majority is not enough", () => {
   const [a, b] = [emptyReport("a"), emptyReport("b")];
   const silent = { contact: "c:7000", silence: "refuses the connection" };
   expect(searchSite(a, [answer(a), answer(b), silent])).toEqual({
-    waiting: "2 of 3 boxes; c refuses the connection",
+    kind: "wait",
+    text: "2 of 3 boxes; c refuses the connection",
   });
 });
 
 test("a box that is not in the list founds nothing", () => {
   expect(search({}, "e")).toEqual({
-    waiting: "this box is not in the list, and waits until those in it have founded the site",
+    kind: "wait",
+    text: "this box is not in the list, and waits until those in it have founded the site",
   });
 });
 
 test("the founders need the same options, and must make a site", () => {
   expect(search({ b: { shape: { shards: 1 } } })).toEqual({
-    waiting: "b has --shards 1, but this box has neither --shards nor --replicas",
+    kind: "wait",
+    text: "b has --shards 1, but this box has neither --shards nor --replicas",
   });
   expect(search({ c: { id: "b" } })).toEqual({
-    waiting: "3 of 3 boxes; a site needs three boxes, or two and a witness",
+    kind: "wait",
+    text: "3 of 3 boxes; a site needs three boxes, or two and a witness",
   });
 });
 
 test("one box with a site prevents a second founding", () => {
   const site = siteOf(usual);
-  expect(search({ c: { site } })).toEqual({ site, isNew: false });
+  expect(search({ c: { site } })).toEqual({ kind: "found", site, isNew: false });
 });
 
 test("a box joins what all copies know", () => {
   const site = siteOf({ ...usual, d: "-" });
-  expect(search({ b: { site: siteOf(usual) }, c: { site } })).toEqual({ site, isNew: false });
+  expect(search({ b: { site: siteOf(usual) }, c: { site } })).toEqual({
+    kind: "found",
+    site,
+    isNew: false,
+  });
 });
 
 test("a box does not choose between two sites", () => {
   expect(search({ b: { site: siteOf(usual) }, c: { site: siteOf(usual, { id: "e" }) } })).toEqual({
-    waiting: "b and c belong to different sites",
+    kind: "wait",
+    text: "b and c belong to different sites",
   });
 });
 
@@ -73,14 +83,15 @@ test("a box that joins may leave out the site's options, but not contradict them
   const c = { site: siteOf(usual, { shape: { shards: 1 } }) };
   expect(search({ c })).toHaveProperty("site");
   expect(search({ a: { shape: { shards: 3 } }, c })).toEqual({
-    waiting: "the site was founded with --shards 1, but this box has --shards 3",
+    kind: "wait",
+    text: "the site was founded with --shards 1, but this box has --shards 3",
   });
 });
 
 test.each([
   [boxesMax, "member", `the site has ${boxesMax} boxes, and takes no more`],
   [membersMax, "gone", `the site has had ${membersMax} boxes, and takes no more`],
-] as const)("a site with %d entries of the state %s is full", (length, state, waiting) => {
+] as const)("a site with %d entries of the state %s is full", (length, state, text) => {
   const members = Array.from({ length }, (_, i) => member(`m${i}`, { state }));
-  expect(search({ c: { site: siteOf(usual, { members }) } })).toEqual({ waiting });
+  expect(search({ c: { site: siteOf(usual, { members }) } })).toEqual({ kind: "wait", text });
 });

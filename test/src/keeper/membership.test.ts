@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { dismissal, firstRecord, removalProblem, renamed } from "../../../src/keeper/membership.ts";
+import { firstRecord } from "../../../src/keeper/founding.ts";
+import { dismissal, removalProblem, renamed } from "../../../src/keeper/membership.ts";
 import { type Site, succeeds } from "../../../src/keeper/site.ts";
 import { type Boxes, type Details, emptyReport, member, siteOf, surveyOf, usual } from "./sites.ts";
 
@@ -48,8 +49,9 @@ test("a box may leave only if a site remains, without those that are leaving alr
 
 describe("the operator gives up a box", () => {
   const dismiss = (boxes: Boxes, name: string, losesData = false, details: Details = {}) => {
-    const site = dismissal(surveyOf(boxes, details), name, losesData);
-    if (typeof site === "string") return site;
+    const result = dismissal(surveyOf(boxes, details), name, losesData);
+    if (result.kind === "refused") return result.reason;
+    const { site } = result;
     const gone = site.members.filter(({ state }) => state === "gone").map(({ id }) => id);
     return { gone, abandoned: site.abandoned };
   };

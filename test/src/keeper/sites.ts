@@ -127,7 +127,7 @@ export function surveyOf(boxes: Boxes, details: Details = {}): Survey {
 /** Returns the text of the next step, or of what is awaited. */
 export function next(boxes: Boxes, details: Details = {}): string | undefined {
   const verdict = decide(surveyOf(boxes, details));
-  return typeof verdict === "object" ? verdict.text : verdict;
+  return verdict.kind === "idle" ? undefined : verdict.text;
 }
 
 export function line(id: string, changes: Partial<NodeLine> = {}): NodeLine {

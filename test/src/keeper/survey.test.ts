@@ -40,9 +40,11 @@ test("the majority counts founders that have not joined, but no replaced boxes",
 });
 
 test("two boxes with one ID stop all steps, but one box with two names does not", () => {
-  expect(decide(surveyWith(answer(c!), answer(c!, "d:7000")))).toBeUndefined();
+  expect(decide(surveyWith(answer(c!), answer(c!, "d:7000")))).toEqual({ kind: "idle" });
   const twin = { ...answer({ ...c!, runId: "twin" }, "d:7000"), ip: "10.0.0.4" };
-  expect(decide(surveyWith(answer(c!), twin))).toBe(
-    "10.0.0.4 and 10.0.0.3 run copies of the same folder; stop one, and start it with an empty folder",
-  );
+  expect(decide(surveyWith(answer(c!), twin))).toEqual({
+    kind: "wait",
+    rule: "stop for twins",
+    text: "10.0.0.4 and 10.0.0.3 run copies of the same folder; stop one, and start it with an empty folder",
+  });
 });

@@ -1,0 +1,84 @@
+/**
+ * The rules for a site in which not every slot has exactly one answering primary. The keeper elects nobody: only the
+ * nodes know which replica may take over. It gives out only slots of which no copy can exist.
+ */
+import { assert } from "../base/assert.ts";
+import { rangesText } from "../resp/node-lines.ts";
+import { isFree, release } from "./arrange.ts";
+import { areSeatsClaiming, isAbandoned } from "./chores.ts";
+import { bySlots, countOf } from "./ranges.ts";
+import type { Survey } from "./survey.ts";
+import { type Decision, firstOf, idle, type Rule, type Task, task, wait } from "./verdict.ts";
+
+const coverRules: readonly Rule<Survey>[] = [
+  // No slot lacks a primary, so some have two. The greater epoch wins when they meet.
+  {
+    name: "await the end of a double claim",
+    apply: ({ unserved }) =>
+      unserved.length === 0
+        ? wait("two primaries have the same slots, until one learns of the other")
+        : undefined,
+  },
+  // The nodes cannot forget a primary that still has a replica. This replica has no keys, so nothing is lost.
+  { name: "release an empty orphan", apply: releaseOrphan },
+  // The founders take their first slots without a turn, so a step could give the same slots to another node.
+  {
+    name: "await the first slots",
+    apply: (survey) =>
+      survey.isComplete && areSeatsClaiming(survey) && survey.unowned.length > 0
+        ? wait("the boxes take their slots")
+        : undefined,
+  },
+  // All nodes answer and none knows an owner, so no node can hold keys of these slots.
+  { name: "give out slots without an owner", apply: claimUnowned },
+  // No client has written yet, so there is no loss to report.
+  {
+    name: "await the founders",
+    apply: ({ isUnused, isComplete }) => (isUnused && !isComplete ? idle : undefined),
+  },
+  // What is missing may have the only copy. Only an operator may give that up.
+  { name: "report the loss", apply: (survey) => wait(lossText(survey)) },
+];
+
+export function coverSlots(survey: Survey): Decision | undefined {
+  return firstOf(coverRules, survey);
+}
+
+function releaseOrphan(survey: Survey): Task | undefined {
+  if (!survey.isComplete) return undefined;
+  const orphan = survey.orphans.find(({ primaryId }) => isAbandoned(survey, primaryId));
+  return orphan && release(orphan);
+}
+
+function claimUnowned(survey: Survey): Task | undefined {
+  const { isComplete, unowned, nodes, owners } = survey;
+  if (!isComplete || unowned.length === 0) return undefined;
+  const node =
+    owners.toSorted(bySlots)[0] ??
+    nodes.find((each) => !each.box.member.isWitness && isFree(survey, each));
+  if (node === undefined) return undefined;
+  const text = `give ${node.shown} ${countOf(unowned)} slots that have no owner`;
+  return task(node.box, { kind: "claim", port: node.port, slots: unowned }, text);
+}
+
+/** If nothing can return any more, it also says what an operator can do. */
+function lossText(survey: Survey): string {
+  const { unserved, orphans, heir, silent, boxes, lostOwnerIds } = survey;
+  const slots =
+    unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
+  // Just after a move, the source's report may be newer than the target's.
+  if (lostOwnerIds.length === 0 && survey.isComplete) return `${slots} change their primary`;
+  if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
+    return `${slots} are still served, by nodes whose box is silent`;
+  }
+  const fact = orphans.some(({ primaryId }) => lostOwnerIds.includes(primaryId))
+    ? `${slots} have no primary until a replica takes over`
+    : `no answering node has a copy of ${slots}`;
+  if (survey.absences().length > 0) return fact;
+  if (heir !== undefined) {
+    return `${fact}; if none does, send CLUSTER FAILOVER TAKEOVER to ${heir.shown}`;
+  }
+  const box = silent[0] ?? boxes[0];
+  assert(box !== undefined, "a majority has at least one box");
+  return `${fact}; atoll leave --box ${box.shown} --lose-data lets them begin again without keys`;
+}
