@@ -1,8 +1,9 @@
 /** What a box prints, and the texts that the commands around it share. */
 import { join } from "node:path";
+import { addressText, splitAddress } from "../base/address.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 import type { BoxLine, Outlook } from "../keeper/effects.ts";
-import { type BoxRecord, nameOf, splitName } from "../keeper/site.ts";
+import type { BoxRecord } from "../keeper/site.ts";
 import type { UpModules } from "../supervisor/modules.ts";
 import { describeRoles } from "../supervisor/roles.ts";
 import { commandLine } from "../supervisor/suggestion.ts";
@@ -55,9 +56,9 @@ export function adviceOf(
   const hosts = boxes.filter((box) => !box.isWitness);
   const names = hosts.length > 0 ? hosts.map(({ name }) => name) : options.list;
   const own = boxes.find(({ isOwn }) => isOwn)?.name;
-  const target = isWitness ? splitName(names[0]!) : { host: bind, port };
+  const target = isWitness ? splitAddress(names[0]!) : { host: bind, port };
   const address = [...(target.host ? ["-h", target.host] : []), "-p", String(target.port)];
-  const host = own === undefined ? (bind ?? "127.0.0.1") : splitName(own).host;
+  const host = own === undefined ? (bind ?? "127.0.0.1") : splitAddress(own).host;
   const clients = [range(port), ...(plainPort === undefined ? [] : [range(plainPort)])];
   const between = range(port + BOX_PORT_DISTANCE, count + busPortIncrement - BOX_PORT_DISTANCE);
   return [
@@ -66,7 +67,7 @@ export function adviceOf(
     `or any client    ${names.join(", ")}, in cluster mode`,
     ...(plainPort === undefined || isWitness
       ? []
-      : [`Plain port       redis://${nameOf(host, plainPort)}, like a single server`]),
+      : [`Plain port       redis://${addressText(host, plainPort)}, like a single server`]),
     `Firewall         allow TCP ${clients.join(" and ")} from clients and boxes, ${between} from boxes`,
   ];
 }

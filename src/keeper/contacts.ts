@@ -1,7 +1,9 @@
 /** Whom a box calls, and by which name the others should call it. */
+
+import { addressText } from "../base/address.ts";
 import { boxesMax, callBackMs } from "./limits.ts";
 import type { Answer, BoxReport, BoxSettings } from "./report.ts";
-import { type Member, nameOf } from "./site.ts";
+import type { Member } from "./site.ts";
 
 export class Contacts {
   /** Members that have called, and that do not answer under their names: the address, and until when, by box ID. */
@@ -20,7 +22,7 @@ export class Contacts {
   onCall({ id, port }: BoxReport, ip: string, nowMs: number): void {
     const isFull = this.callers.size >= boxesMax && !this.callers.has(id);
     if (isFull || this.answeringByName.has(id)) return;
-    this.callers.set(id, { name: nameOf(ip, port), untilMs: nowMs + callBackMs });
+    this.callers.set(id, { name: addressText(ip, port), untilMs: nowMs + callBackMs });
   }
 
   onAnswers(answers: readonly Answer[], nowMs: number): void {
@@ -44,7 +46,8 @@ export class Contacts {
     const isUnresolved =
       name !== undefined && list.includes(name) && !reached.some(({ contact }) => contact === name);
     if (entries.length === 0 && isUnresolved) return name;
-    const names = entries.length > 0 ? entries : reached.map(({ ownIp }) => nameOf(ownIp, port));
+    const names =
+      entries.length > 0 ? entries : reached.map(({ ownIp }) => addressText(ownIp, port));
     return name !== undefined && names.includes(name) ? name : (names[0] ?? name);
   }
 }

@@ -1,10 +1,12 @@
 /** The next move of slots, towards equal shares. */
+
 import { assert } from "../base/assert.ts";
+import { megabytes } from "../base/megabytes.ts";
 import { sharesOf, transfersOf } from "../base/slot-shares.ts";
 import { moveBytesMax, slotTolerance } from "./limits.ts";
 import { bytesNeeded, isLive, type Shard } from "./placement.ts";
 import { countOf, lastOf } from "./ranges.ts";
-import { megabytes, type Task, task, type Wait, wait } from "./verdict.ts";
+import { type Task, task, type Wait, wait } from "./verdict.ts";
 
 /** The last `dissolved` shards get no slots. */
 export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait | undefined {
@@ -25,14 +27,13 @@ export function nextMove(shards: readonly Shard[], dissolved = 0): Task | Wait |
   for (const node of transfer.target.copies.values()) {
     const { shown, report } = node.box;
     if (report.freeBytes < bytesNeeded(bytes)) {
-      return wait(
-        `${what} need ${megabytes(bytesNeeded(bytes))}, but ${shown} has ${megabytes(report.freeBytes)} free`,
-      );
+      const needed = megabytes(bytesNeeded(bytes), "rounded up");
+      const free = megabytes(report.freeBytes, "rounded up");
+      return wait(`${what} need ${needed}, but ${shown} has ${free} free`);
     }
     if (!node.evicts && node.usedBytes + bytes > node.limitBytes) {
-      return wait(
-        `${what} need ${megabytes(bytes)}, which is beyond the memory limit of ${node.shown}`,
-      );
+      const needed = megabytes(bytes, "rounded up");
+      return wait(`${what} need ${needed}, which is beyond the memory limit of ${node.shown}`);
     }
   }
   const slots = lastOf(source.slots, count);

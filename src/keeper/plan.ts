@@ -1,11 +1,12 @@
 /** What a site that serves all slots should become: which shards it has, and on which boxes. `decide.ts` finds the way. */
+import { megabytes } from "../base/megabytes.ts";
 import { Arrangement, isFree } from "./arrange.ts";
 import { staying } from "./membership.ts";
 import { bytesNeeded, type LiveShard, place, type Shard, shardOf } from "./placement.ts";
 import { bySlots } from "./ranges.ts";
 import { type Size, sizeOf } from "./shape.ts";
 import type { Box, Survey } from "./survey.ts";
-import { megabytes, type Wait, wait } from "./verdict.ts";
+import { type Wait, wait } from "./verdict.ts";
 
 interface Outset {
   readonly survey: Survey;
@@ -70,11 +71,11 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
   const shards = [...present, ...prepared.map((node) => shardOf(survey, node, bytes))];
   while (shards.length < count) shards.push({ primary: undefined, copies: new Map(), bytes });
 
-  const [refusal] = small.map(({ shown, report }) =>
-    wait(
-      `the share of ${shown} needs ${megabytes(needed)}, but it has ${megabytes(report.freeBytes)} free`,
-    ),
-  );
+  const [refusal] = small.map(({ shown, report }) => {
+    const share = megabytes(needed, "rounded up");
+    const free = megabytes(report.freeBytes, "rounded up");
+    return wait(`the share of ${shown} needs ${share}, but it has ${free} free`);
+  });
   const large = hosts.filter((box) => !small.includes(box));
   return { ...placed("arrange", { ...outset, hosts: large }, shards), refusal };
 }

@@ -9,7 +9,7 @@ import type { Shape, Site } from "./site.ts";
 
 /** The options of `atoll up --join`. */
 export interface BoxSettings {
-  /** The names of `--join`, as `nameOf` makes them, in lower case. */
+  /** The names of `--join`, as `addressText` makes them, in lower case. */
   readonly list: readonly string[];
   /** The first client port. */
   readonly port: number;

@@ -2,6 +2,7 @@
  * A site: the boxes that run one cluster. Each box stores its own copy of this record, and merges those of the others
  * into it. Merging gives the same result in any order, so the record needs no leader.
  */
+import { splitAddress } from "../base/address.ts";
 
 /** `--shards` and `--replicas`. What is undefined follows from the number of boxes (`shape.ts`). */
 export interface Shape {
@@ -79,21 +80,8 @@ export function succeeds(next: Member, old: Member): boolean {
   return isThere && next.id !== old.id && next.generation >= old.generation;
 }
 
-/** Splits a name. The host has no brackets. */
-export function splitName(name: string): { host: string; port: number } {
-  const colon = name.lastIndexOf(":");
-  return {
-    host: name.slice(0, colon).replace(/^\[|\]$/g, ""),
-    port: Number(name.slice(colon + 1)),
-  };
-}
-
-export function nameOf(host: string, port: number): string {
-  return `${host.includes(":") ? `[${host}]` : host}:${port}`;
-}
-
 /** Leaves out the port if it is the one that the list has by default. */
 export function shortName(name: string, ownPort: number): string {
-  const { host, port } = splitName(name);
+  const { host, port } = splitAddress(name);
   return port === ownPort ? host : name;
 }

@@ -1,10 +1,12 @@
 /** The site as one box sees it after a round of calls. */
+
+import { addressText, splitAddress } from "../base/address.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { BoxLine } from "./effects.ts";
 import { common, countOf, without } from "./ranges.ts";
 import type { Answer, BoxReport, NodeReport } from "./report.ts";
-import { type Member, nameOf, type Site, shortName, splitName, succeeds } from "./site.ts";
+import { type Member, type Site, shortName, succeeds } from "./site.ts";
 
 /** A member that answers. */
 export interface Box {
@@ -219,5 +221,5 @@ function silenceOf(answer: Answer | undefined, site: Site): string {
 }
 
 function nodeName({ member }: Box, port: number): string {
-  return nameOf(splitName(member.name).host, port);
+  return addressText(splitAddress(member.name).host, port);
 }

@@ -60,7 +60,3 @@ export function wait(text: string): Wait {
 export function keyOf({ box, action }: Task): string {
   return JSON.stringify({ ...action, slots: undefined, boxId: box.member.id });
 }
-
-export function megabytes(bytes: number): string {
-  return `${Math.ceil(bytes / 2 ** 20)} MB`;
-}

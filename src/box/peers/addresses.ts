@@ -1,7 +1,7 @@
 /** Finds the addresses at which the box of a name is dialled. */
 import { hostname } from "node:os";
+import { splitAddress } from "../../base/address.ts";
 import { isLoopback, normalIp } from "../../base/ip.ts";
-import { splitName } from "../../keeper/site.ts";
 import { boxAddressesMax } from "./limits.ts";
 import type { LinkSettings } from "./settings.ts";
 
@@ -10,7 +10,7 @@ export async function addressesFor(
   name: string,
   own: Pick<LinkSettings, "port" | "bind" | "resolve">,
 ): Promise<string[]> {
-  const { host, port } = splitName(name);
+  const { host, port } = splitAddress(name);
   if (normalIp(host) !== null) return [plainIp(host)];
   const found = (await own.resolve(host).catch(() => [])).map(plainIp);
   const { bind } = own;

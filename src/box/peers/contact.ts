@@ -1,6 +1,7 @@
 /** Keeps a link to the box of one name. Dialling runs in the background, so that no round waits for it. */
+
+import { splitAddress } from "../../base/address.ts";
 import type { Answer, BoxReport } from "../../keeper/report.ts";
-import { splitName } from "../../keeper/site.ts";
 import { BOX_PORT_DISTANCE } from "../options.ts";
 import { addressesFor } from "./addresses.ts";
 import { OutgoingLink } from "./outgoing.ts";
@@ -75,7 +76,7 @@ export class Contact {
   private async dial(): Promise<void> {
     this.stopDialling();
     const { attempts, settings } = this;
-    const port = splitName(this.name).port + BOX_PORT_DISTANCE;
+    const port = splitAddress(this.name).port + BOX_PORT_DISTANCE;
     for (const address of await this.resolve()) {
       if (attempts !== this.attempts) return;
       const link = new OutgoingLink(address, port, settings, () => this.onProven(link));

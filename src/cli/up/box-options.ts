@@ -1,10 +1,10 @@
 /** Parses the options of `atoll up --join`. */
 
 import { isIP } from "node:net";
+import { addressText } from "../../base/address.ts";
 import { normalIp, PORT_MAX } from "../../base/ip.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
-import { nameOf } from "../../keeper/site.ts";
 import {
   BadArgument,
   type OptionValues,
@@ -73,5 +73,5 @@ function parseEntry(entry: string, ownPort: number): string {
     );
   }
   const port = parseCount(`the port of "${entry}" in --join`, portText, 1, FIRST_PORT_MAX);
-  return nameOf(address, port ?? ownPort);
+  return addressText(address, port ?? ownPort);
 }

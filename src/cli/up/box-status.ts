@@ -1,5 +1,6 @@
 /** `atoll status` for a box. */
 
+import { addressText, splitAddress } from "../../base/address.ts";
 import { megabytes } from "../../base/megabytes.ts";
 import { askBox, type NoReply } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
@@ -9,7 +10,6 @@ import { isWell, summaryOf } from "../../box/output.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
-import { nameOf, splitName } from "../../keeper/site.ts";
 import { rangesText } from "../../resp/node-lines.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { writeText } from "../../terminal/visible.ts";
@@ -39,7 +39,7 @@ export async function boxStatus(directory: string): Promise<number> {
 export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
   const names = new Map(
     boxes.flatMap(({ name, nodes }) =>
-      nodes.map(({ id, port }) => [id, nameOf(splitName(name).host, port)] as const),
+      nodes.map(({ id, port }) => [id, addressText(splitAddress(name).host, port)] as const),
     ),
   );
   return boxes.flatMap((box) => {

@@ -1,6 +1,7 @@
 /** A call from one box to another: the request and the answer take time, and either may get lost. */
+
+import { splitAddress } from "../../../src/base/address.ts";
 import type { Answer, BoxReport } from "../../../src/keeper/report.ts";
-import { splitName } from "../../../src/keeper/site.ts";
 import type { Box } from "./node.ts";
 import type { SiteWorld } from "./world.ts";
 
@@ -27,7 +28,7 @@ export function call(
   // The request arrives even if its sender has stopped meanwhile.
   const { keeper } = caller;
   world.after(network.delay(), () => {
-    const callee = world.boxAt(splitName(contact).host);
+    const callee = world.boxAt(splitAddress(contact).host);
     const reply = (action: () => void): void => {
       if (caller.keeper === keeper) action();
     };

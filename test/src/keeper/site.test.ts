@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { mergeSites, nameOf, splitName } from "../../../src/keeper/site.ts";
+import { mergeSites, shortName } from "../../../src/keeper/site.ts";
 import { member, siteOf, usual } from "./sites.ts";
 
 test("copies merge in either order: later entries win, and a box that is gone stays so", () => {
@@ -18,7 +18,7 @@ test("copies merge in either order: later entries win, and a box that is gone st
 test.each([
   ["box.example", "box.example:7000"],
   ["2001:db8::1", "[2001:db8::1]:7000"],
-])("the name of %s", (host, name) => {
-  expect(nameOf(host, 7000)).toBe(name);
-  expect(splitName(name)).toEqual({ host, port: 7000 });
+])("%s is shown without the port of the own box", (host, name) => {
+  expect(shortName(name, 7000)).toBe(host);
+  expect(shortName(name, 7100)).toBe(name);
 });
