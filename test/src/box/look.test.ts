@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { ownNodeOf } from "../../../src/box/look.ts";
+import { NodeLink, ownNodeOf } from "../../../src/box/look.ts";
 import type { Reply } from "../../../src/resp/reply.ts";
 
 const nodes = [
@@ -42,4 +42,15 @@ test.each([
   { replica_lacks_data: "memory" },
 ])("a replica with %j is not synchronized", (fields) => {
   expect(look(fields as Record<string, string | number>).isSynchronized).toBe(false);
+});
+
+test.each([
+  ["-LOADING Redis is loading the dataset in memory", "loading"],
+  ["-NOAUTH Authentication required.", "silent"],
+])("a node that replies %s is %s", async (reply, expected) => {
+  const socket = { data: (client: Bun.Socket) => void client.write(`${reply}\r\n`) };
+  using server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket });
+  const link = new NodeLink({ host: "127.0.0.1", port: server.port, directory: "" }, () => ({}));
+  expect(await link.look()).toBe(expected);
+  link.close();
 });

@@ -1,6 +1,8 @@
 /** Runs `atoll sentinel check` against sentinels and servers of Atoll and Redis. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { describeWithRedis } from "../../../support/oracle.ts";
+import { freePort } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";
 import { atollCommand, startServer, type TestServer, until } from "../../../support/server.ts";
 
@@ -84,6 +86,7 @@ describeWithRedis(
         check(address(3), "-a", "data"),
         check(address(0), "-a", "data"),
         check(address(3), "other", ...passwords),
+        check(`127.0.0.1:${freePort()}`),
       ]);
       expect(runs.map(({ code, errors }) => `${code} ${errors}`)).toEqual([
         expect.stringMatching(
@@ -91,6 +94,7 @@ describeWithRedis(
         ),
         expect.stringMatching(/^2 .*it is not a sentinel/),
         expect.stringMatching(/^1 .*monitors m, but not other/),
+        expect.stringMatching(/^2 .*cannot ask 127.0.0.1:\d+: Connection refused/),
       ]);
     });
 

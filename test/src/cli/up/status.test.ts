@@ -3,8 +3,10 @@ import {
   commandRate,
   describeHealth,
   describeLoad,
+  describeNode,
   type NodeReading,
   readNodeStatus,
+  StatusProbe,
   sumStatus,
 } from "../../../../src/cli/up/status.ts";
 import { StatusLine } from "../../../../src/terminal/status-line.ts";
@@ -87,4 +89,24 @@ test("a terminal's status line is updated and cut to its width; other outputs ge
   text = "";
   new StatusLine(write, () => undefined).set("abcdefgh");
   expect(text).toBe("abcdefgh\n");
+});
+
+test.each([
+  ["-NOAUTH Authentication required.", "needs a password; set REDISCLI_AUTH"],
+  ["-WRONGPASS invalid username-password pair", "refuses the password of REDISCLI_AUTH"],
+  [
+    "-ERR AUTH <password> called without any password configured",
+    "has no password; unset REDISCLI_AUTH",
+  ],
+  ["-LOADING Redis is loading the dataset in memory", "is loading its data"],
+  ["-BUSY script", "does not reply (NODE replied to INFO: BUSY script)"],
+  [":1", "does not reply (NODE: the reply to INFO is not a text)"],
+])("a node that replies %s", async (reply, expected) => {
+  const socket = { data: (client: Bun.Socket) => void client.write(`${reply}\r\n`) };
+  using server = Bun.listen({ hostname: "127.0.0.1", port: 0, socket });
+  const { port } = server;
+  const probe = new StatusProbe({ host: "127.0.0.1", port, directory: "", kind: "server" }, 30_000);
+  expect(describeNode(await probe.read(), process.pid, probe.failure)).toBe(
+    `process ${process.pid} ${expected.replace("NODE", `127.0.0.1:${port}`)}`,
+  );
 });
