@@ -1,9 +1,9 @@
 /** Finds the name that a user has probably meant. */
 
-/** Returns a sentence to follow an error, with a blank before it, or "" if no name is similar to the word. */
-export function didYouMean(word: string, names: Iterable<string>): string {
+/** Returns a sentence to follow an error, with `before` in front of it, or "" if no name is similar to the word. */
+export function didYouMean(word: string, names: Iterable<string>, before = " "): string {
   const name = closestName(word, names);
-  return name === undefined ? "" : ` Did you mean '${name}'?`;
+  return name === undefined ? "" : `${before}Did you mean '${name}'?`;
 }
 
 /** Returns the name with the fewest typing errors, or else the only one that begins with the word. */

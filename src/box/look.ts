@@ -1,7 +1,8 @@
 /** A box's connection to one of its nodes, and what it reads there in each round. */
-import { messageOf } from "../base/attempt.ts";
+
 import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
+import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
 import { infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
@@ -49,7 +50,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
 
 export class NodeLink {
   /** Why the last look has failed. */
-  failure = "";
+  failure: CallFailure | undefined;
   private client: Promise<RespClient> | undefined;
 
   constructor(
@@ -69,8 +70,8 @@ export class NodeLink {
       if (infoNumber(info, "loading") === 1) return "loading";
       return ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
     } catch (error) {
-      this.failure = messageOf(error);
-      return this.failure.includes("LOADING") ? "loading" : "silent";
+      this.failure = CallFailure.from(error);
+      return this.failure.refusal === "loading" ? "loading" : "silent";
     }
   }
 

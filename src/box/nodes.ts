@@ -60,18 +60,17 @@ export function placesOf(directory: string, ports: Ports, count: number): NodePl
   }));
 }
 
-/** Returns why these nodes cannot listen. */
-export function listenProblem(places: readonly NodePlace[], bind = "0.0.0.0"): string | undefined {
+/** Returns why these nodes cannot listen. A member cannot change its --port. */
+export function listenProblem(
+  places: readonly NodePlace[],
+  isMember: boolean,
+  bind = "0.0.0.0",
+): string | undefined {
   const ports = places.map(({ port }) => port);
   return (
-    portProblem(bind, ports, true) ??
+    portProblem(bind, ports, { hasBus: true, isFixed: isMember }) ??
     plainPortProblem(places.map((place) => ({ ...place, host: bind })))
   );
-}
-
-/** A member cannot change its ports. */
-export function withoutOtherPort(problem: string): string {
-  return problem.replace(/, or choose (?:another )?--port.*/, "");
 }
 
 export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: number): PortRanges {
@@ -174,12 +173,15 @@ export class BoxNodes {
   /** The start and the end of a process are reported elsewhere. */
   private explainSilence(node: KeptNode, { name, pid, logPath }: NodeProcess): void {
     const { failure } = node.link;
-    if (node.isReported || !/ repl(?:y|ied) to /.test(failure)) return;
-    const isRefused = failure.includes(" replied to ");
-    if (node.isNew && !isRefused) return;
+    if (node.isReported || failure === undefined) return;
+    if (failure.code === "unreachable" || failure.code === "lost") return;
+    // A node that is starting may be slow.
+    if (node.isNew && failure.code !== "refused") return;
     node.isNew = false;
     node.isReported = true;
-    this.modules.print(`Node ${name} ${suspension(pid) ?? `runs, but ${failure}; see ${logPath}`}`);
+    this.modules.print(
+      `Node ${name} ${suspension(pid) ?? `runs, but ${failure.message}; see ${logPath}`}`,
+    );
   }
 
   /** Stops a node and deletes its directory. If that fails, it throws, and the node continues. */
@@ -249,8 +251,8 @@ export class BoxNodes {
     const { nodeCount } = this.record!;
     const problem =
       addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
-      listenProblem([place], options.bind);
-    if (problem !== undefined) throw new Error(withoutOtherPort(problem));
+      listenProblem([place], true, options.bind);
+    if (problem !== undefined) throw new Error(problem);
     writeNodeConfig(place, options, site);
     // A new box gets its nodes one by one, and the first must leave memory for the others.
     const boxes = site.members.filter(({ state }) => state !== "gone");

@@ -17,7 +17,7 @@ import { Box } from "./box.ts";
 import { detach } from "./detach.ts";
 import { endedText, matchFolder, writeBoxFile } from "./folder.ts";
 import { ensureSiteConfig } from "./node-config.ts";
-import { listenProblem, placesOf, portsOf, withoutOtherPort } from "./nodes.ts";
+import { listenProblem, placesOf, portsOf } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
 import { settingsProblem } from "./settings.ts";
 
@@ -58,7 +58,7 @@ function prepare(directory: string, options: BoxOptions): BoxRecord | string | u
   if (typeof record === "string") return record;
   try {
     const problem = portsProblem(directory, options, record);
-    if (problem !== undefined) return record ? withoutOtherPort(problem) : problem;
+    if (problem !== undefined) return problem;
     ensureSiteConfig(directory);
   } catch (error) {
     return `cannot write to ${directory}: ${messageOf(error)}`;
@@ -84,12 +84,13 @@ function portsProblem(
     if (first > boxPort || boxPort >= first + count) continue;
     return `port ${boxPort} is for the other boxes; choose another --${use}-port`;
   }
+  const isMember = record !== undefined;
   const idle = placesOf(directory, options, count).filter((place) => !NodeProcess.search(place));
   return (
     busPortsProblem(ports) ??
     addedPortsProblem(ports) ??
-    listenProblem(idle, bind) ??
-    boxPortProblem(bind ?? "0.0.0.0", boxPort)
+    listenProblem(idle, isMember, bind) ??
+    boxPortProblem(bind ?? "0.0.0.0", boxPort, isMember)
   );
 }
 

@@ -27,7 +27,7 @@ export async function takeStep(step: NodeStep, modules: StepModules): Promise<st
   try {
     const node = await lookFor(step, modules.link);
     if (node === "loading") return "the node is loading its data";
-    if (node === "silent") return modules.link.failure;
+    if (node === "silent") return modules.link.failure?.message ?? "";
     return await perform(step, reportOf(node), modules);
   } catch (error) {
     return messageOf(error);

@@ -2,9 +2,12 @@
 import { type core, safeParse } from "zod/mini";
 import { type ConfigError, isPlainCode } from "./errors.ts";
 
+/** The C library's text for ENOENT. */
+export const missingFile = "No such file or directory";
+
 /** Access to the system and the server, for the few directives that cannot be checked without it. */
 export interface ConfigEnvironment {
-  /** Returns the text of a file in Latin-1, or the system's error text (`No such file or directory`). */
+  /** Returns the text of a file in Latin-1, or the system's error text, such as `missingFile`. */
   readFile(path: string): Outcome<string, string>;
   /** Returns the paths that match a shell pattern, sorted. */
   expandPattern(pattern: string): readonly string[];

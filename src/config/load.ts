@@ -1,9 +1,11 @@
 /** Loads the configuration at the start: redis.conf with its included files, standard input and the command line. */
+
 import { untilZero } from "../base/bytes.ts";
 import { trimEnd } from "../base/characters.ts";
 import { cleanText } from "../base/saved-text.ts";
 import { lineAdvice, pathAdvice, placeText, redacted, redactedError, slipAt } from "./advice.ts";
 import type { Configuration } from "./configuration.ts";
+import { missingFile } from "./directive.ts";
 import { findDirective } from "./directives.ts";
 import type { ConfigError, LoadFailure, Origin, Place } from "./errors.ts";
 import { splitArguments, trimLine } from "./quoting.ts";
@@ -73,8 +75,6 @@ function readFiles(
   }
   return sources;
 }
-
-const missingFile = "No such file or directory";
 
 class Loader {
   /** The number of `include` lines that lead to the current line. */

@@ -18,8 +18,22 @@ interface LoadFacts {
   readonly fault: RdbFault;
 }
 
+/** A server reads the file with its own directives. `atoll cluster restore` skips nothing, and fills a cluster. */
+const advice = {
+  server: {
+    howToSkip: "; with 'rdb-load-unknown skip' the file is loaded without such data",
+    databases: "databases",
+  },
+  restore: { howToSkip: "", databases: "cluster-databases" },
+} as const;
+
 /** Returns why an RDB file could not be loaded, in the same words as Redis where it has this error (rdb.c). */
-export function loadFailure(status: LoadStatus, facts: LoadFacts): LoadFailure {
+export function loadFailure(
+  status: LoadStatus,
+  facts: LoadFacts,
+  reader: keyof typeof advice = "server",
+): LoadFailure {
+  const { howToSkip, databases } = advice[reader];
   const fail = (reason: LoadFailure["reason"], detail: string): LoadFailure => ({
     ok: false,
     reason,
@@ -43,21 +57,21 @@ export function loadFailure(status: LoadStatus, facts: LoadFacts): LoadFailure {
         `Unknown RDB encoding type ${place}; it cannot be left out, because its length is not known`,
       );
     case LoadStatus.Unsupported:
-      return fail("corrupt", `Unknown RDB encoding type ${place}; ${howToSkip}`);
+      return fail("corrupt", `Unknown RDB encoding type ${place}${howToSkip}`);
     case LoadStatus.ModuleData:
       return fail(
         "corrupt",
-        `The RDB file contains module data I can't load: no matching module type '${moduleName(detail)}' ${place}; ${howToSkip}`,
+        `The RDB file contains module data I can't load: no matching module type '${moduleName(detail)}' ${place}${howToSkip}`,
       );
     case LoadStatus.ModuleAux:
       return fail(
         "corrupt",
-        `The RDB file contains AUX module data I can't load: no matching module '${moduleName(detail)}' ${place}; ${howToSkip}`,
+        `The RDB file contains AUX module data I can't load: no matching module '${moduleName(detail)}' ${place}${howToSkip}`,
       );
     case LoadStatus.NoDatabase:
       return fail(
         "corrupt",
-        `The RDB file has keys in database ${detail}, "databases" is too low for it ${place}`,
+        `The RDB file has keys in database ${detail}, "${databases}" is too low for it ${place}`,
       );
     case LoadStatus.DuplicateKey:
       return fail("corrupt", `RDB has duplicated key ${place}`);
@@ -92,8 +106,6 @@ const encodings: Readonly<Record<number, string>> = {
   20: "Set listpack",
   21: "Stream listpack",
 };
-
-const howToSkip = "with 'rdb-load-unknown skip' the file is loaded without such data";
 
 function placeOf({ offset, fault }: LoadFacts): string {
   const key = fault.key.length === 0 ? "" : `key ${quote(latin1Text(fault.key))}, `;

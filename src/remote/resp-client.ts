@@ -1,8 +1,13 @@
-/** The client of `atoll up` and `atoll ping`: texts are Unicode, every wait has a limit, and errors name the server. */
+/**
+ * The client of a box and of Atoll's own tools: texts are Unicode, and every wait has a limit. It throws a
+ * `CallFailure`, which names the server.
+ */
+
 import { fromByteText, utf8 } from "../base/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
 import type { Link, Loss } from "../resp/link.ts";
 import type { Reply } from "../resp/reply.ts";
+import { CallFailure } from "./call-failure.ts";
 import { closedByServer, openLink } from "./open-link.ts";
 import { systemText } from "./system-text.ts";
 import type { TlsOptions } from "./tls-options.ts";
@@ -23,7 +28,7 @@ const DEFAULT_TIMEOUT_MS = 5_000;
 
 /** After a failure or a timeout the connection is closed, and all commands are rejected with the same error. */
 export class RespClient {
-  private failure: Error | undefined;
+  private failure: CallFailure | undefined;
 
   private constructor(
     private readonly link: Link,
@@ -36,7 +41,8 @@ export class RespClient {
     const { host, port, tls, user, password, timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     const address = `${host}:${port}`;
     const fail = (reason: unknown): never => {
-      throw new Error(`cannot connect to ${address}: ${systemText(reason)}`);
+      const text = systemText(reason);
+      throw new CallFailure("unreachable", `cannot connect to ${address}: ${text}`, text);
     };
     const limits = { ...shortReplyLimits, connectMsMax: timeoutMs };
     const link = await openLink({ host, port, tls, opensEarly: true }, limits).catch(fail);
@@ -66,7 +72,7 @@ export class RespClient {
       text = `${this.address} did not reply to ${args[0]} within ${timeoutMs} ms`;
     } else if (reply.code === "tooLong") text = `${this.address} sent a reply that is too long`;
     else if (text === closedByServer) text = `${this.address} closed the connection`;
-    this.failure ??= new Error(text);
+    this.failure ??= new CallFailure(reply.code === "timeout" ? "timeout" : "lost", text);
     throw this.failure;
   }
 
@@ -84,13 +90,14 @@ export class RespClient {
   textIn(reply: Reply, ...args: string[]): string {
     const { type } = this.answer(reply, args);
     if (type === "string" || type === "status") return fromByteText(reply.text);
-    throw new Error(`${this.address}: the reply to ${args[0]} is not a text`);
+    throw new CallFailure("unexpected", `${this.address}: the reply to ${args[0]} is not a text`);
   }
 
   private answer(reply: Reply, args: readonly string[]): Reply {
     if (reply.type !== "error") return reply;
     const command = args.slice(0, args[0] === "AUTH" ? 1 : 2).join(" ");
-    throw new Error(`${this.address} replied to ${command}: ${fromByteText(reply.text)}`);
+    const text = fromByteText(reply.text);
+    throw new CallFailure("refused", `${this.address} replied to ${command}: ${text}`, text);
   }
 
   close(): void {

@@ -58,11 +58,11 @@ export class NodeProcess {
   private constructor(
     readonly place: NodePlace,
     readonly pid: number,
-    ended: Promise<string>,
+    ended: Promise<{ readonly how: string; readonly isKilled: boolean }>,
   ) {
-    this.exited = ended.then((how) => {
+    this.exited = ended.then(({ how, isKilled }) => {
       rmSync(join(place.directory, PID), { force: true });
-      const lastLine = how.startsWith("killed") ? "" : lineThatExplains(this.logFrom(0));
+      const lastLine = isKilled ? "" : lineThatExplains(this.logFrom(0));
       this.exit = { how, lastLine };
       return this.exit;
     });
@@ -86,9 +86,10 @@ export class NodeProcess {
         stdout: log,
         stderr: log,
       });
-      const ended = child.exited.then((code) =>
-        child.signalCode === null ? `exit code ${code}` : `killed by ${child.signalCode}`,
-      );
+      const ended = child.exited.then((code) => {
+        const isKilled = child.signalCode !== null;
+        return { how: isKilled ? `killed by ${child.signalCode}` : `exit code ${code}`, isKilled };
+      });
       const node = new NodeProcess(place, child.pid, ended);
       try {
         writeFileSync(join(place.directory, PID), `${child.pid}\n`);
@@ -124,9 +125,9 @@ export class NodeProcess {
   }
 
   private static adopt(place: NodePlace, pid: number, isRunning: () => boolean): NodeProcess {
-    const ended = async (): Promise<string> => {
+    const ended = async () => {
       while (isRunning()) await Bun.sleep(ALIVE_POLL_MS);
-      return "it ended";
+      return { how: "it ended", isKilled: false };
     };
     return new NodeProcess(place, pid, ended());
   }

@@ -6,17 +6,21 @@ import { listenErrorCode } from "../io/net/listen.ts";
 import { errorCodeText } from "../io/system-error.ts";
 import type { NodePlace } from "./node.ts";
 
-/** Returns an error text for the first port that cannot be used, or undefined when all are free. */
+/**
+ * Returns an error text for the first port that cannot be used, or undefined when all are free. `isFixed`: the
+ * user cannot choose another --port.
+ */
 export function portProblem(
   host: string,
   ports: readonly number[],
-  hasBus: boolean,
+  { hasBus, isFixed }: { readonly hasBus: boolean; readonly isFixed?: boolean },
 ): string | undefined {
   for (const port of withBusPorts(ports, hasBus)) {
     const problem = listenProblem(host, port);
     if (problem === undefined) continue;
     const client = ports.includes(port) ? port : port - busPortIncrement;
     const what = port === client ? `port ${port}` : `port ${port} (cluster bus of ${client})`;
+    if (isFixed) return problemText(host, what, problem);
     const free = problem === "EADDRINUSE" ? freePorts(host, ports, hasBus) : undefined;
     const other = free === undefined ? "another --port" : `--port ${free}`;
     return problemText(host, what, problem, other);
@@ -36,17 +40,16 @@ export function plainPortProblem(places: readonly NodePlace[]): string | undefin
 }
 
 /** Does the same for the port on which a box talks to the others. */
-export function boxPortProblem(host: string, port: number): string | undefined {
+export function boxPortProblem(host: string, port: number, isFixed: boolean): string | undefined {
   const problem = listenProblem(host, port);
-  return (
-    problem && problemText(host, `port ${port} (for the other boxes)`, problem, "another --port")
-  );
+  const other = isFixed ? undefined : "another --port";
+  return problem && problemText(host, `port ${port} (for the other boxes)`, problem, other);
 }
 
-function problemText(host: string, what: string, code: string, otherChoice: string): string {
-  return code === "EADDRINUSE"
-    ? `${what} on ${host} is in use; stop the program that uses it, or choose ${otherChoice}`
-    : `cannot listen on ${host} ${what}: ${errorCodeText(code)}`;
+function problemText(host: string, what: string, code: string, otherChoice?: string): string {
+  if (code !== "EADDRINUSE") return `cannot listen on ${host} ${what}: ${errorCodeText(code)}`;
+  const choice = otherChoice === undefined ? "" : `, or choose ${otherChoice}`;
+  return `${what} on ${host} is in use; stop the program that uses it${choice}`;
 }
 
 /** Returns the first port of a free range of the same length. Tries steps of 100 above the requested ports. */

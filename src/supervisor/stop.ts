@@ -75,7 +75,7 @@ export class NodeStop {
 
   /** Returns why the node is still running after SIGTERM, or undefined while it may still end. */
   private async refusalOf(node: NodeProcess, logOffset: number, askedAt: number) {
-    // The text is from `saveAtShutdown` in src/node/persistence/persistence.ts.
+    // A signal has no reply, so only the log tells. The line is Redis's, and is written in src/node/shutdown.ts.
     const said = /can't exit: (.*)/.exec(node.logFrom(logOffset))?.[1];
     if (said !== undefined || Date.now() < askedAt + SERVING_MS_MAX) return said;
     // The log may be in another file, if the configuration says so or the node was started by hand.

@@ -133,7 +133,7 @@ export function parseBenchmarkOptions(words: readonly string[]): BenchmarkOption
       else if (alone[word] !== undefined) alone[word](options);
       else if (setter !== undefined && value !== undefined) setter(options, words[++at] as string);
       else
-        return `Invalid option "${word}" or option argument missing${didYouMean(word, names).replace(" ", "\n")}`;
+        return `Invalid option "${word}" or option argument missing${didYouMean(word, names, "\n")}`;
     } catch (error) {
       return messageOf(error);
     }

@@ -107,12 +107,13 @@ function unknownOption(word: string, options: Options): string {
   const shown = shownOption(word, options);
   const prefixed = word.replace("--", "--cluster-");
   const isKnown = names.includes(shown);
-  let advice = isKnown ? "" : didYouMean(shown, names);
-  if (!isKnown && names.includes(prefixed)) advice = ` Did you mean '${prefixed}'?`;
+  const gap = options.isOwnCommand ? " " : "\n";
+  let advice = isKnown ? "" : didYouMean(shown, names, gap);
+  if (!isKnown && names.includes(prefixed)) advice = `${gap}Did you mean '${prefixed}'?`;
   if (!isKnown && names.includes(shown.split("=")[0]!))
-    advice = " Put a blank before the value, not '='.";
+    advice = `${gap}Put a blank before the value, not '='.`;
   if (!options.isOwnCommand) {
-    return `Unrecognized option or bad number of args for: '${word}'${advice.replace(" ", "\n")}`;
+    return `Unrecognized option or bad number of args for: '${word}'${advice}`;
   }
   const problem = isKnown ? `${shown} needs a value` : `unknown option ${shown}`;
   return `atoll cluster: ${problem}.${advice} See 'atoll cluster help ${options.cluster?.name ?? "<command>"}'.`;

@@ -25,7 +25,10 @@ interface ClusterCommand extends CommandFacts {
   readonly arity: number;
 }
 
-const anyNode = "<host:port> or <host> <port> - separated by either colon or space";
+const anyNode = {
+  args: "<host:port>",
+  argsNote: " or <host> <port> - separated by either colon or space",
+};
 
 export const commands: Readonly<Record<string, ClusterCommand>> = {
   create: {
@@ -39,21 +42,21 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
   check: {
     run: check,
     arity: -1,
-    args: anyNode,
+    ...anyNode,
     options: ["search-multiple-owners"],
     about: "Check that the nodes agree, and that each slot has one owner.",
   },
   info: {
     run: info,
     arity: -1,
-    args: anyNode,
+    ...anyNode,
     options: [],
     about: "Show the keys, slots and replicas of each primary.",
   },
   fix: {
     run: fix,
     arity: -1,
-    args: anyNode,
+    ...anyNode,
     options: ["search-multiple-owners", "fix-with-unreachable-masters"],
     moreOptions: ["timeout <arg>", "pipeline <arg>", "replace"],
     about: "Complete interrupted moves, and give an owner to slots without one.",
@@ -61,7 +64,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
   reshard: {
     run: reshard,
     arity: -1,
-    args: anyNode,
+    ...anyNode,
     options: [
       "from <arg>",
       "to <arg>",
@@ -77,7 +80,7 @@ export const commands: Readonly<Record<string, ClusterCommand>> = {
   rebalance: {
     run: rebalance,
     arity: -1,
-    args: anyNode,
+    ...anyNode,
     options: [
       "weight <node1=w1...nodeN=wN>",
       "use-empty-masters",
@@ -171,7 +174,7 @@ export async function runClusterCommand(options: Options, output: Output): Promi
   const { name, args, options: clusterOptions } = options.cluster!;
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;
   if (command === undefined) {
-    const advice = didYouMean(name, Object.keys(commands)).replace(" ", "\n");
+    const advice = didYouMean(name, Object.keys(commands), "\n");
     output.printError(`Unknown --cluster subcommand${advice}\n`);
     return 1;
   }
@@ -207,10 +210,10 @@ const COLUMN = 15;
 /** Prints the commands. As in redis-cli, the exit code is 1. */
 async function help({ output }: ClusterManager): Promise<boolean> {
   output.print("Cluster Manager Commands:\n");
-  for (const [name, { args, options }] of Object.entries(commands)) {
+  for (const [name, { args, argsNote = "", options }] of Object.entries(commands)) {
     // This text is that of redis-cli, which lacks these two.
     if (name === "restore" || name === "failover") continue;
-    output.print(`  ${name.padEnd(COLUMN)}${args}\n`);
+    output.print(`  ${name.padEnd(COLUMN)}${args}${argsNote}\n`);
     for (const option of options) output.print(`${" ".repeat(COLUMN)}  --cluster-${option}\n`);
   }
   output.print(

@@ -4,6 +4,8 @@ import { clusterAliases } from "../client/parse-options.ts";
 
 export interface CommandFacts {
   readonly args: string;
+  /** What only the help of redis-cli adds to them. */
+  readonly argsNote?: string;
   /** As the help of redis-cli lists them: `replicas <arg>`. */
   readonly options: readonly string[];
   /** Options that also have an effect. */
@@ -69,8 +71,7 @@ ${common}
 }
 
 export function usageLine(name: string, { args }: CommandFacts): string {
-  // What follows "or" is another way to write an address.
-  return `Usage: atoll cluster ${name} ${args.replace(/ or .*/, "")} [options]\n`;
+  return `Usage: atoll cluster ${name} ${args} [options]\n`;
 }
 
 export function commandHelp(name: string, command: CommandFacts): string {

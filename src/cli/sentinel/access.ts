@@ -1,9 +1,11 @@
 /** How `atoll sentinel check` reaches sentinels and servers: addresses, passwords and deadlines. */
+
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
-import { attempt, messageOf } from "../../base/attempt.ts";
+import { attempt } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes.ts";
 import { isLoopback, normalIp } from "../../base/ip.ts";
+import { CallFailure } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
@@ -62,7 +64,9 @@ export class Access {
       client = await RespClient.connect({ host: place.host, port: place.port, tls, timeoutMs });
       return (await logIn(client, login)) ?? (await ask(client));
     } catch (error) {
-      return { cause: client?.isOpen ? "refused" : "silent", text: messageOf(error) };
+      const { code, message: text, detail } = CallFailure.from(error);
+      if (code === "unreachable") return { cause: "silent", text, shortText: detail };
+      return { cause: client?.isOpen ? "refused" : "silent", text };
     } finally {
       client?.close();
     }
@@ -89,7 +93,8 @@ async function logIn(client: RespClient, login: Login): Promise<Missing | undefi
 }
 
 export function refusal(command: string, { text }: Reply): Missing {
-  const reason = /^ERR unknown/.test(text) ? "is disabled or renamed" : "is refused";
-  const detail = reason === "is refused" ? ` (${fromByteText(text.slice(0, 200))})` : "";
-  return { cause: "refused", text: `${command} ${reason}${detail}` };
+  const reason = /^ERR unknown/.test(text)
+    ? "is disabled or renamed"
+    : `is refused (${fromByteText(text.slice(0, 200))})`;
+  return { cause: "refused", text: `${command} ${reason}` };
 }

@@ -60,7 +60,7 @@ export async function checkSentinel(words: readonly string[]): Promise<number> {
   const cannotAsk = (reason: string): number =>
     fail(oneLine(`cannot ask ${label(first)}: ${reason}`));
   const names = await askNames(access, first);
-  if (isMissing(names)) return cannotAsk(names.text.replace(/^cannot connect to \S+ /, ""));
+  if (isMissing(names)) return cannotAsk(names.shortText ?? names.text);
   const { name: wanted } = options;
   if (names.length === 0 || (wanted !== undefined && !names.includes(wanted))) {
     const known = names.length === 0 ? "no primary" : `${listed(names)}, but not ${wanted}`;

@@ -7,6 +7,8 @@ export interface Missing {
   /** `silent`: no reply. `refused`: it replies, but not to this question. `remote`: a loopback address of another machine. */
   readonly cause: "silent" | "refused" | "remote";
   readonly text: string;
+  /** After a failure to connect: the reason alone, for a sentence that has the address already. */
+  readonly shortText?: string;
 }
 
 export function isMissing(value: object): value is Missing {
@@ -117,9 +119,9 @@ export function label({ host, port }: Address): string {
 }
 
 /** Returns "a", "a and b" or "a, b and c". */
-export function listed(words: readonly string[]): string {
+export function listed(words: readonly string[], last: "and" | "or" = "and"): string {
   const unique = [...new Set(words)];
-  return [unique.slice(0, -1).join(", "), unique.at(-1)].filter(Boolean).join(" and ");
+  return [unique.slice(0, -1).join(", "), unique.at(-1)].filter(Boolean).join(` ${last} `);
 }
 
 export function labels(members: readonly { readonly place: Place }[]): string {

@@ -44,9 +44,7 @@ export function describeVerdict(facts: Facts, { answer, candidates, findings }: 
   const replicaCount = distinct(sentinels.flatMap(({ replicas }) => replicas)).length;
   const [best, ...others] = candidates.map(label);
   const rivals =
-    others.length === 0
-      ? ""
-      : `, unless ${listed(others).replace(" and ", " or ")} has more of the data by then`;
+    others.length === 0 ? "" : `, unless ${listed(others, "or")} has more of the data by then`;
   const choice = `It would promote ${best}${rivals}.`;
   const answers = {
     yes: [

@@ -7,6 +7,8 @@ export interface BadArguments {
   readonly reason: string;
   /** A sentence with a similar option, or "". */
   readonly advice: string;
+  /** The option as it was typed, if the problem is that the tool does not have it. */
+  readonly unknownOption?: string;
 }
 
 /**
@@ -21,9 +23,9 @@ export function readOptions<const Options extends ParseArgsOptionsConfig>(
   positionals?: string[],
 ) {
   const args = [...argv];
-  const bad = (problem: string, advice = ""): BadArguments => ({
+  const bad = (problem: string): BadArguments => ({
     reason: `${problem}; see atoll ${tool} --help`,
-    advice: advice.trim(),
+    advice: "",
   });
   for (const token of parseArgs({ args, options, strict: false, tokens: true }).tokens) {
     if (token.kind === "positional") {
@@ -40,7 +42,8 @@ export function readOptions<const Options extends ParseArgsOptionsConfig>(
     if (type === "boolean" && value !== undefined) return bad(`${rawName} takes no value`);
     if (type !== undefined) continue;
     const names = [...Object.keys(options).map((each) => `--${each}`), ...otherNames];
-    return bad(`unknown option ${rawName}`, didYouMean(args[token.index]!.split("=")[0]!, names));
+    const advice = didYouMean(args[token.index]!.split("=")[0]!, names, "");
+    return { ...bad(`unknown option ${rawName}`), advice, unknownOption: rawName };
   }
   return parseArgs({ args, options, allowPositionals: true }).values;
 }

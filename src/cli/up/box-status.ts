@@ -109,7 +109,7 @@ async function statusWithoutBox(directory: string, { problem, isDown }: NoReply)
     .sort((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   print([
     ...boxLines(boxes, isDown ? "not running" : "no reply"),
-    `T${problem.slice(1)}.`,
+    `${problem.charAt(0).toUpperCase()}${problem.slice(1)}.`,
     ...(isDown ? [`This starts it: ${startCommand(directory, file)}`] : []),
   ]);
   return 1;

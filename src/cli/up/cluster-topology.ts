@@ -90,18 +90,13 @@ export class ClusterTopology implements Topology {
   }
 
   async settle(): Promise<void> {
-    const { options, layout } = this.context;
+    const { options, layout, print } = this.context;
     const clients = await this.connectAll();
-    const print = (text: string): void => {
-      if (options.verbose || /^\[(?:ERR|WARNING)\]/.test(text)) this.context.print(text);
-    };
-    const cluster = new UpCluster(clients, print);
+    const cluster = new UpCluster(clients, print, options.verbose === true);
     try {
       if (layout.formed) {
         if (options.plainPort !== undefined) await this.setPlainPorts([...clients.values()]);
-        this.context.print(
-          "The nodes have loaded their files; waiting until the cluster is ok...\n",
-        );
+        print("The nodes have loaded their files; waiting until the cluster is ok...\n");
         const isOk = await untilServed(cluster, OK_WITHIN_MS);
         await cluster.check();
         const status = suggest("status", options.directory);
@@ -110,9 +105,7 @@ export class ClusterTopology implements Topology {
         return;
       }
       const primaries = primariesOf(layout);
-      this.context.print(
-        `Creating a cluster of ${describeRoles(primaries, layout.nodes - primaries)}...\n`,
-      );
+      print(`Creating a cluster of ${describeRoles(primaries, layout.nodes - primaries)}...\n`);
       if (primaries === 2) print(`[WARNING] ${TWO_SHARDS}\n`);
       await cluster.create(primaries);
       if (!(await untilServed(cluster, OK_WITHIN_MS))) {

@@ -22,6 +22,8 @@ export class UpCluster implements ClusterTool {
   constructor(
     private readonly clients: ReadonlyMap<ManagedNode, RespClient>,
     private readonly write: (text: string) => void,
+    /** Without it, only problems are printed. */
+    private readonly isVerbose: boolean,
   ) {
     this.nodes = [...clients.keys()];
   }
@@ -90,7 +92,7 @@ export class UpCluster implements ClusterTool {
 
   /** Leaves out the empty lines of redis-cli. */
   print(text: string): void {
-    if (text !== "\n" || !this.isAtLineStart) this.write(text);
+    if (this.isVerbose && (text !== "\n" || !this.isAtLineStart)) this.write(text);
     this.isAtLineStart = text.endsWith("\n");
   }
 
@@ -99,7 +101,8 @@ export class UpCluster implements ClusterTool {
   }
 
   report(problem: string): void {
-    this.print(`${problem.trimEnd()}\n`);
+    this.write(`${problem.trimEnd()}\n`);
+    this.isAtLineStart = true;
   }
 
   giveUp(reason: string): never {

@@ -128,7 +128,7 @@ export function parseUpArguments(argv: readonly string[]): UpArguments {
   const serverArguments = split < 0 ? [] : argv.slice(split + 1);
   const values = readOptions("up", own, OPTIONS);
   if (isBad(values)) {
-    const isForServer = values.reason.startsWith("unknown option --");
+    const isForServer = values.unknownOption?.startsWith("--");
     const otherwise = isForServer ? 'Options for the servers follow "--".' : "";
     return { kind: "error", reason: values.reason, advice: values.advice || otherwise };
   }

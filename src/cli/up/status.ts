@@ -1,7 +1,7 @@
 /** The status of a running cluster: reads the status of each node, adds them up and formats the result. */
 
-import { messageOf } from "../../base/attempt.ts";
 import { megabytes } from "../../base/megabytes.ts";
+import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoKeyCount, infoNumber, infoText } from "../../resp/info-fields.ts";
 import { type NodePlace, suspension } from "../../supervisor/node.ts";
@@ -118,7 +118,7 @@ export function describeHealth(status: ClusterStatus): string {
 export function describeNode(
   node: NodeStatus | undefined,
   pid: number | undefined,
-  failure = "",
+  failure?: CallFailure,
 ): string {
   if (node === undefined)
     return pid === undefined
@@ -135,12 +135,17 @@ function describeWatch(watch: Watch | undefined): string {
   return `primary ${watch.address}${watch.state === "ok" ? "" : ` (${watch.state})`}`;
 }
 
-function describeFailure(failure: string): string {
-  if (failure.includes("NOAUTH")) return "needs a password; set REDISCLI_AUTH";
-  if (failure.includes("WRONGPASS")) return "refuses the password of REDISCLI_AUTH";
-  if (failure.includes("without any password")) return "has no password; unset REDISCLI_AUTH";
-  if (failure.includes("LOADING")) return "is loading its data";
-  return `does not reply${failure === "" ? "" : ` (${failure})`}`;
+const REFUSAL_TEXTS: Readonly<Record<Refusal, string>> = {
+  "needs-password": "needs a password; set REDISCLI_AUTH",
+  "wrong-password": "refuses the password of REDISCLI_AUTH",
+  "has-no-password": "has no password; unset REDISCLI_AUTH",
+  loading: "is loading its data",
+};
+
+function describeFailure(failure: CallFailure | undefined): string {
+  if (failure === undefined) return "does not reply";
+  const { refusal, message } = failure;
+  return refusal === undefined ? `does not reply (${message})` : REFUSAL_TEXTS[refusal];
 }
 
 export function describeLoad(status: ClusterStatus): string {
@@ -176,7 +181,7 @@ export function commandRate(
 /** Reads the status of one node. It keeps its connection open. */
 export class StatusProbe {
   /** Why the last reading has failed. */
-  failure = "";
+  failure: CallFailure | undefined;
   /** The last reply to CLUSTER INFO. */
   clusterInfo = "";
   private client: RespClient | undefined;
@@ -213,7 +218,7 @@ export class StatusProbe {
       this.last = { status, at };
       return { ...status, operationsPerSecond };
     } catch (error) {
-      this.failure = messageOf(error);
+      this.failure = CallFailure.from(error);
       this.close();
       return undefined;
     }

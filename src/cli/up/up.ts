@@ -82,7 +82,8 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
   // Running nodes open other plain ports without a restart.
   const opening =
     layout.plainPort === findLayout(directory)?.plainPort ? free : placesOf(directory, layout);
-  const busy = portProblem(layout.host, ports, !layout.sentinel) ?? plainPortProblem(opening);
+  const busy =
+    portProblem(layout.host, ports, { hasBus: !layout.sentinel }) ?? plainPortProblem(opening);
   if (busy !== undefined) return fail(modules, busy);
 
   try {

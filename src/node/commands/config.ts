@@ -7,6 +7,7 @@ import { memoize } from "../../base/memoize.ts";
 import { bulk, emptyArray, error, KeptReply, map, ok, type ReplyValue } from "../../base/reply.ts";
 import { statCount } from "../../commands/table.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { missingFile } from "../../config/directive.ts";
 import { setFailureText } from "../../config/errors.ts";
 import { rewriteConfiguration } from "../../config/rewrite.ts";
 import { dropIgnoredPassword, userLines } from "../access/stored-users.ts";
@@ -67,7 +68,7 @@ export function rewriteFile(call: HostCall, withDefaults = false): ReplyValue {
   const old = configuration.environment.readFile(configFile);
   // A missing file is created. A file that exists but cannot be read must not be replaced, because its comments
   // would be lost.
-  if (!old.ok && old.error !== "No such file or directory") {
+  if (!old.ok && old.error !== missingFile) {
     return error(latin1(`ERR Rewriting config file: ${old.error}`));
   }
   dropIgnoredPassword(call.node);

@@ -5,9 +5,11 @@
  * Included files are never written. A line that one of them has is not repeated in the main file. A line that differs
  * from theirs goes to its end, where it wins.
  */
+
 import { accessSync, constants, statSync } from "node:fs";
 import { dirname } from "node:path";
 import type { SentinelLine } from "../../config/configuration.ts";
+import { missingFile } from "../../config/directive.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { RewrittenFile } from "../../config/rewrite.ts";
 import { failureOf } from "../../io/files/disk.ts";
@@ -113,7 +115,7 @@ export class SentinelFile {
     const { configuration, system } = this.node;
     const old = configuration.environment.readFile(system.configFile);
     // A file that cannot be read must not be replaced, because edits would be lost.
-    if (!old.ok && old.error !== "No such file or directory") return old.error;
+    if (!old.ok && old.error !== missingFile) return old.error;
     const file = new RewrittenFile(
       old.ok ? old.value : this.text,
       (line) => this.names.get(line) ?? nameOf(line),

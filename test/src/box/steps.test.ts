@@ -29,7 +29,7 @@ async function run(
 ) {
   const done: string[] = [];
   const link = {
-    failure: "no reply",
+    failure: { message: "no reply" },
     look: async () => looks.shift()!,
     call: async (...words: string[]) => {
       if (words[1] === "GETSLOTMIGRATIONS") return list(jobs.shift() ?? (await Promise.reject()));

@@ -38,16 +38,17 @@ test("texts are UTF-8 in both directions", async () => {
 });
 
 test.each([
-  ["-ERR nö\r\n", " replied to CLUSTER MEET: ERR nö"],
-  [":1\r\n", ": the reply to CLUSTER is not a text"],
-  ["$99999999999\r\n", " sent a reply that is too long"],
-  [null, " closed the connection"],
-])("names the server in the error after %j", async (answer, text) => {
+  ["-ERR nö\r\n", " replied to CLUSTER MEET: ERR nö", "refused"],
+  [":1\r\n", ": the reply to CLUSTER is not a text", "unexpected"],
+  ["$99999999999\r\n", " sent a reply that is too long", "lost"],
+  [null, " closed the connection", "lost"],
+])("names the server in the error after %j", async (answer, text, code) => {
   using server = listen(answer);
   const client = await RespClient.connect({ host, port: server.port });
-  await expect(client.text("CLUSTER", "MEET", "x")).rejects.toThrow(
-    `${host}:${server.port}${text}`,
-  );
+  await expect(client.text("CLUSTER", "MEET", "x")).rejects.toMatchObject({
+    code,
+    message: `${host}:${server.port}${text}`,
+  });
   client.close();
 });
 
@@ -58,6 +59,7 @@ test("times out when a server does not reply, and fails when there is none", asy
   for (const name of ["PING", "INFO"]) {
     await expect(client.send([name], 50)).rejects.toThrow("did not reply to PING within 50 ms");
   }
+  await expect(client.send(["PING"])).rejects.toMatchObject({ code: "timeout" });
   server.stop(true);
   await expect(RespClient.connect({ host, port })).rejects.toThrow(
     `cannot connect to ${host}:${port}: Connection refused`,

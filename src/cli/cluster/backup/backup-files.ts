@@ -171,16 +171,8 @@ export class BackupReader {
       if (status === LoadStatus.Done) return;
     }
     const version = latin1Text(file.head().subarray(6, 9));
-    const { detail } = loadFailure(status, {
-      version,
-      offset: reader.bytes,
-      fault: reader.fault(),
-    });
-    // The advice about directives is for servers.
-    const text = detail
-      .replace(/; with 'rdb-load-unknown.*/, "")
-      .replace('"databases"', '"cluster-databases"');
-    throw new BackupFault(`${file.name}: ${text}`);
+    const facts = { version, offset: reader.bytes, fault: reader.fault() };
+    throw new BackupFault(`${file.name}: ${loadFailure(status, facts, "restore").detail}`);
   }
 
   /** Removes a key from the engine. The time is 0, so that nothing expires here. */

@@ -93,10 +93,9 @@ export class SentinelTopology implements Topology {
     const isOk = await poll(async () => {
       const readings = await Promise.all(probes.map((probe) => probe.read()));
       const summary = summarize(layout, readings);
-      const refusal = probes.find(({ failure }) =>
-        /NOAUTH|WRONGPASS|without any password/.test(failure),
-      );
-      if (refusal !== undefined) throw new Error(refusal.failure);
+      // Waiting does not mend a wrong password.
+      for (const { failure } of probes)
+        if (failure?.refusal !== undefined && failure.refusal !== "loading") throw failure;
       health = summary.health;
       return summary.isOk || isStopping();
     }, OK_WITHIN_MS).finally(() => {

@@ -15,9 +15,9 @@ test.each([
   ["--port --quiet", "--port needs a value"],
   ["--cacert", "--cacert needs a value"],
   ["--quiet=yes", "--quiet takes no value"],
-  ["--constructor", "unknown option --constructor"],
-])("%s: %s", (line, problem) => {
-  expect(read(line)).toEqual({ reason: `${problem}; see atoll tool --help`, advice: "" });
+  ["--constructor", "unknown option --constructor", { unknownOption: "--constructor" }],
+])("%s: %s", (...[line, problem, more]) => {
+  expect(read(line)).toEqual({ reason: `${problem}; see atoll tool --help`, advice: "", ...more });
 });
 
 test("a similar option is suggested", () => {
