@@ -137,6 +137,7 @@ export class SentinelCore {
   }
 }
 
+/** In the order of cause and effect, so that one event can lead from a silent primary to the request for votes. */
 function act(context: Context, group: Group): void {
   if (!context.isTilted) {
     checkRestart(context, group);

@@ -1,6 +1,6 @@
 /** Gives the core its events, and performs its effects with links of `src/resp/`. The process and the simulator use it. */
 
-import { unreachable } from "../base/assert.ts";
+import { assert, unreachable } from "../base/assert.ts";
 import { sentinelReplyBytesMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";
 import type { ReplyValue } from "../base/reply.ts";
@@ -75,7 +75,8 @@ export class SentinelDriver {
     this.saveAndRelease();
     this.dispatch({ type: "command", words });
     this.saveAndRelease();
-    return this.answer!;
+    assert(this.answer !== undefined, "the core answers each command");
+    return this.answer;
   }
 
   dispatch(event: SentinelEvent): void {

@@ -1,4 +1,10 @@
-/** Agrees with other sentinels that the primary is down (ODOWN), and elects the one that replaces it. */
+/**
+ * Agrees with other sentinels that the primary is down (ODOWN), and elects the one that replaces it.
+ *
+ * Each sentinel votes once in an epoch, and a leader needs the majority. So an epoch has one leader at most, and all
+ * sentinels end with the primary of the greatest epoch. The waiting times only keep elections from spoiling each other.
+ */
+import { assert } from "../../base/assert.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context } from "../context.ts";
 import { canElect, isReachable, votesNeeded } from "../groups.ts";
@@ -17,11 +23,13 @@ import { selectReplica } from "./selection.ts";
 export function voteFor(context: Context, group: Group, leader: string, epoch: number): Vote {
   context.raiseEpoch(group, epoch);
   if (context.isUnsaved) context.save();
+  // One vote in an epoch, and none in an epoch that has its primary already.
   if (epoch <= group.vote.epoch || epoch <= group.configEpoch) return group.vote;
   group.vote = { leader, epoch };
   context.save();
   context.announce("warning", "+vote-for-leader", `${leader} ${epoch}`, group);
   if (leader !== context.state.id) {
+    // The candidate gets the time for its failover.
     holdOff(context, group, 2 * group.settings.failoverTimeoutMs);
     group.lacksReplica = false;
     // The later election decides.
@@ -46,6 +54,7 @@ export function withdraw(group: Group): void {
   group.holdUntilMs = 0;
 }
 
+/** Asks whether the primary is down. While we stand, the same question asks for the vote. */
 export function askPeers(context: Context, group: Group): void {
   const { nowMs, state } = context;
   const { primary, failover } = group;
@@ -59,8 +68,8 @@ export function askPeers(context: Context, group: Group): void {
       continue;
     peer.askedMs = nowMs;
     // A sentinel finds the group by the address that it takes for the primary's.
-    const isDissenter = failover?.cause === "confirm" && peer.claim?.epoch === group.configEpoch;
-    const address = isDissenter ? peer.claim!.address : primary.address;
+    const claim = failover?.cause === "confirm" ? peer.claim : undefined;
+    const { address } = claim?.epoch === group.configEpoch ? claim : primary;
     const request = epoch === 0 ? [String(state.currentEpoch), "*"] : [String(epoch), state.id];
     const words = [
       "SENTINEL",
@@ -87,6 +96,7 @@ export function onAnswer(context: Context, peer: Peer, askedEpoch: number, { ite
   peer.vote = { leader: leader.text, epoch };
 }
 
+/** The primary has failed when we and enough others say so. An old answer no longer counts. */
 export function checkAgreement(context: Context, group: Group): void {
   const { nowMs, state } = context;
   const { primary, settings } = group;
@@ -104,37 +114,49 @@ export function checkAgreement(context: Context, group: Group): void {
   else context.report("warning", "-odown", group, primary);
 }
 
+/** Begins an election if there is a cause, and none of the rules below is against it. */
 export function standIfNeeded(context: Context, group: Group): void {
+  assert(!context.isTilted, "a sentinel that has stood still cannot tell who is down");
+  assert(!context.isUnsaved, "a candidate must be able to save its own vote");
   const { nowMs, state } = context;
-  const { emptiedMs, agreedDownSinceMs } = group;
-  const cause = emptiedMs
-    ? "emptied"
-    : agreedDownSinceMs
-      ? "down"
-      : needsConfirmation(context, group) && "confirm";
-  if (cause === false) return;
-  // A new primary may fail while its replicas are still being moved.
-  if (
-    group.failover !== undefined &&
-    (group.failover.step !== "reconf_slaves" || cause === "confirm")
-  )
-    return;
+  const cause = causeOf(context, group);
+  if (cause === undefined) return;
+
+  // One failover at a time. But a new primary may fail while its replicas are still being moved.
+  const { failover } = group;
+  if (failover !== undefined && (failover.step !== "reconf_slaves" || cause === "confirm")) return;
+
+  // The last candidate gets its time, so that two do not promote different replicas. If that was we, and we found no
+  // replica, nothing has changed, and the next attempt may begin as soon as there is one.
   if (nowMs < group.holdUntilMs && !(group.lacksReplica && selectReplica(context, group))) return;
+
+  // A minority cannot win. Its attempts would only raise the epoch, and make it wait when the others return.
   if (!canElect(group)) {
     const text = `No failover of '${group.name}' is possible: fewer than ${votesNeeded(group)} of its ${group.peers.length + 1} sentinels can be reached.`;
     context.warnOnce(group, "minority", text);
     return;
   }
+
+  // Sentinels stand in the order of their IDs, so that the first usually has all votes before the second begins.
   const rank = group.peers.filter((peer) => isReachable(peer) && peer.id < state.id).length;
-  const sinceMs = Math.max(
-    emptiedMs || agreedDownSinceMs,
-    group.lacksReplica ? 0 : group.holdUntilMs,
-  );
+  const causeMs = group.emptiedMs || group.agreedDownSinceMs;
+  const sinceMs = Math.max(causeMs, group.lacksReplica ? 0 : group.holdUntilMs);
   if (nowMs - sinceMs >= rank * rankDelayMs) stand(context, group, cause);
+}
+
+/** Returns the most urgent cause for an election. */
+function causeOf(context: Context, group: Group): Cause | undefined {
+  // This needs no quorum: the primary answers, so nobody would call it down.
+  if (group.emptiedMs !== 0) return "emptied";
+  if (group.agreedDownSinceMs !== 0) return "down";
+  return needsConfirmation(context, group) ? "confirm" : undefined;
 }
 
 /** Begins a failover in a new epoch, with our own vote. */
 export function stand(context: Context, group: Group, cause: Cause): void {
+  const { failover } = group;
+  assert(failover === undefined || failover.step === "reconf_slaves", "one promotion at a time");
+  // Above each epoch that we know, so that our result replaces all earlier ones.
   const epoch = Math.max(context.state.currentEpoch, group.vote.epoch, group.configEpoch) + 1;
   context.raiseEpoch(group, epoch);
   if (cause !== "confirm") context.report("warning", "+try-failover", group, group.primary);
@@ -143,6 +165,7 @@ export function stand(context: Context, group: Group, cause: Cause): void {
   group.lacksReplica = false;
   holdOff(context, group, 2 * group.settings.failoverTimeoutMs);
   for (const peer of group.peers) peer.askedMs = 0;
+  // The choice of the replica needs offsets from after the failure.
   for (const replica of group.replicas) {
     replica.reconf = undefined;
     replica.infoWantedMs = context.nowMs;
@@ -157,13 +180,16 @@ export function countVotes(
 ): boolean {
   const { id, periods } = context.state;
   const needed = votesNeeded(group);
+  // Only votes of this epoch count. The first is our own, which `stand` has given.
   const leaders = [
     id,
     ...group.peers.map(({ vote }) => (vote?.epoch === epoch ? vote.leader : undefined)),
   ];
   const votesOf = (leader: string | undefined): number =>
     leaders.filter((each) => each === leader).length;
+  // An operator may force a failover without the others. Its new epoch still makes them follow.
   if (cause === "forced" || votesOf(id) >= needed) return true;
+  // We wait only while those that have not answered could still make us win.
   const open = group.peers.filter((peer) => peer.answeredEpoch < epoch).length;
   const isLate =
     context.nowMs - stepMs > Math.min(periods.electionTimeout, group.settings.failoverTimeoutMs);

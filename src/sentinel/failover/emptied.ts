@@ -8,6 +8,7 @@ import type { Group, Server } from "../state.ts";
 import { sendReplicaOf } from "../watch/roles.ts";
 import { selectReplica } from "./selection.ts";
 
+/** Fences a primary that has restarted, but only while that still saves the data of a replica. */
 export function checkRestart(context: Context, group: Group): void {
   const { restart, primary } = group;
   const { info } = primary;
@@ -20,6 +21,7 @@ export function checkRestart(context: Context, group: Group): void {
     if (!isOverruled) return;
     group.emptiedMs = 0;
   }
+  // There is nothing to save if the primary has its data, or if all replicas have taken over its new history.
   const isSettled = restart.replicas.every(
     ({ info: own }) => own?.replicationId === info.replicationId,
   );

@@ -1,4 +1,5 @@
 /** The steps of a failover that we lead: win, choose a replica, promote it, and move the others to it. */
+import { assert } from "../../base/assert.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context } from "../context.ts";
 import { isReachable, runReconfigScript, spreadNow, switchPrimary } from "../groups.ts";
@@ -30,6 +31,12 @@ function enter({ nowMs }: Context, failover: Failover, step: Step): void {
   failover.stepMs = nowMs;
 }
 
+/** From now on our hellos make the others adopt our primary. A hello with a later epoch would have ended this failover. */
+function takeEpoch(group: Group, { epoch }: Failover): void {
+  assert(epoch >= group.configEpoch, "the epoch of a group never goes back");
+  group.configEpoch = epoch;
+}
+
 function awaitVotes(context: Context, group: Group, failover: Failover): void {
   if (!countVotes(context, group, failover)) return;
   if (failover.cause === "confirm") {
@@ -38,7 +45,7 @@ function awaitVotes(context: Context, group: Group, failover: Failover): void {
       "warning",
       `Some sentinels of '${group.name}' name another primary. Confirming ${primary} in epoch ${failover.epoch}.`,
     );
-    group.configEpoch = failover.epoch;
+    takeEpoch(group, failover);
     group.failover = undefined;
     group.holdUntilMs = 0;
     spreadNow(group);
@@ -52,9 +59,12 @@ function awaitVotes(context: Context, group: Group, failover: Failover): void {
 }
 
 function promote(context: Context, group: Group, failover: Failover): void {
+  assert(failover.cause !== "confirm", "a confirmation changes no server");
+  // An old offset could hide the replica with the most data. But a slow replica must not hold up the failover.
   const isStale = (replica: Server): boolean =>
     isReachable(replica) && replica.infoAsOfMs < replica.infoWantedMs;
   if (group.replicas.some(isStale) && context.nowMs - failover.stepMs < offsetsWaitMs) return;
+  // After an empty restart, a replica that has synchronized again has lost the data, too.
   const holder =
     group.emptiedMs === 0 ? undefined : selectReplica(context, group, holdersOf(group));
   const replica = holder ?? selectReplica(context, group);
@@ -99,8 +109,10 @@ function giveUp(context: Context, group: Group): void {
 
 function awaitPromotion(context: Context, group: Group, failover: Failover): void {
   const { primary } = group;
-  const promoted = failover.promoted!;
+  const { promoted } = failover;
+  assert(promoted !== undefined, "a replica is chosen before its promotion is awaited");
   const isCoordinated = failover.cause === "coordinated";
+  // Nobody is told of the new primary until it has said so itself, in reply to a question from after the command.
   if (promoted.info?.role !== "master" || promoted.infoAsOfMs < failover.stepMs) {
     const hasEnded =
       primary.infoAsOfMs > failover.stepMs &&
@@ -118,7 +130,7 @@ function awaitPromotion(context: Context, group: Group, failover: Failover): voi
       sendReplicaOf(context, group, promoted);
     return;
   }
-  group.configEpoch = failover.epoch;
+  takeEpoch(group, failover);
   context.report("warning", "+promoted-slave", group, promoted);
   if (context.state.crashes.afterPromotion) context.add({ type: "crash" });
   context.report("warning", "+failover-state-reconf-slaves", group, primary);
@@ -132,7 +144,12 @@ function awaitPromotion(context: Context, group: Group, failover: Failover): voi
   enter(context, failover, "reconf_slaves");
 }
 
+/**
+ * Moves `parallel-syncs` replicas at a time, because one that synchronizes may not serve reads. After the timeout, all
+ * the rest are told at once.
+ */
 function moveReplicas(context: Context, group: Group, failover: Failover): void {
+  assert(failover.epoch === group.configEpoch, "only the latest leader moves replicas");
   const { nowMs } = context;
   const { primary, replicas, settings } = group;
   for (const replica of replicas) noteProgress(context, group, replica);

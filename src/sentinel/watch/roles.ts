@@ -69,6 +69,13 @@ export function follows(context: Context, info: ServerInfo | undefined, primary:
   return info?.primary !== undefined && context.isSame(info.primary, primary);
 }
 
+/** A server that has answered INFO. */
+export type KnownServer = Server & { readonly info: ServerInfo };
+
+export function hasInfo(server: Server): server is KnownServer {
+  return server.info !== undefined;
+}
+
 /** Returns true if it answers, and has lately said that it is a primary. */
 export function isWorkingPrimary({ nowMs, state }: Context, server: Server): boolean {
   return (
@@ -134,18 +141,21 @@ export function correctReplica(context: Context, group: Group, replica: Server):
   const { info } = replica;
   if (info === undefined || follows(context, info, primary.address) || replica.reconf === "sent")
     return;
+  // Both must have answered lately: a replica is never sent to a primary that may not work.
   const isCurrent =
     replica.infoAsOfMs >= replica.infoWantedMs && replica.contact.silentSinceMs === 0;
   if (!isCurrent || !isReachable(replica) || info.isLoading || !isWorkingPrimary(context, primary))
     return;
   // The primary under a second address must not become its own replica.
   if (info.runId === primary.info?.runId || primary.infoAsOfMs < primary.infoWantedMs) return;
+  // Our own failover moves the replicas itself, a few at a time. It leaves only the old primary to this function.
   if (
     group.failover !== undefined &&
     !(group.failover.step === "reconf_slaves" && replica.isDemoted)
   )
     return;
   if (isClaimed(context, group, replica)) return;
+  // It may be part of a failover of which we have not heard. Its hellos, or its end, get the time to arrive.
   const waitedMs = nowMs - replica.followsSinceMs;
   const spreadMs = 4 * context.state.periods.publish;
   if (replica.isDemoted && isConfirmed(context, group, replica)) replica.isDemoted = false;
