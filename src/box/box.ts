@@ -15,7 +15,7 @@ import { hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
 import { fail, type UpModules } from "../supervisor/modules.ts";
-import { directoryProblem } from "../supervisor/suggestion.ts";
+import { directoryProblem } from "../supervisor/texts.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
 import { findTwin } from "./first-calls.ts";

@@ -5,7 +5,7 @@ import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { ownWords } from "../io/process/own-program.ts";
 import { fail, type UpModules } from "../supervisor/modules.ts";
-import { suggest } from "../supervisor/suggestion.ts";
+import { suggest } from "../supervisor/texts.ts";
 import { askBox, type BoxState } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
 import { isWell, summaryOf } from "./output.ts";

@@ -9,7 +9,7 @@ import { codeOf } from "../io/system-error.ts";
 import { type BoxRecord, shortName } from "../keeper/site.ts";
 import { writeAtomically } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
-import { suggest } from "../supervisor/suggestion.ts";
+import { suggest } from "../supervisor/texts.ts";
 import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { siteSchema } from "./peers/schema.ts";

@@ -1,12 +1,11 @@
-/** What a box prints, and the texts that the commands around it share. */
+/** What a box prints, and the texts that `atoll status`, `restart` and `leave` share with it. */
 import { join } from "node:path";
 import { addressText, splitAddress } from "../base/address.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 import type { BoxLine, Outlook } from "../keeper/effects.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import type { UpModules } from "../supervisor/modules.ts";
-import { describeRoles } from "../supervisor/roles.ts";
-import { commandLine } from "../supervisor/suggestion.ts";
+import { commandLine, describeRoles } from "../supervisor/texts.ts";
 import { StatusLine } from "../terminal/status-line.ts";
 import { visibleText } from "../terminal/visible.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions, PORTS_PER_BOX } from "./options.ts";

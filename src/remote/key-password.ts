@@ -4,7 +4,7 @@ import { ReadStream } from "node:tty";
 import { attempt } from "../base/attempt.ts";
 import { latin1 } from "../base/bytes.ts";
 import { pathBytes } from "../io/files/path.ts";
-import { isTerminal } from "../terminal/terminal.ts";
+import { isTerminal } from "../terminal/environment.ts";
 import { visible } from "../terminal/visible.ts";
 
 /** OpenSSL takes no more. */

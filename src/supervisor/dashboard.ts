@@ -1,6 +1,6 @@
 /**
- * The dashboard of `atoll up`. Each node serves it on a port of its own on 127.0.0.1, so that it outlives any node. The
- * port is no directive: the user's `http-port` stays as it is, and CONFIG REWRITE stores nothing.
+ * The dashboard of `atoll up` and of a box. Each node serves it on a port of its own on 127.0.0.1, so that it outlives
+ * any node. The port is no directive: the user's `http-port` stays as it is, and CONFIG REWRITE stores nothing.
  */
 import { readFileSync } from "node:fs";
 import { attempt } from "../base/attempt.ts";

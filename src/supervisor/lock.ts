@@ -1,4 +1,4 @@
-/** A lock that lets only one `atoll up` or `atoll down` at a time use a cluster's directory. */
+/** A lock that lets only one `atoll up`, box or `atoll down` at a time use a directory. */
 import {
   closeSync,
   ftruncateSync,
@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { lockFile } from "../io/files/file-lock.ts";
 import { isSameFile } from "./node.ts";
-import { suggest } from "./suggestion.ts";
+import { suggest } from "./texts.ts";
 
 const LOCK = "atoll-up.lock";
 

@@ -1,4 +1,4 @@
-/** One server process of `atoll up`. It was started by this program, or was already running in the node's directory. */
+/** One server process of `atoll up` or a box. This program has started it, or found it running in the node's directory. */
 import {
   closeSync,
   existsSync,

@@ -1,4 +1,4 @@
-/** Checks whether the ports of a cluster are free, before any node is started. */
+/** Checks whether the ports of nodes and of a box are free, before they are started. */
 
 import { PORT_MAX } from "../base/ip.ts";
 import { busPortIncrement } from "../cluster/limits.ts";

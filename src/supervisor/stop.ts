@@ -1,6 +1,6 @@
 /**
- * Stops the nodes of `atoll up` without losing data. Each node gets the time it needs to save, and one that cannot save
- * is left running. No node with unsaved data is killed.
+ * Stops the nodes of `atoll up` or a box without losing data. Each node gets the time it needs to save, and one that
+ * cannot save is left running. No node with unsaved data is killed.
  */
 
 import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";

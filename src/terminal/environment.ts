@@ -1,4 +1,4 @@
-/** How the tools were started: their environment variables and their directory. */
+/** How the tools were started: their environment variables, their directory and their terminal. */
 import { attempt } from "../base/attempt.ts";
 
 /** Returns the value of `REDISCLI_<name>` or `VALKEYCLI_<name>`. If both are set, the program's own name decides. */
@@ -13,4 +13,14 @@ export function clientVariable(
 /** Returns undefined if the directory was deleted. */
 export function currentDirectory(): string | undefined {
   return attempt(() => process.cwd());
+}
+
+/** The runtime's own test, which `node:tty` uses, too. */
+interface Bindings {
+  binding(name: "tty_wrap"): { isTTY(file: number): boolean };
+}
+
+/** Does what `isatty` of `node:tty` does. To load that module takes a health probe a third longer. */
+export function isTerminal(file: number): boolean {
+  return (process as unknown as Bindings).binding("tty_wrap").isTTY(file);
 }

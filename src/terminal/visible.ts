@@ -6,7 +6,7 @@
 import { fromByteText, latin1, toByteText } from "../base/bytes.ts";
 import { escapeByte } from "../base/characters.ts";
 import { printable } from "../base/printable.ts";
-import { isTerminal } from "./terminal.ts";
+import { isTerminal } from "./environment.ts";
 
 /** What a terminal only shows: tabs, line ends, letters of Latin-1, and the separators and directions of Unicode. */
 const harmless = /^(?:[\t\n\xa0-\uffff]|\xe2..)$/;

@@ -2,8 +2,7 @@
 
 import { toByteText } from "../../base/bytes.ts";
 import { redisVersion } from "../../base/version.ts";
-import { clientVariable } from "../../terminal/environment.ts";
-import { isTerminal } from "../../terminal/terminal.ts";
+import { clientVariable, isTerminal } from "../../terminal/environment.ts";
 import { byteArguments } from "./arguments.ts";
 import { Conversation } from "./conversation.ts";
 import { Exit } from "./exit.ts";

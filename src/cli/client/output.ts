@@ -5,7 +5,7 @@
 import { writeSync } from "node:fs";
 import { latin1 } from "../../base/bytes.ts";
 import { systemText } from "../../remote/system-text.ts";
-import { isTerminal } from "../../terminal/terminal.ts";
+import { isTerminal } from "../../terminal/environment.ts";
 import { visible } from "../../terminal/visible.ts";
 import { Exit } from "./exit.ts";
 import type { OutputFormat } from "./format.ts";

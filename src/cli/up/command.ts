@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import type { ParseArgsOptionsConfig } from "node:util";
 import { accessProblem, holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
-import { directoryProblem } from "../../supervisor/suggestion.ts";
+import { directoryProblem } from "../../supervisor/texts.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { errorText, isBad, readOptions, reportError } from "../shared/own-options.ts";
 

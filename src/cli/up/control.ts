@@ -6,7 +6,7 @@ import { DIRECTORY } from "../../supervisor/directory.ts";
 import { type DirectoryLock, lockDirectory } from "../../supervisor/lock.ts";
 import { NodeProcess, suspension } from "../../supervisor/node.ts";
 import { NodeStop } from "../../supervisor/stop.ts";
-import { suggest } from "../../supervisor/suggestion.ts";
+import { suggest } from "../../supervisor/texts.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { judgeFailover } from "../cluster/manager/single-shard.ts";

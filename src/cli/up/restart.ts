@@ -5,7 +5,7 @@ import { askBox, type BoxState } from "../../box/control-socket.ts";
 import { isWell, outlookText, type Progress } from "../../box/output.ts";
 import { SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
-import { suggest } from "../../supervisor/suggestion.ts";
+import { suggest } from "../../supervisor/texts.ts";
 import { reportError } from "../shared/own-options.ts";
 import { readCommand } from "./command.ts";
 import { FOLLOW_EVERY_MS, INTERRUPTED, makeWish, newProgress, watchInterrupt } from "./wishes.ts";

@@ -10,7 +10,7 @@ import { fail, type UpModules } from "../../supervisor/modules.ts";
 import { type NodePlace, NodeProcess } from "../../supervisor/node.ts";
 import { NodeRestarter } from "../../supervisor/restarter.ts";
 import { NodeStop } from "../../supervisor/stop.ts";
-import { suggest } from "../../supervisor/suggestion.ts";
+import { suggest } from "../../supervisor/texts.ts";
 import { currentDirectory } from "../../terminal/environment.ts";
 import { StatusLine } from "../../terminal/status-line.ts";
 import { ClusterTopology } from "./cluster-topology.ts";
@@ -27,7 +27,7 @@ const STATUS_EVERY_MS = 1_000;
 const PROBE_TIMEOUT_MS = 2_000;
 
 /** Manages the nodes from the start of the first one until all have ended or `atoll up` detaches. */
-export class UpSession {
+export class UpRun {
   private readonly line: StatusLine;
   private readonly topology: Topology;
   /** The process of each node, by port. */

@@ -1,6 +1,6 @@
 /**
  * `atoll up`: starts a whole cluster, or a Sentinel setup, on this machine with one command. This file checks
- * everything that can be checked before a node is started; `session.ts` does the rest.
+ * everything that can be checked before a node is started; `run.ts` does the rest.
  */
 
 import { existsSync, fstatSync, readFileSync, writeSync } from "node:fs";
@@ -12,7 +12,7 @@ import { lockDirectory, lockedText } from "../../supervisor/lock.ts";
 import { fail, type UpModules } from "../../supervisor/modules.ts";
 import { NodeProcess } from "../../supervisor/node.ts";
 import { plainPortProblem, portProblem } from "../../supervisor/ports.ts";
-import { directoryProblem, suggest } from "../../supervisor/suggestion.ts";
+import { directoryProblem, suggest } from "../../supervisor/texts.ts";
 import { outputColumns } from "../../terminal/status-line.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { errorText } from "../shared/own-options.ts";
@@ -28,7 +28,7 @@ import {
   writeLayout,
 } from "./layout.ts";
 import { parseUpArguments, UP_HELP, type UpOptions } from "./options.ts";
-import { UpSession } from "./run.ts";
+import { UpRun } from "./run.ts";
 
 /**
  * Returns the exit code: 0 after the user has stopped the cluster, 1 after an error, 130 when stopped before the
@@ -100,7 +100,7 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
   } catch (error) {
     return fail(modules, `cannot write to ${directory}: ${messageOf(error)}`);
   }
-  return await new UpSession(options, layout, directory, running, modules).run();
+  return await new UpRun(options, layout, directory, running, modules).run();
 }
 
 /** Returns the modules for the real process. */

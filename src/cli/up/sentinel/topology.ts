@@ -4,7 +4,7 @@ import { poll } from "../../../remote/poll.ts";
 import { RespClient } from "../../../remote/resp-client.ts";
 import { infoNumber, infoText } from "../../../resp/info-fields.ts";
 import type { NodePlace } from "../../../supervisor/node.ts";
-import { commandLine, suggest } from "../../../supervisor/suggestion.ts";
+import { commandLine, suggest } from "../../../supervisor/texts.ts";
 import { placesOf } from "../layout.ts";
 import { passwordOf, SENTINEL_SETUP } from "../options.ts";
 import { StatusProbe } from "../status.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { programName } from "../../../src/supervisor/suggestion.ts";
+import { programName } from "../../../src/supervisor/texts.ts";
 
 test("suggested commands start with the program as the user must type it", () => {
   expect(programName("atoll", "/srv/ann")).toBe("atoll");

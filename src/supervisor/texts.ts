@@ -1,4 +1,7 @@
-/** Commands that messages suggest, written so that the user can run them in the current directory. */
+/**
+ * Parts of the messages of `atoll up` and of a box. A command that they suggest is written so that the user can run it
+ * in the current directory.
+ */
 import { realpathSync } from "node:fs";
 import { basename, isAbsolute, relative, resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
@@ -52,4 +55,8 @@ export function suggest(
     "--dir",
     directory.startsWith("-") ? `./${directory}` : directory,
   );
+}
+
+export function describeRoles(primaries: number, replicas: number): string {
+  return `${primaries} ${primaries === 1 ? "primary" : "primaries"} and ${replicas} ${replicas === 1 ? "replica" : "replicas"}`;
 }
