@@ -143,6 +143,8 @@ describe("CLUSTER subcommands of later versions", () => {
         await from.must("CLUSTER", "SETSLOT", slot, "MIGRATING", to.id);
         await to.must("CLUSTER", "SETSLOT", slot, "NODE", to.id, "TIMEOUT", "5000");
         if (to === first!()) expect(await knows(replica!())).toBe(to.id);
+        // The bus also brings the new epoch, which the next import must exceed.
+        await until(async () => (await knows(from)) === to.id);
         await from.must("CLUSTER", "SETSLOT", slot, "NODE", to.id);
       }
       // The replica does not respond. An import gives the slot a new epoch, so that its old owner does not claim it back.
