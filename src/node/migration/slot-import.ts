@@ -78,7 +78,9 @@ export class SlotImport {
 
   /** MARK: everything before it has been executed. */
   acknowledge(): void {
-    const { configuration, engine, replication, appendOnly } = this.cluster.node;
+    const { configuration, engine, execution, replication, appendOnly } = this.cluster.node;
+    // ACK must not overtake the error of an earlier command. The source would give away keys that have not arrived.
+    execution.flushOutput(this.client);
     const bytesMax = configuration.get("maxmemory");
     if (
       bytesMax > 0 &&
