@@ -1,5 +1,6 @@
 /** Moves many slots in one step. Valkey 9 has commands for this, Redis 8.4 has others, Atoll has both. */
 
+import { poll } from "../../../remote/poll.ts";
 import { keepsLibraries } from "../../../resp/capabilities.ts";
 import { infoKeyCount, infoVersion } from "../../../resp/info-fields.ts";
 import { recordsIn } from "../../../resp/reply.ts";
@@ -18,6 +19,7 @@ export interface AtomicMove {
 }
 
 const POLL_MS = 100;
+const IMPORT_ENDS_WITHIN_MS = 5000;
 /** Errors of a login (a password that is wrong, missing or not needed), and of missing rights. */
 const DENIED = /auth|WRONGPASS|NOPERM/i;
 
@@ -67,13 +69,13 @@ export async function moveAtOnce(
   process.once("SIGINT", cancel);
   try {
     const job = await (move.family === "redis" ? startImport : startExport)(manager, move);
-    if (typeof job === "string") return failure(manager, source, job);
+    if (typeof job === "string") return failure(manager, move, job);
     const keysBefore = await countKeys(manager, target);
     const keysToMove = manager.progress === undefined ? 0 : await countKeysOf(manager, move);
     for (;;) {
       const { state, reason } = await job.status();
       if (state === "done") break;
-      if (state === "failed") return failure(manager, source, reason);
+      if (state === "failed") return failure(manager, move, reason);
       if (isCancelled || manager.progressLines?.isStopping) await job.cancel();
       else if (keysToMove > 0) {
         const moved = (await countKeys(manager, target)) - keysBefore;
@@ -91,15 +93,27 @@ export async function moveAtOnce(
   return "moved";
 }
 
-function failure(
+async function failure(
   manager: ClusterManager,
-  source: ManagedNode,
+  move: AtomicMove,
   reason: string,
-): "failed" | "denied" {
+): Promise<"failed" | "denied"> {
   const isDenied = DENIED.test(reason);
-  const text = `*** Moving slots from ${source.address} has failed: ${reason}\n`;
+  const text = `*** Moving slots from ${move.source.address} has failed: ${reason}\n`;
   manager.log(isDenied ? "warning" : "error", text);
-  return isDenied ? "denied" : "failed";
+  if (!isDenied) return "failed";
+  // The keys move one by one next. The target refuses that until it notices that the source has given up.
+  await poll(async () => !(await isImporting(manager, move)), IMPORT_ENDS_WITHIN_MS);
+  return "denied";
+}
+
+async function isImporting(
+  manager: ClusterManager,
+  { source, target }: AtomicMove,
+): Promise<boolean> {
+  return recordsIn(await manager.tryCall(target, "CLUSTER", "GETSLOTMIGRATIONS"))
+    .filter((job) => job.get("source_node") === source.id)
+    .some((job) => describe(job, "success", "message").state === "running");
 }
 
 interface Job {
