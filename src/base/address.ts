@@ -6,6 +6,7 @@ export interface Address {
   readonly port: number;
 }
 
+/** The limit of DNS, and one less than the size of the field on the cluster bus. */
 export const HOST_NAME_LENGTH_MAX = 255;
 
 /** Returns `host:port`, with brackets around an IPv6 address (Redis's anetFormatAddr). */
@@ -19,6 +20,7 @@ export function addressText(host: string, port: number): string {
  */
 export function splitAddress(text: string): Address {
   const colon = text.lastIndexOf(":");
+  if (colon < 0) return { host: text, port: Number.NaN };
   return { host: withoutBrackets(text.slice(0, colon)), port: Number(text.slice(colon + 1)) };
 }
 

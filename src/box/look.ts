@@ -4,7 +4,7 @@ import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
 import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
-import { infoNumber, infoText } from "../resp/info-fields.ts";
+import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
@@ -39,7 +39,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
       infoText(info, "replica_lacks_data") === undefined &&
       infoText(info, "master_host") === primary?.host &&
       infoNumber(info, "master_port") === primary?.port,
-    hasKeys: /^db\d+:keys=[1-9]/m.test(info),
+    hasKeys: infoKeyCount(info) > 0,
     isMoving: recordsIn(jobs).some(isRunningJob),
     usedBytes: infoNumber(info, "used_memory") ?? 0,
     limitBytes: infoNumber(info, "maxmemory") ?? 0,

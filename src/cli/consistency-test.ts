@@ -3,6 +3,7 @@
  * lost. Known from the cluster tutorial of Redis (consistency-test.rb).
  */
 
+import { splitAddress } from "../base/address.ts";
 import { messageOf } from "../base/attempt.ts";
 import { keyHashSlot } from "../base/hash-slot.ts";
 import { TlsOptions, tlsUsage } from "../remote/tls-options.ts";
@@ -151,8 +152,7 @@ class ConsistencyTest {
   private async connection(address: string): Promise<ServerConnection> {
     const open = this.connections.get(address);
     if (open !== undefined && open.failure === undefined) return open;
-    const colon = address.lastIndexOf(":");
-    const target = { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
+    const target = splitAddress(address);
     const opened = await ServerConnection.open({ ...target, tls: this.tls, timeoutMs: 1000 }).catch(
       (error: Error) => {
         this.forget(address);

@@ -1,4 +1,5 @@
 /** Gives the tools a `Link` over a socket of the runtime. */
+import type { Address } from "../base/address.ts";
 import { SendQueue } from "../base/send-queue.ts";
 import { Link, type LinkOptions, type Loss, type SocketEvents } from "../resp/link.ts";
 import { type Channel, socketHandler } from "../tls/runtime-socket.ts";
@@ -6,9 +7,7 @@ import type { OpenSession } from "../tls/session.ts";
 import { systemText } from "./system-text.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
-export interface Address {
-  readonly host: string;
-  readonly port: number;
+export interface LinkTarget extends Address {
   /** The path of a unix socket, which then replaces host and port. */
   readonly socketPath?: string | undefined;
   readonly tls?: TlsOptions | undefined;
@@ -24,7 +23,7 @@ const runtime = {
 };
 
 /** Resolves when the link is open or lost. Rejects if the files for TLS are invalid. */
-export function openLink(address: Address, options: Omit<LinkOptions, "onOpen">): Promise<Link> {
+export function openLink(address: LinkTarget, options: Omit<LinkOptions, "onOpen">): Promise<Link> {
   return new Promise((resolve) => {
     // The time for typing the key's password does not count.
     const tls = address.tls?.load();
@@ -43,7 +42,7 @@ class ToolSocket {
   private isClosed = false;
 
   constructor(
-    address: Address,
+    address: LinkTarget,
     tls: OpenSession | undefined,
     private readonly events: SocketEvents,
   ) {
@@ -66,7 +65,7 @@ class ToolSocket {
     this.channel?.end();
   }
 
-  private async connect(address: Address, tls: OpenSession | undefined): Promise<void> {
+  private async connect(address: LinkTarget, tls: OpenSession | undefined): Promise<void> {
     const { host, port, socketPath, opensEarly } = address;
     const { events } = this;
     const socket = socketHandler(() => tls, {

@@ -3,6 +3,7 @@
  * `CallFailure`, which names the server.
  */
 
+import type { Address } from "../base/address.ts";
 import { fromByteText, utf8 } from "../base/bytes.ts";
 import { shortReplyLimits } from "../base/limits.ts";
 import type { Link, Loss } from "../resp/link.ts";
@@ -12,9 +13,7 @@ import { closedByServer, openLink } from "./open-link.ts";
 import { systemText } from "./system-text.ts";
 import type { TlsOptions } from "./tls-options.ts";
 
-export interface RespClientOptions {
-  readonly host: string;
-  readonly port: number;
+export interface RespClientOptions extends Address {
   /** Limit for connecting and for each reply, in whole milliseconds. */
   readonly timeoutMs?: number;
   /** The password for AUTH, if the server requires one. */

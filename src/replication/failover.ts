@@ -1,4 +1,5 @@
 /** FAILOVER: a primary exchanges roles with one of its replicas. Used by `ReplicationCore`. */
+import type { Address } from "../base/address.ts";
 import type { ReplicationContext } from "./context.ts";
 import type { FailoverRequest } from "./events.ts";
 import type { PrimarySide } from "./primary.ts";
@@ -7,11 +8,6 @@ import { linkIp, type ReplicaLink } from "./replica-link.ts";
 
 /** `master_failover_state` in INFO. */
 export type FailoverState = "no-failover" | "waiting-for-sync" | "failover-in-progress";
-
-interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 /**
  * The planned failover of Redis 6.2 (failoverCommand in replication.c). Clients cannot write meanwhile, so nothing is

@@ -1,11 +1,11 @@
 /** The connection of `atoll cli` and `atoll cluster`: texts are bytes, and failures have the words of redis-cli. */
 
-import { type Address, openLink } from "../../remote/open-link.ts";
+import { type LinkTarget, openLink } from "../../remote/open-link.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Link } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 
-export interface Target extends Address {
+export interface Target extends LinkTarget {
   /** The version of IP to prefer for a host name. */
   readonly family?: 4 | 6 | undefined;
   /** For connecting. 0: no limit. */

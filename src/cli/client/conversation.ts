@@ -3,6 +3,7 @@
  * prints the replies, and connects again when necessary.
  */
 
+import { addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { isPlainText } from "../../commands/plain-text.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -50,9 +51,9 @@ export class Conversation {
 
   get prompt(): string {
     if (this.connection === undefined) return "not connected> ";
-    const host = this.host.includes(":") ? `[${this.host}]` : this.host;
     const { socketPath } = this.options;
-    const address = socketPath === undefined ? `${host}:${this.port}` : `redis ${socketPath}`;
+    const address =
+      socketPath === undefined ? addressText(this.host, this.port) : `redis ${socketPath}`;
     const database = this.database === 0 ? "" : `[${this.database}]`;
     return `${address}${database}${this.isInMulti ? "(TX)" : ""}> `;
   }

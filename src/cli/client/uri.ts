@@ -1,4 +1,5 @@
 /** Server addresses of the form `redis://[[user:]password@][host[:port]][/database][?name=value&...]`. */
+import { withoutBrackets } from "../../base/address.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import { integerOf } from "./options.ts";
 
@@ -36,7 +37,7 @@ export function parseUri(uri: string): ServerAddress | string {
     if (user) address.user = decode(user);
     address.password = decode(password);
   }
-  if (host !== "") address.host = host.replace(/^\[(.*)\]$/s, "$1");
+  if (host !== "") address.host = withoutBrackets(host);
   if (port !== "") address.port = Number(port);
   if (database !== "") address.database = integerOf(database);
   return address;

@@ -2,6 +2,7 @@
 
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
+import type { Address } from "../../base/address.ts";
 import { attempt } from "../../base/attempt.ts";
 import { fromByteText } from "../../base/bytes.ts";
 import { isLoopback, normalIp } from "../../base/ip.ts";
@@ -9,7 +10,6 @@ import { CallFailure } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import type { TlsOptions } from "../../remote/tls-options.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
-import type { Address } from "../../sentinel/address.ts";
 import type { Missing, Place } from "./facts.ts";
 
 export interface Login {

@@ -3,7 +3,7 @@
 import { fromByteText } from "../../base/bytes.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import type { RespClient } from "../../remote/resp-client.ts";
-import { infoText } from "../../resp/info-fields.ts";
+import { infoParts, infoText } from "../../resp/info-fields.ts";
 import { fieldsOf, isError, isStatus, type Reply } from "../../resp/reply.ts";
 import { parseServerInfo } from "../../sentinel/watch/server-info.ts";
 import { passwordHash } from "../shared/password-hash.ts";
@@ -76,12 +76,13 @@ async function askServer(
   if (reply.type === "error") return refusal("INFO", reply);
   const info = parseServerInfo(fromByteText(reply.text));
   if (info === undefined) return { cause: "refused", text: "it is not a data server" };
-  const rewrites = /^cmdstat_config\|rewrite:calls=(\d+),.*failed_calls=(\d+)/m.exec(info.text);
+  const rewrites = infoParts(infoText(info.text, "cmdstat_config|rewrite"));
+  const calls = rewrites.get("calls") ?? "0";
   return {
     place,
     info,
     hasFile: infoText(info.text, "config_file") !== "",
-    hasFailedRewrite: rewrites !== null && rewrites[1] !== "0" && rewrites[1] === rewrites[2],
+    hasFailedRewrite: calls !== "0" && calls === rewrites.get("failed_calls"),
     settings: await askSettings(send),
     absent: await askAbsent(send, nameOf),
     forbidden: await askForbidden(send, nameOf),

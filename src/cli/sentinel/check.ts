@@ -1,8 +1,9 @@
 /** `atoll sentinel check`: says whether a failover would succeed now, and if not, why. */
+
+import type { Address } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import { TlsOptions, tlsOptionNames, tlsUsage } from "../../remote/tls-options.ts";
-import type { Address } from "../../sentinel/address.ts";
 import { clientVariable } from "../../terminal/environment.ts";
 import { writeText } from "../../terminal/visible.ts";
 import { parseAddress } from "../cluster/manager/addresses.ts";

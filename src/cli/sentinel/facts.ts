@@ -1,5 +1,7 @@
 /** What `atoll sentinel check` has learned about one primary, and what it concludes. Texts come from servers. */
-import type { Address } from "../../sentinel/address.ts";
+
+import type { Address } from "../../base/address.ts";
+import { addressText } from "../../base/address.ts";
 import type { ServerInfo } from "../../sentinel/watch/server-info.ts";
 
 /** Why something could not be asked. */
@@ -115,7 +117,7 @@ export function finding(level: Finding["level"], text: string, advice = ""): Fin
 }
 
 export function label({ host, port }: Address): string {
-  return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+  return addressText(host, port);
 }
 
 /** Returns "a", "a and b" or "a, b and c". */

@@ -1,7 +1,7 @@
 /** Parses the options of `atoll up --join`. */
 
 import { isIP } from "node:net";
-import { addressText } from "../../base/address.ts";
+import { addressText, isWellFormedName } from "../../base/address.ts";
 import { normalIp, PORT_MAX } from "../../base/ip.ts";
 import type { BoxOptions } from "../../box/options.ts";
 import { busPortIncrement } from "../../cluster/limits.ts";
@@ -63,9 +63,8 @@ function parseEntry(entry: string, ownPort: number): string {
   const [, inBrackets, bare, portText] =
     /^(?:\[(.*)\]|([^:]*))(?::([^:]*))?$/.exec(isIP(entry) === 6 ? `[${entry}]` : entry) ?? [];
   const host = (inBrackets ?? bare ?? "").toLowerCase();
-  // A name does not end in a number: that is a mistyped address.
-  const isName = /^(?:\w[\w-]*\.)*(?!\d+\.?$)\w[\w-]*\.?$/.test(host) && host.length <= 253;
-  const isValid = inBrackets === undefined ? isName || isIP(host) === 4 : isIP(host) === 6;
+  const isValid =
+    inBrackets === undefined ? isWellFormedName(host) || isIP(host) === 4 : isIP(host) === 6;
   const address = normalIp(host) ?? host;
   if (!isValid || address === "0.0.0.0" || address === "::") {
     throw new BadArgument(

@@ -1,5 +1,5 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
-import { isIPv6 } from "node:net";
+import { addressText } from "../../base/address.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
@@ -78,7 +78,7 @@ export class ClusterTopology implements Topology {
       `or any client    ${range(port)}, in cluster mode`,
     ];
     if (plainPort === undefined) return lines;
-    const url = `${tls ? "rediss" : "redis"}://${isIPv6(host) ? `[${host}]` : host}:${plainPort}`;
+    const url = `${tls ? "rediss" : "redis"}://${addressText(host, plainPort)}`;
     return [
       ...lines,
       `Plain ports      ${range(plainPort)}, each like a single server`,

@@ -3,7 +3,7 @@
 import { megabytes } from "../../base/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
-import { infoKeyCount, infoNumber, infoText } from "../../resp/info-fields.ts";
+import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
 import { type NodePlace, suspension } from "../../supervisor/node.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 
@@ -71,15 +71,15 @@ export function readNodeStatus(info: string, clusterInfo: string): NodeStatus {
 }
 
 function readWatch(info: string): Watch | undefined {
-  const fields = "status=(\\w+),address=([^,]+),slaves=(\\d+),sentinels=(\\d+)";
-  const found = new RegExp(`^master\\d+:name=${SENTINEL_SETUP.name},${fields}`, "m").exec(info);
-  if (found === null) return undefined;
-  const [, state = "", address = "", replicas, sentinels] = found;
+  const count = infoNumber(info, "sentinel_masters") ?? 0;
+  const all = Array.from({ length: count }, (_, at) => infoParts(infoText(info, `master${at}`)));
+  const parts = all.find((each) => each.get("name") === SENTINEL_SETUP.name);
+  if (parts === undefined) return undefined;
   return {
-    state: infoText(info, "sentinel_tilt") === "1" ? "tilt" : state,
-    address,
-    replicas: Number(replicas),
-    sentinels: Number(sentinels),
+    state: infoText(info, "sentinel_tilt") === "1" ? "tilt" : (parts.get("status") ?? ""),
+    address: parts.get("address") ?? "",
+    replicas: Number(parts.get("slaves")),
+    sentinels: Number(parts.get("sentinels")),
   };
 }
 

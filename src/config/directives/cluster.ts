@@ -1,4 +1,4 @@
-import { isAddressText } from "../../base/address.ts";
+import { HOST_NAME_LENGTH_MAX, isAddressText, isAnnouncedName } from "../../base/address.ts";
 import { isIpv4, isIpv6 } from "../../base/ip.ts";
 import { parseNetworks } from "../../base/networks.ts";
 import {
@@ -16,9 +16,6 @@ import {
   yesOrNo,
 } from "../kinds.ts";
 import { slotMeasures } from "../slot-statistics.ts";
-
-/** One less than the size of the bus field for the hostname. */
-const hostNameLengthMax = 255;
 
 export const clusterDirectives = {
   "cluster-enabled": yesOrNo(false, { immutable: true }),
@@ -50,8 +47,8 @@ export const clusterDirectives = {
   "cluster-link-sendbuf-limit": memory(0, unsigned64),
   "cluster-announce-hostname": optionalText({
     schema: textWhere(
-      [(name) => name.length <= hostNameLengthMax, "hostname-length"],
-      [(name) => /^[A-Za-z0-9.-]*$/.test(name), "hostname-characters"],
+      [(name) => name.length <= HOST_NAME_LENGTH_MAX, "hostname-length"],
+      [isAnnouncedName, "hostname-characters"],
     ),
   }),
   "cluster-preferred-endpoint-type": enumeration("ip", ["ip", "hostname", "unknown-endpoint"]),

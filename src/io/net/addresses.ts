@@ -1,4 +1,5 @@
 /** Looks host names up, without blocking the event loop. */
+import { isHostName } from "../../base/address.ts";
 
 /**
  * Returns the addresses of a host. `Bun.connect` would use an old address for 30 seconds, and a primary that restarts in
@@ -12,6 +13,6 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
 
 /** Returns one address of a host, of IPv4 if it has one: more servers listen there. Empty if the name is unknown. */
 export async function addressOf(host: string): Promise<string> {
-  const addresses = /^[\w.-]+$/.test(host) ? await addressesOf(host).catch(() => []) : [];
+  const addresses = isHostName(host) ? await addressesOf(host).catch(() => []) : [];
   return addresses.find((address) => !address.includes(":")) ?? addresses[0] ?? "";
 }

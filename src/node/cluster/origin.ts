@@ -1,3 +1,4 @@
+import { splitAddress } from "../../base/address.ts";
 import { isInNetworks, parseNetworks } from "../../base/networks.ts";
 import type { Origin } from "../../cluster/commands/queries.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -9,7 +10,7 @@ export function originOf({ link }: Client, configuration: Configuration): Origin
   const { remoteAddress } = link;
   const list = configuration.get("cluster-internal-networks");
   if (list !== "") {
-    const ip = remoteAddress.replace(/^\[|(%.*)?\]?:\d+$/g, "");
+    const ip = splitAddress(remoteAddress).host.replace(/%.*/, "");
     if (link.unixSocket || isInNetworks(ip, parseNetworks(list) ?? [])) return "internal";
   }
   return remoteAddress.startsWith("[") && !remoteAddress.startsWith("[::ffff:") ? "ipv6" : "ipv4";

@@ -1,5 +1,7 @@
 /** The filters of CLIENT LIST and CLIENT KILL: those of Redis 8.8 and Valkey 9.1. */
+
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
+import { splitAddress } from "../../base/address.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import type { Client, ClientKind } from "../clients/client.ts";
@@ -33,7 +35,7 @@ const properties: Readonly<Record<string, Filter>> = {
   },
   addr: (value) => (client) => client.link.remoteAddress === value,
   laddr: (value) => (client) => client.link.localAddress === value,
-  ip: (value) => (client) => client.link.remoteAddress.replace(/^\[|\]?:\d+$/g, "") === value,
+  ip: (value) => (client) => splitAddress(client.link.remoteAddress).host === value,
   user(value, { node }) {
     if (node.access.user(value) === undefined) return `No such user '${value}'`;
     return (client) => client.user === value;

@@ -1,6 +1,7 @@
 /** The CLUSTER command: converts between arguments, the cluster core, and replies. */
 
 import { Command } from "../../../assembly/command-ids.ts";
+import { isHostName } from "../../base/address.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import {
   array,
@@ -123,8 +124,7 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
     const [host, port] = [call.text(2), call.text(3)];
     const busPort = call.count === 5 ? call.text(4) : null;
     const meetAt = (ip: string): ReplyValue => admin(cluster, { kind: "meet", ip, port, busPort });
-    // Container engines also make names with `_`.
-    const isName = /^[\w.-]{0,255}$/.test(host) && /[a-z]/i.test(host);
+    const isName = isHostName(host) && /[a-z]/i.test(host);
     if (!isName || call.insideExec) return meetAt(host);
     return {
       kind: "later",

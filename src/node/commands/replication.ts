@@ -1,4 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
+import { splitAddress } from "../../base/address.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { error, type ReplyValue } from "../../base/reply.ts";
 import type { FailoverRequest, SyncRequest } from "../../replication/events.ts";
@@ -82,7 +83,7 @@ function sync(
     return error("NOMASTERLINK This master has lost writes that another replica has");
   }
   const { link, id } = call.client;
-  const peerIp = link.remoteAddress.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+  const peerIp = splitAddress(link.remoteAddress).host;
   const pendingOutput = link.pendingBytes > 0;
   const event = { kind: "sync", clientId: id, peerIp, pendingOutput, request } as const;
   const reply = replication.downstream.onCall(call, event);

@@ -23,6 +23,10 @@ test("an IPv6 address is also read without brackets, as MOVED has it", () => {
   expect(splitAddress("::1:7000")).toEqual({ host: "::1", port: 7000 });
 });
 
+test("a text without a port stays whole", () => {
+  expect(splitAddress("box1")).toEqual({ host: "box1", port: Number.NaN });
+});
+
 test.each([
   ["an address", isAddressText, "fe80::1%eth0", 45],
   ["a hostname", isAnnouncedName, "db-1.example", 255],

@@ -5,7 +5,7 @@
  */
 
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
-import { infoNumber } from "../../../resp/info-fields.ts";
+import { infoNumber, infoVersion } from "../../../resp/info-fields.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn } from "../manager/addresses.ts";
 import { forEachDatabase } from "../manager/databases.ts";
@@ -146,7 +146,7 @@ async function replace(
     if (!(await prepare(manager, target, parts))) return undefined;
   }
   manager.beginProgress("Restoring", sum(parts.map(({ keys }) => keys)), "keys");
-  const valkeys = new Set(targets.filter(({ info }) => info.includes("\nvalkey_version:")));
+  const valkeys = new Set(targets.filter(({ info }) => infoVersion(info, "valkey") !== undefined));
   let count = 0;
   for (const { file, slots } of parts) {
     manager.log("info", `>>> Restoring ${file.name}\n`);

@@ -1,23 +1,26 @@
 /** Addresses in the arguments of the cluster manager, and the IP addresses that CLUSTER MEET needs. */
+
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
+import type { Address } from "../../../base/address.ts";
+import { withoutBrackets } from "../../../base/address.ts";
 import { busPortIncrement } from "../../../cluster/limits.ts";
 import type { ClusterManager } from "./manager.ts";
-import type { ManagedNode, NodeAddress } from "./node.ts";
+import type { ManagedNode } from "./node.ts";
 
 const NO_ADDRESS =
   "[ERR] Invalid arguments: you need to pass either a valid address (ie. 120.0.0.1:7000) or " +
   "space separated IP and port (ie. 120.0.0.1 7000)\n";
 
 /** Reads `host:port`, also with `@busport` after it. An IPv6 address may be in brackets. */
-export function parseAddress(text: string): NodeAddress | undefined {
+export function parseAddress(text: string): Address | undefined {
   const [, name = "", port] = /^(.+):(\d+)(?:@\d+)?$/.exec(text) ?? [];
-  const host = name.replace(/^\[(.*)\]$/, "$1");
+  const host = withoutBrackets(name);
   return host === "" || Number(port) === 0 ? undefined : { host, port: Number(port) };
 }
 
 /** Reads one argument `host:port`, or two arguments. Ends the program if they are no address. */
-export function addressIn(manager: ClusterManager, args: readonly string[]): NodeAddress {
+export function addressIn(manager: ClusterManager, args: readonly string[]): Address {
   const text = args.length > 1 ? `${args[0]}:${args[1]}` : (args[0] ?? "");
   return parseAddress(text) ?? manager.fail(NO_ADDRESS);
 }

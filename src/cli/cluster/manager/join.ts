@@ -1,6 +1,7 @@
 /** Waits for the nodes of a cluster. Each wait has an end. */
 
 import { poll } from "../../../remote/poll.ts";
+import { infoText } from "../../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes, slotSignature } from "../../../resp/node-lines.ts";
 import { meet } from "./addresses.ts";
 import type { ClusterManager } from "./manager.ts";
@@ -88,7 +89,7 @@ function knowledge(views: Views): number {
 export function untilServed(tool: ClusterTool, withinMs: number): Promise<boolean> {
   return poll(async () => {
     const infos = await askAll(tool, "INFO");
-    return infos.every((info) => info === undefined || info.includes("cluster_state:ok"));
+    return infos.every((info) => info === undefined || infoText(info, "cluster_state") === "ok");
   }, withinMs);
 }
 

@@ -1,5 +1,6 @@
 /** What all commands of the cluster manager use: the nodes of the cluster, calls to them, messages and questions. */
 
+import type { Address } from "../../../base/address.ts";
 import { messageOf } from "../../../base/attempt.ts";
 import { encodeCommand } from "../../../resp/command.ts";
 import { infoNumber } from "../../../resp/info-fields.ts";
@@ -11,7 +12,7 @@ import { Exit } from "../../client/exit.ts";
 import type { ClusterOptions, Options } from "../../client/options.ts";
 import type { Output } from "../../client/output.ts";
 import { PipedLines } from "../../client/piped-lines.ts";
-import { ManagedNode, type NodeAddress, whyNoCluster } from "./node.ts";
+import { ManagedNode, whyNoCluster } from "./node.ts";
 import { type Progress, ProgressBar } from "./progress-bar.ts";
 import type { ProgressLines } from "./progress-lines.ts";
 import type { ClusterTool, Level } from "./tool.ts";
@@ -252,7 +253,7 @@ export class ClusterManager implements ClusterTool {
    * Finds all nodes of the cluster to which this address belongs. Ends the program if that fails. Other nodes that are
    * silent for `withinMs` count as unreachable.
    */
-  async load({ host, port }: NodeAddress, withinMs = VIEW_WITHIN_MS): Promise<void> {
+  async load({ host, port }: Address, withinMs = VIEW_WITHIN_MS): Promise<void> {
     const first = new ManagedNode(host, port);
     const lines = await this.loadNode(first);
     if (lines === undefined) throw new Exit(1);

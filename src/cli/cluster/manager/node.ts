@@ -5,11 +5,6 @@ import type { KeeperState } from "../../../resp/keeper-info.ts";
 import { type NodeLine, rangesText, type SlotRange } from "../../../resp/node-lines.ts";
 import type { ServerConnection } from "../../client/connection.ts";
 
-export interface NodeAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
 export class ManagedNode {
   connection: ServerConnection | undefined;
   /** True if the connection has ended during the command. */

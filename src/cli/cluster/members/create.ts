@@ -1,5 +1,5 @@
 /** `create`: makes a cluster of empty nodes. */
-import { infoNumber } from "../../../resp/info-fields.ts";
+import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import { checkCluster, checkFailover } from "../check/check.ts";
 import { meetCommand, parseAddress } from "../manager/addresses.ts";
 import { untilProtected, untilServed } from "../manager/join.ts";
@@ -64,7 +64,7 @@ export async function isEmpty(manager: ClusterManager, node: ManagedNode): Promi
   const cluster = await manager.tryCall(node, "CLUSTER", "INFO");
   if (cluster === undefined) return false;
   const knownNodes = infoNumber(cluster.text, "cluster_known_nodes");
-  if (!/^db\d+:/m.test(info?.text ?? "") && knownNodes === 1) return true;
+  if (infoDatabases(info?.text ?? "").length === 0 && knownNodes === 1) return true;
   return manager.refuse(
     `[ERR] Node ${node.address} is not empty. Either the node already knows other nodes (check with ` +
       "CLUSTER NODES) or contains some key in database 0.\n",

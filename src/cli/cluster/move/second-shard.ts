@@ -1,4 +1,5 @@
 /** The warning before a second primary gets slots, which takes much from the clients of plain ports. */
+import { infoNumber } from "../../../resp/info-fields.ts";
 import type { ClusterManager } from "../manager/manager.ts";
 import type { ManagedNode } from "../manager/node.ts";
 
@@ -36,5 +37,6 @@ export async function warnOfSecondShard(
 
 async function hasPlainPort(manager: ClusterManager, node: ManagedNode): Promise<boolean> {
   const reply = await manager.tryCall(node, "INFO", "cluster");
-  return /^cluster_plain_(?:tls_)?port:[1-9]/m.test(reply?.text ?? "");
+  const fields = ["cluster_plain_port", "cluster_plain_tls_port"];
+  return fields.some((field) => (infoNumber(reply?.text ?? "", field) ?? 0) > 0);
 }
