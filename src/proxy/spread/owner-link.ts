@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
 import { concat, latin1Part } from "../../base/bytes.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
@@ -48,6 +49,9 @@ const asking = encodeCommand(["ASKING"]);
 /**
  * A connection to one owner, as one user. It copies commands to the owner and replies back, and finds only where the
  * replies end. No command is sent before the login has succeeded: it would run as the user `default`.
+ *
+ * The owner answers in order, so each reply belongs to the oldest entry. A reply that fits none ends the link: all later
+ * ones could go to the wrong clients.
  */
 export class OwnerLink {
   /** Why the link has ended. */
@@ -145,6 +149,7 @@ export class OwnerLink {
     this.socket.close();
     const callers = new Set<Caller>();
     for (let entry = this.first; entry !== undefined; entry = entry.next) {
+      // Before the login has succeeded, no command has left.
       entry.caller.onLost(entry.call, this, this.isReady);
       callers.add(entry.caller);
     }
@@ -153,6 +158,7 @@ export class OwnerLink {
   }
 
   private write(entry: Entry): void {
+    assert(this.isReady, "no command is sent before the login");
     const { call } = entry;
     const { unsent } = this;
     if (call.scripts !== undefined) entry.prefixReplies += this.loadScripts(call);
@@ -236,8 +242,8 @@ export class OwnerLink {
       this.onGreeting(error);
       return;
     }
-    const entry = this.first as Entry;
-    const { leadingError } = this;
+    const { first: entry, leadingError } = this;
+    assert(entry !== undefined, "an unexpected reply has ended the link");
     if (!this.isLast(entry, error)) return;
     const { call, caller } = entry;
     if (error !== "") {

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import {
   forwardedBacklogBytesMax,
   forwardedBatchBytes,
@@ -33,6 +34,12 @@ export interface PipelineClient {
  *
  * When one is refused, no more are sent until all others are back. Then those that have not run are sent again, one at
  * a time. So none overtakes another on the same key, and no write runs twice.
+ *
+ * The rules:
+ * - Only the first open call gives its reply to the client (`shift`).
+ * - A call is on one link at most, which reports its fate once (`send`, `takeBack`).
+ * - A write is sent again only if it has surely not run: it was refused, or never left. If that is unknown, no reply
+ *   would be true, so the client is closed after the earlier replies (`abandon`).
  */
 export class Pipeline implements Caller {
   /** Bytes of replies that wait for earlier ones. */
@@ -91,6 +98,7 @@ export class Pipeline implements Caller {
     this.append(call);
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
+    // Only one link keeps the order. After a change of the ways, this call could overtake those on the old link.
     if (link !== undefined && (this.sentCount === 0 || version === this.version)) {
       this.version = version;
       this.send(call, link);
@@ -131,11 +139,17 @@ export class Pipeline implements Caller {
   }
 
   private send(call: Call, link: OwnerLink): void {
+    assert(call.state === CallState.Waiting, "only a call that has not run is sent");
     if (this.lastLink !== undefined && this.lastLink !== link) this.isOnOneLink = false;
     this.lastLink = link;
     call.state = CallState.Sent;
     this.sentCount++;
     link.send(call, this);
+  }
+
+  private takeBack(call: Call): void {
+    assert(call.state === CallState.Sent && this.sentCount > 0, "a link reports each call once");
+    this.sentCount--;
   }
 
   // What the links report.
@@ -155,10 +169,11 @@ export class Pipeline implements Caller {
   }
 
   onSkipped(call: Call, bytes: number): void {
-    this.sentCount--;
+    this.takeBack(call);
     this.fitWindow(bytes);
     const { replyBytesMax = this.client.replyBytesMax } = call;
     call.isTooLong = bytes > replyBytesMax;
+    // It has run, and its reply is gone. Only a read can get it again.
     if (call.writes) this.abandon(call);
     else if (call.isTooLong) this.answer(call, tooLong(replyBytesMax));
     else if (call.slot < 0) this.abandon(call);
@@ -171,7 +186,7 @@ export class Pipeline implements Caller {
       this.onSkipped(call, length);
       return;
     }
-    this.sentCount--;
+    this.takeBack(call);
     this.fitWindow(length);
     if (call.writes) this.links.noteWrite(link);
     if (call !== this.calls[this.head] || call.collect !== undefined) {
@@ -184,7 +199,7 @@ export class Pipeline implements Caller {
   }
 
   onRefused(call: Call, link: OwnerLink, text: string): void {
-    this.sentCount--;
+    this.takeBack(call);
     const refusal = refusalIn(text);
     if (call.slot < 0 || refusal === undefined) {
       this.fail(call, text);
@@ -201,9 +216,10 @@ export class Pipeline implements Caller {
   }
 
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
-    this.sentCount--;
+    this.takeBack(call);
     call.redirect = undefined;
     if (wasSent && call.renew === undefined) call.losses++;
+    // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
     else if (link.denial !== undefined) {
       const address = this.shards.addressOf(link.ownerId);
@@ -253,6 +269,7 @@ export class Pipeline implements Caller {
   }
 
   private shift(call: Call): void {
+    assert(call === this.calls[this.head], "replies leave in the order of the commands");
     this.requestBytes -= call.end - call.start;
     if (call === this.lastWrite) this.lastWrite = undefined;
     if (++this.head < this.calls.length && this.head < forwardedCallsFirst) return;
@@ -285,7 +302,9 @@ export class Pipeline implements Caller {
     if (this.sentCount === 0) this.node.system.soon(() => this.settle());
   }
 
+  /** Sends the first open call again. The next one follows when this is back. */
   private recover(): void {
+    assert(this.sentCount === 0, "who has overtaken whom is known only when all calls are back");
     if (!this.isChecked) {
       this.isChecked = true;
       this.heldBytes -= undoOvertaking(this.calls.slice(this.head));

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
@@ -54,6 +55,7 @@ export class ExitLane extends Lane implements ClientLink {
 
   /** Ends a client before its first command. */
   refuse(error: string): void {
+    // The window is still whole, so this short reply needs no check of the credit.
     const reply = latin1(`-${error}\r\n`);
     this.wire.sendPayload(FrameType.Data, this.id, reply, 0, reply.length);
     this.close(FrameType.End);
@@ -178,6 +180,7 @@ export class ExitLane extends Lane implements ClientLink {
 
   private close(frame: FrameType.End | FrameType.Gone): void {
     if (this.isClosed) return;
+    assert(frame === FrameType.Gone || this.pendingBytes === 0, "End follows the last reply");
     this.isClosed = true;
     this.isGone = true;
     this.dropPending();

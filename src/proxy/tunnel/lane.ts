@@ -19,6 +19,9 @@ const creditBytesMin = windowBytes / 4;
 /**
  * One client at one end of a tunnel, with its flow control. It sends only as many bytes as the other end has given credit
  * for. So each end can always read the shared connection, and a slow client holds up no other.
+ *
+ * In each direction, the sender's credit, the bytes and credit that are on their way, and the receiver's `owedBytes` add up
+ * to `windowBytes`. A peer that breaks this rule ends the tunnel, not the process.
  */
 export abstract class Lane implements ByteWriter {
   protected readonly unsent = new SendQueue();
@@ -55,7 +58,7 @@ export abstract class Lane implements ByteWriter {
     return this.credit <= windowBytes;
   }
 
-  /** Called when the received bytes have been passed on. */
+  /** Called when the received bytes have been passed on. Earlier credit would let a slow client fill our memory. */
   protected giveCredit(): void {
     if (this.owedBytes < creditBytesMin) return;
     this.wire.send(FrameType.Credit, this.id, this.owedBytes);
@@ -64,6 +67,7 @@ export abstract class Lane implements ByteWriter {
 
   /** Sends the bytes, or keeps a copy of those that must wait. */
   protected put(bytes: Uint8Array, offset: number, length: number): void {
+    // New bytes must not overtake those that wait.
     const taken = this.unsent.bytes === 0 ? this.write(bytes, offset, length) : 0;
     if (taken === length) return;
     this.unsent.addCopy(bytes, offset + taken, length - taken);
@@ -74,6 +78,7 @@ export abstract class Lane implements ByteWriter {
   sendWaiting(): void {
     if (this.unsent.bytes === 0) return;
     this.unsent.flush(this);
+    // A lane without credit leaves the queue. `takeCredit` brings it back.
     if (this.unsent.bytes > 0 && this.credit > 0) this.wire.enqueue(this);
     this.onUnsentChanged();
   }

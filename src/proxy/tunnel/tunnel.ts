@@ -73,6 +73,7 @@ export class Tunnel extends Wire<EntryLane> {
 
   /** Must be called only after `onReady`. A client that is refused gets an error, and is closed. */
   open(link: ClientLink, login?: Login): EntryLane {
+    // IDs go round, so that late frames for a closed lane do not reach a new client.
     do this.lastId = (this.lastId % idMax) + 1;
     while (this.lanes.has(this.lastId));
     const lane = new EntryLane(this.lastId, this, link);

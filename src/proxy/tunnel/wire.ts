@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import {
   tunnelAheadBytesMax,
   tunnelPingsMax,
@@ -5,7 +6,7 @@ import {
   tunnelUnsentBytesMax,
 } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { FrameReader, FrameType, FrameWriter, noId } from "./frames.ts";
+import { FrameReader, FrameType, FrameWriter, noId, payloadBytesMax } from "./frames.ts";
 import type { Lane, LaneWire } from "./lane.ts";
 
 /** What both ends of a tunnel do alike: they send the frames of a turn together, read frames, and watch the other end. */
@@ -107,6 +108,7 @@ export abstract class Wire<L extends Lane> implements LaneWire {
   }
 
   sendPayload(type: FrameType, id: number, from: Uint8Array, offset: number, length: number): void {
+    assert(length <= payloadBytesMax, "a longer frame would end the tunnel for all its clients");
     if (this.isClosed) return;
     this.writer.addPayload(type, id, from, offset, length);
     this.schedule();
@@ -161,6 +163,7 @@ export abstract class Wire<L extends Lane> implements LaneWire {
   /** Returns the reason if the frame is invalid. */
   private onFrame(): string | undefined {
     const { type, id, value, bytes, offset } = this.reader;
+    // Frames for a lane that this end has removed may still be on their way. They are ignored.
     const lane = this.lanes.get(id);
     switch (type) {
       case FrameType.Data:
