@@ -7,7 +7,7 @@ import type { Front, SpreadCounts, Way } from "../node/front.ts";
 import { FrontClient, noPrimary } from "./front-client.ts";
 import type { Layout, Route } from "./layout.ts";
 import { DirectClient, dismissDirectClients } from "./local-client.ts";
-import { type OpenTunnel, type RemoteWay, TunnelKeeper } from "./tunnel-keeper.ts";
+import { type OpenTunnel, type RemoteWay, TunnelDialer } from "./tunnel-dialer.ts";
 
 /** The ways to other nodes. Each is created when the first client needs it. */
 export interface RemoteWays {
@@ -26,7 +26,7 @@ export class PlainFront implements Front {
   private tunnelledCount = 0;
   /** Undefined until it is first needed. */
   private route: Route | undefined;
-  private keeper: TunnelKeeper | undefined;
+  private dialer: TunnelDialer | undefined;
   private spread: ReturnType<NonNullable<RemoteWays["openSpread"]>> | undefined;
   private isAdmissionDue = false;
   private loggedWay = "";
@@ -106,10 +106,10 @@ export class PlainFront implements Front {
     const before = this.route;
     const route = this.layout?.route() ?? alone;
     this.route = route;
-    const { keeper } = this;
-    if (keeper !== undefined && (route.way !== "tunnel" || !isSameOwner(route, keeper))) {
-      this.keeper = undefined;
-      keeper.close();
+    const { dialer } = this;
+    if (dialer !== undefined && (route.way !== "tunnel" || !isSameOwner(route, dialer))) {
+      this.dialer = undefined;
+      dialer.close();
     }
     if (before?.way === "direct" && route.way !== "direct") dismissDirectClients(this.node);
     return route;
@@ -117,15 +117,15 @@ export class PlainFront implements Front {
 
   /** Corrects the route by what the primary has answered. */
   private shown(route: Route): Route {
-    const outcome = this.keeper?.outcome;
-    if (outcome === "unsupported") return { way: "spread", reason: this.keeper?.reason ?? "" };
+    const outcome = this.dialer?.outcome;
+    if (outcome === "unsupported") return { way: "spread", reason: this.dialer?.reason ?? "" };
     if (outcome !== "lost") return route;
     return { way: "waiting", reason: "the primary cannot be reached, or does not serve clients" };
   }
 
   private admit(client: FrontClient): "served" | "waits" | "failed" {
     const route = this.follow();
-    const tunnel = route.way === "tunnel" ? this.keeperOf(route)?.demand() : undefined;
+    const tunnel = route.way === "tunnel" ? this.dialerOf(route)?.demand() : undefined;
     const way = tunnel === "unsupported" ? "spread" : route.way;
     if (way === "spread") this.spread ??= this.ways.openSpread?.();
     const remote = way === "spread" ? this.spread : typeof tunnel === "object" ? tunnel : undefined;
@@ -139,12 +139,12 @@ export class PlainFront implements Front {
     return "served";
   }
 
-  private keeperOf({ owner }: Route & { way: "tunnel" }): TunnelKeeper | undefined {
+  private dialerOf({ owner }: Route & { way: "tunnel" }): TunnelDialer | undefined {
     const { openTunnel } = this.ways;
     if (openTunnel === undefined) return undefined;
     const onOutcome = (): void => this.admitSoon();
-    this.keeper ??= new TunnelKeeper(owner, { clock: this.node.clock, openTunnel, onOutcome });
-    return this.keeper;
+    this.dialer ??= new TunnelDialer(owner, { clock: this.node.clock, openTunnel, onOutcome });
+    return this.dialer;
   }
 
   // Waiting.
@@ -163,7 +163,7 @@ export class PlainFront implements Front {
     for (const client of this.waiting) {
       const admission = client.isRefused ? undefined : this.admit(client);
       if (admission === "waits") return;
-      if (admission === "failed") client.refuse(noSession);
+      if (admission === "failed") client.refuse(cannotOpen);
     }
   }
 
@@ -206,13 +206,13 @@ export class PlainFront implements Front {
 
 const alone: Route = { way: "direct" };
 const sweepEveryMs = 1000;
-export const noSession: Uint8Array = latin1(
+export const cannotOpen: Uint8Array = latin1(
   "-ERR cannot open a session: memory is short, or the user is disabled\r\n",
 );
 
 function isSameOwner(
   { owner }: Route & { way: "tunnel" },
-  { owner: other }: TunnelKeeper,
+  { owner: other }: TunnelDialer,
 ): boolean {
   return owner.id === other.id && owner.host === other.host && owner.port === other.port;
 }

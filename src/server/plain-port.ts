@@ -6,7 +6,7 @@ import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 import { clusterOptions } from "../node/cluster/options.ts";
 import type { Node } from "../node/node.ts";
-import { noSession } from "../proxy/front.ts";
+import { cannotOpen } from "../proxy/front.ts";
 import { certificateUser, nodeClients, type OtherConnections } from "./node-clients.ts";
 import type { ServerProcess } from "./server-process.ts";
 
@@ -104,7 +104,7 @@ export class PlainPort {
     const { link } = visitor;
     visitor.client = this.node.plain.open(link, login);
     if (visitor.client !== undefined) return;
-    link.send(noSession, 0, noSession.length);
+    link.send(cannotOpen, 0, cannotOpen.length);
     link.closeAfterSending();
   }
 

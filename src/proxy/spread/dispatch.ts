@@ -16,7 +16,7 @@ import { span, spansByArguments } from "./spanning.ts";
 import { type Joining, needsSplit, split } from "./split.ts";
 import { runsAtHome, Transaction } from "./transaction.ts";
 
-/** The session, as its commands see it. */
+/** The client, as its commands see it. */
 export interface Turns extends Joining {
   readonly feeds: Feeds;
   /** Sends these calls before the next command. */

@@ -70,7 +70,7 @@ export class Home {
 
   receive(bytes: Uint8Array): void {
     this.hasRun = true;
-    // The session has counted them.
+    // `SpreadClient` has counted them.
     this.client.inputBytes -= bytes.length;
     this.node.execution.receive(this.client, bytes);
   }

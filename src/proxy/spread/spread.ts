@@ -11,13 +11,13 @@ import type { Connect } from "../../resp/link.ts";
 import { Links } from "./links.ts";
 import type { OwnerSocket } from "./owner-link.ts";
 import { Rules } from "./rules.ts";
-import { Session, type SessionParts } from "./session.ts";
 import { type ShardQueries, Shards } from "./shards.ts";
+import { type SharedParts, SpreadClient } from "./spread-client.ts";
 
 const sweepEveryMs = 500;
 
 export class Spread {
-  private readonly parts: SessionParts;
+  private readonly parts: SharedParts;
   private sweptMs = 0;
 
   constructor(node: BareNode, queries: ShardQueries, connect: Connect<OwnerSocket>) {
@@ -29,7 +29,7 @@ export class Spread {
       links: new Links(node, shards, connect),
       rules: new Rules(node.commands),
       counts: { forwarded: 0, unknownFates: 0 },
-      sessions: new Set(),
+      clients: new Set(),
       listeners: new Set(),
     };
   }
@@ -40,17 +40,17 @@ export class Spread {
 
   /** Returns undefined if there is no memory for the client, or its user is gone. */
   open(link: ClientLink, login?: Login): PlainClient | undefined {
-    return Session.open(this.parts, link, login);
+    return SpreadClient.open(this.parts, link, login);
   }
 
   cron(nowMs: number): void {
-    const { shards, links, sessions, listeners } = this.parts;
+    const { shards, links, clients, listeners } = this.parts;
     shards.noteOutages(nowMs);
     links.cron(nowMs);
     const all = listeners.size > 0 ? shards.all() : [];
-    for (const session of listeners) session.followFeeds(all);
+    for (const client of listeners) client.followFeeds(all);
     if (nowMs - this.sweptMs < sweepEveryMs) return;
     this.sweptMs = nowMs;
-    for (const session of sessions) session.noteWaiting();
+    for (const client of clients) client.noteWaiting();
   }
 }

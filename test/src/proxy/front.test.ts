@@ -9,7 +9,7 @@ import {
 import type { ClientLink } from "../../../src/node/clients/client.ts";
 import type { PlainClient } from "../../../src/node/clients/plain-client.ts";
 import type { Route } from "../../../src/proxy/layout.ts";
-import type { OpenTunnel } from "../../../src/proxy/tunnel-keeper.ts";
+import type { OpenTunnel } from "../../../src/proxy/tunnel-dialer.ts";
 import { FrontRig } from "../../support/plain-front.ts";
 
 const down: Route = { way: "waiting", reason: "the cluster is down" };

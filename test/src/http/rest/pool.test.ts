@@ -1,7 +1,7 @@
 /** Requests as clients: reuse, limits, and ends without a reply. */
 import { expect, test } from "bun:test";
 import { restReplyBytesMax, restWaitSecondsMax } from "../../../../src/base/limits.ts";
-import { noSession } from "../../../../src/proxy/front.ts";
+import { cannotOpen } from "../../../../src/proxy/front.ts";
 import { basic, nextTurn, RestNode } from "./support.ts";
 
 /** Starts requests that wait until CLIENT UNPAUSE. */
@@ -94,7 +94,7 @@ test("a request that the front does not serve gets 503: nothing has run", async 
   const rest = new RestNode();
   rest.node.plain.open = (link) => {
     const refuse = () => {
-      link.send(noSession, 0, noSession.length);
+      link.send(cannotOpen, 0, cannotOpen.length);
       link.closeAfterSending();
     };
     return { receive: refuse, onDrained() {}, onPeerDone() {}, close() {} };

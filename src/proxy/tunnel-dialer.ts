@@ -15,7 +15,7 @@ export type OpenTunnel = (
 ) => RemoteWay & { close(): void };
 
 /** The tunnel to one primary: opens it when a client needs it, and again after a failure. */
-export class TunnelKeeper {
+export class TunnelDialer {
   /** What the last attempt has shown. */
   outcome: "none" | "ready" | "unsupported" | "lost" = "none";
   /** Why it has failed. */
@@ -54,7 +54,7 @@ export class TunnelKeeper {
     const { clock, openTunnel, onOutcome } = this.modules;
     const attempt = ++this.attempt;
     const report =
-      (outcome: TunnelKeeper["outcome"], pauseMs: number) =>
+      (outcome: TunnelDialer["outcome"], pauseMs: number) =>
       (reason = ""): void => {
         if (attempt !== this.attempt) return;
         this.outcome = outcome;

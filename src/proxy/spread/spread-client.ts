@@ -20,17 +20,17 @@ import { Pipeline, type PipelineClient } from "./pipeline.ts";
 import { RequestReader } from "./request.ts";
 import type { Shard } from "./shards.ts";
 
-export interface SessionParts extends SpreadParts {
+export interface SharedParts extends SpreadParts {
   readonly connect: Connect;
-  /** All sessions, and those of them that have subscriptions on other nodes. */
-  readonly sessions: Set<Session>;
-  readonly listeners: Set<Session>;
+  /** All clients, and those of them that have subscriptions on other nodes. */
+  readonly clients: Set<SpreadClient>;
+  readonly listeners: Set<SpreadClient>;
 }
 
 const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
 
 /** A plain client of a cluster with several shards: decides when its next command starts, and when it is read. */
-export class Session implements PlainClient, PipelineClient, Turns {
+export class SpreadClient implements PlainClient, PipelineClient, Turns {
   replyBytesMax = 0;
   joinedBytes = 0;
   private readonly reader = new RequestReader();
@@ -56,20 +56,20 @@ export class Session implements PlainClient, PipelineClient, Turns {
   private countedBytes = 0;
 
   /** Returns undefined if there is no memory for the client, or its user is gone. */
-  static open(shared: SessionParts, link: ClientLink, login?: Login): Session | undefined {
-    let session: Session | undefined;
+  static open(shared: SharedParts, link: ClientLink, login?: Login): SpreadClient | undefined {
+    let opened: SpreadClient | undefined;
     const out = new Output(link, {
-      heldBytes: () => session?.heldBytes ?? 0,
-      onEnd: () => session?.end(),
+      heldBytes: () => opened?.heldBytes ?? 0,
+      onEnd: () => opened?.end(),
     });
     const client = openLocal(shared.node, out, "one slot", login);
     if (client === undefined) return undefined;
-    session = new Session(shared, link, out, new Home(shared.node, client, login));
-    return session;
+    opened = new SpreadClient(shared, link, out, new Home(shared.node, client, login));
+    return opened;
   }
 
   private constructor(
-    private readonly shared: SessionParts,
+    private readonly shared: SharedParts,
     private readonly link: ClientLink,
     private readonly out: Output,
     home: Home,
@@ -80,7 +80,7 @@ export class Session implements PlainClient, PipelineClient, Turns {
     this.asker = new Asker(shared, home.client, this.links, this.pipeline);
     this.dispatch = new Dispatch(this.asker, home, this.pipeline, this);
     home.client.onCaughtUp = () => this.proceed();
-    shared.sessions.add(this);
+    shared.clients.add(this);
   }
 
   // Events of the connection.
@@ -121,7 +121,7 @@ export class Session implements PlainClient, PipelineClient, Turns {
     this.pipeline.close();
     this.links.close();
     this.ownFeeds?.close();
-    this.shared.sessions.delete(this);
+    this.shared.clients.delete(this);
     this.shared.listeners.delete(this);
     this.shared.node.clients.memory.add(-this.countedBytes);
   }
