@@ -5,7 +5,10 @@ import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { Prng } from "../../../../src/base/prng.ts";
 import type { Client, ClientLink } from "../../../../src/node/clients/client.ts";
 import type { Login } from "../../../../src/node/clients/plain-client.ts";
+import { addHandlers } from "../../../../src/node/commands/host-call.ts";
+import { replicationHandlers } from "../../../../src/node/commands/replication.ts";
 import type { Node } from "../../../../src/node/node.ts";
+import { proxyOptions } from "../../../../src/proxy/commands.ts";
 import { Tunnel } from "../../../../src/proxy/tunnel/tunnel.ts";
 import type { SocketEvents } from "../../../../src/resp/link.ts";
 import { type LinkedClient, linkClient, wholeNode } from "../../../support/bare-node.ts";
@@ -88,6 +91,9 @@ export class Pair {
     this.admin = linkClient(this.primary);
     for (const line of setUp) this.admin.say(line);
     this.primary.configuration.overwrite("cluster-enabled", true);
+    // Only a node of a cluster is assembled with the proxy's options.
+    const options = proxyOptions(this.primary.plain);
+    addHandlers(this.primary, [replicationHandlers(this.primary.replication, options)]);
     this.primary.engine.setSetting(Setting.ClusterDatabases, 16);
     entry.configuration.overwrite("masteruser", credentials?.[0] ?? "");
     entry.configuration.overwrite("masterauth", credentials?.[1] ?? "");
