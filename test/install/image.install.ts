@@ -30,7 +30,7 @@ const ownersOf = (paths: string): Promise<string> =>
 async function expectServesAs(server: Served, id: number): Promise<void> {
   const status = await system.sh(`cat /proc/${server.pid}/status`);
   const replies = await system.sh("redis-cli set new 1; redis-cli save");
-  expect((await server.stop()).code).toBe(0);
+  expect(await server.stop()).toMatchObject({ code: 0 });
   expect(status).toContain(`Uid:${`\t${id}`.repeat(4)}\nGid:${`\t${id}`.repeat(4)}\n`);
   expect(status).toMatch(/^Groups:\s*$/m);
   expect(status).toMatch(/^CapPrm:\s0+$/m);
@@ -89,7 +89,7 @@ describeWith(
       );
       await server.stop();
       expect(replies).toEqual({ code: 0, output: "PONG\nPONG\nPONG\n", errors: "" });
-      expect((await system.run("redis-cli ping")).code).toBe(1);
+      expect(await system.run("redis-cli ping")).toMatchObject({ code: 1 });
     });
 
     const [redis, atoll] = ["/usr/bin/redis-server", "/usr/local/lib/atoll/atoll server"];
@@ -136,7 +136,7 @@ describeWith(
       const sentinel = await container(command);
       const facts = await system.sh(`awk '/^Uid/ { print $2 }' /proc/${sentinel.pid}/status
         redis-cli -p 26379 sentinel flushconfig; grep -c '^sentinel myid' /tmp/s.conf`);
-      expect((await sentinel.stop()).code).toBe(0);
+      expect(await sentinel.stop()).toMatchObject({ code: 0 });
       await system.sh(`umount ${directory}/s.conf`);
       expect(facts).toBe(`${id}\nOK\n1`);
     });
@@ -181,7 +181,7 @@ describeWith(
     test("without capabilities it names the user to start as", async () => {
       const noCapabilities = "setpriv --bounding-set -all --inh-caps -all";
       const run = await system.run(`${noCapabilities} ${entryPoint} server`);
-      expect(run.code).toBe(1);
+      expect(run).toMatchObject({ code: 1 });
       expect(run.errors).toContain("--user 65532:65532");
       await expectServesAs(
         await container("server", `${asUser(65532)} --bounding-set -all`),

@@ -66,7 +66,7 @@ describe("from the file of npm pack", () => {
         up.kill("SIGTERM");
         await up.exited;
       }
-      expect((await runProgram([atoll, "ping", "-p", port])).code).toBe(1);
+      expect(await runProgram([atoll, "ping", "-p", port])).toMatchObject({ code: 1 });
       expect(existsSync(join(cwd, "atoll-data", port, "dump.rdb"))).toBe(true);
       expect(await files()).toBe(before);
     },

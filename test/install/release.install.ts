@@ -195,7 +195,7 @@ function lifeOfPackage(): void {
     const run = await system.run(
       "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service",
     );
-    expect(run.code).toBe(0);
+    expect(run).toMatchObject({ code: 0 });
     expect(run.errors).not.toContain("atoll");
   });
 
@@ -209,7 +209,7 @@ function lifeOfPackage(): void {
     expect(
       await system.sh("atoll cli -p 7000 config rewrite; grep -l ^maxmemory /etc/atoll/*"),
     ).toBe("OK\n/etc/atoll/atoll.conf");
-    for (const server of servers) expect((await server.stop()).code).toBe(0);
+    for (const server of servers) expect(await server.stop()).toMatchObject({ code: 0 });
   });
 
   test("the sentinel's unit listens only locally, and writes its ID into its file", async () => {
@@ -219,7 +219,7 @@ function lifeOfPackage(): void {
       "/etc/atoll/sentinel.conf",
     );
     const { code, output } = await sentinel.stop();
-    expect(code).toBe(0);
+    expect(code, output).toBe(0);
     expect(output).not.toContain("other machines can reach");
   });
 
@@ -268,7 +268,7 @@ function lifeOfPackage(): void {
       `mkdir -p /run/atoll/main; cd /run/atoll; echo "$1" > all.conf; exec atoll ${subcommand} all.conf`,
       lines.join("\n"),
     );
-    expect((await server.stop()).code).toBe(0);
+    expect(await server.stop()).toMatchObject({ code: 0 });
   });
 
   test(

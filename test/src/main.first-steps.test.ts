@@ -138,7 +138,7 @@ test("atoll up prints few lines and commands that work, and status says why a no
     expect(suggested("Dashboard")).toStartWith("http://127.0.0.1:");
     expect(shell(`echo secret | ${suggested("Connect with")} set key value`).text).toBe("OK\n");
     const status = suggested("Show the nodes");
-    expect(shell(status, env).code).toBe(0);
+    expect(shell(status, env)).toMatchObject({ code: 0 });
     expect(shell(status).text).toContain("needs a password; set REDISCLI_AUTH");
     expect(shell(status, { VALKEYCLI_AUTH: "wrong" }).text).toContain("refuses the password");
     const pid = Number(
@@ -149,7 +149,7 @@ test("atoll up prints few lines and commands that work, and status says why a no
     process.kill(pid, "SIGCONT");
     expect(frozen).toContain(`process ${pid} is suspended; kill -CONT ${pid} lets it continue\n`);
   } finally {
-    expect(shell(`"$0" down ${place}`).code).toBe(0);
+    expect(shell(`"$0" down ${place}`)).toMatchObject({ code: 0 });
   }
 }, 60_000);
 

@@ -121,7 +121,7 @@ test.each([
   mkdirSync(path("folder/a.manifest"), { recursive: true });
   const { code, text } = run(["server", ...words.split(" "), "--port", String(freePort())]);
   expect(text).toMatch(/folder.*(?:Is a directory|Not a regular file)/);
-  expect(code).toBe(1);
+  expect(code, text).toBe(1);
 });
 
 test("a directory as standard input stops the start", () => {
@@ -129,7 +129,7 @@ test("a directory as standard input stops the start", () => {
   const { code, text } = run(["server", "-", "--port", String(freePort())], folder);
   closeSync(folder);
   expect(text).toContain("Is a directory");
-  expect(code).toBe(1);
+  expect(code, text).toBe(1);
 });
 
 test("warnings also go to standard error if there is a log file, whose name may be the mistake", () => {

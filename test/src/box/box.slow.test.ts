@@ -142,7 +142,7 @@ describe("the life of a site", () => {
     expect(await site.up(2)).toMatchObject({ code: 0, output: expect.stringContaining("of 3") });
     await site.up(0);
     await site.untilStatus(0, `2 of 3 boxes; 127.0.0.1:${site.port(1)} refuses the connection`);
-    expect((await site.ask(0, "status")).code).toBe(1);
+    expect(await site.ask(0, "status")).toMatchObject({ code: 1 });
     expect(readdirSync(site.path("box0")).filter((name) => /^\d|json/.test(name))).toEqual([]);
     expect((await site.up(0)).errors).toContain("is running the box in box0");
   });
@@ -158,7 +158,7 @@ describe("the life of a site", () => {
   });
 
   step("the cluster serves, and the log says how to connect without a secret", async () => {
-    expect((await site.ask(0, "status")).code).toBe(0);
+    expect(await site.ask(0, "status")).toMatchObject({ code: 0 });
     await site.cli(0, ...keys.map((key) => `SET ${key} ${key}`));
     await site.expectKeys();
     expect(await site.cli(0, "INFO cluster")).toContain("cluster_keeper_state:healthy");
@@ -175,10 +175,10 @@ describe("the life of a site", () => {
       const { code, output } = await site.ask(1, "status");
       expect([code, output]).toEqual([1, expect.stringMatching(/replica of.*This starts it: /s)]);
       renameSync(site.path("box1"), site.path("moved"));
-      expect((await site.up(1, "--dir", "moved")).code).toBe(0);
+      expect(await site.up(1, "--dir", "moved")).toMatchObject({ code: 0 });
       await site.healthy(0);
       expect(nodes.map(isRunning)).toEqual([true, true]);
-      expect((await site.run("down", "--dir", "moved")).code).toBe(0);
+      expect(await site.run("down", "--dir", "moved")).toMatchObject({ code: 0 });
       expect(nodes.map(isRunning)).toEqual([false, false]);
       renameSync(site.path("moved"), site.path("box1"));
       const other = Bun.listen({

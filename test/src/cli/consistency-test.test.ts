@@ -27,7 +27,7 @@ test("reads and writes are counted, and so are lost writes", async () => {
     // The node of the command line leaves the cluster. The others continue without errors.
     const [first, second] = [cluster.member(0), cluster.member(1)];
     const drain = ["rebalance", second.address, "--cluster-weight", `${first.id}=0`];
-    expect((await runAtollClient(["--cluster", ...drain])).code).toBe(0);
+    expect(await runAtollClient(["--cluster", ...drain])).toMatchObject({ code: 0 });
     await runAtollClient(["--cluster", "del-node", second.address, first.id]);
     output = "";
     await seen(/^\d+ R \((\d+) err\).*\n\d+ R \(\1 err\)/m);

@@ -14,6 +14,6 @@ test.each([
   ["benchmrak", "benchmark"],
 ])("for the unknown subcommand %s, '%s' is suggested", async (word, meant) => {
   const { code, errors } = await runProgram([...atollCommand(), word]);
-  expect(code).toBe(1);
+  expect(code, errors).toBe(1);
   expect(errors).toEndWith(`Did you mean 'atoll ${meant}'?\n`);
 });

@@ -54,7 +54,7 @@ describe("a key with a password", () => {
       () => screen,
     );
     expect(screen).not.toContain("sam");
-    expect(await child.exited).toBe(0);
+    expect(await child.exited, screen).toBe(0);
   }, 60_000);
 
   test("is the first line of the input if there is no terminal", async () => {

@@ -43,14 +43,14 @@ describe("program names", () => {
   test("an empty path is read as an empty file", async () => {
     const { code, text } = await run(["server", "", "--bad", "1"]);
     expect(text).toContain("Reading the options\n>>> 'bad \"1\"'\nBad directive");
-    expect(code).toBe(1);
+    expect(code, text).toBe(1);
   });
 
   test("a link named redis-sentinel and --sentinel start a sentinel", async () => {
     const runs = [await run([], { argv0: "redis-sentinel" }), await run(["--sentinel"])];
     for (const { code, text } of runs) {
       expect(text).toContain("Sentinel needs config file on disk to save state.");
-      expect(code).toBe(1);
+      expect(code, text).toBe(1);
     }
   });
 
@@ -59,7 +59,7 @@ describe("program names", () => {
     expect(text).toStartWith(
       "atoll: unknown subcommand 'frobnicate'. Subcommands: server, sentinel, up,",
     );
-    expect(code).toBe(1);
+    expect(code, text).toBe(1);
     const file = await run(["missing.conf"]);
     expect(file.text).toContain(`can't open config file '${root}/missing.conf'`);
   });
@@ -68,13 +68,13 @@ describe("program names", () => {
 test("'redis-server' as the first argument starts the server, as in compose files for Redis's image", async () => {
   const { code, text } = await run(["redis-server", "--version"]);
   expect(text).toStartWith("Redis server v=");
-  expect(code).toBe(0);
+  expect(code, text).toBe(0);
 });
 
 test("a directive that needs a missing feature stops the start", async () => {
   const { code, text } = await run(["server", "--port", "0", "-"], { input: "loadmodule a.so\n" });
   expect(text).toContain("'loadmodule a.so'");
-  expect(code).toBe(1);
+  expect(code, text).toBe(1);
 });
 
 test("SIGALRM and SIGHUP do not end a server", async () => {

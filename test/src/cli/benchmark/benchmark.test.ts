@@ -40,7 +40,7 @@ testWithRedis("reports have the form of redis-benchmark", async () => {
   ]) {
     const [text, code] = await ours(...args);
     const [expected] = await run(redis, ...args);
-    expect(code).toBe(0);
+    expect(code, text).toBe(0);
     expect(shape(text)).toBe(shape(expected.replace(/^WARNING: Keepalive.*\n/gm, "")));
   }
 });
@@ -48,7 +48,7 @@ testWithRedis("reports have the form of redis-benchmark", async () => {
 test("an error reply and an unknown option end it", async () => {
   const [text, code] = await ours("-n", "10", "-q", "nonsense");
   expect(text).toContain("Error from server: ERR unknown command 'nonsense'");
-  expect(code).toBe(1);
+  expect(code, text).toBe(1);
   expect((await ours("--what"))[1]).toBe(1);
   const noCluster = await ours("-e", "--cluster");
   expect(noCluster[0]).toContain(

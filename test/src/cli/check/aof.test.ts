@@ -27,24 +27,24 @@ describeWithRedis("the tools for files", () => {
 
   test("check-aof accepts valid files", async () => {
     const { code, text } = await compare(directoryWith({}), "redis-check-aof", [manifest]);
-    expect(code).toBe(0);
+    expect(code, text).toBe(0);
     expect(text).toContain("All AOF files and manifest are valid");
   });
 
   test("check-aof cuts off an incomplete end if the user agrees", async () => {
     const directory = directoryWith({ [last]: torn });
-    expect((await compare(directory, "redis-check-aof", [manifest])).code).toBe(1);
+    expect(await compare(directory, "redis-check-aof", [manifest])).toMatchObject({ code: 1 });
     const declined = await compare(directory, "redis-check-aof", ["--fix", manifest], "n\n");
-    expect(declined.code).toBe(1);
+    expect(declined).toMatchObject({ code: 1 });
     const fixed = await compare(directory, "redis-check-aof", ["--fix", manifest], "y\n");
-    expect(fixed.code).toBe(0);
+    expect(fixed).toMatchObject({ code: 0 });
     expect(readFileSync(join(root, "ours", last), "latin1")).toBe(set);
   });
 
   test("check-aof cuts only the last file", async () => {
     const directory = directoryWith({ [first]: torn });
     const { code, text } = await compare(directory, "redis-check-aof", ["--fix", manifest], "y\n");
-    expect(code).toBe(1);
+    expect(code, text).toBe(1);
     expect(text).toContain("because it is not the last file");
   });
 
@@ -59,16 +59,16 @@ describeWithRedis("the tools for files", () => {
       const directory = directoryWith(files);
       const ours = await atoll("redis-check-aof", [manifest], directory);
       expect(ours).toEqual({ code: 1, text: expect.stringContaining(reason) });
-      expect((await redis("redis-check-aof", [manifest], directory)).code).toBe(1);
+      expect(await redis("redis-check-aof", [manifest], directory)).toMatchObject({ code: 1 });
     }
   });
 
   test("check-aof reads a single file of old versions, also after an RDB file", async () => {
     const mixed = Buffer.concat([rdbFile, Buffer.from(torn)]);
     const directory = directoryWith({ plain: set, mixed, empty: "" });
-    expect((await compare(directory, "redis-check-aof", ["plain"])).code).toBe(0);
-    expect((await compare(directory, "redis-check-aof", ["empty"])).code).toBe(0);
-    expect((await compare(directory, "redis-check-aof", ["mixed"])).code).toBe(1);
+    expect(await compare(directory, "redis-check-aof", ["plain"])).toMatchObject({ code: 0 });
+    expect(await compare(directory, "redis-check-aof", ["empty"])).toMatchObject({ code: 0 });
+    expect(await compare(directory, "redis-check-aof", ["mixed"])).toMatchObject({ code: 1 });
     await compare(directory, "redis-check-aof", ["--fix", "mixed"], "y\n");
     const length = rdbFile.length + set.length;
     expect(readFileSync(join(root, "ours", "mixed"))).toHaveLength(length);
@@ -79,17 +79,17 @@ describeWithRedis("the tools for files", () => {
     const directory = directoryWith({ [last]: timed, early: timed });
     const cut = (seconds: string, name: string): Promise<Run> =>
       compare(directory, "redis-check-aof", ["--truncate-to-timestamp", seconds, name]);
-    expect((await cut("300", manifest)).code).toBe(0);
-    expect((await cut("299", manifest)).code).toBe(0);
+    expect(await cut("300", manifest)).toMatchObject({ code: 0 });
+    expect(await cut("299", manifest)).toMatchObject({ code: 0 });
     expect(readFileSync(join(root, "ours", last), "latin1")).toBe(timed.split("#TS:300")[0] ?? "");
-    expect((await cut("99", "early")).code).toBe(1);
-    expect((await cut("x", "early")).code).toBe(1);
+    expect(await cut("99", "early")).toMatchObject({ code: 1 });
+    expect(await cut("x", "early")).toMatchObject({ code: 1 });
   });
 
   test("an incomplete annotation is cut off, too: the next command would become part of it", async () => {
     const directory = directoryWith({ plain: `${set}#TS:17` });
-    const { code } = await atoll("redis-check-aof", ["--fix", "plain"], directory, "y\n");
-    expect(code).toBe(0);
+    const { code, text } = await atoll("redis-check-aof", ["--fix", "plain"], directory, "y\n");
+    expect(code, text).toBe(0);
     expect(readFileSync(join(directory, "plain"), "latin1")).toBe(set);
   });
 });

@@ -28,7 +28,7 @@ describeWithRedis("the tools for files", () => {
       expect((await compare(directory, program, [])).text).toStartWith(`Usage: ${program} `);
     }
     const { code, text } = await atoll("atoll" as Program, ["check-aof"], directory);
-    expect(code).toBe(1);
+    expect(code, text).toBe(1);
     expect(text).toStartWith("Usage: atoll check-aof ");
   });
 });

@@ -16,7 +16,7 @@ describeWithRedis("the tools for files", () => {
 
   test("check-rdb accepts a valid file", async () => {
     const { code, text } = await compare(directoryWith({}), "redis-check-rdb", [base]);
-    expect(code).toBe(0);
+    expect(code, text).toBe(0);
     expect(text).toContain("RDB looks OK!");
   });
 
@@ -31,7 +31,7 @@ describeWithRedis("the tools for files", () => {
     ] as const) {
       const ours = await atoll("redis-check-rdb", [name], directory);
       expect(ours).toEqual({ code: 1, text: expect.stringContaining(reason) });
-      expect((await redis("redis-check-rdb", [name], directory)).code).toBe(1);
+      expect(await redis("redis-check-rdb", [name], directory)).toMatchObject({ code: 1 });
     }
   });
 });

@@ -44,10 +44,10 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     // The form of Redis 4, with its question.
     const args = ["create", "--replicas", "0", address(0), address(1), address(2)];
     const options = { input: "yes\n", env: { TERM: "dumb" } };
-    const { code, output } = await runAtollAs("redis-trib.rb", args, options);
+    const { code, output, errors } = await runAtollAs("redis-trib.rb", args, options);
     expect(output).toContain("Master[1] -> Slots 5461 - 10922\n");
     expect(output).toEndWith("[OK] All 16384 slots covered.\n");
-    expect(code).toBe(0);
+    expect(code, output + errors).toBe(0);
     const input = Array.from({ length: 50 }, (_, index) => `set key${index} value${index}\n`).join(
       "",
     );
@@ -103,7 +103,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
       `Moving slots [0-${slot}] from ${address(owner)} to ${address(target)}: OK\n`,
     );
     expect(await cluster.member(target).call("GET", key!)).toBe(key!.replace("key", "value"));
-    expect((await manage("check", address(1))).code).toBe(0);
+    expect(await manage("check", address(1))).toMatchObject({ code: 0 });
   }, 60_000);
 
   test("--json prints one object, and the messages go to standard error", async () => {
@@ -122,13 +122,13 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
       ok: false,
       errors: ["Could not connect to Redis at 127.0.0.1:1: Connection refused"],
     });
-    expect(failed.code).toBe(1);
+    expect(failed).toMatchObject({ code: 1 });
   });
 
   test("check warns of addresses that clients cannot reach from here", async () => {
     await cluster.member(0).must("CONFIG", "SET", "cluster-preferred-endpoint-type", "hostname");
     await cluster.member(0).must("CONFIG", "SET", "cluster-announce-hostname", "127.0.0.9");
-    const { code, output } = await manage("check", address(0));
+    const { code, output, errors } = await manage("check", address(0));
     const port = cluster.member(0).port;
     expect(output).toContain(
       `    127.0.0.9:${port} for node ${idOf(0).slice(0, 8)}...: Connection refused\n`,
@@ -152,7 +152,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     expect(redirected.output).toEndWith("again\n");
     await cluster.member(1).must("CONFIG", "SET", "cluster-preferred-endpoint-type", "ip");
     // The cluster itself has no problem.
-    expect(code).toBe(0);
+    expect(code, output + errors).toBe(0);
     await cluster.member(0).must("CONFIG", "SET", "cluster-preferred-endpoint-type", "ip");
     expect((await manage("check", address(0))).output).not.toContain("WARNING");
   });
@@ -161,13 +161,13 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const args = ["rebalance", address(0), "--cluster-weight", `${idOf(2)}=2`];
     const shown = await runOnTerminal(["--cluster", ...args]);
     expect(shown.output).toMatch(/ \[#{24}\]100% {2}(\d+)\/\1 slots, \d+ s\r\n/);
-    expect(shown.code).toBe(0);
+    expect(shown).toMatchObject({ code: 0 });
     const checked = await manage("check", address(1));
     expect(checked.output).toMatch(new RegExp(`^${address(2)} .* \\d+ keys \\| 819\\d slots`, "m"));
-    expect(checked.code).toBe(0);
+    expect(checked).toMatchObject({ code: 0 });
     const back = await manage("rebalance", address(0));
     expect(back.output).toMatch(/^Moving (\d+) slots from .* to .*\n#+$/m);
-    expect(back.code).toBe(0);
+    expect(back).toMatchObject({ code: 0 });
   }, 60_000);
 
   test("Ctrl-C during a reshard leaves the slots with their owner", async () => {
@@ -196,7 +196,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
       }
     }
     expect(output).toContain("has failed: Cancelled by the user");
-    expect(await child.exited).toBe(1);
+    expect(await child.exited, output).toBe(1);
     expect((await target.viewOf(source))?.slots).toEqual(slots);
     await source.must("CONFIG", "SET", "rdb-key-save-delay", 0);
   }, 30_000);
@@ -210,10 +210,10 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const target = cluster.members.slice(0, 3).find((member) => member !== source)!;
     await target.must("CLUSTER", "SETSLOT", slot, "IMPORTING", source.id);
     await source.must("CLUSTER", "SETSLOT", slot, "MIGRATING", target.id);
-    expect((await manage("check", address(0))).code).toBe(1);
-    const { code, output } = await manage("fix", address(0));
+    expect(await manage("check", address(0))).toMatchObject({ code: 1 });
+    const { code, output, errors } = await manage("fix", address(0));
     expect(output).toContain(`>>> Case 1: Moving slot ${slot} from ${source.address}`);
-    expect(code).toBe(0);
+    expect(code, output + errors).toBe(0);
     expect(await target.call("GET", "key2")).toBe("value2");
   }, 30_000);
 
@@ -239,7 +239,7 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     const replica = await manage("add-node", address(4), address(0), "--cluster-slave");
     expect(replica.output).toEndWith("[OK] New node added correctly.\n");
     await cluster.untilOk();
-    expect((await manage("backup", address(0), directory)).code).toBe(0);
+    expect(await manage("backup", address(0), directory)).toMatchObject({ code: 0 });
     const saved = JSON.parse(
       readFileSync(join(directory, "nodes.json"), "utf8").replace(/\[(\d+,?\d*)\]/g, '"$1"'),
     );
@@ -248,16 +248,16 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
     expect(existsSync(join(directory, `redis-node-${host}-${port}-${idOf(0)}.rdb`))).toBe(true);
     const removed = await manage("del-node", address(0), idOf(4));
     expect(removed.output).toEndWith(">>> Sending CLUSTER RESET SOFT to the deleted node.\n");
-    expect(removed.code).toBe(0);
+    expect(removed).toMatchObject({ code: 0 });
   }, 60_000);
 
   test("del-node removes a node that has died, and call takes arguments with a minus sign", async () => {
     const dead = cluster.member(4);
     await manage("add-node", dead.address, address(0), "--cluster-slave");
     await dead.kill();
-    const { code, output } = await manage("del-node", address(0), dead.id);
+    const { code, output, errors } = await manage("del-node", address(0), dead.id);
     expect(output).toContain("*** The deleted node cannot be reached");
-    expect(code).toBe(0);
+    expect(code, output + errors).toBe(0);
     for (const member of cluster.members.slice(0, 3)) {
       expect(await member.viewOf(dead)).toBeUndefined();
     }
@@ -277,9 +277,9 @@ describeWithTools(["redis-cli"], "a cluster of Atoll nodes", () => {
       const shown = await runOnTerminal(["--cluster", "import", address(0), ...from]);
       expect(shown.output).toMatch(/Importing \[#{24}\]100% {2}2\/2 keys, \d+ s\r\n/);
       from.push("--cluster-replace");
-      const { code, output } = await manage("import", address(0), ...from);
+      const { code, output, errors } = await manage("import", address(0), ...from);
       expect(output).toContain("*** Importing 2 keys from DB 0\n");
-      expect(code).toBe(0);
+      expect(code, output + errors).toBe(0);
       const get = ["-c", "-p", String(cluster.member(0).port), "mget", "imported1"];
       expect((await runAtollClient(get)).output).toBe("a\n");
     } finally {

@@ -54,7 +54,7 @@ describeWithRedis(
       const { code, output } = await check(address(2), ...passwords);
       expect(output).toContain(`Problem: Server ${address(1)} does not have CONFIG REWRITE`);
       expect(output).toContain(`Not checked: Whether ${address(1)} can log in`);
-      expect(code).toBe(1);
+      expect(code, output).toBe(1);
     });
 
     test("the trap is found", async () => {
@@ -72,13 +72,13 @@ describeWithRedis(
       expect(output).not.toContain(`Server ${address(1)} does not have`);
       expect(output).toContain(`Server ${address(0)} does not have CONFIG REWRITE`);
       expect(output).toContain(`It would promote ${address(1)}.`);
-      expect(code).toBe(2);
+      expect(code, output).toBe(2);
     });
 
     test("without the servers' password the answer is not known", async () => {
       const { code, output } = await check(address(2), "--sentinel-password", "watch");
       expect(output).toContain(`Not checked: Server ${address(0)}: it needs a password`);
-      expect(code).toBe(2);
+      expect(code, output).toBe(2);
     });
 
     test("errors name the cause", async () => {

@@ -13,7 +13,7 @@ test("a cluster forms on a second loopback address, and stays in protected mode"
   const run = (...args: string[]) => runProgram([atoll, ...args]);
   try {
     const layout = ["--nodes", "3", "--replicas", "0", "--host", "127.0.0.2", "--port", port];
-    expect((await run("up", "--detach", "--dir", directory, ...layout)).code).toBe(0);
+    expect(await run("up", "--detach", "--dir", directory, ...layout)).toMatchObject({ code: 0 });
     const nodes = await run("cli", "-h", "127.0.0.2", "-p", port, "cluster", "nodes");
     expect(nodes.output.match(/ 127\.0\.0\.2:/g)).toHaveLength(3);
     expect(readFileSync(join(directory, port, "redis.conf"), "utf8")).not.toContain(

@@ -302,7 +302,7 @@ describe("atoll up", () => {
         const shown = run("status", "--dir", home);
         expect(shown.text).toContain(`127.0.0.1:${first}  primary | 0 keys`);
         expect(shown.text).toContain("cluster ok | 3 primaries, 0 replicas | 16384 slots");
-        expect(shown.code).toBe(0);
+        expect(shown).toMatchObject({ code: 0 });
 
         // If the file cannot be written, the node keeps running and reports it at once.
         expect(await ask(first + 2, "SET", "k1", "v1")).toBe("OK");
@@ -313,7 +313,7 @@ describe("atoll up", () => {
           `Node 127.0.0.1:${first + 2} cannot save its data and continues to run: Is a directory\n`,
         );
         expect(refused.text).toContain(`kill -9 ${pids[2]}\n`);
-        expect(refused.code).toBe(1);
+        expect(refused).toMatchObject({ code: 1 });
         expect(await ask(first + 2, "DBSIZE")).toBe("1");
         rmSync(inTheWay, { recursive: true });
 
@@ -321,7 +321,7 @@ describe("atoll up", () => {
           code: 0,
           text: "Stopping 1 nodes...\nAll nodes are stopped.\n",
         });
-        expect(run("status", "--dir", home).code).toBe(1);
+        expect(run("status", "--dir", home)).toMatchObject({ code: 1 });
       },
       TIMEOUT_MS,
     );
@@ -344,7 +344,7 @@ describe("atoll up", () => {
       async () => {
         expect(await up("--detach").ended()).toBe(0);
         const id = await ask(first, "CLUSTER", "MYID");
-        expect(run("down", "--dir", home).code).toBe(0);
+        expect(run("down", "--dir", home)).toMatchObject({ code: 0 });
 
         const config = join(home, String(first), "redis.conf");
         const byHand = Bun.spawn([executable, "server", config], { cwd: "/", stdout: "ignore" });
@@ -394,7 +394,7 @@ describe("atoll up", () => {
       const refused = await runProgram(["unshare", "-r", ...down]);
       expect((await runProgram(down)).output).toContain("Stopping 3 nodes");
       expect(refused.errors).toContain("the nodes belong to another user");
-      expect(refused.code).toBe(1);
+      expect(refused).toMatchObject({ code: 1 });
     },
     TIMEOUT_MS,
   );

@@ -84,7 +84,7 @@ describe("daemonize", () => {
     writeFileSync(join(cwd, "dump.rdb"), "no such thing");
     const words = ["server", "--port", String(freePort()), "--daemonize", "yes"];
     const { code, text } = await run(words, { cwd });
-    expect(code).toBe(1);
+    expect(code, text).toBe(1);
     expect(text).toContain("Wrong signature trying to load DB from file");
   });
 });

@@ -31,7 +31,7 @@ test("commands allocate no JavaScript objects, and an idle server's cron almost 
     stderr: "pipe",
   });
   const log = await new Response(child.stderr).text();
-  expect(await child.exited).toBe(0);
+  expect(await child.exited, log).toBe(0);
   // One 16-byte object per command would be 8 MB, which means eight collections.
   expect(collections(log, "COMMANDS BEGIN", "COMMANDS END")).toBe(0);
   // The tick of the replication core takes about 200 bytes.

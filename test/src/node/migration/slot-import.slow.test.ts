@@ -1,10 +1,7 @@
 /** What may happen on the target of an atomic migration while the keys arrive. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import {
-  type ClusterMember,
-  TestCluster,
-  useExecutable,
-} from "../../../support/cluster/cluster.ts";
+import { runAtollAs } from "../../../support/clients.ts";
+import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
 import { encodeCommand, type RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
@@ -240,9 +237,9 @@ test("a target that has crashed deletes what had arrived, but not the keys from 
 test("atoll cluster reshard moves key by key if the source lacks the password of the target", async () => {
   for (const each of [source, target]) await each.must("CONFIG", "SET", "requirepass", "secret");
   const line = `cluster reshard ${source.address} --from ${source.id} --to ${target.id} --slots 1 --yes -a secret`;
-  const tool = Bun.spawn([await useExecutable(), ...line.split(" ")], { stderr: "ignore" });
-  expect(await tool.stdout.text()).toContain("Moving slot 0 from 127");
-  expect(await tool.exited).toBe(0);
+  const run = await runAtollAs("atoll", line.split(" "));
+  expect(run).toMatchObject({ code: 0 });
+  expect(run.output).toContain("Moving slot 0 from 127");
   for (const each of [source, target]) await each.must("CONFIG", "SET", "requirepass", "");
 });
 

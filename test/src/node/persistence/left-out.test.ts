@@ -5,6 +5,7 @@ import { afterEach, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runRedisCli } from "../../../support/clients.ts";
 import { signed } from "../../../support/engine/payload.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { type ServerOptions, spawnServer, startServer, until } from "../../../support/server.ts";
@@ -135,8 +136,8 @@ describeWithTools(["redis-cli"], "redis-cli --functions-rdb", () => {
     const { server, client } = await start({ directory });
     await client.must("SET", "secret", "1");
     const copy = join(directory, "functions.rdb");
-    const words = ["redis-cli", "-p", String(server.port), "--functions-rdb", copy];
-    expect(await Bun.spawn(words, { stdout: "ignore", stderr: "ignore" }).exited).toBe(0);
+    const words = ["-p", String(server.port), "--functions-rdb", copy];
+    expect(await runRedisCli(words)).toMatchObject({ code: 0 });
     const text = readFileSync(copy, "latin1");
     expect(text).toContain(libraryRecord);
     expect(text).not.toContain("secret");

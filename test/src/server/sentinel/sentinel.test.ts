@@ -177,7 +177,7 @@ test.each([
     cwd: newDirectory(),
   });
   expect(`${stdout}${stderr}`).toContain(reason);
-  expect(exitCode).toBe(1);
+  expect(exitCode, `${stdout}${stderr}`).toBe(1);
 });
 
 test("a wrong line is named, without its password", async () => {

@@ -19,7 +19,7 @@ describeWithRedis("modes", () => {
       xadd stream * f v\nfunction load "#!lua name=l\\nredis.register_function('f', function() return 1 end)"
     `;
     for (const { port } of [redis, atoll]) {
-      expect((await runAtollClient(["-p", String(port)], { input })).code).toBe(0);
+      expect(await runAtollClient(["-p", String(port)], { input })).toMatchObject({ code: 0 });
     }
   });
   afterAll(async () => {
@@ -69,7 +69,7 @@ describeWithRedis("modes", () => {
       const path = join(directory, `${name}.rdb`);
       const { code, errors } = await runAtollClient(["-p", String(port), "--rdb", path]);
       expect(errors).toMatch(/Transfer finished with success(\.| after \d+ bytes)\n$/);
-      expect(code).toBe(0);
+      expect(code, errors).toBe(0);
       const file = readFileSync(path);
       expect(file.toString("latin1", 0, 5)).toBe("REDIS");
       // The end mark of the format, and the checksum. Nothing of the transfer may follow.

@@ -114,7 +114,7 @@ test("the benchmark sends each node its own keys, also if a request needs severa
   const run = await runAtollAs("redis-benchmark", [...args, ...command], {
     input: "x".repeat(8_000_000),
   });
-  expect(run.code).toBe(0);
+  expect(run).toMatchObject({ code: 0 });
   for (const member of cluster.members) {
     expect(String(await member.must("INFO", "errorstats"))).not.toContain("MOVED");
   }

@@ -56,7 +56,7 @@ test("a silent primary is replaced only by force", async () => {
   await until(hasFailed(4), 20_000);
   const refused = await failover(4);
   expect(refused).toMatchObject({ code: 1, output: expect.stringMatching(/not answer.*--force/) });
-  expect((await failover(4, "--force")).code).toBe(0);
+  expect(await failover(4, "--force")).toMatchObject({ code: 0 });
   expect((await cluster.member(2).viewOf(cluster.member(4)))?.slots).toHaveLength(1);
   await cluster.member(1).kill();
 });
@@ -65,6 +65,6 @@ test("without a majority force fails, and a takeover succeeds", async () => {
   await Promise.all([2, 4].map((index) => cluster.member(index).kill()));
   const forced = await failover(5, "--force");
   expect(forced).toMatchObject({ code: 1, output: expect.stringMatching(/few votes.*--takeover/) });
-  expect((await failover(5, "--takeover")).code).toBe(0);
+  expect(await failover(5, "--takeover")).toMatchObject({ code: 0 });
   expect((await cluster.member(3).viewOf(cluster.member(5)))?.slots).toHaveLength(1);
 });

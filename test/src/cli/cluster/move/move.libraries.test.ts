@@ -65,7 +65,7 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
 
   test.each(["atoll", "redis"])("reshard to %s, with one line for many slots", async (kind) => {
     const target = targetOf(kind);
-    const { code, output } = await reshard(target, 12, "--yes");
+    const { code, output, errors } = await reshard(target, 12, "--yes");
     await expectKept(target);
     expect(output.match(/^\[WARNING\].*/gm)).toEqual([
       `[WARNING] The function library 'prices' differs between ${source.address} and ${target.address}. ${target.address} keeps its own version.`,
@@ -74,7 +74,7 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
     expect(output).toMatch(/Resharding plan:\n {4}\[\d+-\d+\] \(12 slots\) from \S+ \S+\n\[/);
     expect(output.match(/Moving slot.*/g)).toEqual([expect.stringMatching(/: OK$/)]);
     expect(output.includes("one by one")).toBe(false);
-    expect(code).toBe(0);
+    expect(code, output + errors).toBe(0);
   });
 
   test("the difference is shown before the question, and by a simulation", async () => {
@@ -142,10 +142,10 @@ describeWithTools(["redis-server"], "two nodes of Atoll and one of Redis", () =>
     await source.must("SET", key, "value");
     await source.must("CONFIG", "SET", "masterauth", "unwanted");
     // A pipeline of no keys must not leave the keys behind.
-    const { code, output } = await reshard(atoll, 1, "--yes", "--pipeline", "0");
+    const { code, output, errors } = await reshard(atoll, 1, "--yes", "--pipeline", "0");
     await source.must("CONFIG", "SET", "masterauth", "");
     expect(output).toContain(">>> Moving the keys one by one instead\n");
-    expect(code).toBe(0);
+    expect(code, output + errors).toBe(0);
     expect(await atoll.call("GET", key)).toBe("value");
     await expectKept(atoll);
   });

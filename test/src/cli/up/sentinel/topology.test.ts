@@ -85,7 +85,7 @@ test("it starts with TLS and a password, survives the primary's death, and conti
   expect(promoted).not.toBe(old);
   expect((await call(old, "GET", "key")).text).toBe("value");
 
-  expect((await inDirectory("down")).code).toBe(0);
+  expect(await inDirectory("down")).toMatchObject({ code: 0 });
   expect(await attached.exited).toBe(0);
   const stopped = await inDirectory("status");
   expect(stopped).toMatchObject({
