@@ -90,5 +90,5 @@ test("a unit that forbids compiled code fails at once, not after its time limit"
   // Kernels before 6.3 do not support this.
   if (code === 77) return;
   expect(log).toContain("In a systemd unit, set MemoryDenyWriteExecute=no.");
-  expect(code).toBe(1);
+  expect(code, log).toBe(1);
 });
