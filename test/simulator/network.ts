@@ -110,7 +110,7 @@ export class Network {
   }
 
   /** When this machine could last not reach another one. */
-  lastCutMs(host: Host): number {
+  lastCutMs(host: Place): number {
     const name = placeOf(host);
     return this.cut.has(name) ? this.scheduler.nowMs : (this.healedMs.get(name) ?? 0);
   }

@@ -39,7 +39,7 @@ export async function runRounds(rounds: Rounds): Promise<Record<NodeKind, number
         for (const server of group.servers) await expectKeys(group, server, keys);
       }
       expectFairElections(group);
-      const won = { atoll: 0, redis: 0 };
+      const won = { atoll: 0, redis: 0, redis8: 0, valkey9: 0 };
       for (const each of group.sentinels) won[each.kind] += each.events("+elected-leader").length;
       return won;
     });

@@ -52,8 +52,9 @@ const faults: Readonly<Record<string, (world: World) => void>> = {
   "a server restarts": (world) => restart(world, world.prng.pick(world.servers)),
   "a sentinel restarts": (world) => restart(world, world.prng.pick(world.sentinels)),
   "a machine restarts": (world) => {
-    const { machine } = world.prng.pick(world.processes);
-    for (const process of world.processes) if (process.machine === machine) restart(world, process);
+    const { machineNumber } = world.prng.pick(world.processes);
+    for (const process of world.processes)
+      if (process.machineNumber === machineNumber) restart(world, process);
   },
   "a process pauses": ({ prng, processes }) => prng.pick(processes).pause(prng.below(6000)),
   "a clock jumps": ({ prng, sentinels }) => {

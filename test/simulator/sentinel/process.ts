@@ -51,13 +51,13 @@ export abstract class SimProcess<World extends ProcessWorld = ProcessWorld> impl
 
   constructor(
     protected readonly world: World,
-    readonly machine: number,
+    readonly machineNumber: number,
     port: number,
     readonly label: string,
   ) {
-    this.name = ipOf(machine);
+    this.name = ipOf(machineNumber);
     this.own = { host: this.name, port };
-    this.address = listenerOf(machine, this.own);
+    this.address = listenerOf(machineNumber, this.own);
     world.network.add(this);
   }
 

@@ -66,15 +66,18 @@ function ownMachine(world: World, isLocal: boolean): void {
   useDefaults(world);
   const machines = world.prng.pick([3, 3, 4]);
   startServers(world, { sentinels: machines, servers: machines, isApart: false });
-  startSentinels(world, ({ port }, { machine }) => ({
-    host: isLocal ? loopback : ipOf(machine),
+  startSentinels(world, ({ port }, { machineNumber }) => ({
+    host: isLocal ? loopback : ipOf(machineNumber),
     port,
   }));
   heal(world);
-  for (const { machine, warnings, state } of world.sentinels) {
+  for (const { machineNumber, warnings, state } of world.sentinels) {
     must(state!.currentEpoch === 0, "an election without a fault");
     const isNamed = warnings.some((line) => line.includes("not the server on the own machine"));
-    must(isNamed === (isLocal || machine !== 1), "the log must name the mistake where it was made");
+    must(
+      isNamed === (isLocal || machineNumber !== 1),
+      "the log must name the mistake where it was made",
+    );
   }
   losePrimaries(world, 4000);
 }
@@ -95,10 +98,10 @@ function equalEpochs(world: World): void {
     servers[choices[machine - 1]! % servers.length]!;
   startSentinels(
     world,
-    (group, { machine }) => named(group, machine).own,
+    (group, { machineNumber }) => named(group, machineNumber).own,
     (group, sentinel) => [
       ["config-epoch", 3],
-      ...knownLines(world, group, sentinel, named(group, sentinel.machine)),
+      ...knownLines(world, group, sentinel, named(group, sentinel.machineNumber)),
     ],
   );
   heal(world);

@@ -66,7 +66,7 @@ export class SimSentinel extends SimProcess<SentinelWorld> {
 
   primaryOf(group: SimGroup): SimServer | undefined {
     const view = this.viewOf(group);
-    return view && serverAt(group, this.machine, view.primary.address);
+    return view && serverAt(group, this.machineNumber, view.primary.address);
   }
 
   start(): void {
@@ -244,7 +244,7 @@ export class SimSentinel extends SimProcess<SentinelWorld> {
   }
 
   private connect(to: Address, events: SocketEvents, isAlive: boolean): SentinelSocket {
-    const socket = this.world.network.connect(this, listenerOf(this.machine, to));
+    const socket = this.world.network.connect(this, listenerOf(this.machineNumber, to));
     if (isAlive) this.sockets.set(socket, events);
     else socket.close();
     return {

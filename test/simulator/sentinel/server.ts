@@ -175,7 +175,7 @@ export class SimServer extends SimProcess {
     const { nowMs } = this.world;
     if (nowMs - this.attemptMs < retryMs) return;
     this.attemptMs = nowMs;
-    const source = serverAt(this.group, this.machine, primary);
+    const source = serverAt(this.group, this.machineNumber, primary);
     if (source === undefined || !this.reaches(source) || source.isLoading) return;
     if (source.primary !== undefined && source.source === undefined) return;
     const isSame = this.history === source.history && this.writes.length <= source.writes.length;

@@ -46,7 +46,7 @@ testStream("XACKDEL deletes only what is pending in its group", (session) => {
 });
 
 testStream("only a deletion notifies and ends a WATCH", (session) => {
-  session.engine.setSetting(Setting.NotifyEvents, Notify.Stream | Notify.KeyEvent);
+  session.engine.setSetting(Setting.NotifyEvents, Notify.Stream | Notify.Keyevent);
   expect(run(session, "WATCH s", "XDELEX s ACKED IDS 1 1", "MULTI", "EXEC")).toEqual([]);
   expect(run(session, "WATCH s", "XACKDEL s g IDS 2 1 2", "MULTI", "EXEC")).toBe(null);
   expect(session.events).toEqual(["xdel 0:s"]);

@@ -18,6 +18,7 @@ const node = (address: string, more = {}) => ({
 });
 const fleetOf = (kind: string, nodes: unknown[], more = {}) => ({
   kind,
+  nowMs: 0,
   nodes,
   groups: [],
   missingRight: null,
@@ -32,25 +33,25 @@ test("a cluster is scanned as a whole, and primary by primary while one is down"
     node("b", { slots }),
     node("r", { role: "replica", ...silent }),
   ];
-  const whole = placeOf(fleetOf("cluster", well));
+  const whole = placeOf(fleetOf("cluster", well), undefined);
   expect([whole.target, whole.sources, keyCountIn(whole, 0)]).toEqual(["*", ["*"], 10]);
   expect(databasesOf(fleetOf("cluster", well), whole, 3)).toEqual([0, 3, 20]);
   const lost = node("c", { slots, ...silent });
-  expect(placeOf(fleetOf("cluster", [...well, lost]))).toMatchObject({
+  expect(placeOf(fleetOf("cluster", [...well, lost]), undefined)).toMatchObject({
     sources: ["a", "b"],
     missing: [lost],
   });
-  const blind = placeOf(fleetOf("cluster", [lost], { missingRight: "INFO" }));
+  const blind = placeOf(fleetOf("cluster", [lost], { missingRight: "INFO" }), undefined);
   expect([blind.sources, keyCountIn(blind, 0)]).toEqual([["*"], undefined]);
 });
 
 test("a replica leads to its primary, or is read-only", () => {
   const self = node("r", { role: "replica", isSelf: true, primary: "p" });
-  expect(placeOf(fleetOf("servers", [self, node("p")]))).toMatchObject({
+  expect(placeOf(fleetOf("servers", [self, node("p")]), undefined)).toMatchObject({
     target: "p",
     isReadOnly: false,
   });
-  expect(placeOf(fleetOf("servers", [self, node("p", silent)]))).toMatchObject({
+  expect(placeOf(fleetOf("servers", [self, node("p", silent)]), undefined)).toMatchObject({
     target: "*",
     isReadOnly: true,
   });
@@ -60,7 +61,7 @@ test("a replica leads along its own chain, and never to another primary", () => 
   const self = node("r", { role: "replica", isSelf: true, primary: "m" });
   const between = (primary) => node("m", { role: "replica", primary });
   const targetIn = (...nodes) =>
-    placeOf(fleetOf("servers", [node("stray"), self, ...nodes])).target;
+    placeOf(fleetOf("servers", [node("stray"), self, ...nodes]), undefined).target;
   expect(targetIn(between("p"), node("p"))).toBe("p");
   expect([targetIn(between("p"), node("p", silent)), targetIn(between("r"))]).toEqual(["*", "*"]);
 });
