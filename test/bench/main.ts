@@ -95,7 +95,7 @@ interface Plan {
   readonly nodeTimeoutsMs: readonly number[];
   readonly release: string | undefined;
   readonly keys: number;
-  readonly site: { readonly nodes: number; readonly keys: number };
+  readonly fleet: { readonly nodes: number; readonly keys: number };
   readonly boxes: { readonly gapMsMax: number; readonly megabytes: number };
   /** Factor for the number of requests. */
   readonly scale: number;
@@ -357,7 +357,7 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
       .map((text) => count("--node-timeouts", text)),
     release: values.release,
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
-    site: {
+    fleet: {
       nodes: count("--nodes", values.nodes ?? (values.quick ? "10" : "100")),
       keys: count("--keys", values.keys ?? (values.quick ? "500000" : "10000000")),
     },
