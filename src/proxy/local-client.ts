@@ -10,9 +10,18 @@ import {
 } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 
+/** Returns undefined if there is no memory for the client, or its user is missing or disabled. */
+function openAs(node: BareNode, link: ClientLink, login: Login | undefined): Client | undefined {
+  const client = node.lifecycle.open(link);
+  if (client === undefined || login === undefined) return client;
+  if (node.access.logInWithoutPassword(client, login.user)) return client;
+  node.lifecycle.close(client);
+  return undefined;
+}
+
 /**
  * Opens a client that sees a single server, whatever this node is in its cluster. Without a cluster it is an ordinary
- * one. Returns undefined if there is no memory for it, or its user is missing or disabled.
+ * one. Fails like `openAs`.
  */
 export function openLocal(
   node: BareNode,
@@ -20,29 +29,30 @@ export function openLocal(
   keys: PlainKeys,
   login?: Login,
 ): Client | undefined {
-  const client = node.lifecycle.open(link);
-  if (client === undefined) return undefined;
-  if (login !== undefined && !node.access.logInWithoutPassword(client, login.user)) {
-    node.lifecycle.close(client);
-    return undefined;
-  }
-  if (!node.configuration.get("cluster-enabled")) return client;
+  const client = openAs(node, link, login);
+  if (client === undefined || !node.configuration.get("cluster-enabled")) return client;
   client.plain = keys;
   node.engine.setClientFlag(client.handle, ClientFlag.Plain, true);
   node.engine.setClientFlag(client.handle, ClientFlag.AnySlots, keys === "any slots");
   return client;
 }
 
-/** A client of the primary that has all slots. */
+/** A client whose commands all run on this node. */
 export class DirectClient implements PlainClient {
   private constructor(
     private readonly node: BareNode,
     readonly client: Client,
   ) {}
 
-  /** Returns undefined if there is no memory for the client, or its user is gone. */
+  /** For the primary that has all slots. Fails like `openAs`. */
   static open(node: BareNode, link: ClientLink, login?: Login): DirectClient | undefined {
     const client = openLocal(node, link, "any slots", login);
+    return client && new DirectClient(node, client);
+  }
+
+  /** The client sees the cluster as one of the usual port does. Fails like `openAs`. */
+  static openOrdinary(node: BareNode, link: ClientLink, login: Login): DirectClient | undefined {
+    const client = openAs(node, link, login);
     return client && new DirectClient(node, client);
   }
 

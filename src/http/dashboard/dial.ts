@@ -1,12 +1,13 @@
 /** Opens the connections of the dashboard, and logs them in as the visitor. */
+
 import { isLoopback } from "../../base/ip.ts";
 import { dashboardLoginMsMax } from "../../base/limits.ts";
 import { type Failure, type Words, wholeFleet } from "../../dashboard/protocol.ts";
-import type { PlainClient } from "../../node/clients/plain-client.ts";
 import type { AnyNode } from "../../node/node.ts";
+import { DirectClient } from "../../proxy/local-client.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import type { DashboardModules } from "../context.ts";
-import { passBarrier, SocketlessLink } from "../socketless-link.ts";
+import { HttpLink, passBarrier } from "../http-link.ts";
 import { answered, Channel, type Transport } from "./channel.ts";
 import type { Session } from "./sessions.ts";
 import type { Source } from "./source.ts";
@@ -86,7 +87,7 @@ function denied(text: string): Failure {
 }
 
 /** A client of this node, or of its plain front. */
-class OwnLink extends SocketlessLink<AnyNode> {
+class OwnLink extends HttpLink<AnyNode> {
   /** The addresses and ports in its replies must be those that the dashboard connects to. */
   readonly isInternal = true;
   private hasLostWrites = false;
@@ -114,25 +115,9 @@ class OwnLink extends SocketlessLink<AnyNode> {
     const { user, password } = this.route.session;
     return this.admit(() =>
       this.route.target === ownNode
-        ? this.openOrdinary(user)
+        ? DirectClient.openOrdinary(this.node, this, { user })
         : this.node.plain?.open(this, { user, password }),
     );
-  }
-
-  private openOrdinary(user: string): PlainClient | undefined {
-    const { lifecycle, access, execution } = this.node;
-    const client = lifecycle.open(this);
-    if (client === undefined) return undefined;
-    if (!access.logInWithoutPassword(client, user)) {
-      lifecycle.close(client);
-      return undefined;
-    }
-    return {
-      receive: (chunk) => execution.receive(client, chunk),
-      onDrained: () => lifecycle.onDrained(client),
-      onPeerDone: () => lifecycle.onPeerDone(client),
-      close: () => lifecycle.close(client),
-    };
   }
 
   send(memory: Uint8Array, offset: number, length: number): void {

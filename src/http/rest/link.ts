@@ -1,13 +1,13 @@
 import type { Node } from "../../node/node.ts";
 import { encodeCommands } from "../../resp/command.ts";
 import { isError, type Reply } from "../../resp/reply.ts";
-import { SocketlessLink } from "../socketless-link.ts";
+import { HttpLink } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
 /** The connection of a plain client that serves REST. */
-export abstract class RestLink extends SocketlessLink<Node> {
+export abstract class RestLink extends HttpLink<Node> {
   open({ login }: Caller): Refusal | undefined {
     const error = this.admit(() => this.node.plain.open(this, login));
     return error === undefined ? undefined : new Refusal(503, error);

@@ -1,7 +1,7 @@
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { restIdleClientsMax, restWaitSecondsMax } from "../../base/limits.ts";
 import type { Node } from "../../node/node.ts";
-import { freePlaces } from "../socketless-link.ts";
+import { freePlaces } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
 import type { Refusal } from "./refusal.ts";
 import { RequestLink } from "./request-link.ts";

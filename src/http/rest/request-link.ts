@@ -1,7 +1,7 @@
 import { restReplyBytesMax, restWaitSecondsMax } from "../../base/limits.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
-import { passBarrier } from "../socketless-link.ts";
+import { passBarrier } from "../http-link.ts";
 import { notServed, RestLink } from "./link.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";

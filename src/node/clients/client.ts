@@ -2,8 +2,8 @@ import type { ClientHandle } from "../../engine/engine.ts";
 import { HeldInput } from "./held-input.ts";
 
 /**
- * The transport of a client, as the node uses it. `src/io/net/connection.ts` implements it over a socket. A client without
- * a transport (loading, tests) has a link that discards all output.
+ * The transport of a client, as the node uses it. `src/io/net/connection.ts` implements it over a socket, and
+ * `socketless-link.ts` for clients inside of the process.
  */
 export interface ClientLink {
   /** `ip:port`, `[ip6]:port` or `path:0`; empty if there is no peer. */

@@ -1,6 +1,6 @@
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
-import type { ClientLink } from "../clients/client.ts";
+import { noEnds, SocketlessLink } from "../clients/socketless-link.ts";
 import { Peer } from "./peer.ts";
 
 /** This node itself: its commands run as those of a client without a connection. */
@@ -30,41 +30,16 @@ function connectLocally(node: BareNode, events: SocketEvents): LinkSocket {
   };
 }
 
-/** Passes replies on inside of the process. */
-class LocalLink implements ClientLink {
-  readonly remoteAddress = "";
-  readonly localAddress = "";
-  readonly fileDescriptor = -1;
-  readonly unixSocket = false;
-  readonly pendingBytes = 0;
-  readonly pendingCount = 0;
-
+/** Passes replies on inside of the process. Each command waits for the reply to the one before. */
+class LocalLink extends SocketlessLink {
   constructor(
     private readonly deliver: (bytes: Uint8Array) => void,
-    private readonly lose: () => void,
-  ) {}
+    readonly destroy: () => void,
+  ) {
+    super(noEnds);
+  }
 
   send(memory: Uint8Array, offset: number, length: number): void {
     this.deliver(memory.slice(offset, offset + length));
-  }
-
-  offer(): number {
-    return 0;
-  }
-
-  pauseReading(): void {
-    // Each command waits for the reply to the one before.
-  }
-
-  resumeReading(): void {
-    // See `pauseReading`.
-  }
-
-  closeAfterSending(): void {
-    this.lose();
-  }
-
-  destroy(): void {
-    this.lose();
   }
 }

@@ -2,7 +2,8 @@ import { ClientFlag, Client as Field, Stat } from "../../../assembly/abi.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { aofPieceBytes, loadChunkBytes, startLoadSliceMs } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
-import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
+import { type Client, ClientState } from "../clients/client.ts";
+import { noEnds, SocketlessLink } from "../clients/socketless-link.ts";
 import type { SnapshotSource } from "./files.ts";
 import { Pace } from "./pace.ts";
 
@@ -170,35 +171,18 @@ export class AofReplay {
   }
 }
 
-/** The link of the client that executes the file. The engine passes it only errors. */
-class ReplayLink implements ClientLink {
-  readonly remoteAddress = "";
-  readonly localAddress = "";
-  readonly fileDescriptor = -1;
-  readonly unixSocket = false;
-  readonly pendingBytes = 0;
-  readonly pendingCount = 0;
-
+/** The link of the client that executes the file. The engine passes it only errors. The file is read only when the client is ready. */
+class ReplayLink extends SocketlessLink {
   /** `onReply` receives the text of a reply, or undefined when the input is not the Redis protocol. */
-  constructor(private readonly onReply: (text: string | undefined) => void) {}
+  constructor(private readonly onReply: (text: string | undefined) => void) {
+    super(noEnds);
+  }
 
   send(memory: Uint8Array, offset: number, length: number): void {
     this.onReply(latin1Text(memory.subarray(offset, offset + length)));
   }
 
-  offer(): number {
-    return 0;
-  }
-
-  pauseReading(): void {
-    // The file is read only when the client is ready.
-  }
-
-  resumeReading(): void {
-    // See `pauseReading`.
-  }
-
-  closeAfterSending(): void {
+  override closeAfterSending(): void {
     this.onReply(undefined);
   }
 

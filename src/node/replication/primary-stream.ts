@@ -4,7 +4,8 @@ import { latin1Text } from "../../base/bytes.ts";
 import { inputSliceMs, streamAheadBytesMax, streamPieceBytes } from "../../base/limits.ts";
 import type { LinkSocket } from "../../resp/link.ts";
 import type { BareNode } from "../bare-node.ts";
-import { type Client, type ClientLink, ClientState } from "../clients/client.ts";
+import { type Client, ClientState } from "../clients/client.ts";
+import { SocketlessLink } from "../clients/socketless-link.ts";
 
 /** A connection to our primary; `src/io/net/server-connection.ts` implements it. */
 export interface PrimarySocket extends LinkSocket {
@@ -279,27 +280,17 @@ function errorsIn(replies: Uint8Array): readonly string[] {
   return lines.filter((line) => line.startsWith("-")).map((line) => line.slice(1));
 }
 
-/** The link of the stream's client: a primary gets no replies. */
-class StreamLink implements ClientLink {
-  readonly unixSocket = false;
-  readonly pendingBytes = 0;
-  readonly pendingCount = 0;
-
+/** The link of the stream's client: a primary gets no replies. The stream limits the waiting input itself. */
+class StreamLink extends SocketlessLink<PrimarySocket> {
   constructor(
-    private readonly socket: PrimarySocket,
+    socket: PrimarySocket,
     private readonly events: PrimaryStreamEvents,
-  ) {}
-
-  get remoteAddress(): string {
-    return this.socket.remoteAddress;
+  ) {
+    super(socket);
   }
 
-  get localAddress(): string {
-    return this.socket.localAddress;
-  }
-
-  get fileDescriptor(): number {
-    return this.socket.fileDescriptor;
+  override get fileDescriptor(): number {
+    return this.peer.fileDescriptor;
   }
 
   /**
@@ -309,20 +300,8 @@ class StreamLink implements ClientLink {
     for (const text of errorsIn(bytes.subarray(from, from + length))) this.events.onError(text);
   }
 
-  offer(): number {
-    return 0;
-  }
-
-  pauseReading(): void {
-    // The stream limits the waiting input itself.
-  }
-
-  resumeReading(): void {
-    // See `pauseReading`.
-  }
-
   /** Called when the parser has failed, memory is short, or the stream contained QUIT: it cannot continue. */
-  closeAfterSending(): void {
+  override closeAfterSending(): void {
     this.events.onBroken();
   }
 

@@ -1,7 +1,7 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import type { ClientLink } from "../../node/clients/client.ts";
+import { SocketlessLink } from "../../node/clients/socketless-link.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import { errorBytes } from "./call.ts";
 import type { OwnerSocket } from "./owner-link.ts";
@@ -30,13 +30,11 @@ export function connectLocally(node: BareNode, user: string, events: SocketEvent
   };
 }
 
-/** Passes replies on in a later turn, when no command is running and the writes are as safe as the replies promise. */
-class LocalLink implements ClientLink {
-  readonly remoteAddress = "plain:0";
-  readonly localAddress = "";
-  readonly fileDescriptor = -1;
-  readonly unixSocket = false;
-  readonly pendingCount = 0;
+/**
+ * Passes replies on in a later turn, when no command is running and the writes are as safe as the replies promise. Each
+ * plain client has only a few commands on their way, which limits the input.
+ */
+class LocalLink extends SocketlessLink {
   readonly isShared = true;
   private replies = new ByteSink();
   private isDue = false;
@@ -46,9 +44,11 @@ class LocalLink implements ClientLink {
     private readonly node: BareNode,
     private readonly events: SocketEvents,
     private readonly onDrained: () => void,
-  ) {}
+  ) {
+    super({ remoteAddress: "plain:0", localAddress: "" });
+  }
 
-  get pendingBytes(): number {
+  override get pendingBytes(): number {
     return this.replies.length;
   }
 
@@ -57,24 +57,8 @@ class LocalLink implements ClientLink {
     this.schedule();
   }
 
-  offer(): number {
-    return 0;
-  }
-
-  pauseReading(): void {
-    // Each plain client has only a few commands on their way.
-  }
-
-  resumeReading(): void {
-    // See `pauseReading`.
-  }
-
   discardReplies(): void {
     this.replies = new ByteSink();
-  }
-
-  closeAfterSending(): void {
-    this.destroy();
   }
 
   destroy(): void {

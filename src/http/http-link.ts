@@ -1,32 +1,21 @@
 import type { HttpPeer } from "../base/http-peer.ts";
-import type { ClientLink } from "../node/clients/client.ts";
 import type { PlainClient } from "../node/clients/plain-client.ts";
+import { SocketlessLink } from "../node/clients/socketless-link.ts";
 import type { AnyNode } from "../node/node.ts";
 
-/** The connection of a client that has no socket: a request or an event stream takes its replies. */
-export abstract class SocketlessLink<Parts extends AnyNode> implements ClientLink {
-  readonly fileDescriptor = -1;
-  readonly unixSocket = false;
-  readonly pendingCount = 0;
+/**
+ * The link of a client whose replies go to a request or an event stream. `peer` is that of the current request. All input
+ * of a request is in memory already, and nothing follows before it is answered.
+ */
+export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<HttpPeer> {
   isClosed = false;
   protected client: PlainClient | undefined;
 
   constructor(
     protected readonly node: Parts,
-    /** Of the current request. */
-    public peer: HttpPeer,
-  ) {}
-
-  get remoteAddress(): string {
-    return this.peer.remoteAddress;
-  }
-
-  get localAddress(): string {
-    return this.peer.localAddress;
-  }
-
-  get pendingBytes(): number {
-    return 0;
+    peer: HttpPeer,
+  ) {
+    super(peer);
   }
 
   get usesTls(): boolean {
@@ -58,8 +47,6 @@ export abstract class SocketlessLink<Parts extends AnyNode> implements ClientLin
     }
   }
 
-  abstract send(memory: Uint8Array, offset: number, length: number): void;
-
   /** Called once, when no more replies can come. */
   protected abstract onClosed(): void;
 
@@ -81,20 +68,6 @@ export abstract class SocketlessLink<Parts extends AnyNode> implements ClientLin
     this.isClosed = true;
     this.onClosed();
   }
-
-  closeAfterSending(): void {
-    this.destroy();
-  }
-
-  offer(memory: Uint8Array, offset: number, length: number): number {
-    this.send(memory, offset, length);
-    return length;
-  }
-
-  /** All input of a request is in memory already, and nothing follows before it is answered. */
-  pauseReading(): void {}
-
-  resumeReading(): void {}
 }
 
 /** Returns how many more clients `maxclients` allows. */
