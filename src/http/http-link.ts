@@ -2,6 +2,7 @@ import type { HttpPeer } from "../base/http-peer.ts";
 import type { PlainClient } from "../node/clients/plain-client.ts";
 import { SocketlessLink } from "../node/clients/socketless-link.ts";
 import type { AnyNode } from "../node/node.ts";
+import { turningAway } from "../proxy/turning-away.ts";
 
 /**
  * The link of a client whose replies go to a request or an event stream. `peer` is that of the current request. All input
@@ -27,7 +28,7 @@ export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<Htt
     const { node } = this;
     if (freePlaces(node) <= 0) {
       node.diagnostics.stats.connectionsRejected++;
-      return "ERR max number of clients reached";
+      return turningAway.tooManyClients;
     }
     this.client = open();
     if (this.client === undefined) return "OOM no memory for another client";

@@ -1,11 +1,13 @@
 /** The options of REPLCONF with which the proxy of another node introduces itself. */
+
 import { error, ok } from "../base/reply.ts";
 import { type Handler, type HostCall, syntaxError } from "../node/commands/host-call.ts";
 import type { HostReply } from "../node/host-command.ts";
 import type { PlainFront } from "./front.ts";
 import { type ExitHost, TunnelExit } from "./tunnel/exit.ts";
 import { tunnelOption, tunnelVersion } from "./tunnel/frames.ts";
-import { cannotVouch, mayVouch, userOption } from "./vouching.ts";
+import { turningAway } from "./turning-away.ts";
+import { mayVouch, userOption } from "./vouching.ts";
 
 /** Returns the handlers by the name of their option. Only a node of a cluster has them. */
 export function proxyOptions(front: PlainFront): ReadonlyMap<string, Handler> {
@@ -18,7 +20,7 @@ export function proxyOptions(front: PlainFront): ReadonlyMap<string, Handler> {
 function becomeUser(call: HostCall): HostReply {
   const { client, node } = call;
   if (call.count !== 3) return syntaxError;
-  if (!mayVouch(node, client)) return error(cannotVouch);
+  if (!mayVouch(node, client)) return error(turningAway.cannotVouch);
   if (node.access.logInWithoutPassword(client, call.text(2))) return ok;
   return error("WRONGPASS the user is unknown or disabled");
 }

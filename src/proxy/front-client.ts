@@ -4,6 +4,7 @@ import type { BareNode } from "../node/bare-node.ts";
 import type { ClientLink } from "../node/clients/client.ts";
 import type { Login, PlainClient } from "../node/clients/plain-client.ts";
 import type { Way } from "../node/front.ts";
+import { turningAway } from "./turning-away.ts";
 
 /** A plain client as the front sees it. Keeps its input while it waits, and passes everything on once it has a way. */
 export class FrontClient implements PlainClient {
@@ -105,7 +106,6 @@ export class FrontClient implements PlainClient {
 /** Approximate bytes that a held chunk needs besides its content. */
 const chunkRecordBytes = 64;
 
-/** Libraries take LOADING for a passing failure of the connection. After ERR, the workers of RQ end. */
 export function noPrimary(reason: string): Uint8Array {
-  return latin1(`-LOADING no primary is available: ${reason}. No command has run.\r\n`);
+  return latin1(`-${turningAway.noPrimary}${reason}. No command has run.\r\n`);
 }

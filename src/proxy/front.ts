@@ -8,6 +8,7 @@ import { FrontClient, noPrimary } from "./front-client.ts";
 import type { Layout, Route } from "./layout.ts";
 import { DirectClient, dismissDirectClients } from "./local-client.ts";
 import { type OpenTunnel, type RemoteWay, TunnelDialer } from "./tunnel-dialer.ts";
+import { turningAway } from "./turning-away.ts";
 
 /** The ways to other nodes. Each is created when the first client needs it. */
 export interface RemoteWays {
@@ -206,9 +207,7 @@ export class PlainFront implements Front {
 
 const alone: Route = { way: "direct" };
 const sweepEveryMs = 1000;
-export const cannotOpen: Uint8Array = latin1(
-  "-ERR cannot open a session: memory is short, or the user is disabled\r\n",
-);
+export const cannotOpen: Uint8Array = latin1(`-${turningAway.noSession}\r\n`);
 
 function isSameOwner(
   { owner }: Route & { way: "tunnel" },

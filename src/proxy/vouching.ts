@@ -6,10 +6,6 @@ import type { Client } from "../node/clients/client.ts";
 /** `REPLCONF atoll-user <name>` makes the connection that user. */
 export const userOption = "atoll-user";
 
-export const cannotVouch =
-  "NOPERM the primary accepts a login by certificate or token only from a node whose " +
-  "masteruser may run ACL SETUSER";
-
 const setUser = ["ACL", "SETUSER", "default"].map(latin1);
 
 /** A user that may change all users gains nothing by naming one. */

@@ -1,6 +1,7 @@
 import type { Node } from "../../node/node.ts";
+import { type TurningAway, whyTurnedAway } from "../../proxy/turning-away.ts";
 import { encodeCommands } from "../../resp/command.ts";
-import { isError, type Reply } from "../../resp/reply.ts";
+import type { Reply } from "../../resp/reply.ts";
 import { HttpLink } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
 import { Refusal } from "./refusal.ts";
@@ -18,18 +19,19 @@ export abstract class RestLink extends HttpLink<Node> {
   }
 }
 
-/** How this node or the primary turns a client away before any of its commands has run. */
-const lastWords = [
-  [401, /^WRONGPASS /],
-  [403, /^NOPERM the primary /],
-  [
-    503,
-    /^(?:ERR|LOADING) (?:no primary is|cannot open a session|this node has no|the primary cannot|max number of)/,
-  ],
-] as const;
+const statuses: Readonly<Record<TurningAway, Refusal["status"]>> = {
+  wrongPassword: 401,
+  cannotVouch: 403,
+  noPrimary: 503,
+  noSession: 503,
+  noTunnel: 503,
+  cannotServe: 503,
+  tooManyClients: 503,
+};
 
 /** `reply` is the first one of a client that was closed. Returns undefined if its commands may have run. */
 export function notServed(reply: Reply | undefined): Refusal | undefined {
-  const [status] = lastWords.find(([, pattern]) => reply && isError(reply, pattern)) ?? [];
-  return status && new Refusal(status, reply?.text ?? "");
+  if (reply?.type !== "error") return undefined;
+  const cause = whyTurnedAway(reply.text);
+  return cause && new Refusal(statuses[cause], reply.text);
 }

@@ -40,7 +40,13 @@ export function createRest(node: Node): Hono<HttpEnv> {
   return app;
 }
 
-/** Names of commands have any case. Each request matches exactly one route, because only then hono needs no promises. */
+/**
+ * This chooses the route, and gives hono its name in place of the path. Hono only answers HEAD and catches errors.
+ *
+ * Any path that is not listed here is a command. As a route `*`, that would match beside each of the others, and with two
+ * matches hono uses promises. As a pattern that excludes the others, it doubles the time to route a command. Hono's own
+ * `getPath` is of no use either way: it decodes the keys in a path, and knows no names in upper case.
+ */
 function getPath({ url }: Request): string {
   const { path } = targetOf(url);
   if (/^(?:|(?:pipeline|multi-exec)\/?)$/i.test(path)) return `/${path.toLowerCase()}`;

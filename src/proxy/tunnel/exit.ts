@@ -1,4 +1,5 @@
 /** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
+
 import { isOpen } from "../../acl/user.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { tunnelRetireMsMax } from "../../base/limits.ts";
@@ -7,7 +8,8 @@ import { type Client, type ClientLink, ClientState } from "../../node/clients/cl
 import type { ClientMemory } from "../../node/clients/memory.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
 import type { DirectClient } from "../local-client.ts";
-import { cannotVouch, mayVouch } from "../vouching.ts";
+import { turningAway } from "../turning-away.ts";
+import { mayVouch } from "../vouching.ts";
 import { ExitLane, type ExitWire } from "./exit-lane.ts";
 import { decodeOpening, FrameType, type Opening } from "./frames.ts";
 import { Wire } from "./wire.ts";
@@ -127,16 +129,17 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     }
     if (this.host.connectionCount() >= configuration.get("maxclients")) {
       diagnostics.stats.connectionsRejected++;
-      return "ERR max number of clients reached";
+      return turningAway.tooManyClients;
     }
     lane.direct = this.host.openDirect(lane);
-    if (lane.direct === undefined) return "ERR the primary cannot serve this client now";
+    if (lane.direct === undefined) return turningAway.cannotServe;
     return login === undefined ? undefined : this.logIn(lane.direct.client, login);
   }
 
   private logIn(client: Client, { user, password }: Login): string | undefined {
     const { access } = this.node;
-    if (password === undefined && !mayVouch(this.node, this.carrier)) return cannotVouch;
+    if (password === undefined && !mayVouch(this.node, this.carrier))
+      return turningAway.cannotVouch;
     const isLoggedIn =
       password === undefined
         ? access.logInWithoutPassword(client, user)

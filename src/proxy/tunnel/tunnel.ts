@@ -2,6 +2,7 @@
  * While one primary has all slots, every other node carries the bytes of its plain clients there and back without parsing
  * them. They share one connection, and so its system calls. This is the entry's end; `exit.ts` has the primary's.
  */
+
 import { isOpen } from "../../acl/user.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { tunnelGreetingBytesMax } from "../../base/limits.ts";
@@ -13,6 +14,7 @@ import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Connect, LinkSocket } from "../../resp/link.ts";
 import type { Owner } from "../layout.ts";
+import { turningAway } from "../turning-away.ts";
 import { EntryLane } from "./entry-lane.ts";
 import {
   encodeOpening,
@@ -93,7 +95,7 @@ export class Tunnel extends Wire<EntryLane> {
     const refusal = latin1(
       this.isReady
         ? "-ERR the user name and password are too long to be forwarded\r\n"
-        : "-ERR this node has no connection to the primary\r\n",
+        : `-${turningAway.noTunnel}\r\n`,
     );
     // The caller does not expect events before it has the client.
     this.node.system.soon(() => {

@@ -1,5 +1,6 @@
 /** `add-node` and `del-node`. */
 
+import { deletedNodeUnaware } from "../../../base/tool-warnings.ts";
 import { checkCluster } from "../check/check.ts";
 import { addressIn, meet } from "../manager/addresses.ts";
 import { untilAllConnected, untilNodesAgree, waitForJoin } from "../manager/join.ts";
@@ -141,11 +142,7 @@ export async function deleteNode(
   }
   manager.nodes = manager.nodes.filter((other) => other !== node);
   if (node === lost) {
-    manager.log(
-      "warning",
-      "*** The deleted node cannot be reached, so it still believes to be a member. Delete its nodes.conf " +
-        "before it starts again.\n",
-    );
+    manager.log("warning", `${deletedNodeUnaware}\n`);
     return true;
   }
   manager.log("info", ">>> Sending CLUSTER RESET SOFT to the deleted node.\n");

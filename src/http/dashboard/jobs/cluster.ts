@@ -1,4 +1,5 @@
 /** The actions on a cluster. Each returns the sentence that says what has happened. */
+import { deletedNodeUnaware } from "../../../base/tool-warnings.ts";
 import { isAnswering, typedAddress } from "../../../dashboard/action-plans.ts";
 import { type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../../dashboard/fleet.ts";
 import { counted } from "../../../dashboard/format.ts";
@@ -52,7 +53,7 @@ export async function removeNode(work: Work, node: FleetNode): Promise<string> {
   work.summary = `Removing ${node.label}.`;
   const warnings = await runTool(work, "del-node", from, node.id);
   const left = `${node.label} has left the cluster.`;
-  if (warnings.some((text) => text.includes("nodes.conf")))
+  if (warnings.includes(deletedNodeUnaware))
     return `${left} It does not know that: delete its nodes.conf before it starts again.`;
   return node.isSelf
     ? `${left} It serves this page, so open the dashboard of another node to see the cluster.`

@@ -82,7 +82,7 @@ function byLines(lengthMax: number, use: (line: string) => void): (text: string)
   };
 }
 
-/** These follow the error that names the cause. */
+/** These follow the error that names the cause. They are the words of redis-cli, which the tool must keep. */
 const afterwords = /^(?:\*\*\* Please fix your cluster|\[ERR\] Sorry, can't connect)/;
 
 /** Makes one sentence of the tool's errors. The earlier ones may be about dead nodes that it can do without. */
