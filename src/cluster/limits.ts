@@ -1,4 +1,5 @@
 /** Times and counts of the cluster bus that no directive sets. Source: cluster.h and cluster.c of Redis 7.0. */
+import { VOTERS_MIN } from "../base/votes.ts";
 
 /** The period of the `tick` event. Redis's clusterCron also runs ten times a second. */
 export const tickMs = 100;
@@ -58,7 +59,7 @@ export const electionDelayPerRankMs = 1000;
 export const splitVoteDelayMs = 200;
 
 /** Listed voters are at least a primary and two replicas. Replicas beyond the maximum do not vote, but may be elected. */
-export const listedVotersMin = 3;
+export const listedVotersMin = VOTERS_MIN;
 export const listedVotersMax = 15;
 /**
  * The delay per rank among listed voters, and before they ask again. They have exchanged their offsets with their reports

@@ -2,8 +2,10 @@
  * What one node knows about its cluster: the nodes, the owner of each slot, the epochs. This file only keeps the tables
  * consistent with each other. The decisions are made in the other files of this folder.
  */
+
 import { assert } from "../base/assert.ts";
 import { SLOT_COUNT } from "../base/hash-slot.ts";
+import { majorityOf } from "../base/votes.ts";
 import { NodeFlag, SLOT_BITMAP_BYTES, type Stance } from "./bus/message.ts";
 import type { VoterList } from "./bus/voter-list.ts";
 import type { LinkId } from "./effects.ts";
@@ -433,7 +435,7 @@ export class ClusterState {
 
   /** The number of votes that decide an election or a FAIL. */
   get quorum(): number {
-    return Math.floor(this.voters / 2) + 1;
+    return majorityOf(this.voters);
   }
 
   private anyPrimaryHasReplicas(): boolean {

@@ -1,5 +1,8 @@
 /** What an action would do to a fleet, and what forbids it. The page says both in its question; the node checks again. */
+
 import { sharesOf } from "../base/slot-shares.ts";
+import { majorityOf } from "../base/votes.ts";
+import { votersOf } from "./findings/votes.ts";
 import {
   type Fleet,
   type FleetNode,
@@ -51,11 +54,8 @@ export function slotChanges(fleet: Fleet, leaving?: FleetNode): SlotChange[] {
 export function failoverModeFor(fleet: Fleet, replica: FleetNode): FailoverMode {
   const primary = nodeAt(fleet, replica.primary);
   if (primary !== undefined && !isLost(primary)) return "safe";
-  const voters = fleet.nodes.filter(
-    ({ slots, isWitness, role }) =>
-      slots.length > 0 || isWitness || (role === "replica" && fleet.cluster?.replicasVote),
-  );
-  const hasMajority = voters.filter((node) => !isLost(node)).length > voters.length / 2;
+  const voters = votersOf(fleet);
+  const hasMajority = voters.filter((node) => !isLost(node)).length >= majorityOf(voters.length);
   return hasMajority || fleet.kind !== "cluster" ? "force" : "takeover";
 }
 

@@ -92,6 +92,10 @@ export interface Group {
   readonly isFailingOver: boolean;
 }
 
+export function roleOf(node: FleetNode): FleetNode["role"] | "witness" {
+  return node.isWitness ? "witness" : node.role;
+}
+
 export function slotCountOf({ slots }: FleetNode): number {
   return slots.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 }

@@ -1,6 +1,7 @@
 /** Adds, finds and removes groups and their members. The caller saves and announces. */
 
 import { sentinelMembersMax } from "../base/limits.ts";
+import { sentinelVotesNeeded } from "../base/votes.ts";
 import type { Address } from "./address.ts";
 import type { Context } from "./context.ts";
 import { Contact, Group, type Instance, Peer, Server } from "./state.ts";
@@ -172,7 +173,7 @@ export function runReconfigScript(
 
 /** A leader needs the majority of all sentinels that the group has ever had, and at least the quorum. */
 export function votesNeeded({ peers, settings }: Group): number {
-  return Math.max(Math.floor((peers.length + 1) / 2) + 1, settings.quorum);
+  return sentinelVotesNeeded(peers.length + 1, settings.quorum);
 }
 
 export function isReachable({ contact, downSinceMs }: Instance): boolean {

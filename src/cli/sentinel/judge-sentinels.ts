@@ -1,5 +1,7 @@
 /** Decides which sentinels could win an election, and finds what is wrong between them. */
+
 import { isLoopback } from "../../base/ip.ts";
+import { sentinelVotesNeeded } from "../../base/votes.ts";
 import {
   at,
   distinct,
@@ -21,7 +23,7 @@ export function isSameServer(left: Seen, right: Seen): boolean {
 
 /** The majority is that of all sentinels that this one has ever seen, running or not. */
 function votesNeeded({ quorum, peers }: SentinelFacts): number {
-  return Math.max(quorum, Math.floor((peers.length + 1) / 2) + 1);
+  return sentinelVotesNeeded(peers.length + 1, quorum);
 }
 
 /** Returns the peers that would vote. Those that could not be asked count, because this sentinel reaches them. */

@@ -1,5 +1,6 @@
 /** The cluster of `atoll up`: creates it, and lets a replica take over before a dead primary returns. */
 import { addressText } from "../../base/address.ts";
+import { VOTERS_MIN } from "../../base/votes.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoNumber } from "../../resp/info-fields.ts";
 import { type NodeLine, parseClusterNodes } from "../../resp/node-lines.ts";
@@ -7,7 +8,6 @@ import type { NodePlace } from "../../supervisor/node.ts";
 import { commandLine, describeRoles, suggest } from "../../supervisor/texts.ts";
 import { failoverOf, untilProtected, untilServed } from "../cluster/manager/join.ts";
 import { ManagedNode } from "../cluster/manager/node.ts";
-import { VOTERS_MIN } from "../cluster/manager/single-shard.ts";
 import { TWO_SHARDS } from "../cluster/members/formation.ts";
 import { UpCluster } from "./cluster.ts";
 import { plainDirective } from "./config-file.ts";

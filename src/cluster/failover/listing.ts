@@ -12,6 +12,7 @@
  * Redis, Valkey and older versions of Atoll announce no stance. They get no lists, and are on none.
  * Source: Ongaro, "Consensus: Bridging Theory and Practice", 4.1 (changes of one server at a time).
  */
+import { majorityOf } from "../../base/votes.ts";
 import { type BusMessage, NodeFlag } from "../bus/message.ts";
 import { isAhead, type VoterList } from "../bus/voter-list.ts";
 import type { ClusterContext } from "../context.ts";
@@ -20,7 +21,7 @@ import { broadcastPong } from "../membership/gossip.ts";
 import { nextEpoch } from "../slots/epochs.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 import { onNodeReachable } from "./failure.ts";
-import { isReachable, majorityOf, shardList, updateVoters } from "./voters.ts";
+import { isReachable, shardList, updateVoters } from "./voters.ts";
 
 /** Stores whether the sender takes part. A primary that does not would not stop in a minority. */
 export function noteStance(

@@ -8,17 +8,16 @@
  *
  * Without a witness, the voters of a single shard are those on its primary's list, if it has made one (`listing.ts`).
  */
+import { doReplicasVote, majorityOf, votesByRole } from "../../base/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
 import type { VoterList } from "../bus/voter-list.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 
 export function hasVote(state: ClusterState, node: ClusterNode): boolean {
   if (state.listInForce !== null) return state.listInForce.ids.includes(node.id);
-  if (node.is(NodeFlag.witness)) return true;
-  if (node.isPrimary) return node.slotCount > 0;
-  return (
-    state.replicasVote && node.isReplica && node.primary !== null && node.primary.slotCount > 0
-  );
+  const role = node.is(NodeFlag.witness) ? "witness" : node.isPrimary ? "primary" : "replica";
+  const primary = node.isPrimary ? node : node.isReplica ? node.primary : null;
+  return votesByRole(role, primary !== null && primary.slotCount > 0, state.replicasVote);
 }
 
 /** Determines who votes now. Must be called after changes of roles, slots and nodes. */
@@ -33,7 +32,7 @@ export function updateVoters(state: ClusterState): void {
   const ownsAll = primaries === 1 && (myself.primary ?? myself).slotCount > 0;
   state.size = primaries;
   state.listInForce = ownsAll && !anyWitness ? shardList(state) : null;
-  state.replicasVote = state.listInForce !== null || (anyWitness && primaries === 1);
+  state.replicasVote = doReplicasVote(primaries, anyWitness, state.listInForce !== null);
   // A listed node counts even if we do not know it.
   state.voters =
     state.listInForce?.ids.length ?? state.nodeList.filter((node) => hasVote(state, node)).length;
@@ -44,8 +43,6 @@ export function shardList({ myself, voterList }: ClusterState): VoterList | null
   const isOurs = voterList?.primaryId === (myself.primary ?? myself).id;
   return isOurs && voterList.ids.length > 0 ? voterList : null;
 }
-
-export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
 /** A node that has just started suspects no node yet, so only nodes that have sent something count. */
 export function isReachable({ myself }: ClusterState, node: ClusterNode): boolean {

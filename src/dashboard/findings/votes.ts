@@ -1,6 +1,14 @@
 /** Whether a failed primary can be replaced: the voters of a cluster, and the sentinels of a group. */
 
-import { type Fleet, type FleetNode, type Group, nodeAt, replicasOf } from "../fleet.ts";
+import {
+  doReplicasVote,
+  majorityOf,
+  sentinelVotesNeeded,
+  VOTERS_MIN,
+  type VoterRole,
+  votesByRole,
+} from "../../base/votes.ts";
+import { type Fleet, type FleetNode, type Group, nodeAt, roleOf } from "../fleet.ts";
 import { counted } from "../format.ts";
 import {
   about,
@@ -12,24 +20,25 @@ import {
   stakeOf,
 } from "./finding.ts";
 
-/** The rules are those of `src/cluster/failover/voters.ts`. */
-function votersOf(fleet: Fleet): FleetNode[] {
-  const owners = ownersOf(fleet);
-  const witnesses = fleet.nodes.filter(({ isWitness }) => isWitness);
-  const [only] = owners.length === 1 ? owners : [];
-  if (only === undefined) return [...owners, ...witnesses];
-  const votes = ({ facts }: FleetNode): boolean =>
-    witnesses.length > 0 ||
-    (fleet.cluster?.replicasVote === true && (facts?.product ?? "Atoll") === "Atoll");
-  return [only, ...replicasOf(fleet, only).filter(votes), ...witnesses];
-}
-
-function majorityOf(count: number): number {
-  return Math.floor(count / 2) + 1;
+/** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. */
+export function votersOf(fleet: Fleet): FleetNode[] {
+  const owners = new Set(ownersOf(fleet).map(({ address }) => address));
+  const hasWitness = fleet.nodes.some(({ isWitness }) => isWitness);
+  const hasList = !hasWitness && fleet.cluster?.replicasVote === true;
+  const replicasVote = doReplicasVote(owners.size, hasWitness, hasList);
+  // No reply shows the list. Only nodes that run Atoll can be on it.
+  const isUnlisted = ({ role, facts }: FleetNode): boolean =>
+    hasList && role === "replica" && (facts?.product ?? "Atoll") !== "Atoll";
+  const votesAs = (role: VoterRole, node: FleetNode): boolean =>
+    roleOf(node) === role &&
+    votesByRole(role, owners.has(node.primary ?? node.address), replicasVote) &&
+    !isUnlisted(node);
+  const roles = ["primary", "replica", "witness"] as const;
+  return roles.flatMap((role) => fleet.nodes.filter((node) => votesAs(role, node)));
 }
 
 function sentinelsNeeded({ quorum, sentinels }: Group): number {
-  return Math.max(quorum, majorityOf(sentinels.length));
+  return sentinelVotesNeeded(sentinels.length, quorum);
 }
 
 function hasQuorum(group: Group): boolean {
@@ -60,7 +69,7 @@ export function weakVotes(fleet: Fleet): Finding[] {
   if (fleet.kind === "sentinel") return weakSentinels(fleet);
   if (fleet.kind === "servers") return [];
   const voters = votersOf(fleet);
-  if (voters.length > 2) return [];
+  if (voters.length >= VOTERS_MIN) return [];
   const owners = ownersOf(fleet);
   // Without CLUSTER INFO, witnesses and voting replicas are unknown.
   if (fleet.cluster === undefined || !fleet.nodes.some(({ role }) => role === "replica")) return [];
@@ -80,7 +89,7 @@ export function weakVotes(fleet: Fleet): Finding[] {
 /** A failover often causes this, so it is a rule of its own that comes after the failure. */
 export function crowdedVoters(fleet: Fleet): Finding[] {
   const voters = fleet.kind === "cluster" ? votersOf(fleet) : [];
-  if (voters.length <= 2) return [];
+  if (voters.length < VOTERS_MIN) return [];
   return crowded(fleet, [{ voters, needed: majorityOf(voters.length) }], "voters");
 }
 
@@ -88,7 +97,9 @@ function weakSentinels(fleet: Fleet): Finding[] {
   const nodesAt = (addresses: readonly string[]): FleetNode[] =>
     addresses.flatMap((address) => nodeAt(fleet, address) ?? []);
   const weak = fleet.groups.filter((group) => !hasQuorum(group));
-  const few = fleet.groups.filter((group) => hasQuorum(group) && group.sentinels.length < 3);
+  const few = fleet.groups.filter(
+    (group) => hasQuorum(group) && group.sentinels.length < VOTERS_MIN,
+  );
   const [weakPrimaries = [], fewPrimaries = []] = [weak, few].map((groups) =>
     nodesAt(groups.map(({ primary }) => primary)),
   );

@@ -96,6 +96,10 @@ test("a takeover is proposed only where an election cannot be won", () => {
   const two = changed(sampleFleet({ primaries: 2 }), { 0: failedNode });
   expect(modeIn(two, 2)).toBe("takeover");
   expect(modeIn(changed(two, { 3: witness }), 2)).toBe("force");
+  // Beside a witness, the replica of a single shard votes without being asked to.
+  const single = changed(sampleFleet({ primaries: 1, replicas: 2 }), { 0: failedNode });
+  expect(modeIn(single, 1)).toBe("takeover");
+  expect(modeIn(changed(single, { 2: witness }), 1)).toBe("force");
   expect(modeIn(changed(sampleFleet({ kind: "servers" }), { 0: failedNode }), 1)).toBe("force");
 });
 

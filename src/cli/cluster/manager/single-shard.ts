@@ -1,9 +1,6 @@
 /** Judges whether a cluster of one shard replaces its primary without help. `check`, `up` and `status` say it. */
 import { infoNumber } from "../../../resp/info-fields.ts";
 
-/** With fewer nodes, no majority remains when the primary fails. */
-export const VOTERS_MIN = 3;
-
 export interface FailoverVerdict {
   readonly isAutomatic: boolean;
   /** No node asks for the votes of replicas. */

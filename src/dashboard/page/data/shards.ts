@@ -37,10 +37,6 @@ export function shardsOf(fleet: Fleet): Row[][] {
     .filter((rows) => rows.length > 0);
 }
 
-export function roleOf(node: FleetNode): string {
-  return node.isWitness ? "witness" : node.role;
-}
-
 export function stateOf(node: FleetNode): readonly [Tone, string] {
   const { standing, facts } = node;
   const link = linkStateOf(node);

@@ -1,12 +1,12 @@
 /** Which node this is, its place in the fleet, and the way to the other nodes. */
 
 import { Fragment, type JSX } from "preact";
-import { type FleetNode, replicasOf, slotCountOf } from "../../fleet.ts";
+import { type FleetNode, replicasOf, roleOf, slotCountOf } from "../../fleet.ts";
 import { bytesText, counted, durationText } from "../../format.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith } from "../data/route.ts";
-import { roleOf, shardsOf } from "../data/shards.ts";
+import { shardsOf } from "../data/shards.ts";
 import { Mark, NodeLink, NodeSelect, StateBadge } from "../parts/nodes.tsx";
 import { ViewTitle } from "../parts/parts.tsx";
 

@@ -3,10 +3,11 @@
 import type { JSX } from "preact";
 import { isDown, machinesOf } from "../../findings/finding.ts";
 import type { FleetNode } from "../../fleet.ts";
+import { roleOf } from "../../fleet.ts";
 import { bytesText, counted } from "../../format.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf, hrefWith, useRoute } from "../data/route.ts";
-import { roleOf, shardsOf } from "../data/shards.ts";
+import { shardsOf } from "../data/shards.ts";
 import { Mark } from "../parts/nodes.tsx";
 import { Card } from "../parts/parts.tsx";
 

@@ -3,12 +3,19 @@
 import type { JSX } from "preact";
 import { memoryPartHigh, memoryPartOf } from "../../findings/conditions.ts";
 import type { Finding } from "../../findings/finding.ts";
-import { keyCountOf, type NodeFacts, nodeAt, rangesText, slotCountOf } from "../../fleet.ts";
+import {
+  keyCountOf,
+  type NodeFacts,
+  nodeAt,
+  rangesText,
+  roleOf,
+  slotCountOf,
+} from "../../fleet.ts";
 import { bytesText, counted, countText } from "../../format.ts";
 import { NodeActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefWith, useRoute } from "../data/route.ts";
-import { type Row, roleOf, shardsOf } from "../data/shards.ts";
+import { type Row, shardsOf } from "../data/shards.ts";
 import { Mark, NodeLink, StateBadge } from "../parts/nodes.tsx";
 import { Badge, Card, Choice, Empty, Meter, Table } from "../parts/parts.tsx";
 import { Chip } from "./machines.tsx";

@@ -1,9 +1,9 @@
 /** A node looks the same in every view: its name, its mark, its state, and its place in a list to choose from. */
 import type { JSX } from "preact";
-import { type FleetNode, nodeAt } from "../../fleet.ts";
+import { type FleetNode, nodeAt, roleOf } from "../../fleet.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
-import { roleOf, stateOf } from "../data/shards.ts";
+import { stateOf } from "../data/shards.ts";
 import { Badge, type Option, Select } from "./parts.tsx";
 
 /** A node that has left the fleet is only named. */

@@ -1,0 +1,32 @@
+/**
+ * Who votes, and how many votes decide. The cores of the cluster and of Sentinel act on these rules; the dashboard and the
+ * tools predict with them. `src/cluster/failover/voters.ts` gives the reasons.
+ */
+
+/** With fewer voters, no majority remains when one fails. */
+export const VOTERS_MIN = 3;
+
+export function majorityOf(voters: number): number {
+  return Math.floor(voters / 2) + 1;
+}
+
+/** `sentinels` counts all that the group has ever had, running or not, and the one that asks. */
+export function sentinelVotesNeeded(sentinels: number, quorum: number): number {
+  return Math.max(majorityOf(sentinels), quorum);
+}
+
+/** Replicas vote only in a cluster of one shard: beside a witness, or when their primary has made a list of voters. */
+export function doReplicasVote(shards: number, hasWitness: boolean, hasList: boolean): boolean {
+  return shards === 1 && (hasWitness || hasList);
+}
+
+export type VoterRole = "primary" | "replica" | "witness";
+
+/** While a list of voters is in force, a node must also be on it. */
+export function votesByRole(
+  role: VoterRole,
+  shardHasSlots: boolean,
+  replicasVote: boolean,
+): boolean {
+  return role === "witness" || (shardHasSlots && (role === "primary" || replicasVote));
+}
