@@ -1,4 +1,5 @@
 import { Gate } from "../../assembly/settings.ts";
+import { infoText } from "../resp/info-fields.ts";
 import type { HttpModules } from "./context.ts";
 
 /** Returns why clients should not be sent to this node; undefined if it is ready. */
@@ -10,6 +11,6 @@ export function whyNotReady({ node }: HttpModules): string | undefined {
   if (shortfall !== undefined) return `lacks data: ${shortfall.replace(/key ".*", /, "")}`;
   if (node.cluster !== undefined && node.cluster.core.queries.state !== "ok")
     return "the cluster is down";
-  const isLinkDown = node.replication.infoText().includes("\nmaster_link_status:down");
+  const isLinkDown = infoText(node.replication.infoText(), "master_link_status") === "down";
   return isLinkDown ? "not in sync with the primary" : undefined;
 }

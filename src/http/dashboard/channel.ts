@@ -1,6 +1,8 @@
 /** One connection of the dashboard to a node. It passes replies on as they are, and only finds their ends. */
+
 import { concat, latin1Text } from "../../base/bytes.ts";
 import { dashboardBatchBytesMax } from "../../base/limits.ts";
+import { megabytes } from "../../base/megabytes.ts";
 import { printableUnicode } from "../../base/printable.ts";
 import type { Failure, Words } from "../../dashboard/protocol.ts";
 import { encodeCommands } from "../../resp/command.ts";
@@ -58,7 +60,7 @@ interface Exchange {
 
 const tooLong: Failure = {
   code: "too-long",
-  text: `The replies are too long for the dashboard, which shows ${dashboardBatchBytesMax >> 20} MB at most.`,
+  text: `The replies are too long for the dashboard, which shows ${megabytes(dashboardBatchBytesMax, "rounded up")} at most.`,
 };
 
 export function silent(text: string): Failure {

@@ -1,5 +1,6 @@
 /** Opens the connections of the dashboard, and logs them in as the visitor. */
 
+import { splitAddress } from "../../base/address.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { dashboardLoginMsMax } from "../../base/limits.ts";
 import { type Failure, type Words, wholeFleet } from "../../dashboard/protocol.ts";
@@ -31,8 +32,8 @@ export function needsSocket({ target }: Route): boolean {
 
 export function dial({ node, connect }: DashboardModules, route: Route): Channel {
   if (needsSocket(route)) {
-    const [, host = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(route.target) ?? [];
-    return new Channel((events) => connect(host, Number(port), events));
+    const { host, port } = splitAddress(route.target);
+    return new Channel((events) => connect(host, port, events));
   }
   let link: OwnLink | undefined;
   const channel = new Channel((events) => {

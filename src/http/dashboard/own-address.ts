@@ -1,3 +1,4 @@
+import { addressText } from "../../base/address.ts";
 import { normalIp } from "../../base/ip.ts";
 import type { DashboardModules } from "../context.ts";
 
@@ -9,7 +10,7 @@ export function ownAddressOf(modules: DashboardModules): string {
   const fallback = modules.node.cluster ? undefined : bound.find((ip) => ip && /[^0.:]/.test(ip));
   const name = host || fallback || "127.0.0.1";
   const tlsPort = configuration.get("tls-replication") ? configuration.get("tls-port") : 0;
-  return `${name.includes(":") ? `[${name}]` : name}:${port || tlsPort || configuration.clientPort}`;
+  return addressText(name, port || tlsPort || configuration.clientPort);
 }
 
 /** Empty and 0 stand for what is not announced. */

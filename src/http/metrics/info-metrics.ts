@@ -1,7 +1,9 @@
 /** Metrics from the fields of INFO, so that both always show the same numbers. */
+
 import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
+import { infoPairs, infoParts } from "../../resp/info-fields.ts";
 import { keeperStates } from "../../resp/keeper-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
@@ -36,7 +38,7 @@ export function serverLines(node: Node): string[] {
 }
 
 export function addInfoMetrics(output: Exposition, lines: readonly string[]): void {
-  const fields = parsePairs(lines, ":");
+  const fields = infoPairs(lines, ":");
   for (const [field, text] of fields) {
     if (field.startsWith(plainPrefix)) {
       addPlain(output, field, text);
@@ -111,7 +113,7 @@ function addReplicas(output: Exposition, fields: Fields): void {
   // A replica that has reconnected may be listed twice, and a series must be unique. The later one counts.
   const replicas = new Map<string, Fields>();
   for (let index = 0; fields.has(`slave${index}`); index++) {
-    const replica = parsePairs((fields.get(`slave${index}`) as string).split(","), "=");
+    const replica = infoParts(fields.get(`slave${index}`));
     replicas.set(
       labelsOf({
         slave_ip: replica.get("ip"),
@@ -140,15 +142,6 @@ function addPrimary(output: Exposition, fields: Fields): void {
   add("slave_repl_offset");
   const labels = labelsOf({ ...primary, read_only: fields.get("slave_read_only") });
   output.gauge("redis_slave_info", "The primary of this replica.")(1, labels);
-}
-
-function parsePairs(pairs: readonly string[], separator: string): Fields {
-  const fields = new Map<string, string>();
-  for (const pair of pairs) {
-    const at = pair.indexOf(separator);
-    if (at > 0) fields.set(pair.slice(0, at), pair.slice(at + 1));
-  }
-  return fields;
 }
 
 function numberOf(text = "NaN"): number {

@@ -1,6 +1,8 @@
 /** The connections of a node. */
+
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { infoPairs } from "../../../resp/info-fields.ts";
 import { bytesText, countText, durationText } from "../../format.ts";
 import { command } from "../data/api.ts";
 import { useLoaded } from "../data/hooks.ts";
@@ -18,14 +20,10 @@ const flagNames = { S: "replica", M: "primary", P: "subscriber", O: "monitor", b
 
 /** Values have no spaces, but may have `=`. The most recently active client comes first. */
 function parseClients(text: string): Client[] {
-  const pairOf = (field: string): [string, string] => {
-    const at = field.indexOf("=");
-    return [field.slice(0, at), field.slice(at + 1)];
-  };
   return text
     .split("\n")
     .filter((line) => line !== "")
-    .map((line) => new Map(line.split(" ").map(pairOf)))
+    .map((line) => infoPairs(line.split(" "), "="))
     .sort((left, right) => Number(left.get("idle")) - Number(right.get("idle")));
 }
 

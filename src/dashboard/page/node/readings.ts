@@ -1,5 +1,7 @@
 /** Replies to INFO, and the curves that follow from them for a node that keeps no history. */
+
 import type { RateName, SeriesName } from "../../../resp/history.ts";
+import { infoParts, infoSections } from "../../../resp/info-fields.ts";
 
 export interface Reading {
   /** By the browser's clock. */
@@ -23,12 +25,7 @@ export const readingEveryMs = 2000;
 export const pointsMax = 1800;
 
 export function parseReading(text: string, atMs: number): Reading {
-  const sections: [string, [string, string][]][] = [];
-  for (const line of text.split("\r\n")) {
-    const colon = line.indexOf(":");
-    if (line.startsWith("# ")) sections.push([line.slice(2), []]);
-    else if (colon > 0) sections.at(-1)?.[1].push([line.slice(0, colon), line.slice(colon + 1)]);
-  }
+  const sections = infoSections(text).map(([title, fields]) => [title, [...fields]] as const);
   return { atMs, sections, fields: new Map(sections.flatMap(([, fields]) => fields)) };
 }
 
@@ -65,7 +62,7 @@ export function valuesOf(now: Reading, before: Reading | undefined): Values {
     return [name, isSameRun && grown !== null && seconds > 0 ? grown / seconds : null];
   });
   const databases = now.sections.find(([title]) => title === "Keyspace")?.[1];
-  const keysIn = (line: string): number => Number(/keys=(\d+)/.exec(line)?.[1] ?? 0);
+  const keysIn = (line: string): number => Number(infoParts(line).get("keys") ?? 0);
   return {
     ...Object.fromEntries(rates),
     memoryBytes: numberOf(now, "used_memory"),

@@ -1,6 +1,7 @@
 /** Which nodes share a machine. Nodes of one shard have one colour, so that a bad placement can be seen. */
 
 import type { JSX } from "preact";
+import { splitAddress } from "../../../base/address.ts";
 import { isDown, machinesOf } from "../../findings/finding.ts";
 import type { FleetNode } from "../../fleet.ts";
 import { roleOf } from "../../fleet.ts";
@@ -86,7 +87,7 @@ export function Chip(props: {
       title={`${address}: ${about}`}
     >
       <Mark node={node} colour={props.colour} />
-      {props.isShort ? address.slice(address.lastIndexOf(":") + 1) : node.label}
+      {props.isShort ? splitAddress(address).port : node.label}
       <span class="unseen"> {about}</span>
     </a>
   );

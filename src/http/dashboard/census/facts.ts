@@ -2,12 +2,12 @@
 import { keeperTextBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
 import type { NodeFacts } from "../../../dashboard/fleet.ts";
-import { infoText } from "../../../resp/info-fields.ts";
+import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { readKeeperInfo } from "../../../resp/keeper-info.ts";
 import type { Answer } from "./readings.ts";
 
 function numberIn(info: string, field: string): number {
-  return Number(infoText(info, field)) || 0;
+  return infoNumber(info, field) ?? 0;
 }
 
 export function isReplica({ info }: Answer): boolean {
@@ -18,21 +18,21 @@ export function isReplica({ info }: Answer): boolean {
 export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: number): NodeFacts {
   const { info } = answer;
   const number = (field: string): number => numberIn(info, field);
-  const lines = [...info.slice(info.lastIndexOf("# Keyspace")).matchAll(keyspaceLine)];
+  const databases = infoDatabases(info);
   const limit = number("maxmemory");
   const policy = infoText(info, "maxmemory_policy") ?? "";
-  const hasVictims = policy.startsWith("volatile") && lines.some(([, , , count]) => count !== "0");
+  const hasVictims = policy.startsWith("volatile") && databases.some(({ expires }) => expires > 0);
   const keeper = readKeeperInfo(info);
   const next = printableUnicode(keeper?.next.slice(0, keeperTextBytesMax) ?? "");
   return {
     ...productOf(info),
     uptimeSeconds: number("uptime_in_seconds"),
     isLoading: number("loading") === 1,
-    ...(info.includes("\nsentinel_tilt:1") && { isTilted: true }),
+    ...(number("sentinel_tilt") === 1 && { isTilted: true }),
     memoryBytes: number("used_memory"),
     ceilingBytes: limit || number("total_system_memory"),
     evicts: limit > 0 && (policy.startsWith("allkeys") || hasVictims),
-    keys: lines.map(([, database, count]) => [Number(database), Number(count)]),
+    keys: databases.map(({ database, keys }) => [database, keys]),
     clients: number("connected_clients"),
     commandsPerSecond: number("instantaneous_ops_per_sec"),
     link: isReplica(answer) ? linkOf(answer, primary) : null,
@@ -40,8 +40,6 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     ...(keeper && { keeper: { ...keeper, next } }),
   };
 }
-
-const keyspaceLine = /^db(\d+):keys=(\d+),expires=(\d+)/gm;
 
 /** Atoll and Valkey have a `redis_version` too, which is for client libraries. */
 function productOf(info: string): Pick<NodeFacts, "product" | "version"> {

@@ -1,5 +1,5 @@
 /** One census: what the three kinds of fleets work with, and what they return. */
-import { addressText } from "../../../base/address.ts";
+import { addressText, splitAddress } from "../../../base/address.ts";
 import { isLoopback } from "../../../base/ip.ts";
 import type { Fleet, FleetNode, Group } from "../../../dashboard/fleet.ts";
 import type { Words } from "../../../dashboard/protocol.ts";
@@ -41,11 +41,11 @@ export function placeOf(host: string, port: number | string): Place {
 }
 
 export function placeAt(address: string): Place {
-  return { address, host: address.replace(/:\d+$/, "").replace(/^\[|\]$/g, "") };
+  return { address, host: splitAddress(address).host };
 }
 
 export function portOf({ address }: Place): string {
-  return address.slice(address.lastIndexOf(":") + 1);
+  return String(splitAddress(address).port);
 }
 
 export function isLocal(host: string): boolean {

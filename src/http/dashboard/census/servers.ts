@@ -1,6 +1,7 @@
 /** Servers without a cluster: follows replication from this node up to the primary, and down to all replicas. */
+
 import { censusServersMax } from "../../../base/limits.ts";
-import { infoText } from "../../../resp/info-fields.ts";
+import { infoReplicas, infoText } from "../../../resp/info-fields.ts";
 import { isReplica } from "./facts.ts";
 import { isAnswer, type Reading } from "./readings.ts";
 import { isLocal, type Member, type Place, placeAt, placeOf, portOf, type Round } from "./round.ts";
@@ -100,13 +101,14 @@ class Walk {
   /** Tools such as `redis-cli --rdb` are listed with the port 0. */
   private replicasOf(primary: Server): Place[] {
     if (!isAnswer(primary.reading) || this.isFull) return [];
-    return [...primary.reading.info.matchAll(/^slave\d+:ip=([^,\s]+),port=([1-9]\d*)/gm)]
+    return infoReplicas(primary.reading.info)
+      .filter(({ host, port }) => /^\S+$/.test(host) && port > 0)
       .slice(0, censusServersMax)
-      .map(([, host = "", port = ""]) => this.seenFrom(primary, host, port));
+      .map(({ host, port }) => this.seenFrom(primary, host, port));
   }
 
   /** When a server on another machine says 127.0.0.1, it means that machine. */
-  private seenFrom(server: Server, host: string, port: string): Place {
+  private seenFrom(server: Server, host: string, port: number | string): Place {
     const machine = placeAt(server.address).host;
     const isRemote = server.address !== this.round.own.address && !isLocal(machine);
     return placeOf(isRemote && isLocal(host) ? machine : host, port);
