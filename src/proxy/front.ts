@@ -207,7 +207,7 @@ export class PlainFront implements Front {
 
 const alone: Route = { way: "direct" };
 const sweepEveryMs = 1000;
-export const cannotOpen: Uint8Array = latin1(`-${turningAway.noSession}\r\n`);
+export const cannotOpen: Uint8Array = latin1(`-${turningAway.cannotOpen}\r\n`);
 
 function isSameOwner(
   { owner }: Route & { way: "tunnel" },

@@ -6,7 +6,7 @@
 export const turningAway = {
   /** A reason follows. Libraries take LOADING for a passing failure of the connection. After ERR, the workers of RQ end. */
   noPrimary: "LOADING no primary is available: ",
-  noSession: "ERR cannot open a session: memory is short, or the user is disabled",
+  cannotOpen: "ERR cannot open a session: memory is short, or the user is disabled",
   noTunnel: "ERR this node has no connection to the primary",
   cannotServe: "ERR the primary cannot serve this client now",
   tooManyClients: "ERR max number of clients reached",

@@ -23,7 +23,7 @@ const statuses: Readonly<Record<TurningAway, Refusal["status"]>> = {
   wrongPassword: 401,
   cannotVouch: 403,
   noPrimary: 503,
-  noSession: 503,
+  cannotOpen: 503,
   noTunnel: 503,
   cannotServe: 503,
   tooManyClients: 503,

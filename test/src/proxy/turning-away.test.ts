@@ -5,7 +5,7 @@ import { whyTurnedAway } from "../../../src/proxy/turning-away.ts";
 // Written out, because a primary of an older version sends exactly these.
 test.each([
   ["LOADING no primary is available: it has failed. No command has run.", "noPrimary", 503],
-  ["ERR cannot open a session: memory is short, or the user is disabled", "noSession", 503],
+  ["ERR cannot open a session: memory is short, or the user is disabled", "cannotOpen", 503],
   ["ERR this node has no connection to the primary", "noTunnel", 503],
   ["ERR the primary cannot serve this client now", "cannotServe", 503],
   ["ERR max number of clients reached", "tooManyClients", 503],
