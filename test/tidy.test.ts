@@ -383,6 +383,18 @@ describe("form of files", () => {
   });
 });
 
+describe("one word has one meaning", () => {
+  const files = sources("src/**/*.{ts,tsx}");
+  test.each(["Site", "Survey", "Session", "Keeper"])("one type is named %s", (word) => {
+    const declaration = new RegExp(
+      `^export (?:abstract )?(?:class|interface|type|enum) ${word}\\b`,
+      "m",
+    );
+    const found = files.filter(({ code }) => declaration.test(code));
+    expect(found.map(({ path }) => path)).toHaveLength(1);
+  });
+});
+
 describe("documents name what exists", () => {
   const documents = ["*.md", "docs/**/*.md"].flatMap((pattern) => sources(pattern));
   const file = "(?:assembly|build|src|test)/[\\w./-]*";
