@@ -1,12 +1,7 @@
+import type { Address } from "../base/address.ts";
 import { PORT_MAX } from "../base/ip.ts";
 
-export interface Address {
-  /** An IP address, or with `resolve-hostnames` a name. */
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Returns undefined without a host, or for what is no port. */
+/** Returns undefined without a host, or for what is no port. A host is a name only with `resolve-hostnames`. */
 export function addressOf(
   host: string | undefined,
   portText: string | undefined,

@@ -1,11 +1,11 @@
 /** What all parts of the core use: the state, the time of the current event, and its effects. */
 
-import { isIpAddress } from "../base/address.ts";
+import type { Address } from "../base/address.ts";
+import { addressText, isHostName, isIpAddress } from "../base/address.ts";
 import { normalIp } from "../base/ip.ts";
 import { sentinelNamesMax, sentinelScriptsMax, sentinelWarningsMax } from "../base/limits.ts";
 import type { LogLevel } from "../base/log.ts";
 import type { Prng } from "../base/prng.ts";
-import type { Address } from "./address.ts";
 import type { Effect, Purpose } from "./events.ts";
 import type { Group, Instance, Peer, Server, State, Wire } from "./state.ts";
 
@@ -117,7 +117,7 @@ export class Context {
   /** Returns true if a host that another process has named can be used now. An unknown name is looked up meanwhile. */
   isUsable(host: string): boolean {
     if (isIpAddress(host)) return normalIp(host) !== null;
-    if (!this.state.settings.resolveHostnames || !/^[\w.-]{1,255}$/.test(host)) return false;
+    if (!this.state.settings.resolveHostnames || !isHostName(host)) return false;
     if (this.ipOf(host) === "") this.resolve(host);
     return this.ipOf(host) !== "";
   }
@@ -137,8 +137,7 @@ export class Context {
 
   /** `host:port`, the name of a replica. */
   label(address: Address): string {
-    const host = this.hostOf(address);
-    return `${host.includes(":") ? `[${host}]` : host}:${address.port}`;
+    return addressText(this.hostOf(address), address.port);
   }
 
   /** `host port`, as in events. */

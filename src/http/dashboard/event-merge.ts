@@ -1,4 +1,5 @@
 /** Makes one list of the events that several nodes remember. */
+import { splitAddress } from "../../base/address.ts";
 import { catchUpMs, historyEventsMax, sameEventMs } from "../../base/limits.ts";
 import type { HistoryEvent } from "../../resp/history.ts";
 
@@ -53,7 +54,7 @@ function mergeOutlooks(own: Testimony, others: readonly Testimony[]): HistoryEve
   const earlier = eldestOf(others)?.events.filter(({ atMs }) => atMs < own.startedMs) ?? [];
   const told = [...own.events, ...earlier].filter((it) => it.kind === "keeper" && !isSilence(it));
   const silences = [own, ...others].flatMap(({ events }) => events.filter(isSilence));
-  const hostOf = ({ node }: HistoryEvent): string => node.replace(/:\d+$/, "");
+  const hostOf = ({ node }: HistoryEvent): string => splitAddress(node).host;
   const isSame = (left: HistoryEvent, right: HistoryEvent): boolean =>
     hostOf(left) === hostOf(right) && Math.abs(left.atMs - right.atMs) <= sameEventMs;
   return [...told, ...silences.filter((it) => silences.find((each) => isSame(each, it)) === it)];

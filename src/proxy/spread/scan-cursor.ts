@@ -1,5 +1,7 @@
 /** The cursor of SCAN over all shards, and the cursors of the servers that it is made from. */
+
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import { infoVersion } from "../../resp/info-fields.ts";
 
 /** All state is in the cursor, so a walk can continue on another node. */
 export interface Cursor {
@@ -63,14 +65,9 @@ const laterForm: CursorForm = {
 
 /** Returns the form of the server with this INFO; undefined if it walks all its keys in no order of slots. */
 export function cursorFormOf(info: string): CursorForm | undefined {
-  const version = (name: string): number => {
-    const [, major = 0, minor = 0] = new RegExp(`^${name}:(\\d+)\\.(\\d+)`, "m").exec(info) ?? [];
-    return Number(major) * 100 + Number(minor);
-  };
-  if (/^atoll_version:/m.test(info)) return atollForm;
-  return version("valkey_version") >= 800 || version("redis_version") >= 704
-    ? laterForm
-    : undefined;
+  if (infoVersion(info, "atoll") !== undefined) return atollForm;
+  const [valkey = 0, redis = 0] = [infoVersion(info, "valkey"), infoVersion(info, "redis")];
+  return valkey >= 800 || redis >= 704 ? laterForm : undefined;
 }
 
 /** Returns the lowest 32 bits in reverse order. */

@@ -2,10 +2,12 @@
  * SCAN over all shards, in the order of the slots. After each step the owner is asked which slots it has: only those that
  * were wholly there count as walked. So no key is missed while slots move.
  */
+
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
 import { forwardRetryMsMax, scanRangesMax } from "../../base/limits.ts";
 import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
+import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, refusalIn } from "./call.ts";
@@ -146,7 +148,7 @@ async function serverOf(asker: Asker, link: OwnerLink): Promise<Server | string>
   if (known !== undefined) return known;
   const { link: asked, reply } = await inquire(asker, link.ownerId, ["INFO", "server"]);
   if (reply.type === "error" && isPassing(asked, reply)) return reply.text;
-  const runId = /^run_id:(\w+)/m.exec(reply.text)?.[1] ?? "";
+  const runId = infoText(reply.text, "run_id") ?? "";
   const server = { runId, form: cursorFormOf(reply.text) };
   if (reply.type !== "error") servers.set(link, server);
   return server;

@@ -1,3 +1,4 @@
+import { splitAddress } from "../../base/address.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { forwardPatienceMsExtra } from "../../base/limits.ts";
 import type { ClusterQueries } from "../../cluster/commands/queries.ts";
@@ -95,9 +96,7 @@ export class Shards {
 
   /** Returns the node in an address of MOVED or ASK. Passwords never go to an address that the bus does not know. */
   find(address: string, sender: string): string | undefined {
-    const colon = address.lastIndexOf(":");
-    const port = Number(address.slice(colon + 1));
-    const ids = this.queries.nodesAt({ host: address.slice(0, colon), port });
+    const ids = this.queries.nodesAt(splitAddress(address));
     const [id, second] = ids.filter((each) => each !== sender && !this.isSilent(each));
     return second === undefined ? id : undefined;
   }

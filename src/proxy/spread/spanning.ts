@@ -1,4 +1,5 @@
 /** Commands without keys that concern all shards. */
+
 import { concat, latin1, latin1Part, latin1Text } from "../../base/bytes.ts";
 import { spannedKeysBytesMax } from "../../base/limits.ts";
 import {
@@ -10,6 +11,7 @@ import {
   type Protocol,
   verbatim,
 } from "../../base/reply.ts";
+import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Asker } from "./asker.ts";
 import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
 import { notification } from "./feeds.ts";
@@ -145,15 +147,14 @@ async function subscriptions(asker: Asker, words: Words, counts: boolean): Promi
 }
 
 function keyspace(replies: Uint8Array[], protocol: Protocol): Uint8Array {
-  const lines = replies.map((reply) => decode(reply).text).join("");
+  const databases = replies.flatMap((reply) => infoDatabases(decode(reply).text));
   const sums: { keys: number; expires: number; ttl: number }[] = [];
-  for (const found of lines.matchAll(/^db(\d+):keys=(\d+),expires=(\d+),avg_ttl=(\d+)/gm)) {
-    const [database = 0, keys = 0, expires = 0, ttl = 0] = found.slice(1).map(Number);
+  for (const { database, keys, expires, averageTtlMs } of databases) {
     const sum = sums[database] ?? { keys: 0, expires: 0, ttl: 0 };
     sums[database] = {
       keys: sum.keys + keys,
       expires: sum.expires + expires,
-      ttl: sum.ttl + ttl * expires,
+      ttl: sum.ttl + averageTtlMs * expires,
     };
   }
   const texts = sums.map(

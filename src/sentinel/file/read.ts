@@ -1,8 +1,9 @@
 /** Reads the `sentinel` lines of the configuration file into the state. */
-import { isIpAddress } from "../../base/address.ts";
+
+import type { Address } from "../../base/address.ts";
+import { isHostName, isIpAddress } from "../../base/address.ts";
 import { normalIp, PORT_MAX } from "../../base/ip.ts";
 import { didYouMean } from "../../base/spelling.ts";
-import type { Address } from "../address.ts";
 import type { Context } from "../context.ts";
 import { addGroup, addPeer, addReplica } from "../groups.ts";
 import type { Group } from "../state.ts";
@@ -136,7 +137,7 @@ function readLeaderEpoch(
 function readAddress({ state }: Context, host: string, portText: string): Address | string {
   const port = integerIn(portText, 1, PORT_MAX);
   if (port === undefined) return "Invalid port number.";
-  const isValid = isIpAddress(host) ? normalIp(host) !== null : /^[\w.-]{1,255}$/.test(host);
+  const isValid = isIpAddress(host) ? normalIp(host) !== null : isHostName(host);
   const error = "Can't resolve instance hostname.";
   if (!isValid) return error;
   return isIpAddress(host) || state.settings.resolveHostnames

@@ -6,10 +6,10 @@
  * Moving needs no election, because it changes only our own view. It ends, because all sentinels rank two servers alike.
  */
 
+import type { Address } from "../../base/address.ts";
 import { assert } from "../../base/assert.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
-import type { Address } from "../address.ts";
 import type { Context } from "../context.ts";
 import { findServer, isReachable, release, runReconfigScript, switchPrimary } from "../groups.ts";
 import { settleMs } from "../periods.ts";

@@ -3,8 +3,9 @@
  *   ip,port,id,current epoch,name,primary's ip,primary's port,configuration epoch
  */
 
+import type { Address } from "../../base/address.ts";
 import { isLoopback } from "../../base/ip.ts";
-import { type Address, addressOf } from "../address.ts";
+import { addressOf } from "../address.ts";
 import type { Context } from "../context.ts";
 import { addPeer, removePeer, runReconfigScript, spreadNow, switchPrimary } from "../groups.ts";
 import type { Group, Instance, Peer } from "../state.ts";

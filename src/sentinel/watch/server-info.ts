@@ -1,6 +1,9 @@
 /** Reads what a sentinel needs from a server's reply to INFO. */
+
+import type { Address } from "../../base/address.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
-import { type Address, addressOf } from "../address.ts";
+import { infoKeyCount, infoNumber, infoReplicas, infoText } from "../../resp/info-fields.ts";
+import { addressOf } from "../address.ts";
 
 export type Role = "master" | "slave";
 
@@ -31,21 +34,13 @@ export interface ServerInfo {
 
 /** Returns undefined if it names no role of a data server. Only the wanted fields are looked at: INFO has some 200. */
 export function parseServerInfo(text: string): ServerInfo | undefined {
-  const field = (name: string): string | undefined => {
-    const at = text.indexOf(`\n${name}:`);
-    if (at < 0) return undefined;
-    const end = text.indexOf("\r", at);
-    return text.slice(at + name.length + 2, end < 0 ? undefined : end);
-  };
-  const count = (name: string, absent: number): number => {
-    const value = Number(field(name));
-    return Number.isFinite(value) ? value : absent;
-  };
+  const field = (name: string): string | undefined => infoText(text, name);
+  const count = (name: string, absent: number): number => infoNumber(text, name) ?? absent;
   const role = field("role");
   if (role !== "master" && role !== "slave") return undefined;
   const isReplica = role === "slave";
-  const hasKeys = /\ndb\d+:keys=[1-9]/.test(text);
-  const listed = isReplica ? [] : text.matchAll(/\nslave\d+:ip=([^,\r]*),port=(\d+)/g);
+  const hasKeys = infoKeyCount(text) > 0;
+  const listed = isReplica ? [] : infoReplicas(text);
   return {
     text,
     runId: field("run_id") ?? "",
@@ -57,9 +52,9 @@ export function parseServerInfo(text: string): ServerInfo | undefined {
     hasKeys,
     hasStartedEmpty:
       !hasKeys || (field("rdb_last_load_keys_loaded") === "0" && field("aof_enabled") === "0"),
-    replicas: [...listed]
+    replicas: listed
       .slice(0, sentinelMembersMax)
-      .flatMap(([, host, port]) => addressOf(host, port) ?? []),
+      .flatMap(({ host, port }) => addressOf(host, String(port)) ?? []),
     failoverState: field("master_failover_state"),
     primary: isReplica ? addressOf(field("master_host"), field("master_port")) : undefined,
     isLinkUp: isReplica && field("master_link_status") === "up",

@@ -1,4 +1,6 @@
 /** A model of a data server, with the replication of Redis 7. Its data is the list of its writes. */
+
+import type { Address } from "../../../src/base/address.ts";
 import {
   array,
   bulk,
@@ -10,7 +12,6 @@ import {
   type ReplyValue,
   simple,
 } from "../../../src/base/reply.ts";
-import type { Address } from "../../../src/sentinel/address.ts";
 import { type Client, listenerOf, type ProcessWorld, SimProcess } from "./process.ts";
 
 const noHistory = "0".repeat(40);

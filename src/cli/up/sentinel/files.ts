@@ -2,10 +2,12 @@
  * Reads and corrects the files of `atoll up --sentinel`. Servers and sentinels rewrite them, and a node that was down has
  * missed changes: so its role and its password are set before each start.
  */
+
+import type { Address } from "../../../base/address.ts";
 import { attempt } from "../../../base/attempt.ts";
 import { fromByteText, toByteText } from "../../../base/bytes.ts";
 import { quote, splitArguments } from "../../../config/quoting.ts";
-import { type Address, addressOf } from "../../../sentinel/address.ts";
+import { addressOf } from "../../../sentinel/address.ts";
 import { defaultPeriods } from "../../../sentinel/periods.ts";
 import { readConfig, writeConfig } from "../../../supervisor/config-file.ts";
 import type { NodePlace } from "../../../supervisor/node.ts";
