@@ -21,7 +21,7 @@ export function writeContents(
   const fill = (name: string): string => filledIn(name, blanks);
   // Debian keeps the functions of packages apart from those that zsh finds in /usr/local.
   const zsh = prefix === "/usr" ? "vendor-completions" : "site-functions";
-  const documents = [...new Bun.Glob("docs/**/*.{md,png}").scanSync(root)].sort();
+  const documents = [...new Bun.Glob("docs/**/*.{md,png,svg}").scanSync(root)].sort();
   writeFiles(directory, 0o755, { "bin/atoll": readFileSync(executable) });
   writeFiles(directory, 0o644, {
     "lib/systemd/system/atoll-server.service": fill("system/atoll-server.service"),

@@ -20,6 +20,8 @@ export interface Example {
 
 const BLOCK = /^( *)```(\w*)\n([\s\S]*?)^\1```$/gm;
 const SHELLS = /^(?:sh|bash|shell|console)$/;
+const PROGRAMS = /^(?:js|python)$/;
+const FILE_NAME = /^(?:\/\/|#) ([\w-]+\.\w+)\n/;
 const NOT_RUN = /<!-- not run: \S.* -->\n$/;
 
 export function readPages(...patterns: readonly string[]): Page[] {
@@ -27,17 +29,26 @@ export function readPages(...patterns: readonly string[]): Page[] {
   return paths.sort().map((path) => ({ path, text: readFileSync(join(root, path), "utf8") }));
 }
 
-/** Returns the blocks for a shell, except those under a line `<!-- not run: reason -->`. */
+/**
+ * Returns the blocks for a shell, except those under a line `<!-- not run: reason -->`. A program whose first line is a
+ * comment with a file name becomes the command that saves it.
+ */
 export function examplesOf(text: string): Example[] {
   const blocks = [...text.matchAll(BLOCK)];
   return blocks.flatMap((block, index) => {
     const [whole, , language = "", commands = ""] = block;
     const before = text.slice(0, block.index);
+    const line = before.split("\n").length;
+    const file = PROGRAMS.test(language) ? FILE_NAME.exec(commands)?.[1] : undefined;
+    if (file !== undefined)
+      return [
+        { line, commands: `cat > ${file} <<'END'\n${commands}END\n`, shownOutput: undefined },
+      ];
     if (!SHELLS.test(language) || NOT_RUN.test(before)) return [];
     const next = blocks[index + 1];
     const between = text.slice(block.index + whole.length, next?.index);
     const shownOutput = next?.[2] === "text" && between.trim() === "" ? next[3] : undefined;
-    return [{ line: before.split("\n").length, commands, shownOutput }];
+    return [{ line, commands, shownOutput }];
   });
 }
 

@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { Needs } from "../support/needs.ts";
-import type { Example } from "./markdown.ts";
+import { pythonWithRedis } from "../support/writers.ts";
+import { type Example, root } from "./markdown.ts";
 
 /** For a page that hangs. */
 export const PAGE_MS_MAX = 90_000;
@@ -21,11 +22,14 @@ const SEPARATOR = "--- end of the example ---";
 /** These leave the exit code 0: error replies in `atoll cli` and `atoll cluster call`, and findings of the latter. */
 const COMPLAINT = /^.*(?:\(error\)|\[ERR\]|\[WARNING\]).*|^[\d.]+:\d+: [A-Z]{3,} .*/m;
 
+const python = pythonWithRedis();
+
 /** Returns what the machine needs for these examples. */
 export function needsOf(examples: readonly Example[]): Needs {
-  const used = ["curl", "redis-server"].filter((program) =>
-    examples.some(({ commands }) => commands.includes(program)),
-  );
+  const isUsed = (program: string) => examples.some(({ commands }) => commands.includes(program));
+  const used = ["curl", "redis-server"].filter(isUsed);
+  // No program has the name of Debian's package, so the reason for the skip names it.
+  if (isUsed("python3")) used.push(python ?? "python3-redis");
   return {
     programs: ["bash", "unshare", "ip", ...used],
     probe: { command: [...ISOLATED, "sh", "-ec", SET_UP], what: "user namespaces" },
@@ -57,6 +61,9 @@ async function runShell(script: string, atoll: string): Promise<string> {
   const bin = join(home, ".bin");
   mkdirSync(bin);
   symlinkSync(atoll, join(bin, "atoll"));
+  // In place of the client libraries that the reader installs.
+  symlinkSync(join(root, "node_modules"), join(home, "node_modules"));
+  if (python !== undefined) symlinkSync(python, join(bin, "python3"));
   const chunks: Buffer[] = [];
   const closed = Promise.withResolvers<void>();
   const shell = Bun.spawn([...ISOLATED, "bash", "-c", [STRICT, SET_UP, script].join("\n")], {
