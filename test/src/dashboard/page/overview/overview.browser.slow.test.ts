@@ -206,7 +206,7 @@ describeWithBrowser("the overview", () => {
     const machines = Array.from({ length: 100 }, (_, index) => 1 + (index % 20));
     const behind = (mebibytes) => ({ facts: { link: { state: "up", lagBytes: mebibytes << 20 } } });
     let fleet = changed(sampleFleet({ primaries: 50, machines }), { 60: behind(20) });
-    await tab.page.route(`**${apiPath}fleet`, (route) =>
+    await tab.page.route(`**${apiPath}site`, (route) =>
       route.fulfill({ contentType: apiType, body: Buffer.from(encode(fleet)) }),
     );
     await untilSentence(tab, "7060 is 20 MiB behind");
