@@ -2,6 +2,7 @@
  * Runs every command and every host call with little memory left, or with a refusal at any check for memory. Nothing
  * may trap, each command must get a reply, and the data set must match the journal.
  */
+
 import { beforeAll, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +12,7 @@ import { Coverage } from "../compat/differential/coverage.ts";
 import { generateSteps } from "../compat/differential/generate.ts";
 import { spokenBy } from "../compat/differential/later/dialects.ts";
 import type { Step } from "../compat/differential/step.ts";
-import { effort } from "../support/effort.ts";
+import { effort, firstOf } from "../support/effort.ts";
 import { type Instance, Session, startEngine } from "../support/engine/harness.ts";
 import { isRefusal, type PressedEngine } from "../support/engine/little-memory.ts";
 import { runWithLittleMemory } from "../support/engine/little-memory-run.ts";
@@ -85,7 +86,7 @@ function refuseSometimes(pressed: PressedEngine): void {
 
 test("any single allocation may fail", () => runSeeds("engine-verify", refuseSometimes), 300_000);
 
-for (const server of laterServers) {
+for (const server of firstOf(1, laterServers)) {
   test(`any single allocation may fail in the commands of ${laterTitles[server]}`, async () => {
     const later = spokenBy(server);
     const options = { count: stepCount, protocol: 2, cluster: false, mostlyLater: true } as const;
@@ -102,7 +103,7 @@ for (const server of laterServers) {
   }, 300_000);
 }
 
-for (const name of ["engine-verify", "engine-release"] as const) {
+for (const name of firstOf(1, ["engine-release", "engine-verify"] as const)) {
   test(`when memory is short: ${name}`, async () => {
     const levels = [0, 0, 10_000, 100_000, 500_000, 2_000_000, 6_000_000, 20_000_000];
     await runSeeds(name, (pressed, at) => {

@@ -1,8 +1,10 @@
 /** Files cross both ways between Atoll and redis-server 7.0: every type in every encoding, with expiry times. */
+
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { firstOf } from "../support/effort.ts";
 import { describeWithRedis } from "../support/oracle.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { startServer, until } from "../support/server.ts";
@@ -92,7 +94,7 @@ const routes = [
 ] as const;
 
 describeWithRedis("an RDB file crosses", () => {
-  test.each(routes)(
+  test.each(firstOf(1, routes))(
     "%s",
     (_, makers) =>
       cross(makers, ["--save", "900 1"], async (client) => {
@@ -122,7 +124,7 @@ for (const [format, preamble, head] of [
   ["commands", "no", "#TS:"],
 ] as const) {
   describeWithRedis(`append-only files cross, with a base of ${format}`, () => {
-    test.each(routes)(
+    test.each(firstOf(1, routes))(
       "%s",
       (_, makers) =>
         cross(makers, [...logged, "--aof-use-rdb-preamble", preamble], async (client) => {

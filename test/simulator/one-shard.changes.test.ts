@@ -1,6 +1,5 @@
 /** Simulates changes of the voters of one shard, and the clusters in which replicas must not vote. */
 import { expect } from "bun:test";
-import { effort } from "../support/effort.ts";
 import { must } from "./layout.ts";
 import {
   addNode,
@@ -16,7 +15,7 @@ import {
 } from "./one-shard.ts";
 import { scenario } from "./scenario.ts";
 
-const unasked = { runs: effort(1, 10), isQuick: true };
+const unasked = { runs: 10, isQuick: true };
 const few = { ...unasked, ...asking };
 
 scenario("a primary with one replica serves without it", few, (simulation) => {

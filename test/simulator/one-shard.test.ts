@@ -1,6 +1,5 @@
 /** Simulates one primary whose replicas vote, without a witness. The node timeout is 2 s. */
 import { expect } from "bun:test";
-import { effort } from "../support/effort.ts";
 import { must } from "./layout.ts";
 import {
   asking,
@@ -14,7 +13,7 @@ import {
 } from "./one-shard.ts";
 import { scenario } from "./scenario.ts";
 
-const few = { runs: effort(1, 10), isQuick: true, ...asking };
+const few = { runs: 10, isQuick: true, ...asking };
 
 for (const replicas of [2, 3, 4, 5]) {
   scenario(`one primary after another dies, with ${replicas} replicas`, few, (simulation) => {
@@ -31,7 +30,7 @@ for (const replicas of [2, 3, 4, 5]) {
 
   scenario(
     `random faults and changes of voters, with ${replicas} replicas`,
-    { ...few, runs: effort(1, 30), losesUnsynced: true },
+    { ...few, runs: 30, losesUnsynced: true },
     (simulation) => runShardSchedule(simulation, replicas, 2),
   );
 }
@@ -49,7 +48,7 @@ scenario(
   },
 );
 
-scenario("the replica with the most data wins", { ...few, runs: effort(3, 20) }, (simulation) => {
+scenario("the replica with the most data wins", { ...few, runs: 20 }, (simulation) => {
   const [a, ...replicas] = formShard(simulation, 2);
   const behind = simulation.prng.pick(replicas);
   simulation.network.block(a, behind);

@@ -1,11 +1,10 @@
 /** All machines lose power, and one does not return. Its replica has only its append-only file. */
 import { expect } from "bun:test";
-import { effort } from "../support/effort.ts";
 import { formCluster } from "./layout.ts";
 import { scenario } from "./scenario.ts";
 import type { Simulation } from "./simulation.ts";
 
-const options = { runs: effort(1, 4), appendOnly: true, losesUnsynced: true, isQuick: true };
+const options = { runs: 4, appendOnly: true, losesUnsynced: true, isQuick: true };
 
 function form(simulation: Simulation): void {
   formCluster(simulation, ["A", "B", "C"]);

@@ -5,14 +5,16 @@
  *
  * SIM_RUNS=<n> runs n seeds of each scenario.
  */
+
 import { test } from "bun:test";
+import { effort } from "../support/effort.ts";
 import { Simulation, type SimulationOptions } from "./simulation.ts";
 
 const timeoutMinMs = 120_000;
 const timeoutPerRunMs = 10_000;
 
 export interface ScenarioOptions extends Omit<SimulationOptions, "seed"> {
-  /** The number of seeds in a normal test run. */
+  /** The number of seeds with full effort. Without, one is run. */
   readonly runs: number;
 }
 
@@ -21,7 +23,7 @@ export function scenario(
   options: ScenarioOptions,
   body: (simulation: Simulation) => void,
 ): void {
-  const tried = seeds(options.runs);
+  const tried = seeds(effort(1, options.runs));
   test(
     name,
     () => {

@@ -1,7 +1,9 @@
 /** When the engine's memory is full, it behaves as with `maxmemory`: memory for replies and input remains available. */
+
 import { beforeAll, expect, test } from "bun:test";
 import { Stat } from "../../../assembly/abi.ts";
 import { MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
+import { firstOf } from "../../support/effort.ts";
 import {
   type Instance,
   type Reply,
@@ -36,7 +38,7 @@ function fill(session: Session, count: number, value: string): number {
 }
 
 test("when memory is full, all values can be read, commands get replies, and DEL frees memory", async () => {
-  for (const instance of await startEngines()) {
+  for (const instance of firstOf(1, await startEngines())) {
     // With this limit, the memory reserved for input is large enough for one of the larger values.
     limit(instance, 4096);
     const session = new Session(instance);
@@ -59,7 +61,7 @@ test("when memory is full, all values can be read, commands get replies, and DEL
 });
 
 test("eviction works when memory is full, whatever the sizes of earlier values", async () => {
-  for (const instance of await startEngines()) {
+  for (const instance of firstOf(1, await startEngines())) {
     const { engine } = instance;
     limit(instance, 2048);
     engine.setSetting(Setting.MaxMemoryPolicy, MaxMemoryPolicy.AllKeysRandom);

@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
+import { effort, firstOf } from "../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -43,7 +44,7 @@ function fill(session: Session, size: number, tag: string): number {
 }
 
 test("a full memory can be read and emptied, and the memory can be used again", async () => {
-  for (const instance of await startEngines()) {
+  for (const instance of firstOf(1, await startEngines())) {
     limit(instance, 8);
     for (const [size, tag] of [
       [100_000, "big"],
@@ -222,7 +223,7 @@ test("random commands when memory is full keep the invariants", async () => {
     let step = 0;
     let last: string[] = [];
     try {
-      for (; step < 6_000; step++) {
+      for (; step < effort(1_500, 6_000); step++) {
         last = (commands[random() % commands.length] as () => string[])();
         session.nowMs += 10;
         session.feed(encode(last), random() % 3 === 0 ? [1 + (random() % 10)] : []);

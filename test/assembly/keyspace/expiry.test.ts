@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
+import { effort } from "../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -299,7 +300,7 @@ test("an expiry slice stays near its budget, also in one slot with very many key
   for (const instance of await startEngines()) {
     const { engine } = instance;
     const session = new Session(instance);
-    const count = 100_000;
+    const count = effort(20_000, 100_000);
     for (let from = 0; from < count; from += 10_000) {
       batch(
         session,

@@ -1,5 +1,7 @@
 /** A slot's table stays usable while it changes its size. */
+
 import { beforeAll, expect, test } from "bun:test";
+import { firstOf } from "../../support/effort.ts";
 import { type Instance, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
@@ -17,7 +19,7 @@ function fillUntilMoving(session: Session, engine: Instance["engine"], from: num
 }
 
 test("a large table can be searched, scanned, expired and flushed while it is resized", async () => {
-  for (const instance of await startEngines()) {
+  for (const instance of firstOf(1, await startEngines())) {
     const { engine } = instance;
     const session = new Session(instance);
     session.call("PING");
@@ -76,7 +78,7 @@ test("a large table can be searched, scanned, expired and flushed while it is re
 }, 60_000);
 
 test("a database can be flushed while its tables are resized", async () => {
-  for (const instance of await startEngines()) {
+  for (const instance of firstOf(1, await startEngines())) {
     const { engine } = instance;
     const session = new Session(instance);
     // The buffer of key events is allocated with the first event.

@@ -1,5 +1,7 @@
 /** Walks through a database: SCAN and RANDOMKEY. */
+
 import { beforeAll, expect, test } from "bun:test";
+import { effort } from "../../support/effort.ts";
 import { Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { batch, scanAll } from "../../support/engine/keyspace.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
@@ -21,7 +23,7 @@ test("SCAN returns every key that exists throughout, despite other changes and r
       ["{t}", 200],
     ] as const) {
       const session = new Session(instance);
-      const stays = Array.from({ length: 1_000 }, (_, index) => `${tag}stay${index}`);
+      const stays = Array.from({ length: effort(300, 1_000) }, (_, index) => `${tag}stay${index}`);
       batch(
         session,
         stays.map((key) => ["SET", key, "1"]),

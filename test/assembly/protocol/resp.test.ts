@@ -1,6 +1,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { ClientFlag, Stat } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
+import { effort } from "../../support/effort.ts";
 import {
   decode,
   encode,
@@ -349,7 +350,7 @@ test("invalid input from a primary closes the link without a reply", async () =>
   }
 });
 
-test("200 000 mutated requests never trap and keep the heap valid", async () => {
+test("mutated requests never trap and keep the heap valid", async () => {
   const seed = 0xf022;
   const sources = Object.values(corpus);
   for (const instance of await startEngines()) {
@@ -357,7 +358,7 @@ test("200 000 mutated requests never trap and keep the heap valid", async () => 
     let session = new Session(instance);
     let step = 0;
     try {
-      for (; step < 100_000; step++) {
+      for (; step < effort(15_000, 100_000); step++) {
         const bytes = Buffer.from(sources[random() % sources.length] as Buffer);
         for (let times = random() % 4; times >= 0; times--) {
           const at = random() % bytes.length;

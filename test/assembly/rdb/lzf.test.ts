@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { Prng } from "../../../src/base/prng.ts";
+import { effort } from "../../support/effort.ts";
 import { entry, loadBuilds, put, take } from "../../support/engine/unit-module.ts";
 import { bytesOf, forAll, listOf, noise, weighted } from "../../support/property.ts";
 
@@ -93,7 +94,7 @@ for (const build of await loadBuilds()) {
         expect(decompress(found, bytes.length)).toEqual(new Uint8Array(bytes));
         expect(decompress(found, bytes.length - 1)).toBeUndefined();
       });
-      expect(compressed).toBeGreaterThan(1000);
+      expect(compressed).toBeGreaterThan(effort(250, 1000));
     });
 
     test("damaged data is refused or expands as the format defines", () => {

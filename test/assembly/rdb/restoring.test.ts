@@ -1,7 +1,9 @@
 /** RESTORE of large values in slices: other clients run in between, and whatever ends it leaves nothing behind. */
+
 import { beforeAll, describe, expect, test } from "bun:test";
 import { ClientFlag, LoadStatus, Stat, Yield } from "../../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../../assembly/settings.ts";
+import { firstOf } from "../../support/effort.ts";
 import { type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
 import { NOW, snapshotOf } from "../../support/engine/rdb.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
@@ -12,7 +14,7 @@ beforeAll(async () => {
 
 const members = Array.from({ length: 30_000 }, (_, index) => `member ${index}`);
 
-for (const instance of await startEngines()) {
+for (const instance of firstOf(1, await startEngines())) {
   const { engine, name } = instance;
   const client = new Session(instance);
   const other = new Session(instance);

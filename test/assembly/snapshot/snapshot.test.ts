@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { LoadStatus, Stat, Yield } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
+import { effort } from "../../support/effort.ts";
 import { Session, sound, startEngine, startEngines } from "../../support/engine/harness.ts";
 import {
   fill,
@@ -49,7 +50,7 @@ for (const instance of await startEngines()) {
       for (let seed = 1; seed <= 6; seed++) {
         const random = seeded(seed);
         session.call("FLUSHALL");
-        fill(session, random, 1500);
+        fill(session, random, effort(500, 1500));
         const before = engine.debug.digest();
         let turn = 0;
         const between = (): void => {

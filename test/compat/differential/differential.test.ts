@@ -4,7 +4,7 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { effort } from "../../support/effort.ts";
+import { effort, isFull } from "../../support/effort.ts";
 import { describeWithRedis } from "../../support/oracle.ts";
 import { runDifferential } from "./differential.ts";
 import { generateSteps } from "./generate.ts";
@@ -13,7 +13,7 @@ import { tinyEncodings } from "./settings.ts";
 import { command, observer } from "./step.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 70_000);
-const commands = effort(10_000, 40_000);
+const commands = effort(2000, 40_000);
 
 describeWithRedis("replicas of the other kind have the same data after random commands", () => {
   let pair: Pair;
@@ -23,8 +23,9 @@ describeWithRedis("replicas of the other kind have the same data after random co
   }, 30_000);
   afterAll(() => pair.stop());
 
-  test(`10000 commands from seed ${seed}`, async () => {
-    const options = { seed, commands: 10_000, protocol: 2, cluster: false } as const;
+  const count = effort(2000, 10_000);
+  test(`${count} commands from seed ${seed}`, async () => {
+    const options = { seed, commands: count, protocol: 2, cluster: false } as const;
     const failure = await runDifferential(pair, options);
     if (failure !== undefined) expect.unreachable(failure.report);
   }, 60_000);
@@ -45,8 +46,14 @@ describeWithRedis("random commands get redis-server's replies", () => {
     }, 120_000);
   }
 
-  test(`4000 commands from seed ${seed}, many of them called by scripts`, async () => {
-    const options = { seed, commands: 4000, protocol: 3, cluster: false, scripts: true } as const;
+  test(`commands from seed ${seed}, many of them called by scripts`, async () => {
+    const options = {
+      seed,
+      commands: effort(1000, 4000),
+      protocol: 3,
+      cluster: false,
+      scripts: true,
+    } as const;
     const failure = await runDifferential(pair, options);
     if (failure !== undefined) expect.unreachable(failure.report);
   }, 120_000);
@@ -63,13 +70,15 @@ describeWithRedis("random commands get redis-server's replies", () => {
     expect(await pair.currentSettings()).toEqual(before);
   });
 
-  test("every command succeeds at least once", async () => {
-    // In most cases this is already true here.
-    for (let more = 0; more < 40 && pair.coverage.missing("data").length > 0; more++) {
-      const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
-      const failure = await runDifferential(pair, { ...options, cluster: false });
-      if (failure !== undefined) expect.unreachable(failure.report);
-    }
-    expect(pair.coverage.missing("data")).toEqual([]);
-  }, 120_000);
+  // It needs some 50 000 commands.
+  if (isFull)
+    test("every command succeeds at least once", async () => {
+      // In most cases this is already true here.
+      for (let more = 0; more < 40 && pair.coverage.missing("data").length > 0; more++) {
+        const options = { seed: seed + 1000 + more, commands: 2000, protocol: 2 } as const;
+        const failure = await runDifferential(pair, { ...options, cluster: false });
+        if (failure !== undefined) expect.unreachable(failure.report);
+      }
+      expect(pair.coverage.missing("data")).toEqual([]);
+    }, 120_000);
 });

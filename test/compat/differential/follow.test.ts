@@ -6,7 +6,7 @@ import { testWithRedis } from "../../support/oracle.ts";
 import { Followed, replicasFollow } from "./follow.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 73_000);
-const steps = effort(2000, 10_000);
+const steps = effort(500, 10_000);
 
 testWithRedis(
   "Redis 7.0 follows the later commands of Atoll that have an old form",

@@ -33,7 +33,7 @@ for (const password of [undefined, "secret"]) {
     }, 60_000);
 
     test(`random streams of seed ${seed}`, async () => {
-      const reports = await compareStreams(real, atoll, randomStreams(seed, effort(400, 1500)));
+      const reports = await compareStreams(real, atoll, randomStreams(seed, effort(100, 1500)));
       expect(reports.join("\n\n"), `ATOLL_SEED=${seed}`).toBe("");
     }, 60_000);
   });

@@ -5,6 +5,7 @@
 
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
+import { firstOf } from "../../support/effort.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
 import { standIn } from "../../support/needs.ts";
 import { until } from "../../support/server.ts";
@@ -202,7 +203,7 @@ describe("a primary is lost under load", () => {
     },
   ];
 
-  for (const loss of losses) {
+  for (const loss of firstOf(1, losses)) {
     test(
       `${loss.name}: the replica takes over, clients recover, the old primary follows`,
       async () => {

@@ -2,6 +2,7 @@
  * Sends invalid data to the client port and the bus port. The node must reply with Redis's error where Redis has one,
  * close the connection, keep running and release all memory.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
@@ -10,6 +11,7 @@ import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
 import { HEADER_BYTES, Header } from "../../../src/cluster/bus/layout.ts";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { plainMessage } from "../../support/cluster/messages.ts";
+import { effort } from "../../support/effort.ts";
 import { testWithTools } from "../../support/oracle.ts";
 import { testSeed as seed } from "../../support/seed.ts";
 import { until } from "../../support/server.ts";
@@ -17,7 +19,7 @@ import { pace, within } from "../../support/time.ts";
 
 const TIMEOUT_MS = 60_000;
 const ANSWER_TIMEOUT_MS = 5000;
-const CONNECTIONS = 3000;
+const CONNECTIONS = effort(500, 3000);
 const AT_ONCE = 25;
 /**
  * Resident memory varies by itself: the host's garbage is collected, and pages are returned to the system, at irregular

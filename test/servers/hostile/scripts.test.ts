@@ -1,5 +1,7 @@
 /** The quick part of the hostile scripts; `test/soak/hostile-scripts.soak.ts` has the rest. */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { effort } from "../../support/effort.ts";
 import { bombs, endless, refused, Victim } from "./scripts.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 1);
@@ -81,4 +83,4 @@ test("a function that keeps its arguments finds them unchanged, and none sees th
   expect(await client.rawCall("FCALL", "global", 1, "g")).toContain("nonexistent global variable");
 });
 
-test(`mutated scripts (ATOLL_SEED=${seed})`, () => victim.runMutations(seed, 1000));
+test(`mutated scripts (ATOLL_SEED=${seed})`, () => victim.runMutations(seed, effort(250, 1000)));

@@ -1,11 +1,13 @@
 /** A few crashes under writes. `npm run soak` does hundreds of them. */
+
 import { expect, test } from "bun:test";
+import { effort } from "../../support/effort.ts";
 import { testSeed as seed } from "../../support/seed.ts";
 import { runCrashes } from "./crash-rounds.ts";
 
 for (const policy of ["always", "everysec"] as const) {
   test(`kill -9 under writes, appendfsync ${policy}`, async () => {
-    const { answered } = await runCrashes({ policy, rounds: 4, seed, writeMsMax: 100 });
+    const { answered } = await runCrashes({ policy, rounds: effort(2, 4), seed, writeMsMax: 100 });
     expect(answered).toBeGreaterThan(0);
   }, 60_000);
 }

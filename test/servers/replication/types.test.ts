@@ -1,10 +1,12 @@
 /** Tests that replicas of both kinds have the same data as their primary after random writes. */
+
 import { expect } from "bun:test";
+import { effort } from "../../support/effort.ts";
 import { describeWithRedis, testWithRedis } from "../../support/oracle.ts";
 import { runConvergence } from "./convergence.ts";
 
 const seed = Number(process.env["ATOLL_SEED"] ?? 20_261);
-const COMMANDS = 20_000;
+const COMMANDS = effort(4000, 20_000);
 const TIMEOUT_MS = 120_000;
 
 describeWithRedis("writes of all types, replicated", () => {

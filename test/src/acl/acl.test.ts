@@ -1,10 +1,12 @@
 /** ACL beside redis-server: both get the same commands, and must reply the same. */
+
 import { beforeEach, expect, test } from "bun:test";
 import { latin1 } from "../../../src/base/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { categoryNames } from "../../../src/commands/flags.ts";
 import { aclCommand, commandRule, nameRule } from "../../compat/differential/acl.ts";
 import { generateSteps } from "../../compat/differential/generate.ts";
+import { effort } from "../../support/effort.ts";
 import { describeWithRedis } from "../../support/oracle.ts";
 import type { Reply, RespClient } from "../../support/resp-client.ts";
 import { Shared } from "../../support/shared-server.ts";
@@ -74,7 +76,7 @@ describeWithRedis("ACL beside redis-server", () => {
 
   test(`random rules are accepted, refused and shown in the same way, seed ${seed}`, async () => {
     const prng = new Prng(seed);
-    await expectSame(Array.from({ length: 5000 }, () => aclCommand(prng)));
+    await expectSame(Array.from({ length: effort(1000, 5000) }, () => aclCommand(prng)));
   });
 
   test(`random users may run the same random commands, seed ${seed}`, async () => {
@@ -82,7 +84,7 @@ describeWithRedis("ACL beside redis-server", () => {
     const some = (rule: typeof nameRule) => Array.from({ length: prng.below(5) }, () => rule(prng));
     const selector = () => [prng.pick(["+@all", "-@all"]), ...some(commandRule), ...some(nameRule)];
     const verdicts = new Set<string>();
-    for (let round = 0; round < 40; round++) {
+    for (let round = 0; round < effort(10, 40); round++) {
       const commands = generateSteps(seed * 1000 + round, {
         count: 200,
         protocol: 2,

@@ -1,4 +1,5 @@
 /** Users in redis.conf and in an ACL file. */
+
 import { afterEach, beforeEach, expect, test } from "bun:test";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,6 +9,7 @@ import { describeUser, newUser, withRules } from "../../../src/acl/user.ts";
 import { Prng } from "../../../src/base/prng.ts";
 import { quote, splitArguments } from "../../../src/config/quoting.ts";
 import { commandRule, nameRule } from "../../compat/differential/acl.ts";
+import { effort } from "../../support/effort.ts";
 import { testWithRedis } from "../../support/oracle.ts";
 import { spawnServer, startServer, type TestServer } from "../../support/server.ts";
 
@@ -36,7 +38,7 @@ test("every user that is written loads as the same user, seed 1", () => {
     Array.from({ length: prng.below(6) }, () =>
       prng.pick([nameRule(prng), commandRule(prng), prng.pick(odd)]),
     );
-  for (let round = 0; round < 2000; round++) {
+  for (let round = 0; round < effort(400, 2000); round++) {
     const words = [">x", ...rules(), `(${rules().map(quote).join(" ")})`];
     const user = withRules(newUser("resetchannels"), words, "resetchannels");
     if (!user.ok) continue;

@@ -2,6 +2,7 @@
  * Sends well-formed messages with random contents to the core. It must not throw, and its tables must stay consistent.
  * Replay a failure with FUZZ_SEED.
  */
+
 import { expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
@@ -16,6 +17,7 @@ import {
 import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
 import { countSlots, hasSlot } from "../../../src/cluster/slots/slot-bitmap.ts";
 import { defaultClusterOptions } from "../../support/cluster/options.ts";
+import { effort } from "../../support/effort.ts";
 
 class Fuzz {
   readonly prng: Prng;
@@ -260,7 +262,7 @@ class Fuzz {
 test("random messages from peers keep the invariants", () => {
   const { FUZZ_SEED, FUZZ_RUNS } = process.env;
   const first = FUZZ_SEED === undefined ? 1 : Number(FUZZ_SEED);
-  const runs = FUZZ_SEED === undefined ? Number(FUZZ_RUNS ?? 30) : 1;
+  const runs = FUZZ_SEED === undefined ? Number(FUZZ_RUNS ?? effort(6, 30)) : 1;
   for (let seed = first; seed < first + runs; seed++) {
     try {
       const fuzz = new Fuzz(seed);

@@ -3,6 +3,7 @@
  * own (summaries, notes, histories except their versions, complexities after the first O(...)), and commands of Redis
  * 7.2 or later.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../src/base/bytes.ts";
 import { Prng } from "../../../src/base/prng.ts";
@@ -18,6 +19,7 @@ import {
 } from "../../../src/commands/introspect.ts";
 import type { CommandRow } from "../../../src/commands/row.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
+import { effort } from "../../support/effort.ts";
 import { extendedLater } from "../../support/extended-later.ts";
 import { describeWithTools } from "../../support/oracle.ts";
 import { RespClient } from "../../support/resp-client.ts";
@@ -119,7 +121,7 @@ describeWithTools(["redis-server"], "COMMAND equals redis-server's", () => {
       const seed = Number(process.env["ATOLL_SEED"] ?? 20_070);
       const random = new Prng(seed);
       const pool = ["k1", "k2", "key", "GET", "get", "EX", "10", "", "NX", "-1", "é"];
-      for (let round = 0; round < 1500; round++) {
+      for (let round = 0; round < effort(300, 1500); round++) {
         const row = random.pick(known(table.rows));
         const line = [row.name];
         const children = comparable.filter((other) => other.fullName.startsWith(`${row.name}|`));

@@ -4,11 +4,13 @@
  * all bytes that it has executed. So the rule that a replica's data equals its primary's at the same offset is checked
  * by comparing texts.
  */
+
 import { describe, expect, test } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { ReplicationCore } from "../../../src/replication/core.ts";
 import type { ReplicationEffect, ReplicationEvent } from "../../../src/replication/events.ts";
 import { LineReader } from "../../../src/replication/line-reader.ts";
+import { effort } from "../../support/effort.ts";
 import { defaultReplicationOptions } from "../../support/replication/options.ts";
 import { testSeed as first } from "../../support/seed.ts";
 
@@ -367,7 +369,7 @@ function run(seed: number): { fullSyncs: number; resumes: number } {
 describe("a chain of replicas whose links break", () => {
   test("a replica's data is always a prefix of its primary's history, and catches up", () => {
     let resumes = 0;
-    for (let seed = first; seed < first + 12; seed++) resumes += run(seed).resumes;
-    expect(resumes, `seeds from ${first}`).toBeGreaterThan(50);
-  }, 30_000);
+    for (let seed = first; seed < first + effort(3, 12); seed++) resumes += run(seed).resumes;
+    expect(resumes, `seeds from ${first}`).toBeGreaterThan(effort(8, 50));
+  }, 120_000);
 });

@@ -1,5 +1,7 @@
 /** Helpers of the replication tests with whole servers: starting them, creating load and comparing their data. */
+
 import { expect } from "bun:test";
+import { effort } from "../effort.ts";
 import type { LaterServer } from "../later-servers.ts";
 import type { RespClient } from "../resp-client.ts";
 import { startServer, type TestServer, until } from "../server.ts";
@@ -107,7 +109,7 @@ function keyCounts(keyspace: Map<string, string>): string[] {
 }
 
 /** Writes keys to three databases, some with an expiry time, and one value of 20 MB. */
-export async function fill(peer: Peer, keys = 3000): Promise<void> {
+export async function fill(peer: Peer, keys = effort(1500, 3000)): Promise<void> {
   const { client } = peer;
   for (const database of [0, 3, 9]) {
     const commands: (string | number)[][] = [["SELECT", database]];
@@ -119,7 +121,7 @@ export async function fill(peer: Peer, keys = 3000): Promise<void> {
     await client.pipeline(commands);
   }
   await client.must("SELECT", 0);
-  await client.must("SET", "big", "0123456789abcdef".repeat(1_310_720));
+  await client.must("SET", "big", "0123456789abcdef".repeat(effort(163_840, 1_310_720)));
 }
 
 /** Writes as fast as the server replies, until `stop`. */

@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import fc from "fast-check";
+import { effort } from "../../../support/effort.ts";
 import {
   type Build,
   entry,
@@ -143,7 +144,7 @@ test("random changes match a Map while the table grows and shrinks", () => {
   for (const [range, count] of [
     [20, 3_000],
     [600, 20_000],
-    [30_000, 120_000],
+    effort([6_000, 24_000], [30_000, 120_000]),
   ] as const) {
     forAll(1, stepsOf(fc.tuple(fc.nat(9), fc.nat(range - 1), fc.nat()), count), (steps) => {
       for (const build of builds) {
@@ -186,8 +187,8 @@ test("a scan returns every record that exists throughout, despite other changes 
     for (const [stay, swing, seed] of [
       [5, 40, 11],
       [300, 100, 12],
-      [2_000, 2_000, 13],
-      [500, 4_000, 14],
+      [effort(600, 2_000), effort(600, 2_000), 13],
+      [500, effort(1_000, 4_000), 14],
     ] as const) {
       const random = seeded(seed);
       const table = new Table(build);

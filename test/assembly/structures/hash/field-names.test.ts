@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
+import { effort } from "../../../support/effort.ts";
 import {
   encode,
   type Instance,
@@ -205,7 +206,7 @@ describeWithRedis("shared field names compared with redis-server", () => {
       await client.call("CONFIG", "SET", "hash-max-listpack-entries", "24");
       await client.call("CONFIG", "SET", "hash-max-listpack-value", "70");
       const sessions = (await startEngines()).map((instance) => started(instance));
-      for (let step = 0; step < 6000; step++) {
+      for (let step = 0; step < effort(2000, 6000); step++) {
         const argv = command(random, false);
         const isTable =
           argv[0] === "DUMP" &&

@@ -1,7 +1,9 @@
 /** Expiring fields, as in Redis 7.4: replies, deletion of expired fields, and the commands that replicas get. */
+
 import { describe, expect, test } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
+import { effort } from "../../../support/effort.ts";
 import { builds, journal, open } from "../../../support/engine/expiring-fields.ts";
 import { type Reply, Session, sound } from "../../../support/engine/harness.ts";
 import { pairsOf } from "../../../support/engine/hashes.ts";
@@ -287,7 +289,7 @@ for (const { name, start } of builds) {
           follower.nowMs = session.nowMs;
           follower.feed(Buffer.from(session.journalText(), "latin1"));
         };
-        for (let step = 0; step < 6000; step++) {
+        for (let step = 0; step < effort(1500, 6000); step++) {
           const field = `f${random() % 25}`;
           const known = live(field);
           const kind = random() % 24;

@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
+import { effort } from "../../../support/effort.ts";
 import {
   encode,
   type Reply,
@@ -27,7 +28,7 @@ for (const [name, member] of [
     for (const instance of await startEngines()) {
       entry(instance.build, "alloc")(20 << 20);
       const pages = instance.build.memory.buffer.byteLength / 65_536;
-      entry(instance.build, "limitMemory")(pages + 128);
+      entry(instance.build, "limitMemory")(pages + effort(24, 128));
       instance.engine.setSetting(Setting.SetMaxIntsetEntries, 512);
       const session = new Session(instance);
       let count = 0;

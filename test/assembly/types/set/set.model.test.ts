@@ -1,8 +1,10 @@
 /** Random commands on sets, compared with Sets of JavaScript. */
+
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { LoadStatus } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
+import { effort } from "../../../support/effort.ts";
 import { type Instance, sound, startEngines } from "../../../support/engine/harness.ts";
 import { loadAll, snapshotOf } from "../../../support/engine/rdb.ts";
 import { open, sorted } from "../../../support/engine/sets.ts";
@@ -23,7 +25,7 @@ for (const instance of await startEngines()) {
         [4, 40],
         [64, 4_000],
       ] as const) {
-        forAll(1, stepsOf(setCommands(range), 6_000), (steps) =>
+        forAll(1, stepsOf(setCommands(range), effort(2_000, 6_000)), (steps) =>
           runModel(instance, intsetMax, steps),
         );
       }

@@ -1,4 +1,5 @@
 /** Decodes recorded, patched and damaged messages of the bus. */
+
 import { describe, expect, test } from "bun:test";
 import fc from "fast-check";
 import { Prng } from "../../../../src/base/prng.ts";
@@ -9,6 +10,7 @@ import { isPing, NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import { slotRangesText } from "../../../../src/cluster/slots/slot-bitmap.ts";
 import { decoded, fixtures } from "../../../support/cluster/decoded.ts";
 import { messages, plainMessage, TYPES } from "../../../support/cluster/messages.ts";
+import { effort } from "../../../support/effort.ts";
 import { between, forAll, listOf, stepsOf, weighted } from "../../../support/property.ts";
 
 function reason(bytes: Uint8Array): string {
@@ -166,7 +168,7 @@ function damaged(
   return bytes;
 }
 
-test("20 000 mutated messages never throw, and those that decode encode to the same bytes", () => {
+test("mutated messages never throw, and those that decode encode to the same bytes", () => {
   let accepted = 0;
   forAll(
     2000,
@@ -185,7 +187,7 @@ test("20 000 mutated messages never throw, and those that decode encode to the s
       }
     },
   );
-  expect(accepted).toBeGreaterThan(1000);
+  expect(accepted).toBeGreaterThan(effort(250, 1000));
 });
 
 test("the secret of Redis 8 is not taken for Valkey's client address, whose number it has", () => {

@@ -2,12 +2,14 @@
  * Migrates a slot from one node to another key by key, as redis-cli does. Checks the replies of both nodes during the
  * migration, and that no key is lost. Keys are copied by DUMP and RESTORE.
  */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import {
   type ClusterMember,
   type NodeKind,
   TestCluster,
 } from "../../../support/cluster/cluster.ts";
+import { effort } from "../../../support/effort.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
 import { describeWithTools } from "../../../support/oracle.ts";
 import { type Argument, ReplyError } from "../../../support/resp-client.ts";
@@ -173,7 +175,7 @@ test(
   "a node deletes all keys of a slot that has moved to another one",
   async () => {
     const tag = "{reef}";
-    const keyCount = 60_000;
+    const keyCount = effort(20_000, 60_000);
     const cluster = await TestCluster.start({ kinds: ["atoll", "atoll", "atoll"] });
     try {
       await cluster.form(3);

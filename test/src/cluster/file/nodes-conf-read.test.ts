@@ -191,7 +191,7 @@ describe("reading", () => {
     expect(config(file.replace(":7000@", ":-0@")).nodes[0]?.port).toBe(0);
   });
 
-  test("20 000 mutated files never throw, and those that load are written back unchanged", () => {
+  test("mutated files never throw, and those that load are written back unchanged", () => {
     const alphabet = "0123456789abcdef :@,-[]<>\n\t\r\0\"'\\myselfvarsMASTER\u00ff";
     const copied = fc
       .tuple(fc.nat(file.length), fc.nat(59))

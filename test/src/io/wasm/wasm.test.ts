@@ -1,9 +1,11 @@
 /** Servers with little memory: a small share of this machine, or `ulimit`. */
+
 import { afterEach, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineMemory } from "../../../../src/io/process/machine-memory.ts";
+import { firstOf } from "../../../support/effort.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { RespClient } from "../../../support/resp-client.ts";
 import {
@@ -90,27 +92,33 @@ describe("a machine with 128 MiB", () => {
     expect((replies[4] as string[])[0] === `${"\0".repeat(12 * MIB)}x`).toBe(true);
   });
 
-  test.each(["no", "yes"])("loads a larger file whole, with appendonly %s", async (appendonly) => {
-    const args = ["--appendonly", appendonly, "--appendfsync", "no"];
-    const first = await start({ args });
-    await first.client.must("DEBUG", "POPULATE", "200", "key", `${MIB / 2}`);
-    await first.client.must(appendonly === "yes" ? "BGREWRITEAOF" : "SAVE");
-    await until(async () => (await info(first.client, "aof_rewrite_in_progress")) === "0", 30_000);
-    await first.server.signal("SIGTERM");
+  test.each(firstOf(1, ["no", "yes"]))(
+    "loads a larger file whole, with appendonly %s",
+    async (appendonly) => {
+      const args = ["--appendonly", appendonly, "--appendfsync", "no"];
+      const first = await start({ args });
+      await first.client.must("DEBUG", "POPULATE", "200", "key", `${MIB / 2}`);
+      await first.client.must(appendonly === "yes" ? "BGREWRITEAOF" : "SAVE");
+      await until(
+        async () => (await info(first.client, "aof_rewrite_in_progress")) === "0",
+        30_000,
+      );
+      await first.server.signal("SIGTERM");
 
-    const policy = ["--maxmemory-policy", "allkeys-lru"];
-    const { directory } = first.server;
-    const { server, client } = await start({ env: small, directory, args: [...args, ...policy] });
-    await server.untilLogged(/Memory is \d+% full/);
-    expect(await client.call("GET", "key:0")).toHaveLength(MIB / 2);
-    expect(await client.call("DBSIZE")).toBe(200);
-    await client.must("CONFIG", "SET", "maxmemory-policy", "noeviction");
-    expect(String(await client.call("SET", "k", "v"))).toContain("OOM");
-    await client.must("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
-    await client.must("SET", "k", "v");
-    await until(async () => Number(await client.call("DBSIZE")) < 145);
-    expect(Number(await client.call("DBSIZE"))).toBeGreaterThan(100);
-  });
+      const policy = ["--maxmemory-policy", "allkeys-lru"];
+      const { directory } = first.server;
+      const { server, client } = await start({ env: small, directory, args: [...args, ...policy] });
+      await server.untilLogged(/Memory is \d+% full/);
+      expect(await client.call("GET", "key:0")).toHaveLength(MIB / 2);
+      expect(await client.call("DBSIZE")).toBe(200);
+      await client.must("CONFIG", "SET", "maxmemory-policy", "noeviction");
+      expect(String(await client.call("SET", "k", "v"))).toContain("OOM");
+      await client.must("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+      await client.must("SET", "k", "v");
+      await until(async () => Number(await client.call("DBSIZE")) < 145);
+      expect(Number(await client.call("DBSIZE"))).toBeGreaterThan(100);
+    },
+  );
 
   test("as a replica, stores all that its primary has, and keeps it when it takes over", async () => {
     const primary = await start({ args: ["--repl-diskless-sync-delay", "0"] });
@@ -151,7 +159,7 @@ test("a wrong ATOLL_MEMORY_SHARES is reported", async () => {
   await server.untilLogged("ATOLL_MEMORY_SHARES is ignored");
 });
 
-test.each(["d", "v"])(
+test.each(firstOf(1, ["d", "v"]))(
   "ulimit -%s 524288 is named, and a writer learns why it fails",
   async (kind) => {
     const wrapper = ["sh", "-c", `ulimit -${kind} 524288 && exec "$@"`, "sh"];

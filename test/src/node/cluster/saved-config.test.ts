@@ -20,7 +20,7 @@ import { testSeed as seed } from "../../../support/seed.ts";
 import { spawnServer, type TestServer } from "../../../support/server.ts";
 import { pace, randomMoment } from "../../../support/time.ts";
 
-const KILLS = effort(25, 120);
+const KILLS = effort(8, 120);
 /** One in this many processes is killed during its start, the others after their first changes. */
 const EARLY_KILLS = 4;
 const START_MS = 100;
