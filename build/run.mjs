@@ -32,7 +32,7 @@ const tasks = {
     what: "stop the cluster (atoll down)",
     run: (args) => run(executable(), ["down", ...args]),
   },
-  test: { what: "every check and every test", run: (args) => bun("build/test.ts", ...args) },
+  test: { what: "the checks and the quick tests", run: (args) => bun("build/test.ts", ...args) },
   build: {
     what: "build/out/atoll; with --all every target",
     run: (args) => bun("build/executable.ts", ...args),
