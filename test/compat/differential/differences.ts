@@ -348,6 +348,12 @@ export const differences: readonly Difference[] = [
     ],
   },
   {
+    title: "HSETEX refuses a wrong time also when NX or XX does not hold",
+    from: valkey9,
+    on: /^hsetex .* [nx]x /s,
+    replies: [[/^:0\r/, /^-ERR (?:value is not an integer|invalid expire time)/]],
+  },
+  {
     title: "ACL LIST and GETUSER name databases only for a user that is restricted to some",
     from: valkey9,
     on: /^acl (?:list|getuser)/,
