@@ -21,7 +21,7 @@ export function isAnswering({ facts }: FleetNode): boolean {
   return facts !== null;
 }
 
-export function ownersOf({ nodes }: Fleet): FleetNode[] {
+export function slotOwnersOf({ nodes }: Fleet): FleetNode[] {
   return nodes.filter(({ slots }) => slots.length > 0);
 }
 
@@ -90,7 +90,7 @@ export function nodesIn(action: Action): readonly string[] {
 /** Returns why the action cannot be done now, or undefined. */
 export function obstacleTo(action: Action, fleet: Fleet): string | undefined {
   const nodes = nodesIn(action).map((address) => nodeAt(fleet, address));
-  if (nodes.includes(undefined)) return "This is not a node of the site, or no longer.";
+  if (nodes.includes(undefined)) return "This node is not known, or no longer.";
   const [node] = nodes;
   const refusing = fleet.nodes.find(({ problem }) => problem?.code === "denied");
   // The tool would fail there, when it has changed other nodes already.
@@ -166,13 +166,13 @@ function removalObstacle(fleet: Fleet, node: FleetNode): string | undefined {
   if (node.slots.length === 0) return undefined;
   if (absence !== undefined)
     return `${absence} It still has slots: start it again, or let a replica take over first.`;
-  if (dataPrimariesOf(fleet).length === 1 && ownersOf(fleet).length === 1)
+  if (dataPrimariesOf(fleet).length === 1 && slotOwnersOf(fleet).length === 1)
     return `${node.label} is the last primary. Let a replica take over, or add a primary first.`;
   return moveObstacle(fleet, slotChanges(fleet, node));
 }
 
 function moveObstacle(fleet: Fleet, changes: readonly SlotChange[]): string | undefined {
-  const absence = ownersOf(fleet).map(absenceOf).find(Boolean);
+  const absence = slotOwnersOf(fleet).map(absenceOf).find(Boolean);
   if (absence !== undefined) return `${absence} Slots move only while all primaries work.`;
   const busy = fleet.nodes.find(({ migrating }) => migrating.length > 0);
   if (busy !== undefined)

@@ -55,7 +55,7 @@ function fromJson(body: Uint8Array, depthMax: number): unknown {
   } catch {
     return badRequest("the body is not UTF-8: send binary values as application/msgpack");
   }
-  const hasOddNumbers = surveyJson(text, depthMax);
+  const hasOddNumbers = checkJson(text, depthMax);
   if (hasOddNumbers instanceof Refusal) return hasOddNumbers;
   try {
     return JSON.parse(text, hasOddNumbers ? keepDigits : undefined);
@@ -73,7 +73,7 @@ function keepDigits(_key: string, value: unknown, context?: { source?: string })
  * Checks depth and size before anything is built. Returns true if there are numbers that a double may not give back as
  * they were written.
  */
-function surveyJson(text: string, depthMax: number): boolean | Refusal {
+function checkJson(text: string, depthMax: number): boolean | Refusal {
   let depth = 0;
   let commas = 0;
   let digits = 0;

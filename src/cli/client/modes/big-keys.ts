@@ -5,7 +5,7 @@ import type { Reply } from "../../../resp/reply.ts";
 import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
 import { fixed, percentage } from "./numbers.ts";
-import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
+import { PROGRESS_EVERY, untilInterrupted, visitKeys } from "./scan.ts";
 
 interface TypeTotals {
   readonly name: string;
@@ -42,7 +42,7 @@ export async function findBigKeys(conversation: Conversation): Promise<number> {
       "# per 100 SCAN commands (not usually needed).\n\n",
   );
   let progress = "";
-  for await (const keys of surveyKeys(conversation, total, stop)) {
+  for await (const keys of visitKeys(conversation, total, stop)) {
     progress = percentage(search.sampled, total);
     await search.add(keys, progress);
   }

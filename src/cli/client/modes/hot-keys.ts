@@ -5,7 +5,7 @@ import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
 import { callAll, countKeys } from "./big-keys.ts";
 import { percentage } from "./numbers.ts";
-import { PROGRESS_EVERY, surveyKeys, untilInterrupted } from "./scan.ts";
+import { PROGRESS_EVERY, untilInterrupted, visitKeys } from "./scan.ts";
 
 interface HotKey {
   readonly key: string;
@@ -27,7 +27,7 @@ export async function findHotKeys(conversation: Conversation): Promise<number> {
   const hottest: HotKey[] = [];
   let sampled = 0;
   let progress = "";
-  for await (const keys of surveyKeys(conversation, total, stop)) {
+  for await (const keys of visitKeys(conversation, total, stop)) {
     progress = percentage(sampled, total);
     const replies = await callAll(
       conversation,

@@ -4,7 +4,7 @@ import type { Conversation } from "../conversation.ts";
 import { refuse } from "../output.ts";
 import { callAll, countKeys, knownTypes } from "./big-keys.ts";
 import { fixed, humanBytes } from "./numbers.ts";
-import { surveyKeys, untilInterrupted } from "./scan.ts";
+import { untilInterrupted, visitKeys } from "./scan.ts";
 
 interface KeyFacts {
   readonly key: string;
@@ -32,7 +32,7 @@ export async function showKeyStatistics(conversation: Conversation): Promise<num
   const total = await countKeys(conversation);
   output.print(`\n# Scanning ${total} keys. Ctrl-C shows the result so far.\n\n`);
   output.flush();
-  for await (const keys of surveyKeys(conversation, total, stop)) {
+  for await (const keys of visitKeys(conversation, total, stop)) {
     for (const facts of await measure(conversation, keys)) statistics.add(facts);
   }
   output.print(statistics.describe());

@@ -43,7 +43,7 @@ async function* scanKeys(
 }
 
 /** The same for the modes that end with a summary: they pause only after many steps, and stop at Ctrl-C. */
-export async function* surveyKeys(
+export async function* visitKeys(
   conversation: Conversation,
   keyCount: number,
   stop: Interruption,

@@ -20,7 +20,10 @@ export interface AtomicMove {
 
 const POLL_MS = 100;
 const IMPORT_ENDS_WITHIN_MS = 5000;
-/** Errors of a login (a password that is wrong, missing or not needed), and of missing rights. */
+/**
+ * The target's errors for a login (a password that is wrong, missing or not needed), and for missing rights. Redis,
+ * Valkey and Atoll each quote them inside a sentence of their own, and give no code.
+ */
 const DENIED = /auth|WRONGPASS|NOPERM/i;
 
 /** Returns undefined if the two nodes can only move key by key. */

@@ -5,9 +5,9 @@ import {
   movedBytes,
   movedSlots,
   nodesIn,
-  ownersOf,
   type SlotChange,
   slotChanges,
+  slotOwnersOf,
 } from "../../action-plans.ts";
 import { namesOf } from "../../findings/finding.ts";
 import { type Fleet, type FleetNode, nodeAt, replicasOf, slotCountOf } from "../../fleet.ts";
@@ -142,8 +142,8 @@ function ofMove(fleet: Fleet, changes: readonly SlotChange[], leaving?: FleetNod
   const size = bytes > 0 ? `, with about ${bytesText(bytes)} of data` : "";
   const bare = takers.filter((node) => node.slots.length === 0 && !replicasOf(fleet, node).length);
   const warnings = bare.length === 0 ? [] : [`${namesOf(bare)} will have slots, but no replica.`];
-  const remaining = new Set([...ownersOf(fleet), ...takers].filter((node) => node !== leaving));
-  if (ownersOf(fleet).length === 1 && remaining.size > 1)
+  const remaining = new Set([...slotOwnersOf(fleet), ...takers].filter((node) => node !== leaving));
+  if (slotOwnersOf(fleet).length === 1 && remaining.size > 1)
     warnings.push(
       "One primary has all slots now. Afterwards, transactions and scripts with keys of several slots fail on the plain ports, too. Job queues such as Sidekiq need them.",
     );
@@ -177,7 +177,7 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
         : `${primary.label} does not answer, and this may be the last copy of its data. Fail over first.`,
     );
   const count =
-    ownersOf(fleet).length - (move?.changes?.filter((it) => it.after === 0).length ?? 0);
+    slotOwnersOf(fleet).length - (move?.changes?.filter((it) => it.after === 0).length ?? 0);
   const gained = move?.changes?.filter(({ before }) => before === 0).length ?? 0;
   if (move && count + gained === 2 && !fleet.nodes.some(({ isWitness }) => isWitness))
     warnings.push(

@@ -76,7 +76,7 @@ export function ConsoleView(): JSX.Element {
       <ViewTitle title="Console" note={place?.note} tools={choice} />
       {place === undefined ? (
         <div class="card">
-          <Empty title="The site has no such node.">Choose another one above.</Empty>
+          <Empty title="There is no such node.">Choose another one above.</Empty>
         </div>
       ) : (
         <Terminal dialogue={dialogue} place={place} />

@@ -16,7 +16,7 @@ export interface Place {
   readonly holders: readonly FleetNode[];
 }
 
-function isLost({ problem, standing }: FleetNode): boolean {
+function isUnavailable({ problem, standing }: FleetNode): boolean {
   return problem !== null || standing === "failed";
 }
 
@@ -42,12 +42,12 @@ export function placeOf(fleet: Fleet, group: string | undefined): Place | undefi
     const self = fleet.nodes.find(({ isSelf }) => isSelf);
     if (self?.role !== "replica") return single(wholeFleet, self);
     const primary = originOf(fleet, self);
-    const isUp = primary?.role === "primary" && !isLost(primary);
+    const isUp = primary?.role === "primary" && !isUnavailable(primary);
     return isUp ? single(primary.address, primary) : single(wholeFleet, self, true);
   }
   const primaries = fleet.missingRight === null ? fleet.nodes.filter(({ slots }) => slots[0]) : [];
-  const missing = primaries.filter(isLost);
-  const holders = primaries.filter((node) => !isLost(node));
+  const missing = primaries.filter(isUnavailable);
+  const holders = primaries.filter((node) => !isUnavailable(node));
   // The scan of the whole fleet misses no key while slots move, but cannot pass a shard that is down.
   const sources = missing.length === 0 ? [wholeFleet] : holders.map(({ address }) => address);
   return { target: wholeFleet, isReadOnly: false, sources, missing, holders };

@@ -129,7 +129,7 @@ function callerText({ user }: Visitor, peer: string): string {
 
 function lackOf(visitor: Visitor, kind: Fleet["kind"], action: Action): CallRefusal | undefined {
   const commands = actionCommands[kind][action.kind];
-  if (commands === undefined) return new CallRefusal(400, "This site has no such action.");
+  if (commands === undefined) return new CallRefusal(400, "These nodes have no such action.");
   const missing = commands.filter((command) => !visitor.may(command)).map(rightName);
   if (missing.length === 0) return undefined;
   return new CallRefusal(403, `This user may not run ${missing.join(", ")}.`);

@@ -123,7 +123,7 @@ describeWithBrowser("the console", () => {
     await tab.untilText(`${fleet.member(5).port}>`);
     expect(await send(tab, "dbsize")).toEqual([expect.stringContaining("Connection refused")]);
     await tab.go("#/console?node=192.0.2.1:7000");
-    await tab.untilText("The site has no such node.");
+    await tab.untilText("There is no such node.");
     await tab.expectSound("console-unknown");
     await tab.close();
   });
