@@ -23,7 +23,7 @@ const TEST_TIMEOUT_MS = 60_000;
  * Many tests wait for timeouts, so there are more processes than cores, unless the full sizes keep these busy.
  * `test/support/ports.ts` has ports for eight.
  */
-const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2, 1)), 8);
+const PROCESSES = Math.min(Math.floor(availableParallelism() * effort(2.5, 1)), 8);
 /** These take long at any size, and run only with `ATOLL_FULL=1`. */
 const SLOW_FILES = "test/**/*.slow.test.ts";
 const FLAGS = ["--checks", "--install", "--no-skips"];

@@ -1,4 +1,4 @@
-/** The form of the dashboard for Grafana. `monitoring.servers.test.ts` runs its queries. */
+/** The form of the dashboard for Grafana. `monitoring.servers.slow.test.ts` runs its queries. */
 import { expect, test } from "bun:test";
 import { grafana, panels, targets } from "./support.ts";
 

@@ -1,7 +1,10 @@
 /** Mistakes and accidents from which a group recovers by itself. */
+
 import { expect, test } from "bun:test";
 import type { NodeKind } from "../../support/member.ts";
+import { unless } from "../../support/needs.ts";
 import { TestNetwork, testWithNetwork } from "../../support/network.ts";
+import { missingReason } from "../../support/oracle.ts";
 import {
   GROUP,
   type GroupOptions,
@@ -38,6 +41,8 @@ async function expectNoServerChanged(group: TestGroup): Promise<void> {
     expect(server.log).not.toMatch(/MASTER MODE|REPLICAOF \S+ enabled/);
 }
 
+const withRedis = unless(missingReason(["redis-server"]), test.concurrent);
+
 test.concurrent("sentinels that each monitor their own server find the primary, and name the mistake", () =>
   run({ servers: three, sentinels: three }, async (group) => {
     await monitor(group, addressesOf(group));
@@ -71,12 +76,13 @@ testWithNetwork(
   2 * SETTLE_MS,
 );
 
-test.concurrent("a redis-sentinel that names a replica is brought to the primary", () =>
+withRedis("a redis-sentinel that names a replica is brought to the primary", () =>
   run({ servers: ["redis", "atoll"], sentinels: ["atoll", "atoll", "redis"] }, async (group) => {
     const [primary, replica] = addressesOf(group);
     await monitor(group, [primary, replica, replica]);
     await expectNoServerChanged(group);
-  }));
+  }),
+);
 
 test.concurrent("of two primaries that sentinels name in one epoch, the promoted one stays", () =>
   run({ servers: three, sentinels: three }, async (group) => {
@@ -95,7 +101,7 @@ test.concurrent("of two primaries that sentinels name in one epoch, the promoted
     expect(await old.must("MGET", "key", "later")).toEqual(["stored", "stored"]);
   }));
 
-test.concurrent.each<NodeKind>(["atoll", "redis"])(
+withRedis.each<NodeKind>(["atoll", "redis"])(
   "a primary (%s) that restarts empty does not wipe its replicas",
   (kind) =>
     run({ servers: [kind, kind, kind], sentinels: three }, async (group) => {
@@ -117,7 +123,7 @@ test.concurrent.each<NodeKind>(["atoll", "redis"])(
     }),
 );
 
-test.concurrent("the clients of a demoted primary are closed", () =>
+withRedis("the clients of a demoted primary are closed", () =>
   run({ servers: ["redis", "atoll"], sentinels: three }, async (group) => {
     const [old] = group.servers;
     const commands = [["PING"], ["SUBSCRIBE", "news"], ["BLPOP", "jobs", "0"]];
@@ -133,4 +139,5 @@ test.concurrent("the clients of a demoted primary are closed", () =>
     );
     await until(() => clients.every((client) => client.closed), SETTLE_MS);
     expect((await group.untilSettled()).address).not.toBe(old.address);
-  }));
+  }),
+);

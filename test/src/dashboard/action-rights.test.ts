@@ -1,4 +1,4 @@
-/** That the commands are enough is shown by the jobs of a user who has no others, in `jobs.cluster.test.ts`. */
+/** That the commands are enough is shown by the jobs of a user who has no others, in `jobs.cluster.slow.test.ts`. */
 import { expect, test } from "bun:test";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { actionCommands, rightName } from "../../../src/dashboard/action-rights.ts";

@@ -108,7 +108,7 @@ function keyCounts(keyspace: Map<string, string>): string[] {
   return [...keyspace].map(([name, value]) => `${name} ${value.split(",")[0]}`);
 }
 
-/** Writes keys to three databases, some with an expiry time, and one value of 20 MB. */
+/** Writes keys to three databases, some with an expiry time, and one value of several megabytes. */
 export async function fill(peer: Peer, keys = effort(1500, 3000)): Promise<void> {
   const { client } = peer;
   for (const database of [0, 3, 9]) {

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from "bun:test";
 import { Setting } from "../../../../assembly/settings.ts";
-import { effort } from "../../../support/effort.ts";
+import { effort, firstOf } from "../../../support/effort.ts";
 import {
   encode,
   type Reply,
@@ -25,7 +25,7 @@ for (const [name, member] of [
   ["integers", (at: number): string => `${at * 1_000_003}`],
 ] as const) {
   test(`a set of ${name} that fills memory`, async () => {
-    for (const instance of await startEngines()) {
+    for (const instance of firstOf(1, await startEngines())) {
       entry(instance.build, "alloc")(20 << 20);
       const pages = instance.build.memory.buffer.byteLength / 65_536;
       entry(instance.build, "limitMemory")(pages + effort(24, 128));

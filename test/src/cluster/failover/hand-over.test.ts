@@ -2,17 +2,23 @@
  * A primary is killed and started again at once, before the others notice. Its file is missing or old, but its replica
  * has every write. The replica must take over without waiting for the node timeout, and nothing may be lost.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
+import { unless } from "../../../support/needs.ts";
+import { missingReason } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
 
 /** Longer than a test may take. */
 const nodeTimeoutMs = 120_000;
 let cluster: TestCluster;
 
+const missingRedis = missingReason(["redis-server"]);
+
 beforeAll(async () => {
   // A voter and a replica are redis-server.
-  const kinds = ["atoll", "atoll", "redis", "atoll", "redis"] as const;
+  const other = missingRedis === undefined ? "redis" : "atoll";
+  const kinds = ["atoll", "atoll", other, "atoll", other] as const;
   cluster = await TestCluster.start({ kinds, nodeTimeoutMs });
   await cluster.form(3);
 }, 60_000);
@@ -45,25 +51,30 @@ for (const { name, primary, replica: other, key, saves } of [
     saves: true,
   },
 ]) {
-  test(`a primary restarts ${name}`, async () => {
-    const [old, replica] = [cluster.member(primary), cluster.member(other)];
-    await old.must("SET", `${key}1`, "saved");
-    if (saves) await old.must("SAVE");
-    await old.must("SET", `${key}2`, "not saved");
-    expect(await old.must("WAIT", 1, 5000)).toBe(1);
+  const testOrSkip = unless(other === 4 ? missingRedis : undefined, test);
+  testOrSkip(
+    `a primary restarts ${name}`,
+    async () => {
+      const [old, replica] = [cluster.member(primary), cluster.member(other)];
+      await old.must("SET", `${key}1`, "saved");
+      if (saves) await old.must("SAVE");
+      await old.must("SET", `${key}2`, "not saved");
+      expect(await old.must("WAIT", 1, 5000)).toBe(1);
 
-    await old.kill();
-    await old.start();
-    await until(
-      async () => (await replica.call("SET", `${key}3`, "new").catch(() => "")) === "OK",
-      20_000,
-      () =>
-        `the replica to take over; its log:\n${replica.log}\nthe log of the old one:\n${old.log}`,
-    );
-    await until(async () => (await roleOf(old)) === "slave", 10_000);
-    await cluster.untilOk();
-    for (const [at, value] of ["saved", "not saved", "new"].entries()) {
-      expect(await replica.must("GET", `${key}${at + 1}`)).toBe(value);
-    }
-  }, 60_000);
+      await old.kill();
+      await old.start();
+      await until(
+        async () => (await replica.call("SET", `${key}3`, "new").catch(() => "")) === "OK",
+        20_000,
+        () =>
+          `the replica to take over; its log:\n${replica.log}\nthe log of the old one:\n${old.log}`,
+      );
+      await until(async () => (await roleOf(old)) === "slave", 10_000);
+      await cluster.untilOk();
+      for (const [at, value] of ["saved", "not saved", "new"].entries()) {
+        expect(await replica.must("GET", `${key}${at + 1}`)).toBe(value);
+      }
+    },
+    60_000,
+  );
 }

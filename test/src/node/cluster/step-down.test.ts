@@ -2,6 +2,7 @@
 
 import { afterEach, describe, expect, test } from "bun:test";
 import { type NodeKind, TestCluster } from "../../../support/cluster/cluster.ts";
+import { firstOf } from "../../../support/effort.ts";
 import { unless } from "../../../support/needs.ts";
 import { missingReason } from "../../../support/oracle.ts";
 import { until } from "../../../support/server.ts";
@@ -34,7 +35,7 @@ describe("a primary that stops with failover", () => {
     redis: ["cluster-failover-on-shutdown", "yes"],
   } as const;
 
-  for (const replica of ["atoll", "redis"] as const) {
+  for (const replica of firstOf(1, ["atoll", "redis"] as const)) {
     unless(replica === "redis" ? missingReason(["redis-server"]) : undefined, test)(
       `SIGTERM: a replica (${replica}) takes over, and no confirmed write is lost`,
       async () => {

@@ -1,7 +1,9 @@
 /** Tests `repl-diskless-load swapdb`: the old data is there until the new data is complete. */
+
 import { afterEach, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { testWithRedis } from "../../../support/oracle.ts";
 import { FakePrimary } from "../../../support/replication/fake-primary.ts";
 import {
   expectSameData,
@@ -76,45 +78,50 @@ for (const [primaryKind, replicaKind] of [
   ["redis", "atoll"],
   ["atoll", "redis"],
 ] as const) {
-  test(`${replicaKind} serves its old data while ${primaryKind} sends the new one`, async () => {
-    const source = await peers.start(primaryKind, ["--repl-backlog-size", "16kb"]);
-    const args = [
-      "--repl-diskless-load",
-      "swapdb",
-      "--loading-process-events-interval-bytes",
-      "1024",
-    ];
-    const replica = await peers.start(replicaKind, args);
-    await source.client.must("SET", "version", 1);
-    await follow(replica, source);
-    await settled(source, replica);
+  const run = primaryKind === replicaKind ? test : testWithRedis;
+  run(
+    `${replicaKind} serves its old data while ${primaryKind} sends the new one`,
+    async () => {
+      const source = await peers.start(primaryKind, ["--repl-backlog-size", "16kb"]);
+      const args = [
+        "--repl-diskless-load",
+        "swapdb",
+        "--loading-process-events-interval-bytes",
+        "1024",
+      ];
+      const replica = await peers.start(replicaKind, args);
+      await source.client.must("SET", "version", 1);
+      await follow(replica, source);
+      await settled(source, replica);
 
-    // The replica misses more than the backlog has, so it needs all data again.
-    replica.server.process.kill("SIGSTOP");
-    await source.client.must("CLIENT", "KILL", "TYPE", "replica");
-    await source.client.must("SET", "version", 2);
-    await source.client.must("SET", "filler", "x".repeat(5_000_000));
-    await source.client.must("DEBUG", "POPULATE", 2000, "key", 1000);
-    await source.client.must("CONFIG", "SET", "rdb-key-save-delay", 2000);
-    replica.server.process.kill("SIGCONT");
+      // The replica misses more than the backlog has, so it needs all data again.
+      replica.server.process.kill("SIGSTOP");
+      await source.client.must("CLIENT", "KILL", "TYPE", "replica");
+      await source.client.must("SET", "version", 2);
+      await source.client.must("SET", "filler", "x".repeat(5_000_000));
+      await source.client.must("DEBUG", "POPULATE", 2000, "key", 1000);
+      await source.client.must("CONFIG", "SET", "rdb-key-save-delay", 2000);
+      replica.server.process.kill("SIGCONT");
 
-    await until(async () => (await state(replica)) === "0 1");
-    expect(await field(source, "persistence", "rdb_bgsave_in_progress")).toBe("1");
-    expect(await replica.client.must("GET", "version")).toBe("1");
-    expect(await replica.client.must("DBSIZE")).toBe(1);
-    expect(await replica.client.call("SET", "version", 3)).toMatchObject({
-      message: expect.stringContaining("READONLY"),
-    });
-    for (const command of [["BGSAVE"], ["REPLICAOF", "NO", "ONE"], ["SAVE"]]) {
-      expect(
-        String(await replica.client.call(...(command as [string]))),
-        command.join(" "),
-      ).toContain("LOADING");
-    }
-    await source.client.must("CONFIG", "SET", "rdb-key-save-delay", 0);
-    await settled(source, replica);
-    expect(await replica.client.must("GET", "version")).toBe("2");
-    expect(await field(source, "stats", "sync_full")).toBe("2");
-    await expectSameData(source, replica);
-  }, 60_000);
+      await until(async () => (await state(replica)) === "0 1");
+      expect(await field(source, "persistence", "rdb_bgsave_in_progress")).toBe("1");
+      expect(await replica.client.must("GET", "version")).toBe("1");
+      expect(await replica.client.must("DBSIZE")).toBe(1);
+      expect(await replica.client.call("SET", "version", 3)).toMatchObject({
+        message: expect.stringContaining("READONLY"),
+      });
+      for (const command of [["BGSAVE"], ["REPLICAOF", "NO", "ONE"], ["SAVE"]]) {
+        expect(
+          String(await replica.client.call(...(command as [string]))),
+          command.join(" "),
+        ).toContain("LOADING");
+      }
+      await source.client.must("CONFIG", "SET", "rdb-key-save-delay", 0);
+      await settled(source, replica);
+      expect(await replica.client.must("GET", "version")).toBe("2");
+      expect(await field(source, "stats", "sync_full")).toBe("2");
+      await expectSameData(source, replica);
+    },
+    60_000,
+  );
 }

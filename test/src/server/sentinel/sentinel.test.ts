@@ -1,4 +1,5 @@
 /** A sentinel as a whole process: its start, its commands, its file, and one failover. */
+
 import { afterEach, expect, test } from "bun:test";
 import {
   existsSync,
@@ -11,6 +12,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { testWithRedis } from "../../../support/oracle.ts";
 import { freePort } from "../../../support/ports.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import {
@@ -49,7 +51,7 @@ const textOf = (server: TestServer): string => readFileSync(pathOf(server), "lat
 /** Nothing listens at its address. */
 const monitorLine = (): string => `sentinel monitor m 127.0.0.1 ${freePort()} 2\n`;
 
-test("it has the commands, INFO and HELLO of redis-sentinel, and no data", async () => {
+testWithRedis("it has the commands, INFO and HELLO of redis-sentinel, and no data", async () => {
   const config = `${monitorLine()}appendonly yes\nsave 1 1\ncluster-enabled yes\n`;
   const { server, client } = await startSentinel(config);
   const real = (await startSentinel(monitorLine(), { real: true })).client;
@@ -121,30 +123,33 @@ test("a data server has no SENTINEL", async () => {
   expect(String(await client.call("ACL", "CAT", "admin"))).not.toContain("sentinel");
 });
 
-test("the file keeps its comments, its mode and its users, and redis-sentinel starts with it", async () => {
-  const directory = newDirectory();
-  writeFileSync(join(directory, "redis.conf"), "", { mode: 0o600 });
-  const config = `# first\nsentinel down-after-milliseconds m 7000\n# second\n${monitorLine()}`;
-  const { server, client } = await startSentinel(config, { directory });
-  const id = await client.call("SENTINEL", "MYID");
-  expect(textOf(server)).toContain(`sentinel myid ${id}\n`);
-  await client.call("ACL", "SETUSER", "app", "on", ">pw", "+sentinel|myid");
-  rmSync(pathOf(server));
-  await client.call("SENTINEL", "FLUSHCONFIG");
-  expect(textOf(server)).toStartWith(config);
-  expect(textOf(server)).not.toContain("\n\n");
-  rmSync(pathOf(server));
-  writeFileSync(pathOf(server), config, { mode: 0o600 });
-  await client.call("SENTINEL", "SET", "m", "down-after-milliseconds", "8000");
-  expect(textOf(server)).toStartWith(config.replace("7000", "8000"));
-  expect(statSync(pathOf(server)).mode & 0o777).toBe(0o600);
-  for (const real of [false, true]) {
-    const next = (await startSentinel(textOf(server), { real })).client;
-    expect(await next.call("AUTH", "app", "pw")).toBe("OK");
-    expect(await next.call("SENTINEL", "MYID")).toBe(id);
-    expect(String(await next.call("SENTINEL", "MASTERS"))).toContain("NOPERM");
-  }
-});
+testWithRedis(
+  "the file keeps its comments, its mode and its users, and redis-sentinel starts with it",
+  async () => {
+    const directory = newDirectory();
+    writeFileSync(join(directory, "redis.conf"), "", { mode: 0o600 });
+    const config = `# first\nsentinel down-after-milliseconds m 7000\n# second\n${monitorLine()}`;
+    const { server, client } = await startSentinel(config, { directory });
+    const id = await client.call("SENTINEL", "MYID");
+    expect(textOf(server)).toContain(`sentinel myid ${id}\n`);
+    await client.call("ACL", "SETUSER", "app", "on", ">pw", "+sentinel|myid");
+    rmSync(pathOf(server));
+    await client.call("SENTINEL", "FLUSHCONFIG");
+    expect(textOf(server)).toStartWith(config);
+    expect(textOf(server)).not.toContain("\n\n");
+    rmSync(pathOf(server));
+    writeFileSync(pathOf(server), config, { mode: 0o600 });
+    await client.call("SENTINEL", "SET", "m", "down-after-milliseconds", "8000");
+    expect(textOf(server)).toStartWith(config.replace("7000", "8000"));
+    expect(statSync(pathOf(server)).mode & 0o777).toBe(0o600);
+    for (const real of [false, true]) {
+      const next = (await startSentinel(textOf(server), { real })).client;
+      expect(await next.call("AUTH", "app", "pw")).toBe("OK");
+      expect(await next.call("SENTINEL", "MYID")).toBe(id);
+      expect(String(await next.call("SENTINEL", "MASTERS"))).toContain("NOPERM");
+    }
+  },
+);
 
 test("lines of an included file are not repeated, and a change to one survives a restart", async () => {
   const included = join(newDirectory(), "group.conf");
