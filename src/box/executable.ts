@@ -3,7 +3,7 @@
 import { resolve } from "node:path";
 import { messageOf } from "../base/attempt.ts";
 import { execAgain, ownCommand, RUNNING_PROGRAM } from "../io/process/own-program.ts";
-import { isSameFile } from "../supervisor/node.ts";
+import { isSameFile } from "../supervisor/processes.ts";
 
 const CHECK_WITHIN_MS = 20_000;
 

@@ -1,24 +1,17 @@
 /** A lock that lets only one `atoll up`, box or `atoll down` at a time use a directory. */
-import {
-  closeSync,
-  ftruncateSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  writeSync,
-} from "node:fs";
+
+import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { lockFile } from "../io/files/file-lock.ts";
-import { isSameFile } from "./node.ts";
+import { descriptorsOf, findProcess, holdsLock } from "./processes.ts";
 import { suggest } from "./texts.ts";
 
 const LOCK = "atoll-up.lock";
 
 export type DirectoryLock =
   | { readonly held: true; readonly release: () => void }
-  /** The process that holds the lock, if known. */
+  /** The process that holds the lock. Undefined if it is that of another user, or outside of our container. */
   | { readonly held: false; readonly holder: number | undefined };
 
 /**
@@ -36,11 +29,7 @@ export function lockDirectory(directory: string): DirectoryLock {
   }
   if (lockFile(descriptor) === false) {
     closeSync(descriptor);
-    const holder = Number(readFileSync(path, "utf8"));
-    return {
-      held: false,
-      holder: holder > 1 || (holder === 1 && isOpenInFirstProcess(path)) ? holder : undefined,
-    };
+    return { held: false, holder: holderOf(path) };
   }
   try {
     ftruncateSync(descriptor, 0);
@@ -51,10 +40,13 @@ export function lockDirectory(directory: string): DirectoryLock {
   return { held: true, release: () => closeSync(descriptor) };
 }
 
-/** In a container, `atoll up` may be process 1. Seen from outside, that number is the machine's init. */
-function isOpenInFirstProcess(path: string): boolean {
-  const descriptors = attempt(() => readdirSync("/proc/1/fd")) ?? [];
-  return descriptors.some((name) => isSameFile(`/proc/1/fd/${name}`, path));
+/** The number in the file is that which the holder has in its own container. From outside, the kernel must be asked. */
+function holderOf(path: string): number | undefined {
+  const written = attempt(() => Number(readFileSync(path, "utf8")));
+  // Not every kernel lists locks. The process with that number has no other reason to have the file open.
+  const isHolder = (pid: number): boolean =>
+    pid === written ? descriptorsOf(pid, path).length > 0 : holdsLock(pid, path);
+  return findProcess(isHolder, written);
 }
 
 /** `noun` is what runs there. */

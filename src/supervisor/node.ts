@@ -1,9 +1,9 @@
 /** One server process of `atoll up` or a box. This program has started it, or found it running in the node's directory. */
+
 import {
   closeSync,
   existsSync,
   openSync,
-  readdirSync,
   readFileSync,
   readSync,
   rmSync,
@@ -16,6 +16,7 @@ import { sharingMemory } from "../io/process/machine-memory.ts";
 import { RespClient } from "../remote/resp-client.ts";
 import type { TlsOptions } from "../remote/tls-options.ts";
 import { isError } from "../resp/reply.ts";
+import { findProcess, hasOwnNumbers, isSameFile, listensOn, suspension } from "./processes.ts";
 
 export interface NodePlace {
   readonly host: string;
@@ -102,31 +103,32 @@ export class NodeProcess {
     }
   }
 
-  /** Returns the process that already runs in the node's directory, or undefined. */
+  /**
+   * Returns the node that the pid file names, if it runs. A shell may have that number and that directory, too. But only
+   * the node writes to the log, or listens on the port if it was started by hand.
+   */
   static find(place: NodePlace): NodeProcess | undefined {
-    const pid = runningIn(place.directory);
-    if (pid === undefined) return undefined;
-    return NodeProcess.adopt(place, pid, () => runningIn(place.directory) === pid);
+    const pid = attempt(() => pidIn(place.directory));
+    if (pid === undefined || !hasOwnNumbers() || !worksIn(pid, place)) return undefined;
+    return writesLog(pid, place) || listensOn(pid, place.port)
+      ? NodeProcess.adopt(place, pid)
+      : undefined;
   }
 
   /**
-   * Like `find`, but does not rely on the pid file, which is missing if the process that started the node was killed
-   * just then. Only a node has its directory as working directory, and its log as output.
+   * Like `find`, but does not rely on the pid file. That is missing if the process that started the node was killed just
+   * then, and has another number if the node runs in a container.
    */
   static search(place: NodePlace): NodeProcess | undefined {
-    const { directory } = place;
-    const log = join(directory, LOG);
-    const isNode = (pid: number): boolean =>
-      isSameFile(`/proc/${pid}/cwd`, directory) && isSameFile(`/proc/${pid}/fd/1`, log);
     const found = NodeProcess.find(place);
-    if (found !== undefined || !existsSync(log)) return found;
-    const pid = readdirSync("/proc").map(Number).find(isNode);
-    return pid === undefined ? undefined : NodeProcess.adopt(place, pid, () => isNode(pid));
+    if (found !== undefined || !existsSync(join(place.directory, LOG))) return found;
+    const pid = findProcess((each) => worksIn(each, place) && writesLog(each, place));
+    return pid === undefined ? undefined : NodeProcess.adopt(place, pid);
   }
 
-  private static adopt(place: NodePlace, pid: number, isRunning: () => boolean): NodeProcess {
+  private static adopt(place: NodePlace, pid: number): NodeProcess {
     const ended = async () => {
-      while (isRunning()) await Bun.sleep(ALIVE_POLL_MS);
+      while (worksIn(pid, place)) await Bun.sleep(ALIVE_POLL_MS);
       return { how: "it ended", isKilled: false };
     };
     return new NodeProcess(place, pid, ended());
@@ -232,23 +234,12 @@ function pidIn(directory: string): number | undefined {
   return Number.isSafeInteger(pid) && pid > 1 ? pid : undefined;
 }
 
-/** Returns the process ID from the directory's pid file if that process is still running there. */
-function runningIn(directory: string): number | undefined {
-  const pid = attempt(() => pidIn(directory));
-  return pid !== undefined && isSameFile(`/proc/${pid}/cwd`, directory) ? pid : undefined;
+function worksIn(pid: number, { directory }: NodePlace): boolean {
+  return isSameFile(`/proc/${pid}/cwd`, directory);
 }
 
-export function isSameFile(left: string, right: string): boolean {
-  const [one, other] = [left, right].map((path) => attempt(() => statSync(path)));
-  return one !== undefined && one.ino === other?.ino && one.dev === other.dev;
-}
-
-/** Returns what to do about a process that SIGSTOP holds (State in proc(5)), or undefined for any other. */
-export function suspension(pid: number): string | undefined {
-  const status = attempt(() => readFileSync(`/proc/${pid}/status`, "latin1")) ?? "";
-  return /^State:\s+T/m.test(status)
-    ? `is suspended; kill -CONT ${pid} lets it continue`
-    : undefined;
+function writesLog(pid: number, { directory }: NodePlace): boolean {
+  return isSameFile(`/proc/${pid}/fd/1`, join(directory, LOG));
 }
 
 const LOG_TAIL_BYTES = 8192;

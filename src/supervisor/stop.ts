@@ -5,7 +5,8 @@
 
 import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
 import { infoNumber } from "../resp/info-fields.ts";
-import { type NodeProcess, suspension } from "./node.ts";
+import type { NodeProcess } from "./node.ts";
+import { suspension } from "./processes.ts";
 
 type Print = (text: string) => void;
 

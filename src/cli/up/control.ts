@@ -1,10 +1,13 @@
 /** `atoll status` and `atoll down`: show and stop a cluster of `atoll up` from another terminal. */
 
+import { messageOf } from "../../base/attempt.ts";
 import { holdsBox, SERVICE_DIRECTORY } from "../../box/paths.ts";
+import { codeOf } from "../../io/system-error.ts";
 import { addressLines, servedPorts } from "../../supervisor/dashboard.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { type DirectoryLock, lockDirectory } from "../../supervisor/lock.ts";
-import { NodeProcess, suspension } from "../../supervisor/node.ts";
+import { NodeProcess } from "../../supervisor/node.ts";
+import { suspension } from "../../supervisor/processes.ts";
 import { NodeStop } from "../../supervisor/stop.ts";
 import { suggest } from "../../supervisor/texts.ts";
 import { clientVariable } from "../../terminal/environment.ts";
@@ -19,6 +22,8 @@ import { summarize } from "./summary.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
 const LOCK_POLL_MS = 100;
+/** A holder that is just ending cannot be found either, but its lock goes soon. */
+const UNKNOWN_HOLDER_POLLS_MAX = 20;
 
 const STATUS_HELP = `usage: atoll status [--dir PATH]
 
@@ -124,15 +129,24 @@ export async function down(argv: readonly string[]): Promise<number> {
  */
 async function acquireLock(directory: string): Promise<DirectoryLock | string> {
   let asked: number | undefined;
+  let unknownPolls = 0;
   for (;;) {
     const lock = lockDirectory(directory);
     if (lock.held) return lock;
+    unknownPolls = lock.holder === undefined ? unknownPolls + 1 : 0;
+    if (unknownPolls > UNKNOWN_HOLDER_POLLS_MAX) {
+      return `the atoll up of ${directory} runs in another container, on another machine, or as another user; run atoll down there`;
+    }
     const suspended = lock.holder === undefined ? undefined : suspension(lock.holder);
     if (suspended !== undefined) return `atoll up (process ${lock.holder}) ${suspended}`;
     if (lock.holder !== undefined && lock.holder !== asked) {
       asked = lock.holder;
       print(`Asking atoll up (process ${asked}) to stop its nodes...\n`);
-      process.kill(asked, "SIGTERM");
+      try {
+        process.kill(asked, "SIGTERM");
+      } catch (error) {
+        if (codeOf(error) !== "ESRCH") return `cannot signal process ${asked}: ${messageOf(error)}`;
+      }
     }
     await Bun.sleep(LOCK_POLL_MS);
   }

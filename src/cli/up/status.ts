@@ -4,7 +4,8 @@ import { megabytes } from "../../base/megabytes.ts";
 import { CallFailure, type Refusal } from "../../remote/call-failure.ts";
 import { RespClient } from "../../remote/resp-client.ts";
 import { infoKeyCount, infoNumber, infoParts, infoText } from "../../resp/info-fields.ts";
-import { type NodePlace, suspension } from "../../supervisor/node.ts";
+import type { NodePlace } from "../../supervisor/node.ts";
+import { suspension } from "../../supervisor/processes.ts";
 import { SENTINEL_SETUP } from "./options.ts";
 
 /** What a sentinel says about the primary. */

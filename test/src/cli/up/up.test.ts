@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { buildExecutable } from "../../../../build/executable.ts";
 import { RespClient } from "../../../../src/remote/resp-client.ts";
 import { parseClusterNodes } from "../../../../src/resp/node-lines.ts";
-import { suspension } from "../../../../src/supervisor/node.ts";
+import { suspension } from "../../../../src/supervisor/processes.ts";
 import { missingNeed, unless } from "../../../support/needs.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { runProgram } from "../../../support/programs.ts";

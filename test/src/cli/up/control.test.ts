@@ -1,0 +1,99 @@
+/** `atoll down` signals only processes that it knows to be those of the directory. */
+
+import { afterEach, beforeEach, expect, test } from "bun:test";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { attempt } from "../../../../src/base/attempt.ts";
+import { missingNeed, unless } from "../../../support/needs.ts";
+import { freePorts } from "../../../support/ports.ts";
+import { outputOf, runProgram } from "../../../support/programs.ts";
+import { atollCommand, until } from "../../../support/server.ts";
+
+const inContainer = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"];
+const testWithContainer = unless(
+  missingNeed({ probe: { command: [...inContainer, "true"], what: "PID namespaces" } }),
+  test,
+);
+
+let directory: string;
+let port: number;
+let children: Bun.Subprocess[];
+const command = (name, ...words) => [...atollCommand(), name, "--dir", directory, ...words];
+const up = (...words) =>
+  command(
+    "up",
+    "--shards",
+    "1",
+    "--replicas",
+    "0",
+    "--port",
+    `${port}`,
+    "--dashboard-port",
+    "0",
+    ...words,
+  );
+
+/** The nodes may be ready before `atoll up` has noticed. Stopped then, it exits with 130. */
+function untilUp() {
+  const record = () =>
+    attempt(() => JSON.parse(readFileSync(join(directory, "atoll-up.json"), "utf8")));
+  return until(() => record()?.formed === true, 30_000);
+}
+
+function start(words, cwd = "/") {
+  children.push(Bun.spawn(words, { cwd, stdio: ["pipe", "pipe", "ignore"] }));
+  return children.at(-1);
+}
+
+/** A process that has had a signal does not answer. */
+async function expectAlive(cat) {
+  cat.stdin.write("here");
+  cat.stdin.end();
+  expect(await cat.stdout.text()).toBe("here");
+}
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "atoll-down-"));
+  port = freePorts(1);
+  children = [];
+});
+
+afterEach(async () => {
+  await runProgram(command("down"));
+  for (const child of children) child.kill("SIGKILL");
+  rmSync(directory, { recursive: true });
+});
+
+test("a stranger with a node's number and directory gets no signal", async () => {
+  await outputOf(up("--detach"));
+  await outputOf(command("down"));
+  const home = join(directory, `${port}`);
+  const stranger = start(["cat"], home);
+  writeFileSync(join(home, "atoll.pid"), `${stranger.pid}\n`);
+  expect(await outputOf(command("down"))).toBe("No node is running.");
+  await expectAlive(stranger);
+});
+
+testWithContainer(
+  "from the host, it stops an atoll up in a container, and not the process with that number",
+  async () => {
+    const stranger = start(["cat"]);
+    // The next process in the container gets the stranger's number.
+    const script = `echo ${stranger.pid - 1} > /proc/sys/kernel/ns_last_pid; "$@"; exit $?`;
+    const container = start([...inContainer, "sh", "-c", script, "sh", ...up()]);
+    await untilUp();
+    expect(readFileSync(join(directory, "atoll-up.lock"), "utf8")).toBe(`${stranger.pid}\n`);
+    await outputOf(command("down"));
+    expect(await container.exited).toBe(0);
+    await expectAlive(stranger);
+  },
+);
+
+testWithContainer("from a container, it says that atoll up runs elsewhere", async () => {
+  start(up());
+  await untilUp();
+  const { code, errors } = await runProgram([...inContainer, ...command("down")]);
+  expect([code, errors]).toEqual([1, expect.stringContaining("runs in another container")]);
+  await outputOf(command("status"));
+});
