@@ -2,7 +2,7 @@
  * The configuration of a box's nodes. A node's `redis.conf` has the defaults, then includes the operator's `site.conf`,
  * and ends with what follows from the box's options. That end is written anew before each start.
  */
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
@@ -10,7 +10,7 @@ import { quote } from "../config/quoting.ts";
 import { runNow, syncName } from "../io/files/disk-steps.ts";
 import type { Site } from "../keeper/site.ts";
 import { directoryLine, readConfig, writeConfig } from "../supervisor/config-file.ts";
-import type { NodePlace } from "../supervisor/node.ts";
+import { configName, type NodePlace } from "../supervisor/node.ts";
 import type { BoxOptions } from "./options.ts";
 import { SITE_CONFIG } from "./paths.ts";
 import { directiveOf, givenDirectives, isReserved } from "./settings.ts";
@@ -18,6 +18,10 @@ import { directiveOf, givenDirectives, isReserved } from "./settings.ts";
 const INCLUDE = `include ../${SITE_CONFIG}`;
 const OWN_MARK = "# atoll up writes the following lines anew before each start.";
 const GIVEN_MARK = "# Set for the whole box:";
+
+/** The last directive that the box writes. A file without it has lost its end. */
+const LAST_DIRECTIVE = "cluster-secret-users";
+const DAMAGED_COPY = "redis.conf.damaged";
 
 const DEFAULTS = [
   `# Created by atoll up. Nodes come and go: your settings belong in ../${SITE_CONFIG}.`,
@@ -43,17 +47,26 @@ export function ensureSiteConfig(directory: string): void {
   if (!existsSync(path)) writeFileSync(path, SITE_TEMPLATE, { mode: 0o600 });
 }
 
-/** Creates the node's private directory if necessary. Lines that CONFIG REWRITE or the operator has added are kept. */
-export function writeNodeConfig(place: NodePlace, options: BoxOptions, site: Site): void {
+/**
+ * Creates the node's private directory if necessary. Lines that CONFIG REWRITE or the operator has added are kept.
+ * Returns a warning for the log if the old file was not as it should be.
+ */
+export function writeNodeConfig(
+  place: NodePlace,
+  options: BoxOptions,
+  site: Site,
+): string | undefined {
   const { bind, isWitness, nodeTimeoutMs, secretFile } = options;
   if (mkdirSync(place.directory, { recursive: true, mode: 0o700 }))
     runNow(syncName(toByteText(place.directory)));
   ensureSiteConfig(join(place.directory, ".."));
   const old = attempt(() => readConfig(place));
+  const isDamaged = old !== undefined && (!hasEnd(old) || old.some(hasZeros));
+  const given = givenDirectives(join(place.directory, ".."), options);
   const lines = [
-    ...keptLines(old ?? DEFAULTS),
+    ...keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS)),
     OWN_MARK,
-    [GIVEN_MARK, ...givenDirectives(join(place.directory, ".."), options)].join(" "),
+    [GIVEN_MARK, ...given].join(" "),
     directoryLine(place),
     INCLUDE,
     `port ${place.port}`,
@@ -67,9 +80,38 @@ export function writeNodeConfig(place: NodePlace, options: BoxOptions, site: Sit
     ...(isWitness ? ["cluster-witness yes"] : []),
     `cluster-bus-secret-file ${quote(toByteText(resolve(secretFile)))}`,
     `cluster-bus-site ${site.id}`,
-    "cluster-secret-users yes",
+    `${LAST_DIRECTIVE} yes`,
   ];
+  const [path, copy] = [
+    join(place.directory, configName(place)),
+    join(place.directory, DAMAGED_COPY),
+  ];
+  if (isDamaged) attempt(() => copyFileSync(path, copy));
   if (lines.join("\n") !== old?.join("\n")) writeConfig(place, lines);
+  if (isDamaged)
+    return `${path} was damaged, and is written again. Settings that you had added may be missing; see ${copy}`;
+  if ([...given, ...lines.map(directiveOf)].includes("appendonly")) return undefined;
+  // The line is not added: the node may have run without it, and would then load an outdated append-only file.
+  return `${path} has lost "appendonly yes". Send CONFIG SET appendonly yes and CONFIG REWRITE to that node`;
+}
+
+function hasEnd(lines: readonly string[]): boolean {
+  return lines.map(directiveOf).includes(LAST_DIRECTIVE);
+}
+
+/** After a power cut, a file system may show zeros in place of blocks that it had not written. */
+function hasZeros(line: string): boolean {
+  return line.includes("\0");
+}
+
+/** Returns the whole lines of a damaged file, after the defaults that it has lost. */
+function mended(old: readonly string[]): string[] {
+  // A file that has lost its end may stop in the middle of a line.
+  const whole = (hasEnd(old) ? old : old.slice(0, -1)).filter((line) => !hasZeros(line));
+  const names = whole.map(directiveOf);
+  const isLost = (line: string): boolean =>
+    line.startsWith("#") ? !whole.includes(line) : !names.includes(directiveOf(line));
+  return [...DEFAULTS.filter(isLost), ...whole];
 }
 
 /**

@@ -9,10 +9,11 @@ import type { BoxRecord, Site } from "../keeper/site.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
-import { type NodePlace, NodeProcess, suspension } from "../supervisor/node.ts";
+import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
 import type { PortRanges } from "../supervisor/port-ranges.ts";
 import { addedPortsProblem } from "../supervisor/port-ranges.ts";
 import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
+import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { readBoxFile } from "./folder.ts";
@@ -253,7 +254,8 @@ export class BoxNodes {
       addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
       listenProblem([place], true, options.bind);
     if (problem !== undefined) throw new Error(problem);
-    writeNodeConfig(place, options, site);
+    const warning = writeNodeConfig(place, options, site);
+    if (warning !== undefined) this.modules.print(warning);
     // A new box gets its nodes one by one, and the first must leave memory for the others.
     const boxes = site.members.filter(({ state }) => state !== "gone");
     const usual = sizeOf(site.shape, boxes.length > site.seats.length ? boxes : site.seats);

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { writeNodeConfig } from "../../../src/box/node-config.ts";
 import { placesOf } from "../../../src/box/nodes.ts";
 import { boxOptions, boxRecord, folders } from "../../support/box-folder.ts";
+import { effort } from "../../support/effort.ts";
 
 const newFolder = folders();
 
@@ -75,4 +76,56 @@ test("what CONFIG REWRITE has copied from the box's settings goes when they go",
   writeFileSync(path, `${old.replace("appendonly yes", "appendonly no")}requirepass old\nhz 20\n`);
   const lines = write(directory).filter((line) => /^(?:requirepass|appendonly|hz)/.test(line));
   expect(lines).toEqual(["appendonly yes", "hz 20"]);
+});
+
+/** Writes a node's file, adds a line to it, changes it, and lets the box write it again. */
+function afterChange(change) {
+  const directory = newFolder();
+  const path = join(directory, "7001", "redis.conf");
+  const clean = write(directory).join("\n");
+  const changed = change(clean.replace("appendonly yes\n", "appendonly yes\nhz 20\n"));
+  writeFileSync(path, changed);
+  const options = boxOptions();
+  const warning = writeNodeConfig(placesOf(directory, options, 2)[1], options, boxRecord().site);
+  const settings = (text) =>
+    text
+      .split(/\r?\n/)
+      .filter((line) => /^[^#]/.test(line))
+      .sort();
+  return {
+    path,
+    changed,
+    warning,
+    clean: settings(clean),
+    now: settings(readFileSync(path, "utf8")),
+  };
+}
+
+test("a file that is cut anywhere, or has zeros anywhere, gets the box's lines again", () => {
+  const { length } = afterChange((text) => text).changed;
+  for (let at = 0; at < length - 30; at += effort(29, 3)) {
+    const cut = (text) => text.slice(0, at);
+    const zeroed = (text) => text.slice(0, at) + "\0".repeat(64) + text.slice(at + 64);
+    for (const damage of [cut, zeroed]) {
+      const { path, changed, warning, clean, now } = afterChange(damage);
+      expect(
+        now.filter((line) => line !== "hz 20"),
+        changed,
+      ).toEqual(clean);
+      if (/\nhz 20\n./.test(changed)) expect(now).toContain("hz 20");
+      expect(warning).toContain("was damaged");
+      expect(readFileSync(`${path}.damaged`, "utf8")).toBe(changed);
+    }
+  }
+});
+
+test("a file that an editor has saved with CRLF is not damaged", () => {
+  const { warning, clean, now } = afterChange((text) => text.replaceAll("\n", "\r\n").trim());
+  expect([warning, now]).toEqual([undefined, [...clean, "hz 20"].sort()]);
+});
+
+test("a node that may have run without its append-only file is named, and not switched", () => {
+  const { warning, now } = afterChange((text) => text.replace("appendonly yes\n", ""));
+  expect(warning).toContain("Send CONFIG SET appendonly yes");
+  expect(now).not.toContain("appendonly yes");
 });
