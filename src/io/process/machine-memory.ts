@@ -20,7 +20,7 @@ function readText(path: string): string {
 export function machineMemory(
   log: Pick<Logger, "warning">,
   read = readText,
-  totalBytes = totalmem(),
+  kernelBytes = totalmem(),
 ): MemoryBound {
   const shares = shareCount();
   if (shares === undefined) {
@@ -28,6 +28,8 @@ export function machineMemory(
       `${sharesVariable} is ignored: it must be the number of servers that share the memory.`,
     );
   }
+  // In a container of LXC or Proxmox, the cgroup with the limit is out of sight. Only /proc/meminfo shows it.
+  const totalBytes = Math.min(kernelBytes, numberAfter("MemTotal:", read("/proc/meminfo")) * 1024);
   const cgroupBytes = cgroupLimit(read);
   const source = cgroupBytes < totalBytes ? "cgroup" : "machine";
   return { source, bytes: Math.min(cgroupBytes, totalBytes), shares: shares ?? 1 };

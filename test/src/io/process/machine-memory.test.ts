@@ -104,3 +104,9 @@ test("the available memory is the machine's, or what a cgroup has left beside it
   };
   expect(["max", "1000", "200"].map(available)).toEqual([4096, 700, 0]);
 });
+
+test("a container whose limit is only in /proc/meminfo", () => {
+  const read = (path) =>
+    path === "/proc/meminfo" ? "MemTotal:         524288 kB\nMemFree: 9 kB\n" : "";
+  expect(machineMemory(log, read, 2 ** 34)).toMatchObject({ source: "machine", bytes: 2 ** 29 });
+});
