@@ -8,6 +8,7 @@ import type { DataServices } from "./data-services.ts";
  */
 export function loadData(node: Node, data: DataServices, onReady: () => void): void {
   const { log, cluster } = node;
+  warnOfEarlyClock(node, data);
   loadDataset(node, data, (fault, history, hasFile) => {
     if (fault !== undefined) {
       for (const line of fault) log.warning(line);
@@ -27,6 +28,25 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
     data.saveCheck.begin();
     onReady();
   });
+}
+
+/** A file server's clock may be ahead of ours, and some file systems round times. */
+const filesAheadMsMax = 60_000;
+
+/** A machine without a battery starts in 1970, or at the time when its system was built. */
+function warnOfEarlyClock({ clock, configuration, log }: Node, { dataFiles }: DataServices): void {
+  const files =
+    (configuration.get("appendonly") ? dataFiles.describe("aof") : undefined) ??
+    dataFiles.describe("rdb");
+  const nowMs = clock.nowMs();
+  if (files === undefined || files.modifiedMs <= nowMs + filesAheadMsMax) return;
+  const [now, written] = [nowMs, files.modifiedMs].map(
+    (ms) => `${new Date(ms).toISOString().slice(0, 19)}Z`,
+  );
+  log.warning(
+    `WARNING The clock says ${now}, but the data files were written later, at ${written}. If the clock is wrong, ` +
+      "keys that get an expiry time now will expire early when it is set. Set the clock before Atoll starts.",
+  );
 }
 
 /** Returns true if databases have keys that clients of a cluster node cannot select. */
