@@ -1,8 +1,10 @@
 /** Reads what `backup` has written. The engine decodes the RDB files piece by piece, so only their largest slot must fit into memory. */
+
 import { readdirSync, readFileSync } from "node:fs";
 import { array, number, object, optional, record, safeParse, string } from "zod/mini";
 import { LoadStatus, MoveStatus } from "../../../../assembly/abi.ts";
 import { Setting } from "../../../../assembly/settings.ts";
+import { attempt } from "../../../base/attempt.ts";
 import { latin1Text } from "../../../base/bytes.ts";
 import { SLOT_COUNT } from "../../../base/hash-slot.ts";
 import { Prng } from "../../../base/prng.ts";
@@ -59,7 +61,8 @@ export function openBackup(directory: string): BackupPart[] | string {
     names = readdirSync(pathBytes(directory), "latin1");
     json = JSON.parse(readFileSync(pathBytes(path), "latin1"));
   } catch (reason) {
-    return `Cannot read ${path}: ${systemErrorText(reason)}`;
+    const problem = `Cannot read ${path}: ${systemErrorText(reason)}`;
+    return isSingleServers(directory) ? `${problem}. ${importAdvice}` : problem;
   }
   const nodes = safeParse(array(node), json).data;
   if (nodes === undefined) return `${path} is not the list of nodes that 'backup' writes`;
@@ -80,6 +83,19 @@ export function openBackup(directory: string): BackupPart[] | string {
     parts.push({ file, slots });
   }
   return parts.length > 0 ? parts : `${path} names no node with slots`;
+}
+
+const importAdvice =
+  "'restore' reads the folder that 'backup' writes. For the files of a single server, start atoll server with " +
+  "them, and move its keys with atoll cluster import";
+
+/** Returns true for a data file, or for a folder that has data files but no list of nodes. */
+function isSingleServers(path: string): boolean {
+  const names = attempt(() => readdirSync(pathBytes(path), "latin1")) ?? [path];
+  return (
+    !names.includes("nodes.json") &&
+    names.some((name) => /\.(?:rdb|aof)$|^appendonlydir$/.test(name))
+  );
 }
 
 /** Thrown when a file cannot be decoded. */

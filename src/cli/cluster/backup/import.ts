@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../../base/attempt.ts";
 import { keyHashSlot } from "../../../base/hash-slot.ts";
-import { infoNumber } from "../../../resp/info-fields.ts";
+import { infoDatabases, infoNumber } from "../../../resp/info-fields.ts";
 import type { Reply } from "../../../resp/reply.ts";
 import { ServerConnection } from "../../client/connection.ts";
 import { checkCluster } from "../check/check.ts";
@@ -46,6 +46,13 @@ export async function importKeys(
   if (size === undefined) return false;
   for (const primary of manager.primaries) await reportAllDifferences(manager, source, primary);
   manager.log("warning", `*** Importing ${size.text} keys from DB 0\n`);
+  for (const { database, keys } of infoDatabases(info.text)) {
+    if (database === 0) continue;
+    manager.log(
+      "warning",
+      `[WARNING] The ${keys} keys in DB ${database} of ${source.address} are not imported.\n`,
+    );
+  }
   manager.beginProgress("Importing", Number(size.text), "keys");
   const isDone = await moveAll(manager, source);
   if (isDone) manager.progress?.finish();

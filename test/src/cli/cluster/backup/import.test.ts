@@ -1,0 +1,33 @@
+/** The way of a single server's data into a cluster. */
+import { expect, test } from "bun:test";
+import { join } from "node:path";
+import { runAtollClient } from "../../../../support/clients.ts";
+import { TestCluster } from "../../../../support/cluster/cluster.ts";
+import { startServer } from "../../../../support/server.ts";
+
+test("restore names import for a single server's files, and import names the keys that it leaves", async () => {
+  const cluster = await TestCluster.start({ kinds: ["atoll"] });
+  const single = await startServer();
+  try {
+    await cluster.form(1);
+    const node = cluster.member(0);
+    const manage = (name, ...args) => runAtollClient(["--cluster", name, node.address, ...args]);
+    const client = await single.connect();
+    await client.pipeline([["SET", "a", 1], ["SELECT", 3], ["MSET", "b", 2, "c", 3], ["SAVE"]]);
+    for (const path of [single.directory, join(single.directory, "dump.rdb")]) {
+      const { code, output } = await manage("restore", path);
+      expect([code, output]).toEqual([1, expect.stringContaining("atoll cluster import")]);
+    }
+    expect((await manage("restore", join(single.directory, "missing"))).output).not.toContain(
+      "import",
+    );
+    const { code, output } = await manage("import", "--cluster-from", `127.0.0.1:${single.port}`);
+    expect(code, output).toBe(0);
+    expect(output.match(/\[WARNING\].*/g)).toEqual([
+      `[WARNING] The 2 keys in DB 3 of 127.0.0.1:${single.port} are not imported.`,
+    ]);
+    expect([await node.must("DBSIZE"), await client.must("DBSIZE")]).toEqual([1, 2]);
+  } finally {
+    await Promise.all([cluster.stop(), single.stop()]);
+  }
+});
