@@ -4,7 +4,7 @@
  */
 import fc, { type Arbitrary } from "fast-check";
 import { Prng } from "../../src/base/prng.ts";
-import { effort, isFull } from "./effort.ts";
+import { effort } from "./effort.ts";
 import { testSeed } from "./seed.ts";
 
 /** A long input could be shrunk for hours. This limit applies only after a failure. */
@@ -29,12 +29,13 @@ export function forAll<T>(runs: number, inputs: Arbitrary<T>, check: (input: T) 
       throw error;
     }
   });
+  const usualRuns = Math.ceil(runs / 4);
   const result = fc.check(property, {
     seed: testSeed,
-    numRuns: effort(Math.ceil(runs / 4), 2 * runs),
+    numRuns: effort(usualRuns, 2 * runs),
   });
   if (!result.failed) return;
-  const repeat = `${isFull ? "ATOLL_FULL=1 " : ""}ATOLL_SEED=${testSeed}`;
+  const repeat = `${result.numRuns > usualRuns ? "ATOLL_FULL=1 " : ""}ATOLL_SEED=${testSeed}`;
   const input = fc.stringify(result.counterexample?.[0]).slice(0, SHOWN_LENGTH_MAX);
   throw new Error(`To repeat: ${repeat}\nInput: ${input}\n${result.errorInstance}`, {
     cause: first?.error,
