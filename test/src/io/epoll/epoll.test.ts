@@ -459,19 +459,25 @@ test("a listener that had no descriptor continues during a script, while other t
 test("actions and timers run in order, with microtasks between them", async () => {
   const order: string[] = [];
   const done = Promise.withResolvers<void>();
-  const start = performance.now();
-  loop.after(20, () => {
-    order.push(`20 ms${performance.now() - start >= 20 ? "" : " early"}`);
-    done.resolve();
-  });
-  loop.after(5, () => order.push("5 ms"));
+  // The timers start last. On a busy machine they would otherwise be due in the first turn.
+  const startTimers = () => {
+    const start = performance.now();
+    loop.after(500, () => {
+      order.push(`500 ms${performance.now() - start >= 500 ? "" : " early"}`);
+      done.resolve();
+    });
+    loop.after(5, () => order.push("5 ms"));
+  };
   loop.soon(() => {
     order.push("soon");
     queueMicrotask(() => order.push("promise"));
-    loop.soon(() => order.push("the next turn"));
+    loop.soon(() => {
+      order.push("the next turn");
+      startTimers();
+    });
   });
   await done.promise;
-  expect(order).toEqual(["soon", "promise", "the next turn", "5 ms", "20 ms"]);
+  expect(order).toEqual(["soon", "promise", "the next turn", "5 ms", "500 ms"]);
 });
 
 test("many actions do not delay timers", async () => {
