@@ -1,14 +1,12 @@
 /** Keys with a million elements move to another node, in many turns of both nodes: clients are served meanwhile. */
-
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
-import { effort } from "../../../support/effort.ts";
 import { hashSlot } from "../../../support/hash-slot.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 import { expectSlices } from "../../../support/turns.ts";
 
-const elementCount = effort(200_000, 1_000_000);
+const elementCount = 1_000_000;
 const perCommand = 5000;
 const slot = hashSlot("big");
 let cluster: TestCluster;
@@ -49,7 +47,7 @@ for (const [kind, command, count] of [
   ["set", "SADD", "SCARD"],
   ["list", "RPUSH", "LLEN"],
 ] as const) {
-  test(`a ${kind} of ${elementCount} elements`, async () => {
+  test(`a ${kind} of a million elements`, async () => {
     await cluster.callCluster("DEL", "big");
     for (let first = 0; first < elementCount; first += perCommand) {
       const elements = Array.from({ length: perCommand }, (_, at) => `element:${first + at}`);
