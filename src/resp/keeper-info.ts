@@ -1,11 +1,20 @@
 /** The keeper's outlook in INFO: a node writes it, and the dashboard and the tools read it. */
 import { infoText } from "./info-fields.ts";
 
-/** What a box can tell its nodes with CLUSTER KEEPER. */
-export const toldStates = ["forming", "working", "waiting", "paused", "healthy"] as const;
+/** What a box can tell its nodes with CLUSTER KEEPER. `idle`: there is no step to take, but the site is not healthy. */
+export const toldStates = ["forming", "working", "waiting", "paused", "healthy", "idle"] as const;
 /** `absent`: the box has not told its node anything lately. */
 export const keeperStates = [...toldStates, "absent"] as const;
 export type KeeperState = (typeof keeperStates)[number];
+
+/** The verdict on a site, from the best to the worst. `src/keeper/health.ts` computes it; all others only show it. */
+export const healthLevels = ["healthy", "at-risk", "down"] as const;
+
+export interface Health {
+  readonly level: (typeof healthLevels)[number];
+  /** One line without a full stop. Empty if the site is healthy. For "down" it has the command, if one helps. */
+  readonly reason: string;
+}
 
 export interface KeeperInfo {
   readonly state: KeeperState;
@@ -13,6 +22,10 @@ export interface KeeperInfo {
   readonly next: string;
   /** True if this node has `cluster-keeper-paused yes`. */
   readonly isPausedHere: boolean;
+  /** Missing on a node of release 0.1.0. */
+  readonly health?: Health;
+  /** The boxes vote, each through one node, and not the primaries. */
+  readonly doBoxesVote?: true;
 }
 
 export function takesSteps(state: KeeperState): boolean {
@@ -24,15 +37,21 @@ export function escapeSeparators(text: string): string {
   return text.replace(/[%:=]/g, encodeURIComponent);
 }
 
+function unescaped(text = ""): string {
+  return text.replace(/%(?:25|3A|3D)/g, decodeURIComponent);
+}
+
 /** Returns undefined for a node that belongs to no site, and for a state of a later release. */
 export function readKeeperInfo(info: string): KeeperInfo | undefined {
   const text = infoText(info, "cluster_keeper_state");
   const state = keeperStates.find((each) => each === text);
   if (state === undefined) return undefined;
-  const next = infoText(info, "cluster_keeper_next") ?? "";
+  const level = healthLevels.find((each) => each === infoText(info, "cluster_site_health"));
   return {
     state,
-    next: next.replace(/%(?:25|3A|3D)/g, decodeURIComponent),
+    next: unescaped(infoText(info, "cluster_keeper_next")),
     isPausedHere: infoText(info, "cluster_keeper_paused") === "1",
+    ...(level && { health: { level, reason: unescaped(infoText(info, "cluster_site_reason")) } }),
+    ...(infoText(info, "cluster_site_boxes_vote") === "1" && { doBoxesVote: true }),
   };
 }
