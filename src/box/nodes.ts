@@ -243,6 +243,7 @@ export class BoxNodes {
       nodes: this.processes,
       start: (place) => this.watch(NodeProcess.search(place) ?? this.start(place)),
       print: this.modules.print,
+      login: () => this.login,
       warnings: (node) => this.dashboard.warnings([node]),
     });
   }

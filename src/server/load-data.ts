@@ -1,5 +1,6 @@
 import type { Node } from "../node/node.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
+import { noteDamage } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
 /**
@@ -12,6 +13,7 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
   loadDataset(node, data, (fault, history, hasFile) => {
     if (fault !== undefined) {
       for (const line of fault) log.warning(line);
+      noteDamage(node.configuration, fault);
       process.exit(1);
     }
     if (hasUnreachableKeys(node)) {

@@ -9,6 +9,7 @@ import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
+import { noteDamage } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
 
 export interface OpenCluster {
@@ -35,6 +36,7 @@ export function openCluster(
   const opened = store.open();
   if ("failure" in opened) {
     log.warning(opened.failure);
+    noteDamage(configuration, [opened.failure]);
     return undefined;
   }
   const own = opened.config?.nodes.find(({ flags }) => (flags & NodeFlag.myself) !== 0);

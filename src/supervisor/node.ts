@@ -13,9 +13,10 @@ import {
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { sharingMemory } from "../io/process/machine-memory.ts";
-import { RespClient } from "../remote/resp-client.ts";
+import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
 import type { TlsOptions } from "../remote/tls-options.ts";
 import { isError } from "../resp/reply.ts";
+import { clearDamage } from "./damaged-files.ts";
 import { findProcess, hasOwnNumbers, isSameFile, listensOn, suspension } from "./processes.ts";
 
 export interface NodePlace {
@@ -28,6 +29,8 @@ export interface NodePlace {
   /** Undefined for a node of a cluster. */
   readonly kind?: "server" | "sentinel";
 }
+
+export type Login = Pick<RespClientOptions, "user" | "password">;
 
 /** Returns the name of the node's configuration file. */
 export function configName({ kind }: NodePlace): string {
@@ -77,6 +80,7 @@ export class NodeProcess {
     nodeCount = 1,
     variables: Readonly<Record<string, string>> = {},
   ): NodeProcess {
+    clearDamage(place.directory);
     const log = openSync(join(place.directory, LOG), "a");
     try {
       const child = Bun.spawn([...command, configName(place), ...serverArguments], {
@@ -185,12 +189,12 @@ export class NodeProcess {
 
   /**
    * Waits until the node replies to PING. Throws when the process ends or has not replied for `withinMs`. The time for
-   * loading data is not limited.
+   * loading data is not limited. A node with a password tells only after a `login` that it is still loading.
    */
-  async ready(withinMs: number): Promise<void> {
+  async ready(withinMs: number, login: Login = {}): Promise<void> {
     let deadline = Date.now() + withinMs;
     while (this.exit === undefined) {
-      const condition = await this.condition();
+      const condition = await conditionOf(this.place, login);
       if (condition === "ready") return;
       if (condition === "loading") deadline = Date.now() + withinMs;
       if (Date.now() > deadline) {
@@ -215,10 +219,10 @@ export class NodeProcess {
 
 type Condition = "ready" | "loading" | "silent";
 
-async function conditionOf(place: NodePlace): Promise<Condition> {
+async function conditionOf(place: NodePlace, login: Login = {}): Promise<Condition> {
   let client: RespClient | undefined;
   try {
-    client = await RespClient.connect({ ...place, timeoutMs: 1000 });
+    client = await RespClient.connect({ ...place, ...login, timeoutMs: 1000 });
     const reply = await client.send(["PING"]);
     // An error that asks for a password also shows that the node is ready.
     return isError(reply, /^LOADING /) ? "loading" : "ready";

@@ -1,7 +1,8 @@
 /** Restarts nodes of `atoll up` or a box that have died, in a way that loses no data and does not overload the machine. */
 
 import { messageOf } from "../base/attempt.ts";
-import type { NodePlace, NodeProcess } from "./node.ts";
+import { damagePrint } from "./damaged-files.ts";
+import type { Login, NodePlace, NodeProcess } from "./node.ts";
 
 export interface RestarterModules {
   /** The running process of each node, by port. Restarted ones replace the old entries. */
@@ -10,6 +11,7 @@ export interface RestarterModules {
   readonly print: (text: string) => void;
   /** Undefined if a node may return at once. */
   readonly waitForTakeover?: (place: NodePlace) => Promise<void>;
+  readonly login?: () => Login;
   /** Returns lines about what a node that is running again lacks. */
   readonly warnings: (node: NodeProcess) => readonly string[];
 }
@@ -19,6 +21,7 @@ const DELAY_MS_MAX = 60_000;
 /** A node that ran for at least this time does not count as failing at every start. */
 const STABLE_MS = 60_000;
 const READY_WITHIN_MS = 60_000;
+const LOOK_AT_FILES_EVERY_MS = 1_000;
 
 /** Returns the delay before a restart, after `failures` failed starts in a row: one second to one minute. */
 export function restartDelayMs(failures: number): number {
@@ -27,6 +30,8 @@ export function restartDelayMs(failures: number): number {
 
 export class NodeRestarter {
   private stopped = false;
+  /** Each ends a delay. */
+  private readonly wakers = new Set<() => void>();
 
   constructor(private readonly modules: RestarterModules) {}
 
@@ -43,6 +48,12 @@ export class NodeRestarter {
   /** Stops restarting nodes. */
   stop(): void {
     this.stopped = true;
+    this.hurry();
+  }
+
+  /** Ends the present delay. Call it when the reason of a failed start has gone. */
+  hurry(): void {
+    for (const wake of this.wakers) wake();
   }
 
   /** Returns the process, or why there is none. */
@@ -62,21 +73,39 @@ export class NodeRestarter {
       const reason = typeof node === "string" ? node : `died ${node.exitText(await node.exited)}`;
       if (typeof node !== "string" && Date.now() - node.startedAt >= STABLE_MS) failures = 0;
       if (this.stopped) return;
-      const delayMs = restartDelayMs(failures);
+      const damage = damagePrint(place.directory);
+      // Each try of a node with damaged files answers on the bus, and so delays its failover.
+      const delayMs = damage === undefined ? restartDelayMs(failures) : DELAY_MS_MAX;
+      const orSooner = damage === undefined ? "" : ", or when its files have changed";
       print(
-        `Node ${place.host}:${place.port} ${reason}\nIt will be restarted in ${delayMs / 1000} s${orLater}.\n`,
+        `Node ${place.host}:${place.port} ${reason}\nIt will be restarted in ${delayMs / 1000} s${orSooner}${orLater}.\n`,
       );
-      await Bun.sleep(delayMs);
-      await waitForTakeover?.(place);
+      const isRepaired = (): boolean => damagePrint(place.directory) !== damage;
+      if (await this.pause(delayMs, isRepaired)) failures = 0;
+      if (!this.stopped) await waitForTakeover?.(place);
       if (this.stopped) return;
       node = this.tryStart(place);
       if (typeof node !== "string") void this.announce(node);
     }
   }
 
+  /** Returns true if the delay was cut short. */
+  private async pause(delayMs: number, isOver: () => boolean): Promise<boolean> {
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const wake = (): void => resolve(true);
+    const timer = setTimeout(resolve, delayMs, false);
+    const watcher = setInterval(() => isOver() && wake(), LOOK_AT_FILES_EVERY_MS);
+    this.wakers.add(wake);
+    return promise.finally(() => {
+      clearTimeout(timer);
+      clearInterval(watcher);
+      this.wakers.delete(wake);
+    });
+  }
+
   private async announce(node: NodeProcess): Promise<void> {
     try {
-      await node.ready(READY_WITHIN_MS);
+      await node.ready(READY_WITHIN_MS, this.modules.login?.());
       const lines = [`Node ${node.name} is running again.`, ...this.modules.warnings(node)];
       if (!this.stopped) this.modules.print(`${lines.join("\n")}\n`);
     } catch {

@@ -3,9 +3,9 @@
  * cannot save is left running. No node with unsaved data is killed.
  */
 
-import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
+import { RespClient } from "../remote/resp-client.ts";
 import { infoNumber } from "../resp/info-fields.ts";
-import type { NodeProcess } from "./node.ts";
+import type { Login, NodeProcess } from "./node.ts";
 import { suspension } from "./processes.ts";
 
 type Print = (text: string) => void;
@@ -26,7 +26,7 @@ export class NodeStop {
   constructor(
     private readonly nodes: readonly NodeProcess[],
     private readonly print: Print,
-    private readonly login: Pick<RespClientOptions, "user" | "password"> = {},
+    private readonly login: Login = {},
   ) {}
 
   /** Sends SIGTERM to all nodes and waits. If nodes are still running at the end, prints why and returns false. */

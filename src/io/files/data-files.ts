@@ -9,7 +9,6 @@ import {
   readSync,
   realpathSync,
   rmSync,
-  statfsSync,
   statSync,
 } from "node:fs";
 import { basename, dirname } from "node:path";
@@ -17,7 +16,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind, DataPrint } from "../../node/persistence/data-files.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
-import { failureOf, syncDirectory } from "./disk.ts";
+import { failureOf, freeRoom, syncDirectory } from "./disk.ts";
 import { withFile } from "./disk-steps.ts";
 import { pathBytes } from "./path.ts";
 
@@ -133,11 +132,7 @@ function addEnds(path: string, hasher: Bun.CryptoHasher): number {
 
 function checkRoom(paths: readonly string[]): void {
   const bytes = paths.reduce((sum, path) => sum + statSync(pathBytes(path)).size, 0);
-  const { bavail, bsize, blocks } = statfsSync(".");
-  // Some file systems report no sizes.
-  if (blocks > 0 && bavail * bsize < bytes * roomFactor) {
-    throw new Error("the disk would have no room to save");
-  }
+  if (freeRoom(".") < bytes * roomFactor) throw new Error("the disk would have no room to save");
 }
 
 /** Gives a file a second name, or copies it where the file system cannot do that. */

@@ -1,5 +1,6 @@
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, statfsSync } from "node:fs";
 import { parseUserLine } from "../../acl/files.ts";
+import { attempt } from "../../base/attempt.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { ConfigEnvironment } from "../../config/directive.ts";
 import { failure, type Outcome, success } from "../../config/directive.ts";
@@ -40,6 +41,12 @@ export function replaceFile(path: string, content: Uint8Array): string | undefin
 /** Makes new and renamed files in the directory durable, as far as the file system can. Throws if that fails. */
 export function syncDirectory(path: string): void {
   runNow(syncNames(path));
+}
+
+/** Returns the bytes that `df` shows as available. Returns infinity if the file system reports no sizes. */
+export function freeRoom(directory: string): number {
+  const disk = attempt(() => statfsSync(directory));
+  return disk?.blocks ? disk.bavail * disk.bsize : Number.POSITIVE_INFINITY;
 }
 
 /** Returns the functions of the operating system that reading a configuration needs. */

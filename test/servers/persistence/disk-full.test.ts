@@ -1,37 +1,16 @@
 /** An append-only file on a disk that becomes full, and has room again later. */
 
 import { describe, expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { unless } from "../../support/needs.ts";
 import { type Reply, ReplyError, type RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../support/server.ts";
 import { infoFields } from "../../support/shared-server.ts";
+import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
 
 const diskBytes = 4 * 1024 * 1024;
 const valueBytes = 5000;
-
-/** Mounts a small file system. Returns its directory; undefined where that is not allowed. */
-function mountDisk(): string | undefined {
-  const directory = mkdtempSync(join(tmpdir(), "atoll-disk-full-"));
-  const mount = ["mount", "-t", "tmpfs", "-o", `size=${diskBytes}`, "tmpfs", directory];
-  try {
-    if (Bun.spawnSync(mount).exitCode === 0) return directory;
-  } catch {
-    // There is no such program.
-  }
-  rmSync(directory, { recursive: true });
-  return undefined;
-}
-
-function unmount(directory: string): void {
-  Bun.spawnSync(["umount", directory]);
-  rmSync(directory, { recursive: true });
-}
-
-const probe = mountDisk();
-if (probe !== undefined) unmount(probe);
 
 /** Writes until the disk is full. Returns how many writes were acknowledged. */
 async function fillDisk(server: TestServer): Promise<number> {
@@ -51,10 +30,10 @@ async function refusal(client: RespClient): Promise<Reply> {
   return reply instanceof ReplyError ? reply.message : reply;
 }
 
-unless(probe ? undefined : "this user may not mount a tmpfs", describe)("a full disk", () => {
+unless(missingMount, describe)("a full disk", () => {
   for (const policy of ["always", "everysec"]) {
     test(`refuses writes until there is room, and loses none, appendfsync ${policy}`, async () => {
-      const directory = mountDisk() as string;
+      const directory = mountDisk(diskBytes) as string;
       const args = ["--appendonly", "yes", "--appendfsync", policy, "--save", ""];
       const filler = join(directory, "filler");
       writeFileSync(filler, Buffer.alloc(diskBytes / 2));

@@ -1,9 +1,13 @@
 import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { damageNoteName } from "../../../src/io/files/damage-note.ts";
 import { NodeProcess } from "../../../src/supervisor/node.ts";
 import { NodeRestarter, restartDelayMs } from "../../../src/supervisor/restarter.ts";
+import { folders } from "../../support/box-folder.ts";
+import { until } from "../../support/server.ts";
+
+const newFolder = folders();
 
 test("the delay before restarts grows up to one minute", () => {
   expect([0, 1, 2, 5, 6, 50].map(restartDelayMs)).toEqual([
@@ -12,7 +16,7 @@ test("the delay before restarts grows up to one minute", () => {
 });
 
 test("a failed start is tried again", async () => {
-  const directory = mkdtempSync(join(tmpdir(), "atoll-restarter-"));
+  const directory = newFolder();
   const place = { host: "127.0.0.1", port: 1, directory };
   const nodes = new Map([[1, NodeProcess.start(place, ["false"], [])]]);
   const said: string[] = [];
@@ -35,5 +39,62 @@ test("a failed start is tried again", async () => {
   restarter.stop();
   expect(said[0]).toStartWith("Node 127.0.0.1:1 died (exit code 1)");
   expect(said[1]).toStartWith("Node 127.0.0.1:1 cannot be started: no process is left\n");
-  rmSync(directory, { recursive: true });
+});
+
+/** Runs `command` as a node, again and again. */
+function restarting(command, more = {}) {
+  const place = { host: "127.0.0.1", port: 1, directory: newFolder(), ...more.place };
+  const [said, starts] = [[], []];
+  const restarter = new NodeRestarter({
+    nodes: new Map(),
+    start: () => {
+      starts.push(NodeProcess.start(place, command, []));
+      return starts.at(-1);
+    },
+    print: (text) => said.push(text),
+    warnings: () => [],
+    login: more.login,
+  });
+  restarter.add(place);
+  return { directory: place.directory, restarter, said, starts };
+}
+
+test("a node with damage waits a minute, unless its files change or it is hurried", async () => {
+  const note = { reason: "", kind: "rdb", file: "d", clusterFile: "n", dataFiles: ["d"] };
+  const script = `echo '${JSON.stringify(note)}' > ${damageNoteName}`;
+  const { directory, restarter, said } = restarting(["sh", "-c", script]);
+  await until(() => said.length === 1);
+  expect(said[0]).toEndWith("restarted in 60 s, or when its files have changed.\n");
+  writeFileSync(join(directory, "d"), "repaired");
+  await until(() => said.length === 2, 30_000);
+  restarter.hurry();
+  await until(() => said.length === 3, 30_000);
+  restarter.stop();
+});
+
+test("a node with a password is not running again while it loads", async () => {
+  const replies = [];
+  const server = Bun.listen({
+    hostname: "127.0.0.1",
+    port: 0,
+    socket: {
+      data(socket, bytes) {
+        const isLogin = String(bytes).includes("AUTH");
+        socket.data ||= isLogin;
+        const reply = isLogin ? "+OK" : socket.data ? "-LOADING ..." : "-NOAUTH ...";
+        replies.push(reply);
+        socket.write(`${reply}\r\n`);
+      },
+    },
+  });
+  const { restarter, said, starts } = restarting(["sh", "-c", "exec sleep 60"], {
+    place: { port: server.port },
+    login: () => ({ password: "secret" }),
+  });
+  starts[0].terminate();
+  await until(() => said.length > 1 || replies.length > 4, 30_000);
+  restarter.stop();
+  starts[1].terminate();
+  server.stop(true);
+  expect(said).toEqual([expect.stringContaining("died")]);
 });

@@ -1,0 +1,52 @@
+/** Nodes that cannot start because a file is damaged: what an operator can do, and the new start without those files. */
+import { join } from "node:path";
+import type { DamageNote } from "../io/files/damage-note.ts";
+import { DAMAGED, moveDamaged, noteIn } from "../supervisor/damaged-files.ts";
+import { type NodePlace, NodeProcess } from "../supervisor/node.ts";
+import { commandLine } from "../supervisor/texts.ts";
+
+export interface Damage {
+  /** Such as "the append-only file is damaged". */
+  readonly reason: string;
+  /** Repairs or inspects the file, or serves what can be read. */
+  readonly command: string;
+}
+
+/** For a single server beside the box. Port 6379 may be its plain port. */
+const RESCUE_PORT = "6390";
+
+/** Returns undefined also while the node tries to start again. */
+export function damageOf({ directory }: NodePlace): Damage | undefined {
+  const note = noteIn(directory);
+  return note && { reason: note.reason, command: commandLine(...remedyOf(directory, note)) };
+}
+
+function remedyOf(directory: string, { kind, file }: DamageNote): string[] {
+  const path = join(directory, file);
+  switch (kind) {
+    case "aof-end":
+      return ["check-aof", "--fix", path];
+    case "aof":
+      return ["check-aof", path];
+    case "rdb":
+      return ["check-rdb", path];
+    case "cluster":
+      return ["server", "--port", RESCUE_PORT, "--dir", directory, "--appendonly", "yes"];
+  }
+}
+
+/**
+ * Takes the data and nodes.conf away, so that the node starts as a new, empty one. Returns a line for the log. Throws
+ * the file system's errors, and if `damageOf` finds nothing.
+ */
+export function setAside(place: NodePlace): string {
+  const { directory, host, port } = place;
+  const note = noteIn(directory);
+  if (note === undefined || NodeProcess.search(place) !== undefined) {
+    throw new Error("the node is starting again");
+  }
+  const outcome = moveDamaged(directory, note)
+    ? `Its files are now in ${join(directory, DAMAGED)}`
+    : "Its files were deleted, because the disk has no room to keep them";
+  return `Node ${host}:${port} cannot start: ${note.reason}. ${outcome}. It starts again as a new, empty node.`;
+}

@@ -1,0 +1,109 @@
+/** Tells whether the disk under a box's directory works, so that the keeper can move primaries away from it. */
+import { accessSync, constants } from "node:fs";
+import { access, open, unlink } from "node:fs/promises";
+import { join } from "node:path";
+import { freeRoom } from "../io/files/disk.ts";
+import { codeOf } from "../io/system-error.ts";
+
+const FULL = "has a full disk";
+const READ_ONLY = "has a read-only disk";
+const SILENT = "has a disk that does not respond";
+
+export const PROBE_FILE = ".atoll-probe";
+/** A disk with less room is full. It stays so until it has twice as much, so that the verdict does not flap. */
+export const ROOM_BYTES_MIN = 4 * 1024 * 1024;
+/** Each probe wears a memory card. */
+const PROBE_EVERY_MS = 60_000;
+const SUSPECT_PROBE_EVERY_MS = 2_000;
+const CALL_WITHIN_MS = 2_000;
+/** These say nothing about the disk. */
+const SHORTAGES = ["EMFILE", "ENFILE", "ENOMEM"];
+
+/** One system call of a probe. */
+interface Call {
+  /** False while it may still wait for one of the runtime's threads, which a silent name server can fill. */
+  hasThread: boolean;
+  sinceMs?: number;
+  isLate?: boolean;
+}
+
+export class DiskWatch {
+  private isFull = false;
+  private probedMs = Number.NEGATIVE_INFINITY;
+  /** What the last probe has found. */
+  private finding: string | undefined;
+  /** Undefined between probes. */
+  private call: Call | undefined;
+
+  constructor(private readonly directory: string) {}
+
+  /**
+   * Returns a clause that follows the box's name, or undefined if the disk works. Must be called in each round. A probe
+   * runs in the background, so a later call returns its result.
+   */
+  trouble(nowMs: number, isSuspect: boolean): string | undefined {
+    if (this.isReadOnly()) return READ_ONLY;
+    this.isFull = freeRoom(this.directory) < ROOM_BYTES_MIN * (this.isFull ? 2 : 1);
+    const { call } = this;
+    if (call?.hasThread) {
+      call.sinceMs ??= nowMs;
+      call.isLate = nowMs - call.sinceMs >= CALL_WITHIN_MS;
+      if (call.isLate) this.finding = SILENT;
+    }
+    // No probe could end this verdict.
+    if (this.isFull) return FULL;
+    const everyMs = isSuspect || this.finding ? SUSPECT_PROBE_EVERY_MS : PROBE_EVERY_MS;
+    if (call === undefined && nowMs - this.probedMs >= everyMs) {
+      this.probedMs = nowMs;
+      void this.probe();
+    }
+    return this.finding;
+  }
+
+  private isReadOnly(): boolean {
+    try {
+      accessSync(this.directory, constants.W_OK);
+      return false;
+    } catch (error) {
+      return codeOf(error) === "EROFS";
+    }
+  }
+
+  /** All its calls run in other threads: on a disk that hangs, even `open` does not return. */
+  private async probe(): Promise<void> {
+    const path = join(this.directory, PROBE_FILE);
+    let wasLate = false;
+    const timed = <Result>(running: Promise<Result>): Promise<Result> => {
+      const call: Call = { hasThread: false };
+      this.call = call;
+      // When a later call has had a thread, this one has had one, too.
+      const onThread = (): void => {
+        call.hasThread = true;
+      };
+      access("/proc").then(onThread, onThread);
+      return running.finally(() => {
+        wasLate ||= call.isLate === true;
+      });
+    };
+    try {
+      const file = await timed(open(path, "w"));
+      try {
+        await timed(file.write("\n"));
+        await timed(file.sync());
+      } finally {
+        await timed(file.close());
+      }
+      await timed(unlink(path));
+      this.finding = wasLate ? SILENT : undefined;
+    } catch (error) {
+      const code = codeOf(error);
+      if (!SHORTAGES.includes(code)) this.finding = clauseOf(code);
+    }
+    this.call = undefined;
+  }
+}
+
+function clauseOf(code: string): string {
+  if (code === "ENOSPC" || code === "EDQUOT") return FULL;
+  return code === "EROFS" ? READ_ONLY : `has a disk that fails (${code})`;
+}

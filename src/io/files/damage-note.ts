@@ -1,0 +1,26 @@
+/**
+ * The note that a node of a site leaves in its directory when it cannot load its files. The server writes it, and its
+ * box reads it (`src/supervisor/damaged-files.ts`).
+ */
+import { writeFileSync } from "node:fs";
+import { attempt } from "../../base/attempt.ts";
+
+export const damageNoteName = "atoll-damage.json";
+
+/** All names are relative to the node's directory. */
+export interface DamageNote {
+  /** One line. */
+  readonly reason: string;
+  /** What is damaged. "aof-end": cutting the last append-only file repairs it. */
+  readonly kind: "aof" | "aof-end" | "rdb" | "cluster";
+  /** The manifest, the RDB file or nodes.conf. */
+  readonly file: string;
+  readonly clusterFile: string;
+  /** The files and directories that a start may load. */
+  readonly dataFiles: readonly string[];
+}
+
+/** Writes to the working directory. The note need not be durable, because each start writes it again. */
+export function leaveDamageNote(note: DamageNote): void {
+  attempt(() => writeFileSync(damageNoteName, `${JSON.stringify(note)}\n`));
+}

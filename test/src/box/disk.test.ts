@@ -1,0 +1,71 @@
+import { expect, test } from "bun:test";
+import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { DiskWatch, PROBE_FILE, ROOM_BYTES_MIN } from "../../../src/box/disk.ts";
+import { folders } from "../../support/box-folder.ts";
+import { unless } from "../../support/needs.ts";
+import { until } from "../../support/server.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
+
+const newFolder = folders();
+
+/** Runs a round, and returns the verdict when its probe has ended. */
+async function settled(watch, nowMs, isSuspect = false) {
+  watch.trouble(nowMs, isSuspect);
+  await until(() => watch.call === undefined);
+  return watch.trouble(nowMs, isSuspect);
+}
+
+test("a disk is probed once a minute, and every 2 s while it is suspect or fails", async () => {
+  const directory = newFolder();
+  const [watch, probe] = [new DiskWatch(directory), join(directory, PROBE_FILE)];
+  const fails = "has a disk that fails (EISDIR)";
+  expect([await settled(watch, 0), existsSync(probe)]).toEqual([undefined, false]);
+  mkdirSync(probe);
+  expect(await settled(watch, 59_000)).toBeUndefined();
+  expect(await settled(watch, 60_000)).toBe(fails);
+  rmSync(probe, { recursive: true });
+  expect(await settled(watch, 61_000)).toBe(fails);
+  expect(await settled(watch, 62_000)).toBeUndefined();
+  mkdirSync(probe);
+  expect(await settled(watch, 63_000, true)).toBeUndefined();
+  expect(await settled(watch, 64_000, true)).toBe(fails);
+});
+
+test("a call that has not returned after 2 s is trouble, and blocks no round", async () => {
+  const directory = newFolder();
+  const [watch, probe] = [new DiskWatch(directory), join(directory, PROBE_FILE)];
+  // Opening a pipe waits for its reader.
+  Bun.spawnSync(["mkfifo", probe]);
+  watch.trouble(0, false);
+  await until(() => watch.call.hasThread);
+  expect([1_000, 2_999, 3_000].map((nowMs) => watch.trouble(nowMs, false))).toEqual([
+    undefined,
+    undefined,
+    "has a disk that does not respond",
+  ]);
+  closeSync(openSync(probe, "r"));
+  await until(() => watch.call === undefined);
+  rmSync(probe);
+  expect(await settled(watch, 4_000)).toBeUndefined();
+});
+
+unless(missingMount, test)("a full or read-only disk is seen at once", async () => {
+  const directory = mountDisk(3 * ROOM_BYTES_MIN);
+  try {
+    const watch = new DiskWatch(directory);
+    await settled(watch, 0);
+    const withRoom = (share) => {
+      writeFileSync(join(directory, "filler"), Buffer.alloc((3 - share) * ROOM_BYTES_MIN));
+      return watch.trouble(1, false);
+    };
+    const full = "has a full disk";
+    expect([1.5, 0.5, 1.5, 2.5].map(withRoom)).toEqual([undefined, full, full, undefined]);
+    remount(directory, "ro");
+    expect(watch.trouble(2, false)).toBe("has a read-only disk");
+    remount(directory, "rw");
+    expect(watch.trouble(3, false)).toBeUndefined();
+  } finally {
+    unmount(directory);
+  }
+});
