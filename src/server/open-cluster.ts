@@ -2,7 +2,6 @@ import { NodeFlag } from "../cluster/bus/message.ts";
 import type { PolledLoop } from "../io/epoll/loop.ts";
 import type { EventLoop } from "../io/event-loop.ts";
 import { ClusterFile } from "../io/files/cluster-file.ts";
-import { absolutePath } from "../io/files/path.ts";
 import { BusGuard } from "../io/net/bus-guard.ts";
 import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
@@ -29,7 +28,7 @@ export function openCluster(
   const problem = tlsProblem(configuration);
   if (problem !== undefined) log.warning(`WARNING: ${problem}`);
   const store = new ClusterFile(
-    absolutePath(configuration.get("cluster-config-file")),
+    configuration.get("cluster-config-file"),
     (bytes) => node.diagnostics.diskWrites.add("nodes_conf", bytes),
     (line) => log.warning(line),
   );

@@ -1,7 +1,7 @@
 /** How other programs find this process: its pid file, and its title in `ps`. */
 
 import { expandTitleTemplate } from "../config/title-template.ts";
-import { absolutePath } from "../io/files/path.ts";
+import { lastingPath } from "../io/files/path.ts";
 import { setProcessTitle, writePidFile } from "../io/process/process.ts";
 import type { NodeModules } from "../node/modules.ts";
 
@@ -9,11 +9,11 @@ import type { NodeModules } from "../node/modules.ts";
 const defaultPidFile = "/var/run/redis.pid";
 
 /** Writes the pid file if there should be one, and returns its path. */
-export function writePid({ configuration, log }: NodeModules): string | undefined {
+export function writePid({ configuration, log }: NodeModules): (() => string) | undefined {
   const named = configuration.get("pidfile");
   if (named === "" && !configuration.get("daemonize")) return undefined;
-  const path = absolutePath(named === "" ? defaultPidFile : named);
-  const failure = writePidFile(path);
+  const path = lastingPath(named === "" ? defaultPidFile : named);
+  const failure = writePidFile(path());
   if (failure !== undefined) log.warning(`Failed to write PID file: ${failure}`);
   return path;
 }

@@ -8,7 +8,7 @@ import { SystemClock } from "../io/clock.ts";
 import { PolledLoop } from "../io/epoll/loop.ts";
 import { type EventLoop, runtimeLoop } from "../io/event-loop.ts";
 import { removeFile } from "../io/files/disk-steps.ts";
-import { absolutePath } from "../io/files/path.ts";
+import { absolutePath, lastingPath } from "../io/files/path.ts";
 import { HttpPort } from "../io/net/http-port.ts";
 import { Listener } from "../io/net/listener.ts";
 import { ServerTls } from "../io/net/server-tls.ts";
@@ -52,7 +52,7 @@ export class ServerProcess {
   private readonly configuration: Configuration;
   private readonly logSystem = loadLogSystem();
   private readonly log: Logger;
-  private readonly logPath: string;
+  private readonly logPath: () => string;
   readonly supervision: Supervision;
   readonly node: BareNode;
   readonly loop: EventLoop;
@@ -64,7 +64,7 @@ export class ServerProcess {
   );
   private http: HttpPort | undefined;
   private listener: Listener<Client> | undefined;
-  private pidFile: string | undefined;
+  private pidFile: (() => string) | undefined;
 
   constructor(
     options: ServerOptions,
@@ -74,10 +74,9 @@ export class ServerProcess {
     const { configuration, commands, configFile } = loaded;
     this.configuration = configuration;
     if (isDaemon()) setProcessName(options.name);
-    // Made absolute now, because `dir` may change later.
     const logFile = configuration.get("logfile");
-    this.logPath = logFile === "" ? "" : absolutePath(logFile);
-    this.log = startLogger(this.logSystem, () => this.logPath);
+    this.logPath = logFile === "" ? () => "" : lastingPath(logFile);
+    this.log = startLogger(this.logSystem, this.logPath);
     if (configuration.mode === "sentinel") this.log.role = "X";
     configureLog(this.log, configuration);
     this.supervision = Supervision.begin(configuration.get("supervised"), this.log);
@@ -198,14 +197,14 @@ export class ServerProcess {
     const path = configuration.get("unixsocket");
     if (path !== "") log.notice(`The server is now ready to accept connections at ${path}`);
     this.supervision.reportReady();
-    if (isDaemon()) reportReady(this.logPath);
+    if (isDaemon()) reportReady(this.logPath() && absolutePath(this.logPath()));
   }
 
   /** Removes the pid file and stops listening. */
   close(): void {
     if (this.pidFile !== undefined) {
       this.log.notice("Removing the pid file.");
-      removeFile(this.pidFile);
+      removeFile(this.pidFile());
     }
     this.listener?.close();
   }

@@ -25,7 +25,7 @@ import {
   writeAll,
 } from "./disk-steps.ts";
 import { lockFile } from "./file-lock.ts";
-import { pathBytes } from "./path.ts";
+import { lastingPath, pathBytes } from "./path.ts";
 import { createSuccessor, followLinks } from "./replace-file.ts";
 import { TextInPlace } from "./text-in-place.ts";
 
@@ -49,8 +49,9 @@ export type OpenedClusterFile =
  * `nodes.conf.synced` is the last version that is on disk.
  */
 export class ClusterFile {
-  /** The file itself, if the configured path is a link. */
-  private readonly path: string;
+  /** The file itself, if the configured path is a link. For messages. */
+  private readonly name: string;
+  private readonly findPath: () => string;
   private readonly inPlace: TextInPlace;
   private descriptor = -1;
   private lastContent: Uint8Array = new Uint8Array();
@@ -72,8 +73,13 @@ export class ClusterFile {
     private readonly onWritten: (bytes: number) => void = () => {},
     private readonly warn: (line: string) => void = () => {},
   ) {
-    this.path = followLinks(path);
-    this.inPlace = new TextInPlace(this.path);
+    this.name = followLinks(path);
+    this.findPath = lastingPath(path, this.name);
+    this.inPlace = new TextInPlace(this.findPath);
+  }
+
+  private get path(): string {
+    return this.findPath();
   }
 
   /** Locks and reads the file. Creates an empty one if it is missing. */
@@ -81,7 +87,7 @@ export class ClusterFile {
     const failure = this.openLocked();
     if (failure !== undefined) return { failure };
     const fault = failureOf(() => this.recover());
-    if (fault !== undefined) return { failure: `Can't restore ${this.path}: ${fault}` };
+    if (fault !== undefined) return { failure: `Can't restore ${this.name}: ${fault}` };
     const bytes = new Uint8Array(readFileSync(pathBytes(this.path)));
     if (bytes.length === 0) return { config: null };
     for (const line of slipWarnings("the cluster config file", latin1Text(bytes))) this.warn(line);
@@ -90,7 +96,7 @@ export class ClusterFile {
     return {
       failure:
         "Unrecoverable error: corrupted cluster config file. " +
-        `(${this.path}, line ${parsed.line}: ${parsed.reason})`,
+        `(${this.name}, line ${parsed.line}: ${parsed.reason})`,
     };
   }
 
@@ -150,12 +156,12 @@ export class ClusterFile {
       try {
         this.descriptor = openSync(pathBytes(this.path), "a+", 0o644);
       } catch (reason) {
-        return `Can't open ${this.path} in order to acquire a lock: ${systemErrorText(reason)}`;
+        return `Can't open ${this.name} in order to acquire a lock: ${systemErrorText(reason)}`;
       }
       if (lockFile(this.descriptor) === false) {
         this.close();
         return (
-          `Sorry, the cluster configuration file ${this.path} is already used by a different Redis ` +
+          `Sorry, the cluster configuration file ${this.name} is already used by a different Redis ` +
           "Cluster node. Please make sure that different nodes use different cluster configuration " +
           "files."
         );
@@ -163,7 +169,7 @@ export class ClusterFile {
       if (this.isFileAtPath()) return undefined;
       this.close();
     }
-    return `Can't lock ${this.path}: another process keeps replacing it`;
+    return `Can't lock ${this.name}: another process keeps replacing it`;
   }
 
   private isFileAtPath(): boolean {
@@ -278,7 +284,7 @@ export class ClusterFile {
   private onSyncFailed(failure: string): void {
     this.isLost = true;
     this.synced = false;
-    this.warn(`Could not sync ${this.path}, will write it again: ${failure}`);
+    this.warn(`Could not sync ${this.name}, will write it again: ${failure}`);
   }
 
   /** Releases the lock. */

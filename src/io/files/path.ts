@@ -2,8 +2,9 @@
  * Paths in the configuration are bytes, one per code unit, in the encoding of the file system. `pathBytes` converts
  * them for the runtime's file functions.
  */
-import { closeSync, constants, existsSync, openSync, readlinkSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readlinkSync, statSync } from "node:fs";
 import { resolve } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import { latin1, toByteText, untilZero, utf8 } from "../../base/bytes.ts";
 
 /** Linux's O_PATH: opens a directory that may be entered even if it cannot be listed. */
@@ -54,4 +55,20 @@ export function enterDirectory(path: string): void {
 
 export function absolutePath(path: string): string {
   return path.startsWith("/") ? resolve(path) : resolve(workingDirectory(), path);
+}
+
+/**
+ * Returns a function that gives a path to the file which `given` names now. If that is relative, it also follows a
+ * working directory that is renamed, as in Redis. It does not follow a change of `dir`.
+ */
+export function lastingPath(given: string, absolute = absolutePath(given)): () => string {
+  const prefix = `${workingDirectory()}/`;
+  if (given.startsWith("/") || !absolute.startsWith(prefix)) return () => absolute;
+  const start = workingInode();
+  return () => (workingInode() === start ? absolute.slice(prefix.length) : absolute);
+}
+
+function workingInode(): string {
+  const status = attempt(() => statSync("."));
+  return `${status?.dev}:${status?.ino}`;
 }

@@ -18,7 +18,7 @@ import {
   overwrite,
   pendingPath,
 } from "./overwrite-file.ts";
-import { absolutePath, pathBytes } from "./path.ts";
+import { lastingPath, pathBytes } from "./path.ts";
 import { isReadOnly } from "./replace-file.ts";
 
 const space = 0x20;
@@ -29,11 +29,20 @@ const lineFeed = 0x0a;
  * a text of several blocks keeps the room for its pending copy (`overwrite-file.ts`).
  */
 export class TextInPlace {
-  private readonly copyPath: string;
+  private readonly findOriginal: () => string;
 
-  constructor(private readonly path: string) {
+  constructor(private readonly findPath: () => string) {
     // A single file may be mounted into a directory that is read-only.
-    this.copyPath = pendingPath(isReadOnly(dirname(path)) ? absolutePath(basename(path)) : path);
+    const { path } = this;
+    this.findOriginal = isReadOnly(dirname(path)) ? lastingPath(basename(path)) : findPath;
+  }
+
+  private get path(): string {
+    return this.findPath();
+  }
+
+  private get copyPath(): string {
+    return pendingPath(this.findOriginal());
   }
 
   /**

@@ -1,6 +1,6 @@
 /** Starting, refusing to start, and stopping: exit codes, and log lines that tools read. */
 import { describe, expect, test } from "bun:test";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePort } from "../../support/ports.ts";
@@ -114,6 +114,36 @@ describe("start", () => {
     await failsWith("You can't have keys in a DB different than DB 0 when in Cluster mode.");
     expect(readFileSync(join(directory, "dump.rdb"))).toEqual(image);
     rmSync(directory, { recursive: true });
+  });
+
+  test("a node keeps its files when its directory is renamed, and when `dir` changes", async () => {
+    const parent = mkdtempSync(join(tmpdir(), "atoll-renamed-"));
+    const [before, after] = [join(parent, "before"), join(parent, "after")];
+    mkdirSync(before);
+    const args = "--appendonly yes --logfile log --pidfile pid --enable-protected-configs yes";
+    const server = await startServer({ directory: before, cluster: true, args: args.split(" ") });
+    const read = (directory, name) => readFileSync(join(directory, name), "utf8");
+    try {
+      const client = await server.connect();
+      renameSync(before, after);
+      expect(await client.must("CLUSTER", "BUMPEPOCH")).toBe("BUMPED 1");
+      expect(read(after, "nodes.conf")).toContain("currentEpoch 1");
+      await client.must("BGREWRITEAOF");
+      await until(() => read(after, "appendonlydir/appendonly.aof.manifest").includes("2.base"));
+      await client.must("SAVE");
+      expect(read(after, "log")).toContain("DB saved on disk");
+      renameSync(after, before);
+      await client.must("CONFIG", "SET", "appendonly", "no", "dir", parent);
+      await client.must("CLUSTER", "ADDSLOTS", 77);
+      await client.must("CLUSTER", "SAVECONFIG");
+      expect(read(before, "nodes.conf")).toContain("connected 77");
+      await client.must("CONFIG", "SET", "dir", before);
+      renameSync(before, after);
+      expect([await server.stop(), existsSync(join(after, "pid"))]).toEqual([0, false]);
+    } finally {
+      await server.stop();
+      rmSync(parent, { recursive: true });
+    }
   });
 
   test("a failed save is logged with file and directory", async () => {
