@@ -96,6 +96,11 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
   const problem = shapeProblem(own.shape, founders);
   if (problem !== undefined) return { kind: "wait", text: `${count}; ${problem}` };
 
+  const stranger = founders.find(({ id }) => !/^[0-9a-f]+$/i.test(id));
+  if (stranger !== undefined) {
+    return { kind: "wait", text: `${count}; ${stranger.shown} has an invalid ID` };
+  }
+
   // Equal proposals show that all have seen the same founders.
   const mixed = founders.reduce((sum, { id }) => sum ^ BigInt(`0x${id}`), 0n);
   const proposal = mixed.toString(16).padStart(own.id.length, "0");

@@ -18,6 +18,7 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
     }
     if (hasUnreachableKeys(node)) {
       log.warning("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.");
+      log.warning("To keep these keys, set cluster-databases to the number of databases.");
       process.exit(1);
     }
     node.replication.begin(
@@ -37,12 +38,12 @@ const filesAheadMsMax = 60_000;
 
 /** A machine without a battery starts in 1970, or at the time when its system was built. */
 function warnOfEarlyClock({ clock, configuration, log }: Node, { dataFiles }: DataServices): void {
-  const files =
-    (configuration.get("appendonly") ? dataFiles.describe("aof") : undefined) ??
-    dataFiles.describe("rdb");
+  const writtenMs =
+    (configuration.get("appendonly") ? dataFiles.modifiedMs("aof") : undefined) ??
+    dataFiles.modifiedMs("rdb");
   const nowMs = clock.nowMs();
-  if (files === undefined || files.modifiedMs <= nowMs + filesAheadMsMax) return;
-  const [now, written] = [nowMs, files.modifiedMs].map(
+  if (writtenMs === undefined || writtenMs <= nowMs + filesAheadMsMax) return;
+  const [now, written] = [nowMs, writtenMs].map(
     (ms) => `${new Date(ms).toISOString().slice(0, 19)}Z`,
   );
   log.warning(

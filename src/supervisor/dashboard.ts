@@ -6,10 +6,10 @@ import { readFileSync } from "node:fs";
 import { attempt } from "../base/attempt.ts";
 import { splitArguments } from "../config/quoting.ts";
 import { dashboardVariable } from "../io/net/dashboard-variable.ts";
-import { descriptorTargets } from "../io/process/open-files.ts";
 import { readConfig } from "./config-file.ts";
 import type { NodePlace, NodeProcess } from "./node.ts";
 import { addedPortsProblem, type PortRanges } from "./port-ranges.ts";
+import { LOOPBACK, listensOn } from "./processes.ts";
 
 /** From the client ports; the first that fits counts. 20000 would lead from 6379 to the usual port of sentinels. */
 const DISTANCES = [21_000, 22_000, -21_000, -22_000];
@@ -112,20 +112,8 @@ export function addressLines(served: ReadonlyMap<NodeProcess, number>, width: nu
 
 /** Returns the ports that the nodes really have. It asks the kernel: a request would make each node load the page's code. */
 export function servedPorts(nodes: readonly NodeProcess[]): Map<NodeProcess, number> {
-  const table = attempt(() => readFileSync("/proc/net/tcp", "latin1")) ?? "";
-  // The port and the inode of each listener on 127.0.0.1: see proc_net_tcp(5).
-  const rows = table.matchAll(/ 0100007F:(\w{4}) 0{8}:0000 0A(?: +\S+){5} +(\d+)/g);
-  const sockets = new Map(
-    [...rows].map(([, port = "", inode]) => [Number.parseInt(port, 16), `socket:[${inode}]`]),
-  );
-  const served = new Map<NodeProcess, number>();
-  for (const node of nodes) {
-    const port = askedPort(node.pid);
-    const socket = sockets.get(port);
-    if (socket !== undefined && [...descriptorTargets(node.pid).values()].includes(socket))
-      served.set(node, port);
-  }
-  return served;
+  const asked = nodes.map((node) => [node, askedPort(node.pid)] as const);
+  return new Map(asked.filter(([{ pid }, port]) => port !== 0 && listensOn(pid, port, LOOPBACK)));
 }
 
 /** Returns the port with which a process was started; 0 for none. */

@@ -39,12 +39,15 @@ export function holdsLock(pid: number, path: string): boolean {
   );
 }
 
-/** Returns true if a process listens on a TCP port, in its own network. See proc_net_tcp(5). */
-export function listensOn(pid: number, port: number): boolean {
+/** 127.0.0.1, as the kernel's tables show it. */
+export const LOOPBACK = "0100007F";
+
+/** Returns true if a process listens on a TCP port, in its own network, on any address or this one. See proc_net_tcp(5). */
+export function listensOn(pid: number, port: number, address?: string): boolean {
   const own = new Set(descriptorTargets(pid).values());
   const table = readProc(`${pid}/net/tcp`) + readProc(`${pid}/net/tcp6`);
-  return [...table.matchAll(/:(\w{4}) 0+:0000 0A(?: +\S+){5} +(\d+)/g)].some(
-    ([, hex = "", inode]) => Number.parseInt(hex, 16) === port && own.has(`socket:[${inode}]`),
+  return [...table.matchAll(/ (\w+):(\w{4}) 0+:0000 0A(?: +\S+){5} +(\d+)/g)].some(
+    ([, local, hex = "", inode]) => (address ?? local) === local && Number.parseInt(hex, 16) === port && own.has(`socket:[${inode}]`),
   );
 }
 

@@ -36,9 +36,10 @@ import { UpRun } from "./run.ts";
  */
 export async function up(
   argv: readonly string[],
-  modules: UpModules = processModules(),
+  given?: UpModules,
 ): Promise<number> {
   const parsed = parseUpArguments(argv);
+  const modules = given ?? processModules("options" in parsed && parsed.options.detach);
   if (parsed.kind === "help") {
     modules.write(UP_HELP);
     return 0;
@@ -104,7 +105,7 @@ async function startIn(options: UpOptions, modules: UpModules): Promise<number> 
 }
 
 /** Returns the modules for the real process. */
-function processModules(): UpModules {
+function processModules(detaches: boolean): UpModules {
   const { stdout, stderr } = process;
   return {
     serverCommand: ownCommand(["server"]),
@@ -117,9 +118,8 @@ function processModules(): UpModules {
     onStop: (stop) => {
       for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, stop);
       if (!ignoresHangup()) process.on("SIGHUP", stop);
-      // The program that read the output has ended.
-      stdout.on("error", stop);
-      stderr.on("error", stop);
+      // The program that read the output has ended. Nodes that run in the background do not need it.
+      for (const stream of [stdout, stderr]) stream.on("error", () => detaches || stop());
     },
     onExit: (leave) => process.on("exit", leave),
   };

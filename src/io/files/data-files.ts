@@ -12,6 +12,7 @@ import {
   statSync,
 } from "node:fs";
 import { basename, dirname } from "node:path";
+import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind, DataPrint } from "../../node/persistence/data-files.ts";
@@ -40,11 +41,18 @@ export class DiskDataFiles implements DataFiles {
       const paths = this.pathsOf(kind);
       if (paths.length === 0) return undefined;
       const hasher = new Bun.CryptoHasher("sha1");
-      const modifiedMs = Math.max(...paths.map((path) => addEnds(path, hasher)));
-      return { digest: hasher.digest("hex").slice(0, digestLength), modifiedMs };
+      for (const path of paths) addEnds(path, hasher);
+      return { digest: hasher.digest("hex").slice(0, digestLength), modifiedMs: latestMs(paths) };
     } catch {
       return undefined;
     }
+  }
+
+  modifiedMs(kind: DataKind): number | undefined {
+    return attempt(() => {
+      const paths = this.pathsOf(kind);
+      return paths.length === 0 ? undefined : latestMs(paths);
+    });
   }
 
   keep(why: string): void {
@@ -117,16 +125,19 @@ function isFile(path: string): boolean {
   return existsSync(pathBytes(path)) && statSync(pathBytes(path)).isFile();
 }
 
-/** Adds a file to a digest. Returns when it was modified. */
-function addEnds(path: string, hasher: Bun.CryptoHasher): number {
-  return withFile(path, "r", (descriptor) => {
-    const { size, mtimeMs } = fstatSync(descriptor);
+function latestMs(paths: readonly string[]): number {
+  return Math.floor(Math.max(...paths.map((path) => statSync(pathBytes(path)).mtimeMs)));
+}
+
+/** Adds a file to a digest. */
+function addEnds(path: string, hasher: Bun.CryptoHasher): void {
+  withFile(path, "r", (descriptor) => {
+    const { size } = fstatSync(descriptor);
     const bytes = new Uint8Array(Math.min(size, endBytes));
     hasher.update(`${size}:`);
     for (const position of [0, size - bytes.length]) {
       hasher.update(bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, position)));
     }
-    return Math.floor(mtimeMs);
   });
 }
 

@@ -12,6 +12,8 @@ export interface DataPrint {
 export interface DataFiles {
   /** Returns undefined if there are no such files, or if they cannot be read. */
   describe(kind: DataKind): DataPrint | undefined;
+  /** Returns only the time of `describe`, and reads no data. */
+  modifiedMs(kind: DataKind): number | undefined;
   /**
    * Keeps the files as `<name>.replaced`, instead of an earlier copy, and logs where they are and `why`. Does nothing
    * if they were kept already.

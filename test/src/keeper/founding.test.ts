@@ -31,6 +31,10 @@ test.each([
   expect(search({ b })).toEqual({ kind: "wait", text, proposal: "d" });
 });
 
+test.each(["", "xyz"])("a box with the ID %p founds nothing", (id) => {
+  expect(search({ b: { id } })).toEqual({ kind: "wait", text: "3 of 3 boxes; b has an invalid ID" });
+});
+
 test("the majority is not enough", () => {
   const [a, b] = [emptyReport("a"), emptyReport("b")];
   const silent = { contact: "c:7000", silence: "refuses the connection" };

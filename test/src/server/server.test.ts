@@ -112,6 +112,7 @@ describe("start", () => {
     const image = Buffer.from("REDIS0009\xfe\x03\0\x03foo\x03bar\xff\0\0\0\0\0\0\0\0", "latin1");
     writeFileSync(join(directory, "dump.rdb"), image);
     await failsWith("You can't have keys in a DB different than DB 0 when in Cluster mode.");
+    await failsWith("set cluster-databases to the number of databases");
     expect(readFileSync(join(directory, "dump.rdb"))).toEqual(image);
     rmSync(directory, { recursive: true });
   });

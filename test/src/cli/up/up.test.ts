@@ -361,6 +361,19 @@ describe("atoll up", () => {
   });
 
   test(
+    "--detach completes its start when the reader of its output has ended",
+    async () => {
+      const script = `"$0" up --dir piped --detach --nodes 3 --replicas 0 --port $1 | head -1`;
+      const run = (...words) => runProgram(words, { cwd: directory });
+      await run("sh", "-c", script, executable, String(freePorts(NODES)));
+      const shown = await run(executable, "status", "--dir", "piped");
+      await run(executable, "down", "--dir", "piped");
+      expect(shown.output).toContain("cluster ok");
+    },
+    TIMEOUT_MS,
+  );
+
+  test(
     "reports a port that is in use, and leaves no node running",
     async () => {
       const taken = freePorts(NODES);
