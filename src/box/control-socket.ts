@@ -3,7 +3,7 @@
  * carries one line of JSON in each direction. During an upgrade the two ends have different versions: fields may be
  * added, but not changed.
  */
-import { chmodSync, closeSync, constants, openSync, rmSync } from "node:fs";
+import { chmodSync, closeSync, constants, lstatSync, openSync, rmSync, statSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
@@ -79,12 +79,39 @@ function readLine(socket: Socket, withinMs: number): Promise<unknown> {
   });
 }
 
+/** The socket's place if the directory takes none, as on a read-only disk. */
+export function sparePath(directory: string): string {
+  const { dev, ino } = statSync(directory, { bigint: true });
+  return `/dev/shm/atoll-box-${dev}-${ino}.sock`;
+}
+
+/** Every user can create files there, and a stranger must not pose as the box. */
+function trustedSparePath(directory: string): string | undefined {
+  return attempt(() => {
+    const path = sparePath(directory);
+    const status = lstatSync(path);
+    const owners = [0, statSync(directory).uid, process.geteuid?.()];
+    return status.isSocket() && owners.includes(status.uid) ? path : undefined;
+  });
+}
+
+type Answerer = (wish: Wish | undefined) => Promise<ControlReply>;
+
 /** The caller holds the directory's lock. Returns the function that closes the socket. Rejects with the system's error. */
-export async function serveControl(
-  directory: string,
-  answer: (wish: Wish | undefined) => Promise<ControlReply>,
-): Promise<() => void> {
-  const { path, close } = shortPath(directory);
+export async function serveControl(directory: string, answer: Answerer): Promise<() => void> {
+  const short = shortPath(directory);
+  const spare = sparePath(directory);
+  attempt(() => rmSync(spare));
+  const close = await serveAt(short.path, answer).catch((error) =>
+    serveAt(spare, answer).catch(() => Promise.reject(error)),
+  );
+  return () => {
+    close();
+    short.close();
+  };
+}
+
+async function serveAt(path: string, answer: Answerer): Promise<() => void> {
   const server = createServer(async (socket) => {
     const line = await readLine(socket, WISH_WITHIN_MS).catch(() => undefined);
     const { data } = z.safeParse(requestSchema, line);
@@ -102,17 +129,26 @@ export async function serveControl(
   chmodSync(path, 0o600);
   return () => {
     server.close();
-    rmSync(path, { force: true });
-    close();
+    attempt(() => rmSync(path));
   };
 }
 
 export async function askBox(directory: string, wish?: Wish): Promise<ControlReply | NoReply> {
+  const reply = await askAt(directory, undefined, wish);
+  const spare = "state" in reply || !reply.isDown ? undefined : trustedSparePath(directory);
+  return spare === undefined ? reply : askAt(directory, spare, wish);
+}
+
+async function askAt(
+  directory: string,
+  spare: string | undefined,
+  wish: Wish | undefined,
+): Promise<ControlReply | NoReply> {
   let short: ReturnType<typeof shortPath> | undefined;
   let socket: Socket | undefined;
   try {
     short = shortPath(directory);
-    socket = connect(short.path);
+    socket = connect(spare ?? short.path);
     socket.write(`${JSON.stringify({ wish })}\n`);
     const reply = await readLine(socket, wish === undefined ? STATE_WITHIN_MS : WISH_WITHIN_MS);
     if (reply === undefined) throw new Error("its reply is damaged");

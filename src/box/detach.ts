@@ -1,6 +1,6 @@
 /** `atoll up --join --detach`: runs the same command in the background, and returns when the cluster is served, or a box is missing. */
 
-import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
+import { appendFileSync, closeSync, openSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { ownWords } from "../io/process/own-program.ts";
@@ -15,6 +15,15 @@ const POLL_MS = 50;
 /** Boxes that answer and have no site by then disagree about their options. */
 const FOUNDED_WITHIN_MS = 5_000;
 const SERVED_WITHIN_MS = 30_000;
+/** Set for a box whose log could not be opened for it. */
+const LATE_LOG = "ATOLL_LATE_LOG";
+
+/** Lets such a box open its log for each line, so that it has one when the disk works again. */
+export function withLateLog(directory: string, modules: UpModules): UpModules {
+  if (process.env[LATE_LOG] === undefined) return modules;
+  const path = join(directory, BOX_LOG);
+  return { ...modules, writeToFile: (text) => attempt(() => appendFileSync(path, text)) };
+}
 
 /** Returns true if the cluster is not served yet, but nothing is known to prevent that. */
 export function isWorthWaiting(
@@ -38,17 +47,18 @@ export async function detach(given: string, modules: UpModules): Promise<number>
   const directory = resolve(given);
   const path = join(directory, BOX_LOG);
   let child: Bun.Subprocess;
-  let offset: number;
+  // A member must return also with a read-only disk.
+  const log = attempt(() => openSync(path, "a"));
+  const offset = attempt(() => statSync(path).size);
   try {
-    const log = openSync(path, "a");
-    offset = fstatSync(log).size;
     const command = new Executable().command(withoutDetach(ownWords()));
     child = Bun.spawn(command, {
       detached: true,
-      stdio: ["ignore", log, log],
+      stdio: ["ignore", log ?? "ignore", log ?? "ignore"],
+      env: { ...process.env, ...(log === undefined && { [LATE_LOG]: "yes" }) },
       argv0: process.argv0,
     });
-    closeSync(log);
+    if (log !== undefined) closeSync(log);
   } catch (error) {
     return fail(modules, `cannot start the box in the background: ${messageOf(error)}`);
   }
@@ -76,6 +86,9 @@ export async function detach(given: string, modules: UpModules): Promise<number>
     await Bun.sleep(POLL_MS);
   }
   const output = attempt(() => readFileSync(path).subarray(offset).toString()) ?? "";
+  if (output === "" && child.exitCode) {
+    return fail(modules, "the box has ended, and could not write its log; try it without --detach");
+  }
   (child.exitCode === 0 ? modules.write : modules.writeError)(output);
   return child.exitCode ?? fail(modules, `the box was killed by ${child.signalCode}`);
 }

@@ -10,7 +10,7 @@ export class LogTrimmer {
 
   /**
    * Moves the text of each long log to `<log>.1`. The file itself stays, because its process keeps it open. A line that
-   * is written between the copy and the cut is lost.
+   * is written between the copy and the cut is lost, and so is the text that a full disk has no room for.
    */
   trim(paths: readonly string[], nowMs: number): void {
     if (nowMs < this.nextMs) return;
@@ -18,7 +18,7 @@ export class LogTrimmer {
     for (const path of paths) {
       attempt(() => {
         if (statSync(path).size <= boxLogBytesMax) return;
-        copyFileSync(path, `${path}.1`);
+        attempt(() => copyFileSync(path, `${path}.1`));
         truncateSync(path);
       });
     }

@@ -14,7 +14,7 @@ import { addedPortsProblem, busPortsProblem } from "../supervisor/port-ranges.ts
 import { boxPortProblem } from "../supervisor/ports.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { Box } from "./box.ts";
-import { detach } from "./detach.ts";
+import { detach, withLateLog } from "./detach.ts";
 import { endedText, matchFolder, writeBoxFile } from "./folder.ts";
 import { ensureSiteConfig } from "./node-config.ts";
 import { listenProblem, placesOf, portsOf } from "./nodes.ts";
@@ -47,7 +47,7 @@ export async function startBox(options: BoxOptions, modules: UpModules): Promise
   // Each round runs the same code, for months.
   compileHostCode();
   const secrets = new SecretWatcher(secretFile, read.secrets);
-  const box = new Box({ options, directory, record, secrets }, modules);
+  const box = new Box({ options, directory, record, secrets }, withLateLog(directory, modules));
   const outcome = await box.run().finally(lock.release);
   return typeof outcome === "number" ? outcome : fail(modules, outcome.runAgain());
 }
@@ -59,7 +59,8 @@ function prepare(directory: string, options: BoxOptions): BoxRecord | string | u
   try {
     const problem = portsProblem(directory, options, record);
     if (problem !== undefined) return problem;
-    ensureSiteConfig(directory);
+    // A member's nodes create it when they can start.
+    if (record === undefined) ensureSiteConfig(directory);
   } catch (error) {
     return `cannot write to ${directory}: ${messageOf(error)}`;
   }

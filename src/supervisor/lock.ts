@@ -1,9 +1,10 @@
 /** A lock that lets only one `atoll up`, box or `atoll down` at a time use a directory. */
 
-import { closeSync, ftruncateSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
+import { closeSync, constants, ftruncateSync, mkdirSync, openSync, readFileSync, realpathSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { lockFile } from "../io/files/file-lock.ts";
+import { codeOf } from "../io/system-error.ts";
 import { descriptorsOf, findProcess, holdsLock } from "./processes.ts";
 import { suggest } from "./texts.ts";
 
@@ -15,29 +16,39 @@ export type DirectoryLock =
   | { readonly held: false; readonly holder: number | undefined };
 
 /**
- * Locks the directory (flock) until `release` is called or this process ends in any way. If the lock file cannot be
- * created, nothing is locked: the next access to the directory reports the reason.
+ * Locks the directory (flock) until `release` is called or this process ends in any way. If this user may not write
+ * there, nothing is locked: the next access to the directory reports the reason.
+ *
+ * There are two locks. A full or read-only disk may take no lock file, so one is on the directory itself. That on the
+ * file also excludes earlier releases, and other machines that share the directory.
  */
 export function lockDirectory(directory: string): DirectoryLock {
   const path = join(directory, LOCK);
-  let descriptor: number;
+  let file: number | undefined;
   try {
     mkdirSync(directory, { recursive: true });
-    descriptor = openSync(path, "a+");
-  } catch {
-    return { held: true, release: () => undefined };
+    file = openSync(path, "a+");
+  } catch (error) {
+    if (codeOf(error) === "EACCES") return { held: true, release: () => undefined };
+    file = attempt(() => openSync(path, "r"));
   }
-  if (lockFile(descriptor) === false) {
-    closeSync(descriptor);
-    return { held: false, holder: holderOf(path) };
+  const own = attempt(() => openSync(directory, constants.O_DIRECTORY));
+  const descriptors = [file, own].filter((each) => each !== undefined);
+  const release = (): void => {
+    for (const descriptor of descriptors) attempt(() => closeSync(descriptor));
+  };
+  const refused = descriptors.find((descriptor) => lockFile(descriptor) === false);
+  if (refused !== undefined) {
+    release();
+    return { held: false, holder: holderOf(refused === file ? path : realpathSync(directory)) };
   }
-  try {
-    ftruncateSync(descriptor, 0);
-    writeSync(descriptor, `${process.pid}\n`);
-  } catch {
-    // The disk is full. The lock is held, but without the process ID.
-  }
-  return { held: true, release: () => closeSync(descriptor) };
+  // On a bad disk, the lock is held without the process ID.
+  attempt(() => {
+    if (file === undefined) return;
+    ftruncateSync(file, 0);
+    writeSync(file, `${process.pid}\n`);
+  });
+  return { held: true, release };
 }
 
 /** The number in the file is that which the holder has in its own container. From outside, the kernel must be asked. */

@@ -65,7 +65,7 @@ export class NodeProcess {
     ended: Promise<{ readonly how: string; readonly isKilled: boolean }>,
   ) {
     this.exited = ended.then(({ how, isKilled }) => {
-      rmSync(join(place.directory, PID), { force: true });
+      attempt(() => rmSync(join(place.directory, PID)));
       const lastLine = isKilled ? "" : lineThatExplains(this.logFrom(0));
       this.exit = { how, lastLine };
       return this.exit;
@@ -159,7 +159,7 @@ export class NodeProcess {
 
   /** The current size of the log in bytes. */
   get logLength(): number {
-    return statSync(this.logPath, { throwIfNoEntry: false })?.size ?? 0;
+    return attempt(() => statSync(this.logPath).size) ?? 0;
   }
 
   /** Returns the log from `offset` on, or only its end when that is too long. */
