@@ -1,15 +1,17 @@
 /** `atoll-box.json`, and whether a directory may be used for a box. */
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { copyFileSync, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import * as z from "zod/mini";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { toByteText } from "../base/bytes.ts";
 import { PORT_MAX } from "../base/ip.ts";
+import { failureOf } from "../io/files/disk.ts";
 import { codeOf } from "../io/system-error.ts";
 import { type BoxRecord, shortName } from "../keeper/site.ts";
 import { writeAtomically } from "../supervisor/config-file.ts";
 import { NODES_MAX, RECORD } from "../supervisor/directory.ts";
 import { suggest } from "../supervisor/texts.ts";
+import { readTraces } from "./former.ts";
 import type { BoxOptions } from "./options.ts";
 import { BOX_FILE } from "./paths.ts";
 import { siteSchema } from "./peers/schema.ts";
@@ -44,6 +46,7 @@ export function readBoxFile(directory: string): BoxFile | string | undefined {
   try {
     text = readFileSync(path, "utf8");
   } catch (error) {
+    if (codeOf(error) === "EIO") return damageText(directory);
     const isMissing = ["ENOENT", "ENOTDIR"].includes(codeOf(error));
     return isMissing ? undefined : `cannot read ${path}: ${messageOf(error)}`;
   }
@@ -51,10 +54,24 @@ export function readBoxFile(directory: string): BoxFile | string | undefined {
   if (value?.format > FORMAT) return `${path} is from a later version of Atoll; use that version`;
   const { data } = z.safeParse(fileSchema, value);
   if (data?.record.site.members.some(({ id }) => id === data.record.id)) return data;
-  return (
-    `${path} is damaged. Restore it from a backup. Or, if the other boxes have all data, ` +
-    `move ${directory} away: the box then returns with an empty disk`
-  );
+  return damageText(directory);
+}
+
+function damageText(directory: string): string {
+  return `${join(directory, BOX_FILE)} is damaged. Start the box with its usual command, and it joins its site again`;
+}
+
+export function isDamaged(directory: string): boolean {
+  return readBoxFile(directory) === damageText(directory);
+}
+
+/** The damaged file stays until a new one replaces it: without one, the nodes' data would be refused. */
+export function keepDamaged(directory: string): string {
+  const path = join(directory, BOX_FILE);
+  const copy = `${path}.damaged`;
+  const isKept = failureOf(() => copyFileSync(path, copy)) === undefined;
+  const kept = isKept ? `, and is kept as ${copy}` : "";
+  return `${path} is damaged${kept}. The box joins its site again, and keeps the data of its nodes.`;
 }
 
 /** The file is on disk when this returns. Throws the file system's errors. */
@@ -107,14 +124,27 @@ export function plainUpRefusal(directory: string): string {
   return `${contains}. For a cluster on this machine, choose another --dir. This starts the box:\n${startCommand(directory, file)}`;
 }
 
-/** Returns the directory's record, undefined for a new box, or why the box must not start there. Writes nothing. */
+/** Returns the directory's record, undefined for a new box or a damaged record, or why the box must not start there. Writes nothing. */
 export function matchFolder(
   directory: string,
   options: BoxOptions,
 ): BoxRecord | string | undefined {
   const file = readBoxFile(directory);
   if (file === undefined) return foreignData(directory);
+  if (file === damageText(directory)) {
+    const traces = readTraces(directory);
+    return traces ? mismatch(directory, options, traces) : foreignData(directory, "a damaged");
+  }
   if (typeof file === "string") return file;
+  return mismatch(directory, options, file, file.record.site.shape) ?? file.record;
+}
+
+function mismatch(
+  directory: string,
+  options: BoxOptions,
+  file: Pick<BoxFile, "port" | "isWitness">,
+  shape = options.shape,
+): string | undefined {
   const contains = `${directory} contains a box`;
   // Files that root would create here could not be changed by the owner, such as the user of a service.
   const { uid } = statSync(join(directory, BOX_FILE));
@@ -129,15 +159,15 @@ export function matchFolder(
     return `${contains} that ${remedy}. To change that, let it leave, and join with an empty directory`;
   }
   for (const name of ["shards", "replicas"] as const) {
-    const [was, wanted] = [file.record.site.shape[name], options.shape[name]];
+    const [was, wanted] = [shape[name], options.shape[name]];
     if (wanted === undefined || wanted === was) continue;
     const founded = was === undefined ? `without --${name}` : `with --${name} ${was}`;
     return `${contains} of a cluster that was founded ${founded}, which cannot change; omit --${name} ${wanted}`;
   }
-  return file.record;
+  return undefined;
 }
 
-function foreignData(directory: string): string | undefined {
+function foreignData(directory: string, what = "no"): string | undefined {
   const remedy = "A box is never emptied to join: choose another --dir";
   if (existsSync(join(directory, RECORD))) {
     return `${directory} contains what atoll up has created without --join. ${remedy}`;
@@ -148,7 +178,7 @@ function foreignData(directory: string): string | undefined {
     .find((name) => /^(?:\d+|appendonlydir|nodes\.conf|.*\.(?:rdb|aof))$/.test(name));
   return (
     data &&
-    `${join(directory, data)} may hold data, but there is no ${BOX_FILE} beside it. ${remedy}`
+    `${join(directory, data)} may hold data, but there is ${what} ${BOX_FILE} beside it. ${remedy}`
   );
 }
 

@@ -16,7 +16,8 @@ import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
 import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
-import { readBoxFile } from "./folder.ts";
+import { isDamaged, readBoxFile } from "./folder.ts";
+import { readTraces } from "./former.ts";
 import { type Login, loginOf, NodeLink } from "./look.ts";
 import { writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions } from "./options.ts";
@@ -81,6 +82,8 @@ export function portsOf({ port, plainPort, dashboardPort }: BoxOptions, nodes: n
 /** Returns the nodes that may still run although their box does not, or why they are not known. */
 export function leftNodes(directory: string): { places: NodePlace[]; login: Login } | string {
   const file = readBoxFile(directory);
+  const traces = isDamaged(directory) ? readTraces(directory) : undefined;
+  if (traces) return { places: placesOf(directory, traces, traces.nodeCount), login: {} };
   if (typeof file !== "object") return file ?? { places: [], login: {} };
   const read = readSecrets(file.secretFile);
   return {

@@ -15,29 +15,37 @@ import { boxPortProblem } from "../supervisor/ports.ts";
 import { NodeStop } from "../supervisor/stop.ts";
 import { Box } from "./box.ts";
 import { detach, withLateLog } from "./detach.ts";
-import { endedText, matchFolder, writeBoxFile } from "./folder.ts";
+import { endedText, isDamaged, keepDamaged, matchFolder, writeBoxFile } from "./folder.ts";
+import { readTraces } from "./former.ts";
 import { ensureSiteConfig } from "./node-config.ts";
 import { listenProblem, placesOf, portsOf } from "./nodes.ts";
 import { BOX_PORT_DISTANCE, type BoxOptions } from "./options.ts";
 import { settingsProblem } from "./settings.ts";
 
 /** Returns the exit code: 0 after the user has stopped the box or it has left its site, 1 after an error. */
-export async function startBox(options: BoxOptions, modules: UpModules): Promise<number> {
-  const directory = resolve(options.directory);
+export async function startBox(given: BoxOptions, modules: UpModules): Promise<number> {
+  const directory = resolve(given.directory);
   // This comes before the lock, which would leave a file in a directory that is refused.
-  const early = matchFolder(directory, options);
+  const early = matchFolder(directory, given);
   if (typeof early === "string") return fail(modules, early);
-  if (early?.hasEnded) return await endAgain(directory, options, early, modules);
-  const secretFile = resolve(options.secretFile);
+  if (early?.hasEnded) return await endAgain(directory, given, early, modules);
+  const secretFile = resolve(given.secretFile);
   const read = readSecrets(secretFile);
   if ("problem" in read) return fail(modules, read.problem);
+  const hasDamage = isDamaged(directory);
+  const options = { ...given, former: hasDamage ? readTraces(directory) : undefined };
+  const isMember = (early ?? options.former) !== undefined;
   // A member must return also with a full disk: its nodes may still run, or serve reads.
-  const problem = settingsProblem(directory, options) ?? (early ? undefined : probeDisk(directory));
+  const problem =
+    settingsProblem(directory, options) ?? (isMember ? undefined : probeDisk(directory));
   if (problem !== undefined) return fail(modules, problem);
 
   const lock = lockDirectory(directory);
   if (!lock.held) return fail(modules, lockedText(options.directory, lock.holder, "box"));
   const record = prepare(directory, options);
+  if (hasDamage && typeof record !== "string") {
+    (modules.writeToFile ?? modules.write)(`${keepDamaged(directory)}\n`);
+  }
   if (typeof record === "string" || options.detach) {
     lock.release();
     return typeof record === "string"
@@ -60,7 +68,7 @@ function prepare(directory: string, options: BoxOptions): BoxRecord | string | u
     const problem = portsProblem(directory, options, record);
     if (problem !== undefined) return problem;
     // A member's nodes create it when they can start.
-    if (record === undefined) ensureSiteConfig(directory);
+    if ((record ?? options.former) === undefined) ensureSiteConfig(directory);
   } catch (error) {
     return `cannot write to ${directory}: ${messageOf(error)}`;
   }
@@ -77,7 +85,8 @@ function portsProblem(
   const boxes = Array.from({ length: Math.max(3, options.list.length) }, () => ({
     isWitness: false,
   }));
-  const count = record?.nodeCount ?? (isWitness ? 1 : sizeOf(shape, boxes).nodesPerHost);
+  const known = record ?? options.former;
+  const count = known?.nodeCount ?? (isWitness ? 1 : sizeOf(shape, boxes).nodesPerHost);
   const ports = portsOf(options, count);
   const boxPort = port + BOX_PORT_DISTANCE;
   for (const use of ["plain", "dashboard"] as const) {
@@ -85,7 +94,7 @@ function portsProblem(
     if (first > boxPort || boxPort >= first + count) continue;
     return `port ${boxPort} is for the other boxes; choose another --${use}-port`;
   }
-  const isMember = record !== undefined;
+  const isMember = known !== undefined;
   const idle = placesOf(directory, options, count).filter((place) => !NodeProcess.search(place));
   return (
     busPortsProblem(ports) ??

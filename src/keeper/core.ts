@@ -74,7 +74,7 @@ export class Keeper {
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
-    const founding = new Founding(settings.nodeTimeoutMs);
+    const founding = new Founding(settings.nodeTimeoutMs, settings.former);
     const membership = record && new Membership(record);
     this.stage = membership ?? founding;
     this.name = membership?.own.name;

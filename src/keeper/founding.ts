@@ -7,7 +7,7 @@
 import { assert } from "../base/assert.ts";
 import { boxesMax, membersMax } from "./limits.ts";
 import { nextGeneration } from "./membership.ts";
-import type { Answer, BoxReport } from "./report.ts";
+import type { Answer, BoxReport, FormerBox } from "./report.ts";
 import { shapeProblem, shapeText, sizeOf } from "./shape.ts";
 import { type BoxRecord, mergeSites, type Seat, type Site, shortName, withMember } from "./site.ts";
 
@@ -25,7 +25,10 @@ export class Founding {
   text = "looking for the other boxes";
   private firstRoundMs: number | undefined;
 
-  constructor(private readonly nodeTimeoutMs: number) {}
+  constructor(
+    private readonly nodeTimeoutMs: number,
+    private readonly former?: FormerBox,
+  ) {}
 
   /** Returns the first record, once the box has a site and knows its own name. */
   round(
@@ -34,7 +37,8 @@ export class Founding {
     nowMs: number,
   ): { record: BoxRecord; isNew: boolean } | undefined {
     this.firstRoundMs ??= nowMs;
-    const search = searchSite(own, answers);
+    const { former } = this;
+    const search = former ? searchFormerSite(own, answers, former) : searchSite(own, answers);
     this.proposal = search.kind === "wait" ? search.proposal : undefined;
     if (search.kind === "wait") {
       this.text = search.text;
@@ -48,7 +52,9 @@ export class Founding {
       answers.every((answer) => "report" in answer) ||
       nowMs - this.firstRoundMs >= this.nodeTimeoutMs;
     if (!isNameSure) return undefined;
-    return { record: firstRecord(own, name, search.site), isNew: search.isNew };
+    const record = firstRecord(own, name, search.site);
+    const nodeCount = former?.nodeCount ?? record.nodeCount;
+    return { record: { ...record, nodeCount }, isNew: search.isNew };
   }
 }
 
@@ -67,6 +73,22 @@ export function searchSite(own: BoxReport, answers: readonly Answer[]): Search {
   const site = settled.map((each) => each.site).reduce(mergeSites);
   const text = joinProblem(own, site);
   return text === undefined ? { kind: "found", site, isNew: false } : { kind: "wait", text };
+}
+
+/** Its nodes have data of that site, so the box proposes nothing, and ignores other sites. */
+function searchFormerSite(
+  own: BoxReport,
+  answers: readonly Answer[],
+  { siteId }: FormerBox,
+): Search {
+  const members = answers.filter(
+    (answer) => "report" in answer && answer.report.site?.id === siteId,
+  );
+  if (members.length > 0) return searchSite(own, members);
+  return {
+    kind: "wait",
+    text: "the record of this box is damaged, and no other box of its site answers",
+  };
 }
 
 /** No box that answers has a site. */

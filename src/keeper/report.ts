@@ -9,6 +9,7 @@ import type { Shape, Site } from "./site.ts";
 
 /** The options of `atoll up --join`. */
 export interface BoxSettings {
+  readonly former?: FormerBox | undefined;
   /** The names of `--join`, as `addressText` makes them, in lower case. */
   readonly list: readonly string[];
   /** The first client port. */
@@ -19,6 +20,12 @@ export interface BoxSettings {
   readonly nodeTimeoutMs: number;
   /** The clients' password does not follow from the secret. */
   readonly hasOwnPassword?: boolean | undefined;
+}
+
+/** What is left of a box whose record is damaged. It joins only this site, as a new box with its old nodes. */
+export interface FormerBox {
+  readonly siteId: string;
+  readonly nodeCount: number;
 }
 
 /** What a node's INFO says. */

@@ -195,6 +195,19 @@ describe("the life of a site", () => {
     },
   );
 
+  step("a box with an empty record joins again, with the same nodes", async () => {
+    const [id] = await site.cli(1, "CLUSTER MYID");
+    await site.ask(1, "down");
+    truncateSync(site.path("box1", "atoll-box.json"));
+    const { code, output } = await site.up(1);
+    expect([code, output]).toEqual([0, expect.stringContaining("atoll-box.json is damaged")]);
+    expect(existsSync(site.path("box1", "atoll-box.json.damaged"))).toBe(true);
+    await site.healthy(1);
+    await site.healthy(0);
+    expect(await site.cli(1, "CLUSTER MYID")).toEqual([id]);
+    await site.expectKeys();
+  });
+
   step("a long log is cut, a dead node is restarted, and a suspended one is named", async () => {
     const log = site.path("box2", site.port(2), "atoll.log");
     truncateSync(log, boxLogBytesMax + 1);

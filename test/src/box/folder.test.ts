@@ -2,6 +2,8 @@ import { expect, test } from "bun:test";
 import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { matchFolder, readBoxFile, writeBoxFile } from "../../../src/box/folder.ts";
+import { readTraces } from "../../../src/box/former.ts";
+import { leftNodes } from "../../../src/box/nodes.ts";
 import { defaultDirectory } from "../../../src/cli/up/command.ts";
 import { parseUpArguments } from "../../../src/cli/up/options.ts";
 import { up } from "../../../src/cli/up/up.ts";
@@ -52,17 +54,38 @@ test.each([
   expect(matchFolder(directory, boxOptions(...words.split(" ")))).toContain(reason);
 });
 
-test("a damaged record stops the start, and one of a later version, too", () => {
+test("a damaged record is not used, and one of a later version stops the start", () => {
   const directory = member();
   const path = join(directory, "atoll-box.json");
   const text = readFileSync(path, "utf8");
   const withoutUs = text.replace("1".repeat(32), "9".repeat(32));
   for (const bad of ["", "null", text.slice(0, -9), text.replace(": 2,", ": -2,"), withoutUs]) {
     writeFileSync(path, bad);
-    expect(matchFolder(directory, boxOptions())).toContain("atoll-box.json is damaged");
+    expect(readBoxFile(directory)).toContain("atoll-box.json is damaged");
+    expect(matchFolder(directory, boxOptions())).toBeUndefined();
   }
   writeFileSync(path, text.replace('"format": 1', '"format": 2'));
   expect(matchFolder(directory, boxOptions())).toContain("from a later version");
+});
+
+test("beside a damaged record, the nodes must name one site, and match the options", () => {
+  const directory = newFolder();
+  const match = (...words) => matchFolder(directory, boxOptions(...words));
+  const node = (port, id) => {
+    mkdirSync(join(directory, port), { recursive: true });
+    writeFileSync(join(directory, port, "redis.conf"), `cluster-bus-site ${id}`);
+  };
+  writeFileSync(join(directory, "atoll-box.json"), "");
+  node("7000", "f");
+  expect(match()).toContain("7000 may hold data, but there is a damaged atoll-box.json");
+  node("7002", "f".repeat(32));
+  expect(match()).toBeUndefined();
+  expect(readTraces(directory)).toMatchObject({ siteId: "f".repeat(32), nodeCount: 3 });
+  expect(leftNodes(directory).places.map(({ port }) => port)).toEqual([7000, 7001, 7002]);
+  expect(match("--port", "7100")).toContain("with --port 7000, not 7100");
+  expect(match("--witness")).toContain("omit --witness");
+  node("7001", "e".repeat(32));
+  expect(match()).toContain("may hold data");
 });
 
 test.each(["atoll-up.json", "7000", "6379", "dump.rdb", "appendonlydir", "nodes.conf"])(

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { searchSite } from "../../../src/keeper/founding.ts";
+import { Founding, searchSite } from "../../../src/keeper/founding.ts";
 import { boxesMax, membersMax } from "../../../src/keeper/limits.ts";
 import type { BoxReport } from "../../../src/keeper/report.ts";
 import { answer, emptyReport, member, siteOf, usual } from "./sites.ts";
@@ -32,7 +32,10 @@ test.each([
 });
 
 test.each(["", "xyz"])("a box with the ID %p founds nothing", (id) => {
-  expect(search({ b: { id } })).toEqual({ kind: "wait", text: "3 of 3 boxes; b has an invalid ID" });
+  expect(search({ b: { id } })).toEqual({
+    kind: "wait",
+    text: "3 of 3 boxes; b has an invalid ID",
+  });
 });
 
 test("the majority is not enough", () => {
@@ -65,6 +68,21 @@ test("the founders need the same options, and must make a site", () => {
 test("one box with a site prevents a second founding", () => {
   const site = siteOf(usual);
   expect(search({ c: { site } })).toEqual({ kind: "found", site, isNew: false });
+});
+
+test("a box with a damaged record founds nothing, joins only its site, and keeps its nodes", () => {
+  const site = siteOf(usual);
+  const founding = new Founding(5000, { siteId: site.id, nodeCount: 5 });
+  const round = (b, c) => {
+    const sites = { a: undefined, b, c };
+    const reports = [..."abc"].map((id) => emptyReport(id, { proposal: "d", site: sites[id] }));
+    const answers = reports.map((report) => answer(report, `${report.id}:7000`));
+    return founding.round(reports[0], answers, 0);
+  };
+  const other = siteOf(usual, { id: "e" });
+  expect([round(), founding.proposal, round(other)]).toEqual([undefined, undefined, undefined]);
+  expect(founding.text).toContain("no other box of its site answers");
+  expect(round(other, site)).toMatchObject({ record: { site: { id: site.id }, nodeCount: 5 } });
 });
 
 test("a box joins what all copies know", () => {

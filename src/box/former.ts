@@ -1,0 +1,32 @@
+/** What the directories of a box's nodes tell about the box, for one whose `atoll-box.json` is damaged. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../base/attempt.ts";
+import { splitArguments } from "../config/quoting.ts";
+import type { FormerBox } from "../keeper/report.ts";
+import { readConfig } from "../supervisor/config-file.ts";
+import { NODES_MAX } from "../supervisor/directory.ts";
+
+export interface NodeTraces extends FormerBox {
+  readonly port: number;
+  readonly isWitness: boolean;
+}
+
+/** Returns undefined unless the nodes name exactly one site. */
+export function readTraces(directory: string): NodeTraces | undefined {
+  const names = attempt(() => readdirSync(directory)) ?? [];
+  const ports = names.filter((name) => /^\d+$/.test(name)).map(Number);
+  const settings = ports.flatMap((port) => {
+    const place = { host: "", port, directory: join(directory, String(port)) };
+    return attempt(() => readConfig(place))?.map((line) => splitArguments(line) ?? []) ?? [];
+  });
+  const valuesOf = (directive: string): string[] =>
+    settings.flatMap(([name, value = ""]) => (name === directive ? value : []));
+  // A redis.conf may end in the middle of that line.
+  const sites = new Set(valuesOf("cluster-bus-site").filter((id) => /^[0-9a-f]{32}$/.test(id)));
+  const [siteId] = sites;
+  const port = Math.min(...ports);
+  const nodeCount = Math.max(...ports) - port + 1;
+  if (siteId === undefined || sites.size > 1 || nodeCount > NODES_MAX) return undefined;
+  return { siteId, port, nodeCount, isWitness: valuesOf("cluster-witness").includes("yes") };
+}
