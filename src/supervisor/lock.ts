@@ -1,6 +1,15 @@
 /** A lock that lets only one `atoll up`, box or `atoll down` at a time use a directory. */
 
-import { closeSync, constants, ftruncateSync, mkdirSync, openSync, readFileSync, realpathSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  realpathSync,
+  writeSync,
+} from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import { lockFile } from "../io/files/file-lock.ts";

@@ -47,7 +47,10 @@ export function listensOn(pid: number, port: number, address?: string): boolean 
   const own = new Set(descriptorTargets(pid).values());
   const table = readProc(`${pid}/net/tcp`) + readProc(`${pid}/net/tcp6`);
   return [...table.matchAll(/ (\w+):(\w{4}) 0+:0000 0A(?: +\S+){5} +(\d+)/g)].some(
-    ([, local, hex = "", inode]) => (address ?? local) === local && Number.parseInt(hex, 16) === port && own.has(`socket:[${inode}]`),
+    ([, local, hex = "", inode]) =>
+      (address ?? local) === local &&
+      Number.parseInt(hex, 16) === port &&
+      own.has(`socket:[${inode}]`),
   );
 }
 

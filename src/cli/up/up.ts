@@ -34,10 +34,7 @@ import { UpRun } from "./run.ts";
  * Returns the exit code: 0 after the user has stopped the cluster, 1 after an error, 130 when stopped before the
  * cluster was running.
  */
-export async function up(
-  argv: readonly string[],
-  given?: UpModules,
-): Promise<number> {
+export async function up(argv: readonly string[], given?: UpModules): Promise<number> {
   const parsed = parseUpArguments(argv);
   const modules = given ?? processModules("options" in parsed && parsed.options.detach);
   if (parsed.kind === "help") {

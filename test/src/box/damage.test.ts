@@ -16,6 +16,8 @@ import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
 const INCREMENT = "appendonlydir/appendonly.aof.1.incr.aof";
 const MANIFEST = "appendonlydir/appendonly.aof.manifest";
 const newFolder = folders();
+const secretFile = join(newFolder(), "site.key");
+writeFileSync(secretFile, Bun.spawnSync([...atollCommand(), "secret"]).stdout, { mode: 0o600 });
 const started = [];
 afterEach(() => Promise.all(started.splice(0).map(end)));
 
@@ -45,9 +47,9 @@ async function ask(place, ...commands) {
 }
 
 /** Returns a stopped node. */
-async function nodeWith(keyCount, directory = newFolder(), settings = "appendonly yes") {
+async function nodeWith(keyCount, directory = newFolder(), settings = 'appendonly yes\nsave ""') {
   const place = { host: "127.0.0.1", port: freePort(), directory };
-  const site = `cluster-bus-site ${"f".repeat(32)}`;
+  const site = `cluster-bus-site ${"f".repeat(32)}\ncluster-bus-secret-file ${secretFile}`;
   const lines = [`port ${place.port}`, "cluster-enabled yes", site, settings];
   writeFileSync(join(directory, "redis.conf"), `${lines.join("\n")}\n`);
   await ask(place, "PING", ...Array.from({ length: keyCount }, (_, at) => `SET key${at} value`));
