@@ -1,6 +1,7 @@
 /** `atoll sentinel check`: says whether a failover would succeed now, and if not, why. */
 
 import type { Address } from "../../base/address.ts";
+import { addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { PORT_MAX } from "../../base/ip.ts";
 import { TlsOptions, tlsOptionNames, tlsUsage } from "../../remote/tls-options.ts";
@@ -11,7 +12,7 @@ import { errorText, isBad, readOptions, reportError } from "../shared/own-option
 import { Access, type AccessOptions } from "./access.ts";
 import { askNames, askSentinels } from "./ask-sentinels.ts";
 import { askServers } from "./ask-servers.ts";
-import { isMissing, label, listed } from "./facts.ts";
+import { isMissing, listed } from "./facts.ts";
 import { describeVerdict, judge, oneLine, type Verdict } from "./verdict.ts";
 
 const TOOL = "sentinel check";
@@ -59,13 +60,13 @@ export async function checkSentinel(words: readonly string[]): Promise<number> {
   const access = new Access(options);
   const first = await access.locate(options.address);
   const cannotAsk = (reason: string): number =>
-    fail(oneLine(`cannot ask ${label(first)}: ${reason}`));
+    fail(oneLine(`cannot ask ${addressText(first)}: ${reason}`));
   const names = await askNames(access, first);
   if (isMissing(names)) return cannotAsk(names.shortText ?? names.text);
   const { name: wanted } = options;
   if (names.length === 0 || (wanted !== undefined && !names.includes(wanted))) {
     const known = names.length === 0 ? "no primary" : `${listed(names)}, but not ${wanted}`;
-    reportError(TOOL, oneLine(`${label(first)} monitors ${known}`));
+    reportError(TOOL, oneLine(`${addressText(first)} monitors ${known}`));
     return exitCodes.no;
   }
   const answers: Verdict["answer"][] = [];
@@ -95,8 +96,8 @@ function parseArguments(words: readonly string[]): CheckOptions | number {
     writeText(1, HELP);
     return 0;
   }
-  const [addressText = "", name, extra] = positionals;
-  const address = parseAddress(addressText);
+  const [typed = "", name, extra] = positionals;
+  const address = parseAddress(typed);
   if (address === undefined || address.port > PORT_MAX)
     return fail(`needs a sentinel's HOST:PORT, such as 127.0.0.1:26379; see atoll ${TOOL} --help`);
   if (extra !== undefined) return fail(`unexpected argument "${extra}"; see atoll ${TOOL} --help`);

@@ -1,7 +1,6 @@
 /** What `atoll sentinel check` has learned about one primary, and what it concludes. Texts come from servers. */
 
-import type { Address } from "../../base/address.ts";
-import { addressText } from "../../base/address.ts";
+import { type Address, addressText } from "../../base/address.ts";
 import type { ServerInfo } from "../../sentinel/watch/server-info.ts";
 
 /** Why something could not be asked. */
@@ -116,10 +115,6 @@ export function finding(level: Finding["level"], text: string, advice = ""): Fin
   return { level, text, advice };
 }
 
-export function label({ host, port }: Address): string {
-  return addressText(host, port);
-}
-
 /** Returns "a", "a and b" or "a, b and c". */
 export function listed(words: readonly string[], last: "and" | "or" = "and"): string {
   const unique = [...new Set(words)];
@@ -127,7 +122,7 @@ export function listed(words: readonly string[], last: "and" | "or" = "and"): st
 }
 
 export function labels(members: readonly { readonly place: Place }[]): string {
-  return listed(members.map(({ place }) => label(place)));
+  return listed(members.map(({ place }) => addressText(place)));
 }
 
 /** Returns "Sentinel a has" or "Sentinels a and b have". */

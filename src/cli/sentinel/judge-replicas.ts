@@ -1,11 +1,11 @@
 /** Decides which replica the sentinels would promote, by the rules that those of Redis, Valkey and Atoll share. */
+import { addressText } from "../../base/address.ts";
 import {
   at,
   distinct,
   type Facts,
   type Finding,
   finding,
-  label,
   type Place,
   type Seen,
   type SentinelFacts,
@@ -87,7 +87,11 @@ export function chooseReplica(facts: Facts, leaders: readonly SentinelFacts[]): 
   const findings = [
     ...(best === undefined ? [lackOfReplicas(facts, unfit.length)] : []),
     ...unfit.map(({ place, flaw }) =>
-      finding("warning", `Replica ${label(place)} cannot be promoted: ${flaw![0]}.`, flaw![1]),
+      finding(
+        "warning",
+        `Replica ${addressText(place)} cannot be promoted: ${flaw![0]}.`,
+        flaw![1],
+      ),
     ),
     ...fit.flatMap((replica) => judgeData(facts, replica, replica === best, leaders[0]!.primary)),
   ];
@@ -109,7 +113,7 @@ function lackOfReplicas(facts: Facts, knownCount: number): Finding {
 
 /** The sentinels ignore all of this when they choose. */
 function judgeData({ servers }: Facts, replica: Seen, isChosen: boolean, primary: Seen): Finding[] {
-  const that = `Replica ${label(replica.place)}`;
+  const that = `Replica ${addressText(replica.place)}`;
   const wait = "Wait until it has synchronized. If it does not, its log says why.";
   const loss = (text: string, advice: string): Finding[] =>
     isChosen
@@ -125,7 +129,10 @@ function judgeData({ servers }: Facts, replica: Seen, isChosen: boolean, primary
     own.replicationId !== wanted.replicationId
   ) {
     const advice = `Run there: REPLICAOF ${primary.place.host} ${primary.place.port}`;
-    return loss(`${that} has the data of ${label(own.primary)}, not that of the primary.`, advice);
+    return loss(
+      `${that} has the data of ${addressText(own.primary)}, not that of the primary.`,
+      advice,
+    );
   }
   if (replica.isLinkUp || primary.contact === "silent") return [];
   const text = `${that} has had no link for ${seconds(replica.linkDownMs)}, and lacks the writes since then.`;

@@ -1,5 +1,6 @@
 /** Decides which sentinels could win an election, and finds what is wrong between them. */
 
+import { addressText } from "../../base/address.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { sentinelVotesNeeded } from "../../base/votes.ts";
 import {
@@ -9,7 +10,6 @@ import {
   type Finding,
   finding,
   isSame,
-  label,
   labels,
   type Seen,
   type SentinelFacts,
@@ -92,7 +92,7 @@ function judgeAgreement({ name, sentinels }: Facts): Finding[] {
   if (camps.size > 1) {
     const views = [...camps.values()].map((camp) => {
       const { primary, epoch } = camp[0]!;
-      return `${sentinelsThat(camp, "names", "name")} ${label(primary.place)} (epoch ${epoch}).`;
+      return `${sentinelsThat(camp, "names", "name")} ${addressText(primary.place)} (epoch ${epoch}).`;
     });
     findings.push(
       finding(
@@ -105,7 +105,7 @@ function judgeAgreement({ name, sentinels }: Facts): Finding[] {
   const settings = { quorum: "quorum", downAfterMs: "down-after-milliseconds" } as const;
   for (const key of ["quorum", "downAfterMs"] as const) {
     if (sentinels.every((each) => each[key] === sentinels[0]![key])) continue;
-    const values = sentinels.map((each) => `${each[key]} at ${label(each.place)}`).join(", ");
+    const values = sentinels.map((each) => `${each[key]} at ${addressText(each.place)}`).join(", ");
     findings.push(
       finding(
         "warning",
@@ -152,7 +152,7 @@ function judgePeers({ name, sentinels, unaskedSentinels }: Facts): Finding[] {
   const forget = `run SENTINEL RESET ${name} on each other sentinel, 30 s apart.`;
   const add = (...parts: Parameters<typeof finding>): void => void findings.push(finding(...parts));
   for (const { place } of distinct([...sentinels, ...unaskedSentinels])) {
-    const that = label(place);
+    const that = addressText(place);
     const unasked = at(unaskedSentinels, place);
     const seeing = (contact: Seen["contact"] | undefined): SentinelFacts[] =>
       sentinels.filter(

@@ -1,4 +1,5 @@
 /** Finds what keeps a server from being watched, from being promoted, or from following a new primary. */
+import { addressText } from "../../base/address.ts";
 import {
   at,
   distinct,
@@ -7,7 +8,6 @@ import {
   finding,
   isMissing,
   isSame,
-  label,
   labels,
   listed,
   type Place,
@@ -45,17 +45,17 @@ function judgePrimary({ name, sentinels, servers }: Facts): Finding[] {
   return distinct(sentinels.map(({ primary }) => primary)).flatMap(({ place }) => {
     const info = at(servers, place)?.info;
     if (info?.role !== "slave") return [];
-    const source = info.primary === undefined ? "" : ` of ${label(info.primary)}`;
+    const source = info.primary === undefined ? "" : ` of ${addressText(info.primary)}`;
     return finding(
       "problem",
-      `${label(place)} is monitored as the primary, but is a replica${source}.`,
+      `${addressText(place)} is monitored as the primary, but is a replica${source}.`,
       `Every sentinel needs the address of the one primary in 'sentinel monitor ${name}', not that of the server beside it.`,
     );
   });
 }
 
 function judgeContact({ name, sentinels, unaskedServers }: Facts, place: Place): Finding[] {
-  const that = label(place);
+  const that = addressText(place);
   const seeing = (contact: Seen["contact"]) =>
     sentinels.filter(
       ({ primary, replicas }) => at([primary, ...replicas], place)?.contact === contact,
@@ -95,7 +95,7 @@ function judgeContact({ name, sentinels, unaskedServers }: Facts, place: Place):
 }
 
 function judgeOutage(name: string, watching: readonly SentinelFacts[]): Finding {
-  const that = `The primary ${label(watching[0]!.primary.place)}`;
+  const that = `The primary ${addressText(watching[0]!.primary.place)}`;
   const downMs = Math.min(...watching.map(({ primary }) => primary.downMs));
   if (downMs <= OVERDUE_MS) return finding("warning", `${that} is down.`);
   return finding(
@@ -108,7 +108,7 @@ function judgeOutage(name: string, watching: readonly SentinelFacts[]): Finding 
 /** Redis and Valkey send all commands of a promotion in one transaction, which fails if one is refused. */
 function judgeCommands(facts: Facts, server: ServerFacts, isCandidate: boolean): Finding[] {
   const { place, absent, forbidden } = server;
-  const that = label(place);
+  const that = addressText(place);
   const usesTransactions = facts.sentinels.some(({ isAtoll }) => !isAtoll);
   const report = (commands: readonly string[], how: string, advice: string): Finding[] => {
     const needed = commands.filter((each) => usesTransactions || !/^(?:MULTI|EXEC)$/.test(each));
@@ -139,7 +139,7 @@ function judgeCommands(facts: Facts, server: ServerFacts, isCandidate: boolean):
 /** Every server may become the replica of any other, the primary when it returns. */
 function judgeLogin({ servers }: Facts, server: ServerFacts): Finding[] {
   const { settings, info } = server;
-  const that = label(server.place);
+  const that = addressText(server.place);
   const question = `Whether ${that} can log in to`;
   if (isMissing(settings))
     return [finding("unchecked", `${question} a new primary (masterauth): ${settings.text}.`)];
@@ -149,7 +149,7 @@ function judgeLogin({ servers }: Facts, server: ServerFacts): Finding[] {
     const user = other.users.get(settings.user || "default")!;
     if (!isMissing(user)) return loginFailure(settings, user);
     findings.push(
-      finding("unchecked", `Which replicas ${label(other.place)} accepts: ${user.text}.`),
+      finding("unchecked", `Which replicas ${addressText(other.place)} accepts: ${user.text}.`),
     );
     return undefined;
   });
@@ -192,7 +192,7 @@ function judgeFile({ place, hasFile, hasFailedRewrite }: ServerFacts): Finding[]
   return [
     finding(
       "warning",
-      `Server ${label(place)} ${cause}. After a failover, a restart would give it its old role.`,
+      `Server ${addressText(place)} ${cause}. After a failover, a restart would give it its old role.`,
       "Start it with a file that it may write, in a directory that it may write.",
     ),
   ];
@@ -207,7 +207,7 @@ function judgeWrites({ sentinels }: Facts, { place, settings }: ServerFacts): Fi
   return [
     finding(
       "warning",
-      `As the primary, ${label(place)} would refuse writes: min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
+      `As the primary, ${addressText(place)} would refuse writes: min-replicas-to-write is ${settings.replicasToWrite}, and the number of replicas left would be ${left}.`,
       "Add a replica, or lower the setting.",
     ),
   ];

@@ -1,7 +1,8 @@
 /** The answer of `atoll sentinel check`, as a pure function of the facts, and its text. */
+import { addressText } from "../../base/address.ts";
 import { fromByteText, toByteText } from "../../base/bytes.ts";
 import { logText } from "../../base/printable.ts";
-import { distinct, type Facts, type Finding, label, listed, type Place } from "./facts.ts";
+import { distinct, type Facts, type Finding, listed, type Place } from "./facts.ts";
 import { chooseReplica } from "./judge-replicas.ts";
 import { electable, judgeSentinels } from "./judge-sentinels.ts";
 import { judgeServers } from "./judge-servers.ts";
@@ -42,7 +43,7 @@ export function describeVerdict(facts: Facts, { answer, candidates, findings }: 
   const { name, sentinels, unaskedSentinels } = facts;
   const { primary, quorum } = sentinels[0]!;
   const replicaCount = distinct(sentinels.flatMap(({ replicas }) => replicas)).length;
-  const [best, ...others] = candidates.map(label);
+  const [best, ...others] = candidates.map((place) => addressText(place));
   const rivals =
     others.length === 0 ? "" : `, unless ${listed(others, "or")} has more of the data by then`;
   const choice = `It would promote ${best}${rivals}.`;
@@ -58,7 +59,7 @@ export function describeVerdict(facts: Facts, { answer, candidates, findings }: 
     ],
   };
   const lines = [
-    `${name}: primary ${label(primary.place)}, ${counted(replicaCount, "replica")}, ` +
+    `${name}: primary ${addressText(primary.place)}, ${counted(replicaCount, "replica")}, ` +
       `${counted(sentinels.length + unaskedSentinels.length, "sentinel")}, quorum ${quorum}`,
     ...answers[answer],
     // Findings in a row share their advice.

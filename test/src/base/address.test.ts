@@ -16,6 +16,7 @@ test.each([
   ["", ":7000"],
 ])("the host '%s' is written as %s, and read back", (host, text) => {
   expect(addressText(host, 7000)).toBe(text);
+  expect(addressText({ host, port: 7000 })).toBe(text);
   expect(splitAddress(text)).toEqual({ host, port: 7000 });
 });
 
