@@ -17,7 +17,7 @@ import { reportError } from "../shared/own-options.ts";
 import { readCommand } from "./command.ts";
 import { findLayout, type Layout, placesOf } from "./layout.ts";
 import { storedPassword } from "./sentinel/files.ts";
-import { describeNode, StatusProbe } from "./status.ts";
+import { describeNode, passwordProblem, StatusProbe } from "./status.ts";
 import { summarize } from "./summary.ts";
 
 const PROBE_TIMEOUT_MS = 2_000;
@@ -76,7 +76,8 @@ export async function status(argv: readonly string[]): Promise<number> {
     found.layout,
     nodes.map(({ reading }) => reading),
   );
-  print(`${health} | ${load}\n`);
+  const problem = nodes.map(({ failure }) => passwordProblem(failure)).find(Boolean);
+  print(problem ? `state unknown: a node ${problem}\n` : `${health} | ${load}\n`);
   if (nodes.some(({ running }) => running === undefined)) {
     const options = found.layout.sentinel ? ["--sentinel"] : [];
     print(`${suggest("up", found.directory, ...options)} starts the nodes that are down.\n`);

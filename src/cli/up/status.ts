@@ -123,7 +123,7 @@ export function describeNode(
 ): string {
   if (node === undefined)
     return pid === undefined
-      ? "down"
+      ? (passwordProblem(failure) ?? "down")
       : `process ${pid} ${suspension(pid) ?? describeFailure(failure)}`;
   const lag = node.isLinked ? "" : " (not in sync)";
   const process = pid === undefined ? "" : ` | process ${pid}`;
@@ -142,6 +142,12 @@ const REFUSAL_TEXTS: Readonly<Record<Refusal, string>> = {
   "has-no-password": "has no password; unset REDISCLI_AUTH",
   loading: "is loading its data",
 };
+
+/** A node that refuses the login runs, but does not tell its state. */
+export function passwordProblem(failure: CallFailure | undefined): string | undefined {
+  const refusal = failure?.refusal;
+  return refusal === undefined || refusal === "loading" ? undefined : REFUSAL_TEXTS[refusal];
+}
 
 function describeFailure(failure: CallFailure | undefined): string {
   if (failure === undefined) return "does not reply";

@@ -97,3 +97,20 @@ testWithContainer("from a container, it says that atoll up runs elsewhere", asyn
   expect([code, errors]).toEqual([1, expect.stringContaining("runs in another container")]);
   await outputOf(command("status"));
 });
+
+test("status names a wrong or missing password, and does not call the cluster down", async () => {
+  const withPassword = (password, words) => ["env", `REDISCLI_AUTH=${password}`, ...words];
+  await outputOf(withPassword("right", up("--detach", "--", "--requirepass", "right")));
+  try {
+    for (const [words, problem] of [
+      [withPassword("wrong", command("status")), "refuses the password of REDISCLI_AUTH"],
+      [command("status"), "needs a password; set REDISCLI_AUTH"],
+    ]) {
+      const { code, output } = await runProgram(words);
+      expect(output).toEndWith(`\nstate unknown: a node ${problem}\n`);
+      expect(code).toBe(1);
+    }
+  } finally {
+    await outputOf(withPassword("right", command("down")));
+  }
+});

@@ -9,6 +9,7 @@ import {
   StatusProbe,
   sumStatus,
 } from "../../../../src/cli/up/status.ts";
+import { CallFailure } from "../../../../src/remote/call-failure.ts";
 import { StatusLine } from "../../../../src/terminal/status-line.ts";
 
 const info = [
@@ -109,4 +110,10 @@ test.each([
   expect(describeNode(await probe.read(), process.pid, probe.failure)).toBe(
     `process ${process.pid} ${expected.replace("NODE", `127.0.0.1:${port}`)}`,
   );
+});
+
+test("a node that refuses the password is not down, even if its process cannot be found", () => {
+  const failure = new CallFailure("refused", "", "WRONGPASS invalid username-password pair");
+  expect(describeNode(undefined, undefined, failure)).toBe("refuses the password of REDISCLI_AUTH");
+  expect(describeNode(undefined, undefined, new CallFailure("unreachable", ""))).toBe("down");
 });
