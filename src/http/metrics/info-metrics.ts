@@ -4,7 +4,7 @@ import { linesOf } from "../../node/info/fields.ts";
 import { sections } from "../../node/info/sections.ts";
 import type { Node } from "../../node/node.ts";
 import { infoPairs, infoParts } from "../../resp/info-fields.ts";
-import { keeperStates } from "../../resp/keeper-info.ts";
+import { healthLevels, keeperStates } from "../../resp/keeper-info.ts";
 import { counterNames, gaugeNames } from "./exporter-names.ts";
 import { type Exposition, labelsOf, type MetricType } from "./exposition.ts";
 
@@ -44,7 +44,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
       addPlain(output, field, text);
       continue;
     }
-    if (/^cluster_(?:keeper|bus)_/.test(field)) continue;
+    if (/^cluster_(?:keeper|site|bus)_/.test(field)) continue;
     const counter = counterNames[field];
     const name =
       counter ??
@@ -67,6 +67,7 @@ export function addInfoMetrics(output: Exposition, lines: readonly string[]): vo
   )(numberOf(fields.get("latest_fork_usec")) / 1e6);
   addReplicas(output, fields);
   if (fields.has("cluster_keeper_state")) addKeeper(output, fields);
+  if (fields.has("cluster_site_health")) addSite(output, fields);
   if (fields.has("cluster_bus_secrets")) addClosedBus(output, fields);
   if (fields.has("master_host")) addPrimary(output, fields);
 }
@@ -89,6 +90,12 @@ function addKeeper(output: Exposition, fields: Fields): void {
     "atoll_keeper_paused",
     "1 if this node has cluster-keeper-paused yes.",
   )(numberOf(fields.get("cluster_keeper_paused")));
+}
+
+function addSite(output: Exposition, fields: Fields): void {
+  const add = output.gauge("atoll_site_health", "1 for the verdict on the site, 0 for the others.");
+  for (const level of healthLevels)
+    add(Number(level === fields.get("cluster_site_health")), labelsOf({ level }));
 }
 
 function addClosedBus(output: Exposition, fields: Fields): void {

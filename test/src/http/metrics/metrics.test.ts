@@ -63,6 +63,7 @@ test("the node of a box has the keeper's state as a label, and the figures of it
       'atoll_keeper_state{state="waiting"}': 1,
       'atoll_keeper_state{state="paused"}': 0,
       'atoll_keeper_state{state="healthy"}': 0,
+      'atoll_keeper_state{state="idle"}': 0,
       'atoll_keeper_state{state="absent"}': 0,
     });
   } finally {
