@@ -54,9 +54,15 @@ export function slotChanges(fleet: Fleet, leaving?: FleetNode): SlotChange[] {
 export function failoverModeFor(fleet: Fleet, replica: FleetNode): FailoverMode {
   const primary = nodeAt(fleet, replica.primary);
   if (primary !== undefined && !isLost(primary)) return "safe";
-  const voters = votersOf(fleet);
-  const hasMajority = voters.filter((node) => !isLost(node)).length >= majorityOf(voters.length);
-  return hasMajority || fleet.kind !== "cluster" ? "force" : "takeover";
+  return fleet.kind !== "cluster" || canWinElection(fleet, replica) ? "force" : "takeover";
+}
+
+function canWinElection(fleet: Fleet, { facts }: FleetNode): boolean {
+  const voters = facts?.boxVotes
+    ? fleet.nodes.filter((node) => node.facts?.boxVotes?.hasOne)
+    : votersOf(fleet);
+  const needed = majorityOf(facts?.boxVotes?.count ?? voters.length);
+  return voters.filter((node) => !isLost(node)).length >= needed;
 }
 
 /** A node that refuses the user's login is alive. */

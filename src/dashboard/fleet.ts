@@ -79,6 +79,8 @@ export interface NodeFacts {
   };
   /** Only for a node of a box. */
   readonly keeper?: KeeperInfo;
+  /** Only where the boxes vote: whether this node has the vote of its box, and how many votes there are. */
+  readonly boxVotes?: { readonly hasOne: boolean; readonly count: number };
 }
 
 /** A primary that the sentinel monitors. */

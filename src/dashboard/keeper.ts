@@ -1,5 +1,5 @@
 /** What the nodes say of the keeper, in a cluster that `atoll up --join` runs. */
-import { type KeeperState, takesSteps } from "../resp/keeper-info.ts";
+import { type Health, type KeeperState, takesSteps } from "../resp/keeper-info.ts";
 import type { Fleet, FleetNode } from "./fleet.ts";
 
 export interface Keeping {
@@ -8,6 +8,8 @@ export interface Keeping {
   readonly next: string;
   /** True if it undoes changes that are made by hand. */
   readonly isActive: boolean;
+  /** The verdict on the site. Boxes of release 0.1.0 have none. */
+  readonly health: Health | undefined;
   /** The nodes that belong to a box. */
   readonly nodes: readonly FleetNode[];
 }
@@ -17,9 +19,10 @@ export function keepingOf(fleet: Fleet): Keeping | undefined {
   const nodes = fleet.nodes.filter(({ facts }) => facts?.keeper);
   if (fleet.kind !== "cluster" || nodes.length === 0) return undefined;
   const told = nodes.filter((node) => !isUnkept(node));
-  const { state, next } = (told.find(({ isSelf }) => isSelf) ?? told[0] ?? nodes[0]!).facts!
-    .keeper!;
-  return { state, next, isActive: takesSteps(state), nodes };
+  const own = nodes.find(({ isSelf }) => isSelf);
+  const source = own && !isUnkept(own) ? own : (told[0] ?? own ?? nodes[0]!);
+  const { state, next, health = own?.facts?.keeper?.health } = source.facts!.keeper!;
+  return { state, next, isActive: takesSteps(state), health, nodes };
 }
 
 export function isUnkept({ facts }: FleetNode): boolean {

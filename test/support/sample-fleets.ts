@@ -1,6 +1,6 @@
 /** Fleets for the dashboard's tests, without servers. The node with the number 2 has the port 7002. */
 import type { Fleet, FleetNode, NodeFacts } from "../../src/dashboard/fleet.ts";
-import type { KeeperState } from "../../src/resp/keeper-info.ts";
+import type { Health, KeeperState } from "../../src/resp/keeper-info.ts";
 
 const mebibyte = 1024 * 1024;
 
@@ -94,4 +94,26 @@ export function keeperSays(state: KeeperState, next = "", isPausedHere = false):
 /** The same site, with a keeper that has told all nodes the same. */
 export function kept(fleet: Fleet, ...news: Parameters<typeof keeperSays>): Fleet {
   return changed(fleet, { ...fleet.nodes.map(() => keeperSays(...news)) });
+}
+
+/** A site whose boxes have told all nodes this verdict. Each machine is a box, and votes through its first node. */
+export function judged(
+  fleet: Fleet,
+  level: Health["level"],
+  reason = "",
+  state?: KeeperState,
+): Fleet {
+  const keeper = {
+    state: state ?? (level === "healthy" ? "healthy" : "idle"),
+    next: "nothing to do",
+    isPausedHere: false,
+    health: { level, reason },
+    doBoxesVote: true,
+  };
+  const hosts = fleet.nodes.map(({ host }) => host);
+  const changes = hosts.map((host, index) => {
+    const boxVotes = { hasOne: hosts.indexOf(host) === index, count: new Set(hosts).size };
+    return { facts: { keeper, boxVotes } };
+  });
+  return changed(fleet, { ...changes });
 }

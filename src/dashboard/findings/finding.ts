@@ -12,6 +12,8 @@ export interface Finding {
   readonly text: string;
   /** What to do. Commands stand between backticks. */
   readonly advice: string;
+  /** Only for the verdict on a site, in place of advice. It comes from other machines, and has no markup. */
+  readonly reason?: string;
   /** Addresses. */
   readonly nodes: readonly string[];
 }

@@ -41,7 +41,7 @@ export function idleKeeper(fleet: Fleet): Finding[] {
   return findings;
 }
 
-const returnOrLeave =
+export const returnOrLeave =
   "Start the box again, or check the network. If it is gone for good, run `atoll leave --box NAME` on another box.";
 const founding = "The keeper assigns the slots. `atoll status` on a box shows what it waits for.";
 

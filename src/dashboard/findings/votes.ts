@@ -20,7 +20,7 @@ import {
   stakeOf,
 } from "./finding.ts";
 
-/** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. */
+/** Returns the voters of a cluster: the primaries, then the replicas, then the witnesses. Not for a site whose boxes vote. */
 export function votersOf(fleet: Fleet): FleetNode[] {
   const owners = new Set(ownersOf(fleet).map(({ address }) => address));
   const hasWitness = fleet.nodes.some(({ isWitness }) => isWitness);

@@ -7,7 +7,13 @@ import {
 } from "../../../src/dashboard/action-plans.ts";
 import type { Fleet } from "../../../src/dashboard/fleet.ts";
 import type { Action, FailoverMode } from "../../../src/dashboard/protocol.ts";
-import { changed, failedNode, type NodeChange, sampleFleet } from "../../support/sample-fleets.ts";
+import {
+  changed,
+  failedNode,
+  judged,
+  type NodeChange,
+  sampleFleet,
+} from "../../support/sample-fleets.ts";
 
 const six = sampleFleet();
 const at = (index: number) => six.nodes[index]!.address;
@@ -101,6 +107,16 @@ test("a takeover is proposed only where an election cannot be won", () => {
   expect(modeIn(single, 1)).toBe("takeover");
   expect(modeIn(changed(single, { 2: witness }), 1)).toBe("force");
   expect(modeIn(changed(sampleFleet({ kind: "servers" }), { 0: failedNode }), 1)).toBe("force");
+});
+
+test("where the boxes vote, a majority of the boxes elects, whichever have the primaries", () => {
+  const modeWithout = (machines, ...lost) => {
+    const site = judged(sampleFleet({ machines }), "down");
+    const fleet = changed(site, Object.fromEntries(lost.map((index) => [index, failedNode])));
+    return failoverModeFor(fleet, fleet.nodes[3]);
+  };
+  expect(modeWithout([1, 1, 3, 2, 3, 2], 0, 1)).toBe("force");
+  expect(modeWithout([1, 2, 2, 2, 3, 1], 0, 4, 5)).toBe("takeover");
 });
 
 test("a typed address is a host and a port, and never an option", () => {

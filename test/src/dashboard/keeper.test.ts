@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { keepingOf } from "../../../src/dashboard/keeper.ts";
-import { changed, keeperSays, kept, sampleFleet } from "../../support/sample-fleets.ts";
+import { changed, judged, keeperSays, kept, sampleFleet } from "../../support/sample-fleets.ts";
 
 test("the outlook is that of the own box, or else of one whose process runs", () => {
   const fleet = kept(sampleFleet(), "healthy");
@@ -15,4 +15,22 @@ test("the outlook is that of the own box, or else of one whose process runs", ()
   });
   expect(keepingOf(kept(fleet, "absent"))).toMatchObject({ state: "absent", isActive: false });
   expect(keepingOf(sampleFleet())).toBeUndefined();
+});
+
+test("the verdict comes from the same box, or from the own node if that box has none", () => {
+  const says = (state, level) => ({
+    facts: judged(sampleFleet(), level, "", state).nodes[0].facts,
+  });
+  const levelOf = (fleet, own) =>
+    keepingOf(changed(fleet, { 0: { isSelf: false }, 2: { isSelf: true, ...own } })).health?.level;
+  const down = judged(sampleFleet(), "down");
+  expect(levelOf(down, says("idle", "at-risk"))).toBe("at-risk");
+  expect(levelOf(down, says("absent", "at-risk"))).toBe("down");
+  const old = kept(sampleFleet(), "healthy");
+  expect(levelOf(old, says("absent", "at-risk"))).toBe("at-risk");
+  expect(levelOf(old, {})).toBeUndefined();
+});
+
+test("an idle keeper still undoes changes that are made by hand", () => {
+  expect(keepingOf(kept(sampleFleet(), "idle")).isActive).toBe(true);
 });

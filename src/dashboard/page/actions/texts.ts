@@ -179,7 +179,8 @@ function ofRemoval(fleet: Fleet, node: FleetNode): Forecast {
   const count =
     slotOwnersOf(fleet).length - (move?.changes?.filter((it) => it.after === 0).length ?? 0);
   const gained = move?.changes?.filter(({ before }) => before === 0).length ?? 0;
-  if (move && count + gained === 2 && !fleet.nodes.some(({ isWitness }) => isWitness))
+  const doOthersVote = fleet.nodes.some(({ isWitness, facts }) => isWitness || facts?.boxVotes);
+  if (move && count + gained === 2 && !doOthersVote)
     warnings.push(
       "Two primaries are left. They do not fail over by themselves: one is no majority.",
     );

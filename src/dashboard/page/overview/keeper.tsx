@@ -22,6 +22,7 @@ export const keeperLooks: Readonly<Record<KeeperState, readonly [Tone, string]>>
   waiting: ["warning", "Waiting"],
   paused: ["warning", "Paused"],
   healthy: ["good", "Idle"],
+  idle: ["neutral", "Idle"],
   absent: ["warning", "Absent"],
 };
 
@@ -29,7 +30,7 @@ export function Keeper({ keeping }: { keeping: Keeping }): JSX.Element {
   const { state, next } = keeping;
   const [tone, word] = keeperLooks[state];
   return (
-    <section class="card overview-keeper" aria-label="Keeper">
+    <section class="overview-keeper" aria-label="Keeper">
       <h2>Keeper</h2>
       <Badge tone={tone}>{word}</Badge>
       <p>{state === "absent" ? "No box process reports to its nodes" : next}</p>

@@ -3,13 +3,11 @@ import type { JSX } from "preact";
 import { machinesOf } from "../../findings/finding.ts";
 import type { Fleet } from "../../fleet.ts";
 import { findingsOf } from "../../health.ts";
-import { keepingOf } from "../../keeper.ts";
 import { FleetActions } from "../actions/buttons.tsx";
 import { useSurroundings } from "../data/hooks.ts";
 import { hrefOf } from "../data/route.ts";
 import { MayNot, ViewTitle } from "../parts/parts.tsx";
 import { Events } from "./events.tsx";
-import { Keeper } from "./keeper.tsx";
 import { Machines } from "./machines.tsx";
 import { Groups, Nodes, nodesAtAGlanceMax } from "./nodes.tsx";
 import { Totals } from "./totals.tsx";
@@ -20,7 +18,6 @@ export function OverviewView(): JSX.Element {
   const { fleet } = useSurroundings();
   if (fleet.missingRight !== null) return <Forbidden right={fleet.missingRight} />;
   const findings = findingsOf(fleet);
-  const keeping = keepingOf(fleet);
   // Below a long list nobody would find them.
   const isLong = fleet.nodes.length > nodesAtAGlanceMax;
   const pair = (
@@ -33,7 +30,6 @@ export function OverviewView(): JSX.Element {
     <>
       <ViewTitle title="Overview" note={kindText(fleet)} tools={<FleetActions />} />
       <Verdict findings={findings} />
-      {keeping && <Keeper keeping={keeping} />}
       <Totals />
       {isLong && pair}
       {fleet.kind === "sentinel" ? <Groups /> : <Nodes findings={findings} />}

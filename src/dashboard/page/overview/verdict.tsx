@@ -1,10 +1,12 @@
-/** The one sentence, and the further findings below it. */
+/** The one sentence, and below it the keeper's work and the further findings. */
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { Finding } from "../../findings/finding.ts";
-import { reassuranceOf } from "../../health.ts";
+import { headlineOf, reassuranceOf } from "../../health.ts";
+import { keepingOf } from "../../keeper.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { Badge } from "../parts/parts.tsx";
+import { Keeper } from "./keeper.tsx";
 
 const badges = {
   bad: ["bad", "Urgent"],
@@ -14,11 +16,11 @@ const badges = {
 
 export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const { fleet } = useSurroundings();
-  const worst = findings.find(({ severity }) => severity !== "remark");
+  const { text: sentence, finding: worst } = headlineOf(fleet, findings);
+  const keeping = keepingOf(fleet);
   const tone = worst?.severity ?? "good";
-  const sentence = worst?.text ?? "All is well.";
   // A screen reader hears of another finding, but not of each new number in the same one.
-  const spoken = useMemo(() => sentence, [worst?.kind, worst?.nodes.toSorted().join()]);
+  const spoken = useMemo(() => sentence, [worst?.kind ?? sentence, worst?.nodes.toSorted().join()]);
   const others = findings.filter((finding) => finding !== worst);
   return (
     <section class={`card overview-verdict ${tone}`} aria-label="Health">
@@ -28,10 +30,15 @@ export function Verdict({ findings }: { findings: readonly Finding[] }): JSX.Ele
           <path d={worst ? "M18 10.5v9M18 25v.1" : "m11 18.5 5 5 9-10.5"} />
         </svg>
         <h2>{sentence}</h2>
-        <p class="muted">
-          <Advice text={worst?.advice ?? reassuranceOf(fleet)} />
-        </p>
+        {worst?.reason ? (
+          <p>Reason: {worst.reason}</p>
+        ) : (
+          <p class="muted">
+            <Advice text={worst?.advice ?? reassuranceOf(fleet)} />
+          </p>
+        )}
       </div>
+      {keeping && <Keeper keeping={keeping} />}
       {others.length > 0 && (
         <ul class="overview-findings">
           {others.map(({ kind, severity, text, advice }) => (

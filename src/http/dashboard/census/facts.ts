@@ -3,7 +3,7 @@ import { keeperTextBytesMax } from "../../../base/limits.ts";
 import { printableUnicode } from "../../../base/printable.ts";
 import type { NodeFacts } from "../../../dashboard/fleet.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
-import { readKeeperInfo } from "../../../resp/keeper-info.ts";
+import { type KeeperInfo, readKeeperInfo } from "../../../resp/keeper-info.ts";
 import type { Answer } from "./readings.ts";
 
 function numberIn(info: string, field: string): number {
@@ -23,7 +23,6 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
   const policy = infoText(info, "maxmemory_policy") ?? "";
   const hasVictims = policy.startsWith("volatile") && databases.some(({ expires }) => expires > 0);
   const keeper = readKeeperInfo(info);
-  const next = printableUnicode(keeper?.next.slice(0, keeperTextBytesMax) ?? "");
   return {
     ...productOf(info),
     uptimeSeconds: number("uptime_in_seconds"),
@@ -37,7 +36,22 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     commandsPerSecond: number("instantaneous_ops_per_sec"),
     link: isReplica(answer) ? linkOf(answer, primary) : null,
     save: saveOf(info, nowMs),
-    ...(keeper && { keeper: { ...keeper, next } }),
+    ...(keeper && { keeper: withPrintableTexts(keeper) }),
+    ...(keeper?.doBoxesVote && {
+      boxVotes: {
+        hasOne: number("cluster_site_has_vote") === 1,
+        count: number("cluster_site_voters"),
+      },
+    }),
+  };
+}
+
+function withPrintableTexts({ next, health, ...rest }: KeeperInfo): KeeperInfo {
+  const reason = printableUnicode(health?.reason.slice(0, 2 * keeperTextBytesMax) ?? "");
+  return {
+    ...rest,
+    next: printableUnicode(next.slice(0, keeperTextBytesMax)),
+    ...(health && { health: { ...health, reason } }),
   };
 }
 

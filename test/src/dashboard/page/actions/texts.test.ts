@@ -2,7 +2,13 @@ import { expect, test } from "bun:test";
 import type { Fleet } from "../../../../../src/dashboard/fleet.ts";
 import { forecastOf, progressText } from "../../../../../src/dashboard/page/actions/texts.ts";
 import type { Action } from "../../../../../src/dashboard/protocol.ts";
-import { changed, failedNode, kept, sampleFleet } from "../../../../support/sample-fleets.ts";
+import {
+  changed,
+  failedNode,
+  judged,
+  kept,
+  sampleFleet,
+} from "../../../../support/sample-fleets.ts";
 
 const six = sampleFleet();
 const at = (index: number) => six.nodes[index]!.address;
@@ -76,4 +82,10 @@ test("a running keeper is named first, unless the action only saves", () => {
       expect(said(action, kept(fleet, state))).toBe(said(action, fleet));
   }
   expect(said({ kind: "save", nodes: [at(0)] }, kept(fleet, "healthy"))).not.toContain("keeper");
+});
+
+test("two primaries are enough where the boxes vote", () => {
+  const action: Action = { kind: "remove-node", node: at(2) };
+  expect(said(action, sampleFleet())).toContain("one is no majority");
+  expect(said(action, judged(sampleFleet(), "healthy"))).not.toContain("majority");
 });

@@ -5,7 +5,7 @@ import { apiType } from "../../../../../src/dashboard/protocol.ts";
 import { describeWithBrowser, phone, type Tab, TestBrowser } from "../../../../support/browser.ts";
 import { DashboardCluster, startDashboard } from "../../../../support/dashboard.ts";
 import { testWithLater } from "../../../../support/later-servers.ts";
-import { changed, failedNode, sampleFleet } from "../../../../support/sample-fleets.ts";
+import { changed, failedNode, judged, sampleFleet } from "../../../../support/sample-fleets.ts";
 import { startServer } from "../../../../support/server.ts";
 
 describeWithBrowser("the overview", () => {
@@ -198,6 +198,32 @@ describeWithBrowser("the overview", () => {
     await looker.page.getByRole("region", { name: "Keeper" }).waitFor();
     await looker.expectSound("keeper-looker");
     expect(await looker.page.getByRole("button", { name: "the keeper" }).count()).toBe(0);
+  }, 180_000);
+
+  test("the verdict on a site is the headline, and its reason stays text", async () => {
+    const { httpPort } = await started(startDashboard());
+    const tab = await open(httpPort);
+    const boxes = sampleFleet({ machines: [1, 2, 3, 2, 3, 1] });
+    let fleet = judged(boxes, "healthy");
+    await tab.page.route(`**${apiPath}site`, (route) =>
+      route.fulfill({ contentType: apiType, body: Buffer.from(encode(fleet)) }),
+    );
+    const health = tab.page.getByRole("region", { name: "Health" });
+    await untilSentence(tab, "The site is healthy.");
+    await tab.expectSound("site-healthy");
+
+    const reason = "the clock of <b>box</b> `two` is wrong";
+    fleet = judged(boxes, "at-risk", reason);
+    await untilSentence(tab, "The site is at risk.");
+    expect(await health.innerText()).toContain(reason);
+    expect(await health.innerText()).toMatch(/Idle\s+nothing to do/);
+    await tab.expectSound("site-at-risk");
+
+    fleet = judged(changed(boxes, { 1: failedNode }), "down", "x".repeat(500));
+    await untilSentence(tab, "The site is down.");
+    expect(await spokenIn(tab)).toBe("The site is down.");
+    await tab.page.setViewportSize(phone);
+    await tab.expectSound("site-down-phone");
   }, 180_000);
 
   test("100 nodes can be narrowed to those that need attention", async () => {

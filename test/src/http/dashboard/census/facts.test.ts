@@ -24,6 +24,14 @@ test.each([
     "cluster_keeper_state:waiting cluster_keeper_next:k\xc3\xbcche%3A7000",
     { keeper: { state: "waiting", next: "küche:7000", isPausedHere: false } },
   ],
+  [
+    "cluster_keeper_state:idle cluster_site_health:down cluster_site_reason:k\xc3\xbcche%3A7000\x1b",
+    { keeper: { state: "idle", health: { level: "down", reason: "küche:7000_" } } },
+  ],
+  [
+    "cluster_keeper_state:idle cluster_site_boxes_vote:1 cluster_site_voters:5 cluster_site_has_vote:1",
+    { boxVotes: { hasOne: true, count: 5 } },
+  ],
   ["sentinel_tilt:1", { isTilted: true }],
   ["rdb_last_bgsave_status:err", { save: { hasFailed: true } }],
   ["aof_enabled:1 aof_last_write_status:err", { save: { hasFailed: true, isAppendOnly: true } }],
