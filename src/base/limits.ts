@@ -41,8 +41,14 @@ export const keeperEventsMax = 40;
 export const keeperPassingMs = 5000;
 /** The text of CLUSTER KEEPER is cut to this length. */
 export const keeperTextBytesMax = 512;
-/** A box repeats CLUSTER KEEPER every 3 s. After this time without it, the node calls the keeper absent. */
+/**
+ * A box repeats CLUSTER KEEPER every second. After the first time without it, the node no longer calls the site healthy.
+ * After the second, it calls the keeper absent.
+ */
+export const siteHealthMsMax = 2500;
 export const keeperAbsentMs = 15_000;
+/** A node of a cluster that is ok waits at most so long for its box to tell it the site's time. */
+export const siteTimeWaitMsMax = 5000;
 /** Slots that a node gets within this time of the last ones are the same event. */
 export const slotEventsMergeMs = 60_000;
 /** While a node gets to know its cluster, a node that it finds within this time of the last one is no event. */

@@ -22,6 +22,7 @@ import type { ClusterNode, ClusterState, Link } from "./state.ts";
 export type CannotFailover =
   | "none"
   | "noData"
+  | "lag"
   | "dataAge"
   | "waitingDelay"
   | "expired"
@@ -129,6 +130,10 @@ export class ClusterContext {
   droppedType = -1;
   /** The primary's address in the last `replicate` effect ("" and 0: unknown). Null: no such effect is in force. */
   replicatedAddress: { readonly ip: string; readonly port: number } | null = null;
+  /** Null: no box has spoken to this node. */
+  site: { readonly isUnfit: boolean } | null = null;
+  /** Writes wait for the majority (`lease.ts`). */
+  lacksLease = false;
   election = noElection();
   /** The replica of ours that last asked for votes, until the result is known. */
   candidate: { readonly node: ClusterNode; readonly requestedMs: number } | null = null;

@@ -15,6 +15,7 @@ import { advanceElection } from "./failover/election.ts";
 import { onReplicaAhead } from "./failover/hand-over.ts";
 import { countVoters, onStalled, updateHealth } from "./failover/health.ts";
 import { noteLoadedSlots, noteSynchronized } from "./failover/held-data.ts";
+import { keepLease } from "./failover/lease.ts";
 import { advanceManualFailover } from "./failover/manual-failover.ts";
 import { setFileFollows, watchOwnFile } from "./failover/own-file.ts";
 import type { ClusterConfig } from "./file/nodes-conf.ts";
@@ -81,6 +82,7 @@ export class ClusterCore {
     this.dispatch(event);
     this.doDueWork();
     this.publishSlots();
+    keepLease(this.context);
     return this.context.takeEffects();
   }
 
@@ -125,6 +127,13 @@ export class ClusterCore {
       case "shardId":
         if (context.state.shardId !== event.shardId) context.due.save = true;
         context.state.shardId = event.shardId;
+        return;
+      case "site":
+        context.site = { isUnfit: event.isUnfit };
+        context.state.boxVoterIds = event.voterIds;
+        // The lease and an election need the new count, also while `updateHealth` waits after the start.
+        countVoters(context);
+        context.due.updateHealth = true;
         return;
       case "configured":
         this.onConfigured(event.options);

@@ -142,3 +142,18 @@ export const dueWorkRoundsMax = 8;
 
 /** A primary that has restarted waits at most so long for its replicas before it accepts writes (`hand-over.ts`). */
 export const replicaWaitMsMax = 8000;
+
+/**
+ * In a site, a primary confirms writes for this long after a ping that the majority has answered. With the next tick
+ * that makes less than two seconds. It pings them this often, and its ticks come late by at most that time.
+ */
+export const leaseMs = 1800;
+export const leasePingPeriodMs = 500;
+export const leaseSlackMs = 300;
+
+/** In a site, a replica that lacks writes of this age is not current. Offsets are noted this often. */
+export const lagMsMax = 2000;
+export const offsetSamplePeriodMs = 250;
+
+/** A replica on an unfit box lets the others go first by this time. */
+export const unfitElectionDelayMs = 2500;

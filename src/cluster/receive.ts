@@ -19,6 +19,7 @@ import type { LinkId } from "./effects.ts";
 import { onVoteRequest } from "./failover/ballot.ts";
 import { onVote, repeatVoteRequest } from "./failover/election.ts";
 import { clearFailure, onFail, onNodeReachable } from "./failover/failure.ts";
+import { noteOffset } from "./failover/lag.ts";
 import { noteList, noteStance, reviseList } from "./failover/listing.ts";
 import { notePausedOffset, onManualFailoverStart } from "./failover/manual-failover.ts";
 import { tellIfLeftBehind } from "./failover/own-file.ts";
@@ -119,6 +120,7 @@ function noteHeader(context: ClusterContext, sender: ClusterNode, message: BusMe
     context.due.save = true;
   }
   sender.replicationOffset = message.replicationOffset;
+  noteOffset(context, sender, message.replicationOffset);
   noteStance(context, sender, message);
   notePausedOffset(context, sender, message);
 }
@@ -150,6 +152,7 @@ function onPing(
   }
   if (target !== null && body.type === "pong") {
     target.pongReceivedMs = context.nowMs;
+    target.answeredMs = target.pingSentMs || target.answeredMs;
     target.pingSentMs = 0;
   }
   if (sender === null || sender === context.myself) {

@@ -73,6 +73,8 @@ export class ClusterNode {
   /** When the ping was sent that has no pong yet. 0: none is pending. */
   pingSentMs = 0;
   pongReceivedMs = 0;
+  /** When the last ping was sent that has got its pong. */
+  answeredMs = 0;
   /** When any message last came from this node. */
   dataReceivedMs = 0;
   /** When we learned that the node has failed. 0: before our start. */
@@ -90,6 +92,8 @@ export class ClusterNode {
   /** Since when this primary has had no working replica. */
   orphanedMs = 0;
   replicationOffset = 0;
+  /** The last offsets of a primary in a site, the oldest first (`lag.ts`). */
+  readonly offsetSamples: { readonly atMs: number; readonly offset: number }[] = [];
   /** The `gossipCount` of the last message that picked this node. */
   gossipMark = 0;
   /** The slots in the last message of this node. A replica shows those of its primary. */
@@ -227,6 +231,8 @@ export class ClusterState {
   /** The last list of voters that we have made or accepted, and the same list while it decides who votes. */
   voterList: VoterList | null = null;
   listInForce: VoterList | null = null;
+  /** In a site of several shards: the one node of each box that votes. */
+  boxVoterIds: readonly string[] | null = null;
   /** Nodes in PFAIL, counted by the last tick. Gossip contains all of them. */
   suspectedCount = 0;
 

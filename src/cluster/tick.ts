@@ -8,12 +8,15 @@ import type { ClusterContext } from "./context.ts";
 import { advanceElection, watchCandidate } from "./failover/election.ts";
 import { markFailingIfAgreed, suspectIfOverdue } from "./failover/failure.ts";
 import { advanceHandOver } from "./failover/hand-over.ts";
+import { noteOffset } from "./failover/lag.ts";
+import { needsLease } from "./failover/lease.ts";
 import { reviseList } from "./failover/listing.ts";
 import { advanceManualFailover, expireManualFailover } from "./failover/manual-failover.ts";
 import { watchOwnFile } from "./failover/own-file.ts";
 import { countShard, migrateIfSpare, type ShardCounts } from "./failover/spare-replicas.ts";
 import {
   lateTickFraction,
+  leaseSlackMs,
   overloadNodeTimeouts,
   overloadPatience,
   randomPingCandidates,
@@ -33,6 +36,7 @@ import type { ClusterNode } from "./state.ts";
 export function onTick(context: ClusterContext): void {
   const { state, myself } = context;
   noteOverload(context);
+  noteOffset(context, myself, context.facts.offset);
   connectNodes(context);
   if (context.nowMs >= context.nextRandomPingMs) {
     // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.
@@ -70,7 +74,8 @@ export function onTick(context: ClusterContext): void {
  * Returns how many milliseconds the next tick may be late. In a healthy cluster ticks only send pings, which can wait a
  * little. Returns 0 when a peer is not connected, or has not replied to a ping from before this tick.
  */
-export function tickSlackMs({ state, manual, options, nowMs }: ClusterContext): number {
+export function tickSlackMs(context: ClusterContext): number {
+  const { state, manual, options, nowMs } = context;
   if (state.state !== "ok" || manual.endMs !== 0) return 0;
   for (const node of state.nodes.values()) {
     if (node.is(NodeFlag.myself | NodeFlag.noAddress)) continue;
@@ -78,7 +83,8 @@ export function tickSlackMs({ state, manual, options, nowMs }: ClusterContext): 
     if (node.link === null || node.is(troubled)) return 0;
     if (node.pingSentMs !== 0 && node.pingSentMs < nowMs) return 0;
   }
-  return options.nodeTimeoutMs / tickSlackFraction;
+  const slackMs = options.nodeTimeoutMs / tickSlackFraction;
+  return needsLease(context) ? Math.min(slackMs, leaseSlackMs) : slackMs;
 }
 
 function noteOverload(context: ClusterContext): void {

@@ -164,12 +164,13 @@ export const clusterCommands = family({ group: "cluster", categories: "", host: 
       },
       {
         name: "keeper",
-        arity: 4,
+        arity: -4,
         flags: "admin noscript loading stale skip_slowlog",
         since: "255.255.255",
         complexity: "O(1)",
         summary: "Internal command by which a box tells its node the keeper's next step",
-        syntax: "state(FORMING | WORKING | WAITING | PAUSED | HEALTHY) text",
+        syntax:
+          "state(FORMING | WORKING | WAITING | PAUSED | HEALTHY | IDLE) text [terms(name value)...]",
       },
       {
         name: "keyslot",
@@ -423,7 +424,7 @@ SETSLOT <slot> <action> [<node-id>] TIMEOUT <milliseconds>
     Set slot state, and reply when the replicas know who owns the slot.
 SLOT-STATS (SLOTSRANGE <start> <end>|ORDERBY KEY-COUNT [LIMIT <limit>] [ASC|DESC])
     Return the number of keys in each slot.
-KEEPER (FORMING|WORKING|WAITING|PAUSED|HEALTHY) <text>
+KEEPER (FORMING|WORKING|WAITING|PAUSED|HEALTHY|IDLE) <text> [<name> <value> ...]
     Internal command by which a box tells its node the keeper's next step. INFO shows it.
 MYID
     Return the node id.

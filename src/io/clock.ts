@@ -1,7 +1,10 @@
 import type { Clock } from "../node/clock.ts";
+import { uptimeMs } from "./process/uptime.ts";
 
 /** The monotonic clock begins far above 0, which stands for "long ago". A reading is still exact to 0.25 us. */
 const originMs = 2 ** 40;
+/** A smaller difference from a site's time is an error of the measurement, or does no harm. */
+const siteToleranceMs = 500;
 
 /**
  * The system's clocks. For speed, commands derive both times from one reading of the monotonic clock. `resync` updates
@@ -9,6 +12,9 @@ const originMs = 2 ** 40;
  */
 export class SystemClock implements Clock {
   private offsetMs: number = offsetAtTick(this);
+  /** How far the system's clock is ahead of the site's time; undefined outside of a site. The second is the last logged. */
+  private errorMs: number | undefined;
+  private toldErrorMs = 0;
 
   monotonicMs(): number {
     return originMs + performance.now();
@@ -27,17 +33,38 @@ export class SystemClock implements Clock {
   }
 
   nowMs(): number {
-    return Date.now();
+    return this.errorMs === undefined ? Date.now() : this.wallMs(this.monotonicMs());
   }
 
   nowMicroseconds(): number {
     return Math.floor((this.monotonicMs() + this.offsetMs) * 1000);
   }
 
+  follow(bootMs: number): number | undefined {
+    const systemMs = Date.now();
+    const errorMs = Math.round(systemMs - bootMs - uptimeMs());
+    const before = this.toldErrorMs;
+    if (Math.abs(errorMs) < siteToleranceMs) this.toldErrorMs = 0;
+    else if (Math.abs(errorMs - before) >= siteToleranceMs) this.toldErrorMs = errorMs;
+    this.errorMs = this.toldErrorMs;
+    this.adjust(systemMs);
+    return this.toldErrorMs === before ? undefined : this.toldErrorMs;
+  }
+
   resync(): void {
+    const systemMs = Date.now();
+    if (this.errorMs !== undefined) {
+      const jumpMs = Math.round(systemMs - this.errorMs - this.monotonicMs() - this.offsetMs);
+      if (Math.abs(jumpMs) >= siteToleranceMs) this.errorMs += jumpMs;
+    }
+    this.adjust(systemMs);
+  }
+
+  /** The system's clock is read only once, because it may jump between two readings. */
+  private adjust(systemMs: number): void {
     // The wall clock shows whole milliseconds, so the true offset is between `leastMs` and one more. An offset in this
     // range is kept. If it were too small, a client could see a longer time to live than it has just set.
-    const leastMs = Date.now() - this.monotonicMs();
+    const leastMs = systemMs - (this.errorMs ?? 0) - this.monotonicMs();
     this.offsetMs = Math.min(Math.max(this.offsetMs, leastMs), leastMs + 1);
   }
 }

@@ -14,4 +14,9 @@ export interface Clock {
   nowMicroseconds(): number;
   /** Adjusts to a system clock that was changed. Called by the cron. */
   resync(): void;
+  /**
+   * From now on, the wall clock is that of a site, by which the machine has started at `bootMs`. It ignores jumps of the
+   * system's. Returns how far the system's clock is ahead, if that has changed.
+   */
+  follow(bootMs: number): number | undefined;
 }

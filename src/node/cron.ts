@@ -33,6 +33,8 @@ export class Cron {
   paused = false;
   /** Set by DEBUG SET-ACTIVE-EXPIRE. */
   activeExpire = true;
+  /** Set while a node of a site does not know the time. */
+  holdsExpiry = false;
   private readonly tasks: CronTask[] = [];
   private readonly clientQueue: Client[] = [];
   private lastMetricMs = 0;
@@ -171,7 +173,7 @@ export class Cron {
 
   private beginExpiry(): void {
     const { node } = this;
-    if (!this.activeExpire || this.sliceScheduled) return;
+    if (!this.activeExpire || this.holdsExpiry || this.sliceScheduled) return;
     // During a pause the data set must not change.
     if (node.pauses.isInForce) return;
     if (node.configuration.get("import-mode")) return;

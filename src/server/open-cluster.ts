@@ -7,6 +7,7 @@ import { TcpClusterBus } from "../io/net/cluster-bus.ts";
 import type { ServerTls } from "../io/net/server-tls.ts";
 import { ClusterRuntime } from "../node/cluster/cluster.ts";
 import { clusterOptions, tlsProblem } from "../node/cluster/options.ts";
+import { BOX_VARIABLE } from "../resp/site-terms.ts";
 import { ClusterSecret } from "./cluster-secret.ts";
 import { noteDamage } from "./damage.ts";
 import type { DataServices } from "./data-services.ts";
@@ -67,6 +68,7 @@ export function openCluster(
     store,
     exit,
     secretInfo,
+    isStartedByBox: process.env[BOX_VARIABLE] === "1",
   });
   const { busPort } = clusterOptions(configuration);
   if (busPort > 65535) {

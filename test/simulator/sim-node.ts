@@ -96,6 +96,7 @@ export class SimNode implements Host, Owner {
   private waiting: ClusterEffect[] | null = null;
   /** Writes are paused for a manual failover. */
   paused = false;
+  lacksLease = false;
   /** Slots on their way to another node: writes to them are paused. */
   readonly leaving = new Set<number>();
   readonly published: string[] = [];
@@ -166,6 +167,7 @@ export class SimNode implements Host, Owner {
     this.up = true;
     this.life++;
     this.paused = false;
+    this.lacksLease = false;
     this.leaving.clear();
     this.waiting = null;
     this.replacing = null;
@@ -493,6 +495,9 @@ export class SimNode implements Host, Owner {
         this.paused = false;
         this.data.pausePings(false);
         return;
+      case "leaseChanged":
+        this.lacksLease = effect.isLacking;
+        return;
       case "deleteSlotKeys":
         this.deletedSlots += effect.slots.length;
         for (const slot of effect.slots) this.data.delete(slot);
@@ -534,7 +539,7 @@ export class SimNode implements Host, Owner {
 
   /** Returns true when a client that writes to this slot on this node gets OK. */
   serves(slot: number): boolean {
-    if (this.isAsleep || this.paused || this.leaving.has(slot)) return false;
+    if (this.isAsleep || this.paused || this.lacksLease || this.leaving.has(slot)) return false;
     return this.owns(slot) && this.core.queries.state === "ok";
   }
 }

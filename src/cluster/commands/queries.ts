@@ -1,6 +1,7 @@
 /** The data for the CLUSTER subcommands that only read state, in the order of Redis 7.0's replies. */
 
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
+import type { SiteFacts } from "../../resp/site-terms.ts";
 import {
   MESSAGE_TYPE_LABELS,
   MessageType,
@@ -11,7 +12,8 @@ import type { ClusterContext } from "../context.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
-import { canFailOver, reachableVoters } from "../failover/voters.ts";
+import { currentReplicas } from "../failover/lag.ts";
+import { canFailOver, hasVote, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
 import { toConfig, toRecord } from "../file/saved-state.ts";
@@ -92,6 +94,16 @@ export class ClusterQueries {
 
   get isPrimary(): boolean {
     return this.context.myself.isPrimary;
+  }
+
+  get busPort(): number {
+    return this.context.options.busPort;
+  }
+
+  get siteFacts(): SiteFacts {
+    const { state, myself } = this.context;
+    const currentIds = currentReplicas(this.context).map(({ id }) => id);
+    return { hasVote: hasVote(state, myself), voterCount: state.voters, currentIds };
   }
 
   /** True if other nodes had to tell this one what it was before it started. */

@@ -2,6 +2,7 @@
  * How a voter answers a replica's request for its vote (`election.ts`).
  * Source: Redis Cluster Specification, "Masters reply to replica vote request".
  */
+
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { type BusMessage, MessageFlag } from "../bus/message.ts";
 import { isAhead } from "../bus/voter-list.ts";
@@ -12,6 +13,7 @@ import { hasSlot } from "../slots/slot-bitmap.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { isCandidate, postponeElection } from "./election.ts";
 import { isHandingOver } from "./hand-over.ts";
+import { isTooFarBehind } from "./lag.ts";
 import { hasVote } from "./voters.ts";
 
 /** Handles a replica's request for our vote. Votes if all rules allow it, else logs the first rule that does not. */
@@ -83,6 +85,9 @@ function refusalForPrimary(
   const forced = (request.messageFlags & MessageFlag.forceAck) !== 0;
   const hasFailed = primary.isFailed || (primary === myself && isHandingOver(context));
   if (!hasFailed && !forced) return "its master is up";
+  if (!forced && isTooFarBehind(context, primary, request.replicationOffset)) {
+    return "it lacks more than the last writes of its master";
+  }
   // The pause spreads the attempts of several replicas. It does not apply to a manual failover, which an operator may
   // repeat, nor to the replica that got our last vote: it asks again because it has not won.
   const isExempt = forced || primary.votedFor === sender.id;

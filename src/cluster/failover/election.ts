@@ -21,6 +21,7 @@ import {
   manualFailoverMarginMs,
   singleCandidateDelayMs,
   splitVoteDelayMs,
+  unfitElectionDelayMs,
 } from "../limits.ts";
 import { broadcastPong, sendPing } from "../membership/gossip.ts";
 import { becomePrimary } from "../membership/roles.ts";
@@ -28,6 +29,7 @@ import { nextEpoch, outbidUnheardClaim } from "../slots/epochs.ts";
 import type { ClusterNode, Link } from "../state.ts";
 import { mayBeOutdated } from "./health.ts";
 import { lacksData } from "./held-data.ts";
+import { isTooFarBehind } from "./lag.ts";
 import { continueList } from "./listing.ts";
 import { resetManualFailover } from "./manual-failover.ts";
 import { hasVote } from "./voters.ts";
@@ -47,6 +49,10 @@ export function advanceElection(context: ClusterContext): void {
   }
   if (!manualReady && lacksData(context)) {
     logCannotFailover(context, "noData");
+    return;
+  }
+  if (!manualReady && isBehind(context)) {
+    logCannotFailover(context, "lag");
     return;
   }
   if (!manualReady && dataTooOld(context)) {
@@ -110,7 +116,13 @@ export function postponeElection(context: ClusterContext): void {
 
 /** Returns true when this replica asks for votes itself, now or after its delay. */
 export function isCandidate(context: ClusterContext): boolean {
-  return mayReplacePrimary(context, false) && !lacksData(context) && !dataTooOld(context);
+  if (!mayReplacePrimary(context, false)) return false;
+  return !lacksData(context) && !isBehind(context) && !dataTooOld(context);
+}
+
+/** A replica that is a voter must not give itself the vote that it would refuse to another. */
+function isBehind(context: ClusterContext): boolean {
+  return isTooFarBehind(context, context.myself.primary, context.comparableOffset);
 }
 
 function electionTimeoutMs({ options }: ClusterContext): number {
@@ -163,8 +175,10 @@ function scheduleElection(context: ClusterContext): void {
 function electionDelay(context: ClusterContext): number {
   const unfit = NodeFlag.noFailover | NodeFlag.fail;
   const candidates = context.myself.primary?.replicas.filter((replica) => !replica.is(unfit)) ?? [];
-  if (candidates.length <= 1 || context.state.listInForce !== null) return singleCandidateDelayMs;
-  return electionDelayMs + context.prng.below(electionDelayRandomMs);
+  if (candidates.length <= 1) return singleCandidateDelayMs;
+  const lastMs = context.site?.isUnfit ? unfitElectionDelayMs : 0;
+  if (context.state.listInForce !== null) return lastMs + singleCandidateDelayMs;
+  return lastMs + electionDelayMs + context.prng.below(electionDelayRandomMs);
 }
 
 function delayPerRankMs({ state }: ClusterContext): number {
@@ -314,6 +328,7 @@ const explanations: Record<Exclude<CannotFailover, "none">, string> = {
   dataAge:
     "Disconnected from master for longer than allowed. Please check the " +
     "'cluster-replica-validity-factor' configuration option.",
+  lag: "This replica lacks more than the last writes of its master, which may still have them.",
   waitingDelay: "Waiting the delay before I can start a new failover.",
   expired: "Failover attempt expired.",
   waitingVotes: "Waiting for votes, but majority still not reached.",

@@ -7,6 +7,10 @@
  * then three voters, and any one of them may fail. With only two voters the loss of either would stop the cluster.
  *
  * Without a witness, the voters of a single shard are those on its primary's list, if it has made one (`listing.ts`).
+ *
+ * In a site of several shards, each box has one vote, whatever the roles of its nodes. Otherwise a box that has taken
+ * over a second primary would be the majority, and nothing could replace it. The boxes name the voters, and change them
+ * one at a time (`src/keeper/voters.ts`).
  */
 import { doReplicasVote, majorityOf, votesByRole } from "../../base/votes.ts";
 import { NodeFlag } from "../bus/message.ts";
@@ -14,10 +18,15 @@ import type { VoterList } from "../bus/voter-list.ts";
 import type { ClusterNode, ClusterState } from "../state.ts";
 
 export function hasVote(state: ClusterState, node: ClusterNode): boolean {
-  if (state.listInForce !== null) return state.listInForce.ids.includes(node.id);
+  const ids = listedIds(state);
+  if (ids !== undefined) return ids.includes(node.id);
   const role = node.is(NodeFlag.witness) ? "witness" : node.isPrimary ? "primary" : "replica";
   const primary = node.isPrimary ? node : node.isReplica ? node.primary : null;
   return votesByRole(role, primary !== null && primary.slotCount > 0, state.replicasVote);
+}
+
+function listedIds({ boxVoterIds, listInForce }: ClusterState): readonly string[] | undefined {
+  return boxVoterIds ?? listInForce?.ids;
 }
 
 /** Determines who votes now. Must be called after changes of roles, slots and nodes. */
@@ -35,7 +44,7 @@ export function updateVoters(state: ClusterState): void {
   state.replicasVote = doReplicasVote(primaries, anyWitness, state.listInForce !== null);
   // A listed node counts even if we do not know it.
   state.voters =
-    state.listInForce?.ids.length ?? state.nodeList.filter((node) => hasVote(state, node)).length;
+    listedIds(state)?.length ?? state.nodeList.filter((node) => hasVote(state, node)).length;
 }
 
 /** Returns the list that the primary of our shard has made, unless it is empty. */

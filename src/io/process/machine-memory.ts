@@ -40,9 +40,14 @@ function shareCount(): number | undefined {
   return /^[1-9]\d{0,5}$/.test(text) ? Number(text) : undefined;
 }
 
+/** Returns among how many servers the machine's memory is divided, if `count` of them divide this process's share. */
+export function sharesFor(count: number): number {
+  return count * (shareCount() ?? 1);
+}
+
 /** Returns the environment for each of `count` servers that divide this process's share of the memory. */
 export function sharingMemory(count: number): Record<string, string | undefined> {
-  return { ...process.env, [sharesVariable]: String(count * (shareCount() ?? 1)) };
+  return { ...process.env, [sharesVariable]: String(sharesFor(count)) };
 }
 
 /** Returns the lower of `ulimit -d` and `ulimit -v`; undefined if there is neither. */

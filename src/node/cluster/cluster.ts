@@ -1,4 +1,3 @@
-import { Gate } from "../../../assembly/settings.ts";
 import { assert, unreachable } from "../../base/assert.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { Prng } from "../../base/prng.ts";
@@ -21,6 +20,7 @@ import type { BusEvents, ClusterBus, ClusterStore } from "./ports.ts";
 import { ReplicationReport } from "./replication-report.ts";
 import { ClusterRouter } from "./router.ts";
 import { SavedConfig } from "./saved-config.ts";
+import { SiteMember } from "./site-member.ts";
 import { publishSlots } from "./slots.ts";
 import { StartFiles } from "./start-files.ts";
 import { stepDown } from "./step-down.ts";
@@ -33,6 +33,7 @@ export interface ClusterModules {
   readonly connect: Connect;
   /** Returns the lines of CLUSTER INFO about the secret of the bus. */
   readonly secretInfo?: () => string;
+  readonly isStartedByBox?: boolean;
   /** Ends the process with this exit code. */
   readonly exit: (code: number) => never;
 }
@@ -56,6 +57,7 @@ export class ClusterRuntime implements BusEvents {
   readonly startFiles: StartFiles;
   readonly slotDeletions: SlotDeletions;
   readonly migrations: SlotMigrations;
+  readonly site: SiteMember;
   /** The slots or the state have changed in the core, or slots will be moved. Engine and clients do not know it yet. */
   readonly layoutChanging = new Observers();
   /** What nodes.conf says has changed. */
@@ -68,7 +70,6 @@ export class ClusterRuntime implements BusEvents {
   private lastTickMs = 0;
   private readonly saved: SavedConfig;
   private readonly report: ReplicationReport;
-  private readonly busPort: number;
   /** The replication ID that our replicas were told last, before this process started; "": none. */
   historyBeforeStart: string;
 
@@ -83,7 +84,6 @@ export class ClusterRuntime implements BusEvents {
     this.migrations = new SlotMigrations(this, modules);
     const seed = Number.parseInt(system.randomHex(8), 16);
     const directives = clusterOptions(node.configuration);
-    this.busPort = directives.busPort;
     this.historyBeforeStart = config?.sharedHistory ?? "";
     this.startFiles = new StartFiles(node, modules.dataFiles, config);
     this.core = new ClusterCore(
@@ -92,6 +92,7 @@ export class ClusterRuntime implements BusEvents {
     );
     const dispatch = (event: ClusterEvent): void => this.dispatch(event);
     this.bus = modules.bus;
+    this.site = new SiteMember(node, this.core, dispatch, modules.isStartedByBox === true);
     this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
     this.report = new ReplicationReport(node, this.core, dispatch, modules.connect);
     this.saved = new SavedConfig(
@@ -107,18 +108,14 @@ export class ClusterRuntime implements BusEvents {
   start(): void {
     const { node } = this;
     node.configuration.onChange(clusterDirectives, () => {
-      // The bus keeps the port it was opened on, even if `port` changes.
-      const { busPort } = this;
-      this.dispatch({
-        kind: "configured",
-        options: { ...clusterOptions(node.configuration), busPort },
-      });
+      this.site.configure();
       return undefined;
     });
     node.execution.routeWith(this.router);
     node.persistence.fileLoaded.add((aux) => this.migrations.primaryMoves.onFileLoaded(aux));
     node.replication.synchronized.add(() => this.report.send());
     this.dispatch({ kind: "start" });
+    this.site.start();
   }
 
   /** Called when the data files are loaded, before replication begins. */
@@ -266,7 +263,11 @@ export class ClusterRuntime implements BusEvents {
         this.migrations.onSlotsChanged(effect.ranges);
         return;
       case "stateChanged":
-        node.gates.set(Gate.ClusterDown, effect.state === "fail");
+        this.site.onStateChanged(effect.state);
+        return;
+      case "leaseChanged":
+        if (effect.isLacking) node.pauses.begin("lease", "write", Number.MAX_SAFE_INTEGER);
+        else node.pauses.end("lease");
         return;
       case "replicate":
         if (this.core.queries.isReturning) this.startFiles.onReplaced();
@@ -352,6 +353,7 @@ export class ClusterRuntime implements BusEvents {
     this.router.watchStall();
     this.dispatch({ kind: "tick" });
     this.migrations.cron(this.report.lastFacts);
+    this.site.cron(nowMs);
     this.saved.tick();
     this.router.redirectBlocked();
   }

@@ -25,6 +25,8 @@ import type {
 import type { AdminReply } from "../../cluster/effects.ts";
 import type { AdminCommand } from "../../cluster/events.ts";
 import { toldStates } from "../../resp/keeper-info.ts";
+import { termsOfWords } from "../../resp/site-terms.ts";
+import { nodesUser } from "../../secret/derived.ts";
 import type { ClusterRuntime } from "../cluster/cluster.ts";
 import { originOf } from "../cluster/origin.ts";
 import type { HostReply } from "../host-command.ts";
@@ -148,13 +150,23 @@ const handlers: Readonly<Record<string, ClusterHandler>> = {
   migration: slotImportTasks,
   bumpepoch: (cluster) => admin(cluster, { kind: "bumpEpoch" }),
   saveconfig: (cluster) => admin(cluster, { kind: "saveConfig" }),
-  keeper: (_cluster, call) => {
-    const state = toldStates.find((each) => each === call.word(2));
-    if (state === undefined) return syntaxError;
-    call.node.history.keeper.tell(state, call.text(3));
-    return simple("OK");
-  },
+  keeper,
 };
+
+function keeper({ site }: ClusterRuntime, call: HostCall): ReplyValue {
+  const state = toldStates.find((each) => each === call.word(2));
+  if (state === undefined) return syntaxError;
+  if (call.count > 4) {
+    // Whoever sets the time or the voters can destroy data, which the right to this command alone does not allow.
+    const isBox = call.client.user === nodesUser && call.node.access.secretUsers !== undefined;
+    if (!isBox) return error("ERR only the box of this node may send more than a state and a text");
+    const terms = termsOfWords(call.textsFrom(4));
+    if (terms === undefined) return syntaxError;
+    site.tell(terms);
+  }
+  call.node.history.keeper.tell(state, call.text(3));
+  return simple("OK");
+}
 
 function isEmpty(cluster: ClusterRuntime): boolean {
   cluster.slotDeletions.finishAll();

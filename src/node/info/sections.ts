@@ -161,7 +161,9 @@ function cpu(node: AnyNode): string {
 function cluster(node: Node): string {
   const { configuration, plain } = node;
   const text =
-    fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n` + keeper(node);
+    fields`cluster_enabled:${configuration.get("cluster-enabled") ? 1 : 0}\n` +
+    keeper(node) +
+    site(node);
   if (!plain.isInUse) return text;
   const counts = plain.countClients();
   return (
@@ -190,6 +192,20 @@ function keeper({ configuration, history }: Node): string {
     cluster_keeper_paused:${Number(isPaused)}
     cluster_keeper_state:${news.state}
     cluster_keeper_next:${escapeSeparators(news.text)}
+  `;
+}
+
+function site(node: Node): string {
+  const facts = node.cluster?.site.describe();
+  if (facts === undefined) return "";
+  return fields`
+    cluster_site_health:${facts.health.level}
+    cluster_site_reason:${escapeSeparators(facts.health.reason)}
+    cluster_site_boxes_vote:${Number(facts.doBoxesVote)}
+    cluster_site_voters:${facts.voterCount}
+    cluster_site_has_vote:${Number(facts.hasVote)}
+    cluster_site_current_replicas:${facts.currentIds.join(" ")}
+    cluster_site_refusal:${facts.refusal ?? ""}
   `;
 }
 

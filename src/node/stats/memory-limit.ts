@@ -10,6 +10,7 @@ import { humanBytes } from "./format.ts";
  */
 const warnShare = 0.9;
 const resetShare = 0.85;
+const nearlyFullShare = 0.99;
 /** The part of the machine's memory that the process may use. The rest is for the kernel and other programs. */
 const processShare = 7 / 8;
 /** The part of the engine's budget that data may use. The rest is for input, replies, snapshots and fragmentation. */
@@ -50,6 +51,8 @@ export class MemoryWatch {
   private warned = false;
   private machine: MemoryBound | undefined;
   private addresses: MemoryBound | undefined;
+  /** The range to which the box of a site confines the machine's ceiling. */
+  private range: { readonly leastBytes: number; readonly mostBytes: number } | undefined;
 
   constructor(private readonly node: Pick<NodeModules, "engine" | "configuration" | "log">) {}
 
@@ -57,6 +60,31 @@ export class MemoryWatch {
   setBounds(machine: MemoryBound, addresses: MemoryBound | undefined): void {
     this.machine = machine;
     this.addresses = addresses;
+  }
+
+  /**
+   * Follows the box of a site, whose nodes come and go. The ceiling never falls below data that has fitted: what a file
+   * or a primary has brought, or what the last ceiling has allowed.
+   */
+  share(shares: number, roomBytes: number | undefined, isReplica: boolean): void {
+    if (this.machine === undefined) return;
+    const { usedMemory } = this.node.engine;
+    const isAllowed = this.range === undefined || isReplica;
+    const leastBytes = isAllowed ? usedMemory : Math.min(usedMemory, this.machineCeiling.bytes);
+    // Without room, a write that has passed the ceiling must not raise it.
+    const mostBytes = roomBytes === 0 ? 0 : usedMemory + (roomBytes ?? Number.POSITIVE_INFINITY);
+    const { bytes: before } = this.ceiling;
+    this.range = { leastBytes, mostBytes };
+    this.machine = { ...this.machine, shares };
+    if (this.ceiling.bytes !== before) this.apply();
+  }
+
+  /** Returns true if writes get OOM. For a replica, whose ceiling follows its data: if they would at once on a primary. */
+  isFull(clientBytes: number, isReplica: boolean): boolean {
+    const { engine, configuration } = this.node;
+    const usedBytes = engine.usedMemory + (this.configured === 0 ? 0 : clientBytes);
+    const isOver = usedBytes > this.limitBytes * (isReplica ? nearlyFullShare : 1);
+    return isOver && configuration.get("maxmemory-policy") === "noeviction";
   }
 
   /** The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling. */
@@ -99,16 +127,24 @@ export class MemoryWatch {
   private get machineCeiling(): Ceiling {
     const { machine, engineCeiling } = this;
     if (machine === undefined) return engineCeiling;
-    const bytes = Math.floor(budgetOf(machine) * dataShare);
+    const { leastBytes = 0, mostBytes = Number.POSITIVE_INFINITY } = this.range ?? {};
+    const usualBytes = Math.floor(budgetOf(machine) * dataShare);
+    const bytes = Math.max(leastBytes, Math.min(usualBytes, mostBytes));
     return bytes < engineCeiling.bytes ? { bytes, bound: machine } : engineCeiling;
+  }
+
+  private apply(): void {
+    const { engine } = this.node;
+    const { bytes, bound } = this.ceiling;
+    if (!this.isMachine(bound)) engine.setCeiling(0, 0);
+    else engine.setCeiling(bytes, Math.max(budgetOf(bound), Math.floor(bytes / dataShare)));
   }
 
   /** Call this at the start and when `maxmemory` has changed. */
   checkConfigured(): void {
     const { configured, ceiling, machine, machineCeiling } = this;
-    const { engine, log } = this.node;
-    if (this.isMachine(ceiling.bound)) engine.setCeiling(ceiling.bytes, budgetOf(ceiling.bound));
-    else engine.setCeiling(0, 0);
+    const { log } = this.node;
+    this.apply();
     if (this.node.configuration.mode === "sentinel") return;
     if (configured === 0) {
       log.notice(`maxmemory is not set. This node holds at most ${describe(ceiling)}.`);

@@ -1,0 +1,49 @@
+/**
+ * In a site, a replica counts as a copy only while it is current: it lacks at most the writes of `lagMsMax`. Each message
+ * of the bus has its sender's replication offset, so every node knows how far a primary was that long before its last
+ * message. The primary names the replicas that have got so far, and the voters refuse all others.
+ *
+ * The lease makes this hold when links break: a primary that confirms writes is heard by one voter of any majority.
+ */
+import type { ClusterContext } from "../context.ts";
+import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
+import type { ClusterNode } from "../state.ts";
+
+/** Notes the offset that a node shows now. It may be our own. */
+export function noteOffset(context: ClusterContext, node: ClusterNode, offset: number): void {
+  if (context.site === null) return;
+  const { nowMs } = context;
+  const samples = node.offsetSamples;
+  const last = samples.at(-1);
+  // A primary that has restarted may be further back than it was.
+  if (!node.isPrimary || offset < (last?.offset ?? 0)) samples.length = 0;
+  if (!node.isPrimary) return;
+  if (samples.length === 0 || nowMs - (last?.atMs ?? 0) >= offsetSamplePeriodMs) {
+    samples.push({ atMs: nowMs, offset });
+  }
+  while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();
+}
+
+/** Returns the offset that a current replica of this primary has reached. */
+function offsetDue({ offsetSamples }: ClusterNode): number {
+  const [first, last] = [offsetSamples[0], offsetSamples.at(-1)];
+  if (first === undefined || last === undefined) return 0;
+  return last.atMs - first.atMs >= lagMsMax - offsetSamplePeriodMs ? first.offset : 0;
+}
+
+/** `cluster-replica-validity-factor 0` says that old data is better than none. */
+export function isTooFarBehind(
+  { options }: ClusterContext,
+  primary: ClusterNode | null,
+  offset: number,
+): boolean {
+  return options.replicaValidityFactor !== 0 && primary !== null && offset < offsetDue(primary);
+}
+
+/** On a primary. A replica that is silent may have stopped, even if nothing was written since. */
+export function currentReplicas({ myself, nowMs }: ClusterContext): ClusterNode[] {
+  return myself.replicas.filter(
+    ({ dataReceivedMs, replicationOffset }) =>
+      nowMs - dataReceivedMs < lagMsMax && replicationOffset >= offsetDue(myself),
+  );
+}

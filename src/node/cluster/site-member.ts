@@ -1,0 +1,121 @@
+/** A node of a site: it follows the terms that its box tells it, and keeps the last ones while the box is silent. */
+import { Gate, Setting } from "../../../assembly/settings.ts";
+import { keeperTextBytesMax, siteHealthMsMax, siteTimeWaitMsMax } from "../../base/limits.ts";
+import { printable } from "../../base/printable.ts";
+import type { ClusterCore } from "../../cluster/core.ts";
+import type { ClusterEvent } from "../../cluster/events.ts";
+import type { Health } from "../../resp/keeper-info.ts";
+import type { Refusal, SiteFacts, SiteTerms } from "../../resp/site-terms.ts";
+import type { DataNode } from "../data-node.ts";
+import { clusterOptions } from "./options.ts";
+
+export class SiteMember {
+  private terms: SiteTerms | undefined;
+  private toldMs = 0;
+  private state: "ok" | "fail" = "fail";
+  /** The machine's clock may be wrong. Until the box has compared it, no key expires, and none is served. */
+  private awaitsTime = false;
+  /** Since when the cluster is ok, while the time is awaited. */
+  private okSinceMs: number | undefined;
+
+  constructor(
+    private readonly node: DataNode,
+    private readonly core: ClusterCore,
+    private readonly dispatch: (event: ClusterEvent) => void,
+    private readonly isStartedByBox: boolean,
+  ) {}
+
+  /** Called before the data is loaded. */
+  start(): void {
+    if (this.isStartedByBox) this.setAwaitsTime(true);
+  }
+
+  tell(terms: SiteTerms): void {
+    const { node, terms: before } = this;
+    const { voterIds, isUnfit, bootMs, shares, roomBytes } = terms;
+    this.terms = terms;
+    this.toldMs = node.clock.steadyMs();
+    if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
+      this.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
+    }
+    if (before?.ip !== terms.ip) this.configure();
+    if (shares !== undefined && !node.gates.has(Gate.Loading)) {
+      node.diagnostics.memoryWatch.share(shares, roomBytes, !this.core.queries.isPrimary);
+    }
+    if (bootMs === undefined) return;
+    const errorMs = node.clock.follow(bootMs);
+    if (errorMs !== undefined) node.log.warning(clockText(errorMs));
+    if (this.awaitsTime) this.setAwaitsTime(false);
+  }
+
+  /** Passes the directives to the core. The bus keeps the port it was opened on, even if `port` changes. */
+  configure(): void {
+    const options = clusterOptions(this.node.configuration);
+    const { busPort } = this.core.queries;
+    const announceIp = options.announceIp || (this.terms?.ip ?? "");
+    this.dispatch({ kind: "configured", options: { ...options, busPort, announceIp } });
+  }
+
+  onStateChanged(state: "ok" | "fail"): void {
+    this.state = state;
+    this.node.gates.set(Gate.ClusterDown, state === "fail" || this.awaitsTime);
+  }
+
+  /** The nodes may have a majority although the boxes have none. The site must then serve with the clock that it has. */
+  cron(nowMs: number): void {
+    if (!this.awaitsTime) return;
+    this.okSinceMs = this.state === "ok" ? (this.okSinceMs ?? nowMs) : undefined;
+    if (nowMs - (this.okSinceMs ?? nowMs) < siteTimeWaitMsMax) return;
+    this.node.log.warning(
+      "The box has not compared its clock with others. This node relies on it.",
+    );
+    this.setAwaitsTime(false);
+  }
+
+  private setAwaitsTime(awaitsTime: boolean): void {
+    const { engine, configuration, cron } = this.node;
+    this.awaitsTime = awaitsTime;
+    cron.holdsExpiry = awaitsTime;
+    // In this mode the engine keeps expired keys, also those of a file.
+    engine.setSetting(Setting.ImportMode, Number(awaitsTime || configuration.get("import-mode")));
+    this.onStateChanged(this.state);
+  }
+
+  /** Returns undefined for a node that belongs to no box. */
+  describe(): (SiteFacts & { readonly health: Health; readonly doBoxesVote: boolean }) | undefined {
+    if (this.terms === undefined && !this.isStartedByBox) return undefined;
+    const doBoxesVote = this.terms?.voterIds !== undefined;
+    return {
+      ...this.core.queries.siteFacts,
+      refusal: this.refusal,
+      health: this.health,
+      doBoxesVote,
+    };
+  }
+
+  /** "Healthy" is a claim about now, so it does not outlast the box that has made it. */
+  private get health(): Health {
+    const told = this.terms?.health;
+    const isOld = this.node.clock.steadyMs() - this.toldMs > siteHealthMsMax;
+    if (told === undefined || (isOld && told.level === "healthy")) {
+      return { level: "at-risk", reason: "the box of this node is silent" };
+    }
+    return { ...told, reason: printable(told.reason.slice(0, 2 * keeperTextBytesMax)) };
+  }
+
+  private get refusal(): Refusal | undefined {
+    const { gates, pauses, diagnostics, clients } = this.node;
+    if (gates.has(Gate.DiskError | Gate.AofError)) return "disk";
+    const isReplica = !this.core.queries.isPrimary;
+    if (diagnostics.memoryWatch.isFull(clients.memory.bytes, isReplica)) return "memory";
+    if (gates.has(Gate.NoReplicas)) return "replicas";
+    if (this.awaitsTime) return "time";
+    return pauses.has("lease") ? "majority" : undefined;
+  }
+}
+
+function clockText(errorMs: number): string {
+  if (errorMs === 0) return "The machine's clock agrees with the site's time again.";
+  const distance = `${Math.round(Math.abs(errorMs) / 1000)} s ${errorMs > 0 ? "ahead of" : "behind"}`;
+  return `The machine's clock is ${distance} the site's time. This node uses the site's time.`;
+}
