@@ -2,15 +2,19 @@
  * The process of a box: the shell around its keeper. In each round it looks at its nodes, exchanges reports with the
  * other boxes, and performs what the keeper asks for.
  */
+
 import { join } from "node:path";
 import { unreachable } from "../base/assert.ts";
 import { messageOf } from "../base/attempt.ts";
-import { atollVersion } from "../base/version.ts";
+import { atollCommit, atollVersion } from "../base/version.ts";
+import { failureOf } from "../io/files/disk.ts";
 import { availableMemory } from "../io/process/machine-memory.ts";
+import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
 import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
 import type { Look } from "../keeper/report.ts";
 import type { BoxRecord } from "../keeper/site.ts";
+import type { Health } from "../resp/keeper-info.ts";
 import { hex, randomBytes } from "../secret/secret.ts";
 import { readSecrets, type SecretWatcher } from "../secret/secret-file.ts";
 import { addressLines, servedPorts } from "../supervisor/dashboard.ts";
@@ -37,6 +41,7 @@ export interface BoxStart {
   readonly secrets: SecretWatcher;
 }
 
+const RELEASE = `${atollVersion}, commit ${atollCommit}`;
 const IDLE_MEMORY_EVERY_MS = 30_000;
 const RETRY_MS = 1_000;
 /** News begins the next round early, but not sooner than this. */
@@ -71,7 +76,7 @@ export class Box {
   ) {
     const { options, directory, record, secrets } = start;
     this.keeper = new Keeper(
-      { ...options, hasOwnPassword: hasOwnPassword(options) },
+      { ...options, hasOwnPassword: hasOwnPassword(options), release: RELEASE },
       this.runId,
       record,
     );
@@ -141,7 +146,10 @@ export class Box {
       port: options.port,
       ...(options.bind !== undefined && { bind: options.bind }),
       secrets: () => secrets.secrets,
-      onCall: (report, ip) => this.keeper.onCall(report, ip, performance.now()),
+      onCall: (report, ip, ownIp) => {
+        if (this.keeper.isNews(report)) this.news.resolve();
+        return this.keeper.onCall(report, ip, performance.now(), ownIp);
+      },
       onNews: () => this.news.resolve(),
       log: (text) => this.output.log(text),
     });
@@ -171,7 +179,8 @@ export class Box {
     thisRound.resolve();
     if (this.ending !== undefined) return;
     this.hasLooked = true;
-    this.nodes.tell(this.outlook);
+    this.tellNodes();
+    this.output.showHealth(this.health);
     this.output.show(this.outlook, this.boxes, () => [
       ...this.advice,
       ...this.nodes.dashboard.describe(this.nodes.running),
@@ -181,10 +190,22 @@ export class Box {
     clearTimeout(timer);
   }
 
+  private tellNodes(): void {
+    const { keeper } = this;
+    const nowMs = performance.now();
+    const { offsetMs } = keeper.clock;
+    const bootMs = offsetMs === undefined ? undefined : Math.round(nowMs + offsetMs - uptimeMs());
+    const { nodes, freeBytes } = keeper.report();
+    const terms = { ...keeper.terms(nowMs), health: this.health, bootMs };
+    this.nodes.tell(this.outlook, terms, nodes, freeBytes);
+  }
+
   private async round(): Promise<void> {
     const { keeper, ended } = this;
     this.ended = undefined;
-    keeper.look({ ...(await this.nodes.look()), freeBytes: this.freeBytes(), ended });
+    const seen = await this.nodes.look();
+    const wallOffsetMs = Date.now() - performance.now();
+    keeper.look({ ...seen, freeBytes: this.freeBytes(), wallOffsetMs, ended });
     const answers = (await this.peers?.call(keeper.contacts(), keeper.report())) ?? [];
     this.isAnswered = answers.every((answer) => "report" in answer);
     if (this.ending === undefined) this.perform(keeper.round(answers, performance.now()));
@@ -193,7 +214,8 @@ export class Box {
   /** It takes a dozen files to find out, and matters only when there is something to do. */
   private freeBytes(): number {
     const nowMs = performance.now();
-    if (this.keeper.outlook.state !== "healthy" || nowMs > this.free.atMs + IDLE_MEMORY_EVERY_MS) {
+    const isAtRest = ["healthy", "idle"].includes(this.keeper.outlook.state);
+    if (!isAtRest || nowMs > this.free.atMs + IDLE_MEMORY_EVERY_MS) {
       this.free = { bytes: availableMemory(), atMs: nowMs };
     }
     return this.free.bytes;
@@ -271,6 +293,7 @@ export class Box {
     }
     const link = this.nodes.linkOf(step.port);
     if (link === undefined) return "the node does not exist";
+    if (step.kind === "setAside") return failureOf(() => this.nodes.setAside(step.port));
     return takeStep(step, { link, remove: () => this.nodes.remove(step.port) });
   }
 
@@ -290,8 +313,17 @@ export class Box {
   }
 
   private get outlook(): Outlook {
+    const { obstacle, health } = this;
+    const { outlook } = this.keeper;
+    if (obstacle !== undefined) return { state: "waiting", text: obstacle };
+    const isOutdated = outlook.state === "healthy" && health.level !== "healthy";
+    return isOutdated ? { ...outlook, state: "idle" } : outlook;
+  }
+
+  private get health(): Health {
     const { obstacle } = this;
-    return obstacle === undefined ? this.keeper.outlook : { state: "waiting", text: obstacle };
+    if (obstacle === undefined) return this.keeper.healthAt(performance.now());
+    return { level: "at-risk", reason: `this box ${obstacle}` };
   }
 
   /** Without rounds, what the keeper knows is stale. */
@@ -334,6 +366,7 @@ export class Box {
       ...{ pid: process.pid, runId, version: atollVersion, port: this.start.options.port },
       phase: ending === undefined ? running : ending === "restart" ? "restarting" : "stopping",
       outlook: this.outlook,
+      health: this.health,
       boxes: this.boxes,
       isAnswered: this.isAnswered && this.obstacle === undefined,
       settlesInMs: keeper.settlesInMs,

@@ -10,6 +10,7 @@ import { attempt, messageOf } from "../base/attempt.ts";
 import { boxControlBytesMax, boxControlLinksMax } from "../base/limits.ts";
 import { codeOf } from "../io/system-error.ts";
 import type { BoxLine, Outlook, Wish } from "../keeper/effects.ts";
+import type { Health } from "../resp/keeper-info.ts";
 import { BOX_SOCKET, deniedText } from "./paths.ts";
 
 export interface BoxState {
@@ -20,6 +21,8 @@ export interface BoxState {
   readonly phase: "starting" | "running" | "restarting" | "stopping";
   readonly port: number;
   readonly outlook: Outlook;
+  /** Undefined for a box of release 0.1.0. */
+  readonly health?: Health | undefined;
   readonly boxes: readonly BoxLine[];
   /** All boxes that it has called in the last round have answered. */
   readonly isAnswered?: boolean | undefined;

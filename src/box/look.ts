@@ -8,9 +8,11 @@ import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
 import { recordsIn } from "../resp/reply.ts";
+import { readSiteFacts } from "../resp/site-terms.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
 import type { NodePlace } from "../supervisor/node.ts";
+import { COMPARED_DIRECTIVES } from "./digests.ts";
 
 export type Login = Pick<RespClientOptions, "user" | "password">;
 
@@ -19,6 +21,8 @@ export function loginOf(secrets: Secrets, site: Site): Login {
 }
 
 const TIMEOUT_MS = 2_000;
+/** A node with thousands of users has much to do for ACL LIST. */
+const DIGESTS_EVERY_MS = 2_500;
 const SECTIONS = ["memory", "persistence", "replication", "cluster", "keyspace"];
 
 export function isRunningJob(job: ReadonlyMap<string, string>): boolean {
@@ -45,17 +49,25 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     limitBytes: infoNumber(info, "maxmemory") ?? 0,
     evicts: infoText(info, "maxmemory_policy") !== "noeviction",
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
+    offset: infoNumber(info, "master_repl_offset"),
+    isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
+    site: readSiteFacts(info),
   };
 }
 
 export class NodeLink {
   /** Why the last look has failed. */
   failure: CallFailure | undefined;
+  /** Two looks in a row have found it waiting for its disk. */
+  isSyncSlow = false;
+  private wasSyncing = false;
+  private digested: { readonly digests: OwnNode["digests"]; readonly atMs: number } | undefined;
   private client: Promise<RespClient> | undefined;
 
   constructor(
     readonly place: NodePlace,
     private readonly login: () => Login,
+    private readonly digest?: (users: string[], settings: string[]) => OwnNode["digests"],
   ) {}
 
   async look(): Promise<OwnNode | "loading" | "silent"> {
@@ -68,11 +80,30 @@ export class NodeLink {
         client.call("CLUSTER", "GETSLOTMIGRATIONS"),
       ]);
       if (infoNumber(info, "loading") === 1) return "loading";
-      return ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
+      const isSyncing = (infoNumber(info, "aof_pending_bio_fsync") ?? 0) > 0;
+      this.isSyncSlow = isSyncing && this.wasSyncing;
+      this.wasSyncing = isSyncing;
+      const node = ownNodeOf(this.place.port, `${info}\n${clusterInfo}`, nodes, jobs);
+      return { ...node, digests: await this.digests(client) };
     } catch (error) {
+      this.digested = undefined;
       this.failure = CallFailure.from(error);
       return this.failure.refusal === "loading" ? "loading" : "silent";
     }
+  }
+
+  private async digests(client: RespClient): Promise<OwnNode["digests"]> {
+    const { digest, digested } = this;
+    const atMs = performance.now();
+    if (digest === undefined) return undefined;
+    if (digested !== undefined && atMs < digested.atMs + DIGESTS_EVERY_MS) return digested.digests;
+    const [users, settings] = await Promise.all([
+      client.call("ACL", "LIST"),
+      client.call("CONFIG", "GET", ...COMPARED_DIRECTIVES),
+    ]);
+    const textsIn = ({ items }: Reply): string[] => items.map(({ text }) => text);
+    this.digested = { digests: digest(textsIn(users), textsIn(settings)), atMs };
+    return this.digested.digests;
   }
 
   /** Rejects on an error reply, too. */

@@ -19,6 +19,9 @@ const INCLUDE = `include ../${SITE_CONFIG}`;
 const OWN_MARK = "# atoll up writes the following lines anew before each start.";
 const GIVEN_MARK = "# Set for the whole box:";
 
+/** Otherwise a replica with a full disk crashes. The keeper notices the disk, and the copy in memory is still of use. */
+const KEEPS_REPLICA = "replica-ignore-disk-write-errors yes";
+
 /** The last directive that the box writes. A file without it has lost its end. */
 const LAST_DIRECTIVE = "cluster-secret-users";
 const DAMAGED_COPY = "redis.conf.damaged";
@@ -68,6 +71,7 @@ export function writeNodeConfig(
     OWN_MARK,
     [GIVEN_MARK, ...given].join(" "),
     directoryLine(place),
+    KEEPS_REPLICA,
     INCLUDE,
     `port ${place.port}`,
     ...(place.plainPort === undefined ? [] : [`cluster-plain-port ${place.plainPort}`]),
@@ -122,7 +126,7 @@ function keptLines(old: readonly string[]): string[] {
   const note = old.find((line) => line.startsWith(GIVEN_MARK));
   const given = note?.slice(GIVEN_MARK.length).split(" ").slice(1) ?? [];
   return old.flatMap((line) => {
-    if ([INCLUDE, OWN_MARK, note].includes(line) || isReserved(line)) return [];
+    if ([INCLUDE, OWN_MARK, KEEPS_REPLICA, note].includes(line) || isReserved(line)) return [];
     const name = directiveOf(line);
     return given.includes(name) ? DEFAULTS.filter((each) => directiveOf(each) === name) : line;
   });

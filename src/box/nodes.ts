@@ -1,11 +1,13 @@
 /** The processes of a box's nodes: starts them or takes them over, restarts those that die, and removes the last one. */
+
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../base/attempt.ts";
 import type { Outlook } from "../keeper/effects.ts";
-import type { AbsentNode, Look, OwnNode } from "../keeper/report.ts";
+import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
 import { sizeOf } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
+import { BOX_VARIABLE, type SiteTerms } from "../resp/site-terms.ts";
 import type { Secrets } from "../secret/secret.ts";
 import { readSecrets } from "../secret/secret-file.ts";
 import { UpDashboard } from "../supervisor/dashboard.ts";
@@ -16,12 +18,16 @@ import { plainPortProblem, portProblem } from "../supervisor/ports.ts";
 import { suspension } from "../supervisor/processes.ts";
 import { NodeRestarter } from "../supervisor/restarter.ts";
 import { NodeStop } from "../supervisor/stop.ts";
+import { damageOf, setAside } from "./damage.ts";
+import { digestsOf } from "./digests.ts";
+import { DiskWatch } from "./disk.ts";
 import { isDamaged, readBoxFile } from "./folder.ts";
 import { readTraces } from "./former.ts";
 import { type Login, loginOf, NodeLink } from "./look.ts";
 import { writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions } from "./options.ts";
 import { argumentsOf, siteConfigLines } from "./settings.ts";
+import { memoryTerms, Teller } from "./tell.ts";
 
 export interface NodesModules {
   readonly serverCommand: () => readonly string[];
@@ -36,14 +42,13 @@ interface KeptNode {
   restarter: NodeRestarter;
   /** It has not answered yet, and has not died. */
   isNew: boolean;
-  /** It has answered the last look. */
+  /** It has answered the last look, if only that it loads its data. */
   answers: boolean;
   /** Its present silence is in the log. */
   isReported: boolean;
 }
 
 const READY_WITHIN_MS = 60_000;
-const TELL_EVERY_MS = 3_000;
 /** A node's directory gets this name before it is deleted, so that no half of one remains. */
 const REMOVED = "removed-node";
 
@@ -97,14 +102,18 @@ export class BoxNodes {
   readonly processes = new Map<number, NodeProcess>();
   private readonly kept = new Map<number, KeptNode>();
   private record: BoxRecord | undefined;
-  private told = { text: "", atMs: 0 };
+  private readonly teller = new Teller();
+  private readonly disk: DiskWatch;
+  private diskTrouble: string | undefined;
   private stopping: NodeStop | undefined;
 
   constructor(
     private readonly options: BoxOptions,
     private readonly directory: string,
     private readonly modules: NodesModules,
-  ) {}
+  ) {
+    this.disk = new DiskWatch(directory);
+  }
 
   get running(): NodeProcess[] {
     return [...this.processes.values()].filter(({ exit }) => exit === undefined);
@@ -128,7 +137,12 @@ export class BoxNodes {
     if (this.record === undefined) this.deleteRemoved();
     this.record = record;
     for (const place of placesOf(this.directory, this.options, record.nodeCount).slice(before)) {
-      const link = new NodeLink(place, () => this.login);
+      const link = new NodeLink(
+        place,
+        () => this.login,
+        (users, settings) =>
+          digestsOf(users, settings, { secrets: this.modules.secrets(), siteId: this.site.id }),
+      );
       const node = {
         link,
         restarter: this.newRestarter(),
@@ -142,17 +156,18 @@ export class BoxNodes {
     }
   }
 
-  async look(): Promise<Pick<Look, "nodes" | "absent">> {
+  async look(): Promise<Pick<Look, "nodes" | "absent" | "diskTrouble">> {
     const nodes: OwnNode[] = [];
     const absent: AbsentNode[] = [];
     const looks = [...this.kept].map(async ([port, node]) => {
       // Another program may listen on the port of a node that does not run.
       const process = this.running.find(({ place }) => place.port === port);
       const seen = process === undefined ? "silent" : await node.link.look();
-      node.answers = typeof seen === "object";
+      node.answers = seen !== "silent";
       if (seen === "silent") {
         if (process !== undefined) this.explainSilence(node, process);
-        absent.push({ port, reason: node.isNew ? "starting" : "down" });
+        const damage = process === undefined ? damageOf(node.link.place) : undefined;
+        absent.push({ port, reason: node.isNew ? "starting" : "down", ...(damage && { damage }) });
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {
         node.isNew = node.isReported = false;
@@ -160,18 +175,46 @@ export class BoxNodes {
       }
     });
     await Promise.all(looks);
-    return { nodes, absent: absent.sort((left, right) => left.port - right.port) };
+    absent.sort((left, right) => left.port - right.port);
+    return { nodes, absent, diskTrouble: this.lookAtDisk(nodes) };
   }
 
-  /** Passes the outlook to the nodes that answer, when it or they have changed, and before it is stale. */
-  tell({ state, text }: Outlook): void {
-    const nowMs = performance.now();
-    const nodes = [...this.kept.values()].filter(({ answers }) => answers);
-    const told = `${nodes.length} ${state} ${text}`;
-    if (told === this.told.text && nowMs < this.told.atMs + TELL_EVERY_MS) return;
-    this.told = { text: told, atMs: nowMs };
-    for (const { link } of nodes)
-      link.call("CLUSTER", "KEEPER", state, text).catch(() => undefined);
+  private lookAtDisk(nodes: readonly OwnNode[]): string | undefined {
+    const kept = [...this.kept.values()];
+    const failing = nodes.find(({ site }) => site?.refusal === "disk");
+    const isSuspect = failing !== undefined || kept.some(({ link }) => link.isSyncSlow);
+    const trouble = this.disk.trouble(performance.now(), isSuspect);
+    const hasRecovered = trouble === undefined && this.diskTrouble !== undefined;
+    if (hasRecovered) for (const { restarter } of kept) restarter.hurry();
+    this.diskTrouble = trouble;
+    return trouble ?? (failing && `cannot write the files of node ${failing.port}`);
+  }
+
+  /** Passes the outlook and the terms to the nodes that answer. `seen` are their reports. */
+  tell(outlook: Outlook, terms: SiteTerms, seen: readonly NodeReport[], freeBytes: number): void {
+    if (this.record === undefined) return;
+    const all = { ...terms, ...memoryTerms(seen, this.usualCount, freeBytes) };
+    for (const [port, { link, answers }] of this.kept) {
+      const node = seen.find((each) => each.port === port);
+      if (answers) this.teller.tell(link, node, outlook, all);
+    }
+  }
+
+  /** A new box gets its nodes one by one, and the first must leave memory for the others. */
+  private get usualCount(): number {
+    const { shape, members, seats } = this.site;
+    const boxes = members.filter(({ state }) => state !== "gone");
+    const { nodesPerHost } = sizeOf(shape, boxes.length > seats.length ? boxes : seats);
+    return this.options.isWitness ? 1 : nodesPerHost;
+  }
+
+  /** Lets a node that cannot load its files start as a new one. Throws if that fails. */
+  setAside(port: number): void {
+    const { link, restarter } = this.kept.get(port)!;
+    if (this.running.some(({ place }) => place.port === port))
+      throw new Error("the node runs again");
+    this.modules.print(setAside(link.place));
+    restarter.hurry();
   }
 
   /** The start and the end of a process are reported elsewhere. */
@@ -253,21 +296,16 @@ export class BoxNodes {
 
   private start(place: NodePlace): NodeProcess {
     const { options, site } = this;
-    const { nodeCount } = this.record!;
     const problem =
       addedPortsProblem(portsOf(options, place.port - options.port + 1)) ??
       listenProblem([place], true, options.bind);
     if (problem !== undefined) throw new Error(problem);
     const warning = writeNodeConfig(place, options, site);
     if (warning !== undefined) this.modules.print(warning);
-    // A new box gets its nodes one by one, and the first must leave memory for the others.
-    const boxes = site.members.filter(({ state }) => state !== "gone");
-    const usual = sizeOf(site.shape, boxes.length > site.seats.length ? boxes : site.seats);
-    const shares = options.isWitness ? 1 : Math.max(nodeCount, usual.nodesPerHost);
-    const variables = this.dashboard.environmentOf(place);
+    const variables = { ...this.dashboard.environmentOf(place), [BOX_VARIABLE]: "1" };
     const command = this.modules.serverCommand();
     const words = argumentsOf(this.directory, options, place.port);
-    return NodeProcess.start(place, command, words, shares, variables);
+    return NodeProcess.start(place, command, words, this.usualCount, variables);
   }
 
   private watch(node: NodeProcess): NodeProcess {

@@ -1,9 +1,11 @@
 /** What a box prints, and the texts that `atoll status`, `restart` and `leave` share with it. */
+
 import { join } from "node:path";
 import { addressText, splitAddress } from "../base/address.ts";
 import { busPortIncrement } from "../cluster/limits.ts";
 import type { BoxLine, Outlook } from "../keeper/effects.ts";
 import type { BoxRecord } from "../keeper/site.ts";
+import type { Health } from "../resp/keeper-info.ts";
 import type { UpModules } from "../supervisor/modules.ts";
 import { commandLine, describeRoles } from "../supervisor/texts.ts";
 import { StatusLine } from "../terminal/status-line.ts";
@@ -25,6 +27,12 @@ export function isWell(boxes: readonly BoxLine[]): boolean {
 
 export function outlookText({ state, text }: Outlook): string {
   return `${state}: ${text}`;
+}
+
+/** Returns no line for a healthy site, whose summary says so. */
+export function healthLines(health: Health | undefined): string[] {
+  if (health === undefined || health.level === "healthy") return [];
+  return [`${health.level.replace("-", " ")}: ${health.reason}`];
 }
 
 export function summaryOf(outlook: Outlook, boxes: readonly BoxLine[]): string {
@@ -103,6 +111,7 @@ export class Progress {
 export class BoxOutput {
   private readonly progress: Progress;
   private hasAdvised = false;
+  private verdict = "";
 
   constructor(
     private readonly options: BoxOptions,
@@ -126,6 +135,14 @@ export class BoxOutput {
     const names = list.join(", ");
     const start = record === undefined ? `A new ${what} starts` : `The ${what} starts again`;
     this.log(`${start} in ${this.directory}. It listens on ${where}, and looks for ${names}.`);
+  }
+
+  /** Logs each change of the verdict. While the cluster has never been served, the outlook says it all. */
+  showHealth(health: Health): void {
+    const [verdict = ""] = healthLines(health);
+    if (!this.hasAdvised || verdict === this.verdict) return;
+    this.verdict = verdict;
+    this.log(`The site is ${verdict || "healthy again"}.`);
   }
 
   /** `advice` is printed once, when the cluster is served. */

@@ -8,7 +8,7 @@ import type { SlotRange } from "../resp/node-lines.ts";
 import { recordsIn } from "../resp/reply.ts";
 import { isRunningJob, type NodeLink } from "./look.ts";
 
-export type NodeStep = Exclude<Step, { kind: "restart" }>;
+export type NodeStep = Exclude<Step, { kind: "restart" | "setAside" }>;
 
 export interface StepModules {
   readonly link: Pick<NodeLink, "look" | "call" | "failure">;

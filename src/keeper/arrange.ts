@@ -50,21 +50,27 @@ export class Arrangement {
     );
   }
 
-  /** Begins with the box that has the fewest primaries, so that none gets more than it must. */
+  /** Begins with a primary on a bad disk, and else with the box that has the fewest primaries, so that none gets more than it must. */
   spread(): Task | undefined {
     const primariesOn = (box: Box): number =>
       this.shards.filter(({ primary }) => primary?.box === box).length;
+    const soundness = ({ box }: BoxNode): number => Number(box.report.diskTrouble === undefined);
     const [next] = this.shards
       .filter(isLive)
       .flatMap(({ copies, home, primary }) => {
         const heir = copies.get(home);
         return primary.box !== home && heir?.isSynchronized ? { primary, heir } : [];
       })
-      .sort((left, right) => primariesOn(left.heir.box) - primariesOn(right.heir.box));
+      .sort(
+        (left, right) =>
+          soundness(left.primary) - soundness(right.primary) ||
+          primariesOn(left.heir.box) - primariesOn(right.heir.box),
+      );
     if (next === undefined) return undefined;
     const { box, port, shown } = next.heir;
     const text = `let ${shown} take over from ${next.primary.shown}`;
-    return task(box, { kind: "failover", port }, text);
+    const isUrgent = next.primary.site?.refusal === "disk";
+    return { ...task(box, { kind: "failover", port }, text), ...(isUrgent && { isUrgent }) };
   }
 
   /** Returns what is awaited if a wanted replica is not ready. */

@@ -7,7 +7,7 @@ import type { OwnNode } from "./report.ts";
 import { sizeOf } from "./shape.ts";
 import type { Survey } from "./survey.ts";
 
-function isFailing({ flags }: NodeLine): boolean {
+export function isFailing({ flags }: NodeLine): boolean {
   return flags.includes("fail") || flags.includes("fail?");
 }
 

@@ -1,13 +1,16 @@
 /** Whom a box calls, and by which name the others should call it. */
 
 import { addressText } from "../base/address.ts";
-import { boxesMax, callBackMs } from "./limits.ts";
+import { isLoopback } from "../base/ip.ts";
+import { boxesMax, callBackMs, calledMs } from "./limits.ts";
 import type { Answer, BoxReport, BoxSettings } from "./report.ts";
 import type { Member } from "./site.ts";
 
 export class Contacts {
   /** Members that have called, and that do not answer under their names: the address, and until when, by box ID. */
   private readonly callers = new Map<string, { readonly name: string; readonly untilMs: number }>();
+  /** Our addresses at which members have called, and when. */
+  private readonly calledAt = new Map<string, number>();
   private named: readonly string[] = [];
   private answeringByName = new Set<string>();
 
@@ -25,7 +28,24 @@ export class Contacts {
     this.callers.set(id, { name: addressText(ip, port), untilMs: nowMs + callBackMs });
   }
 
+  onCalledAt(ownIp: string, nowMs: number): void {
+    this.calledAt.set(ownIp, nowMs);
+  }
+
+  /**
+   * Returns the address at which the others call this box, if its own calls come from another one. So it is with cable and
+   * WiFi in one subnet. The nodes would otherwise be known by the address that nobody has chosen.
+   */
+  calledIp(answers: readonly Answer[], runId: string): string | undefined {
+    const sources = answers.flatMap((answer) =>
+      "report" in answer && answer.report.runId !== runId ? answer.ownIp : [],
+    );
+    if (sources.length === 0) return undefined;
+    return [...this.calledAt.keys()].find((ip) => !sources.includes(ip) && !isLoopback(ip));
+  }
+
   onAnswers(answers: readonly Answer[], nowMs: number): void {
+    for (const [ip, atMs] of this.calledAt) if (nowMs - atMs > calledMs) this.calledAt.delete(ip);
     this.answeringByName = new Set(
       answers.flatMap((answer) =>
         "report" in answer && this.named.includes(answer.contact) ? answer.report.id : [],

@@ -8,17 +8,23 @@
  * A box without a record only looks for its site (`founding.ts`). With its first record it is a member, and never
  * founds again (`membership.ts`).
  */
+
 import { assert } from "../base/assert.ts";
-import { farewells, firstSlots, isReached, meetings } from "./chores.ts";
+import type { Health } from "../resp/keeper-info.ts";
+import type { SiteTerms } from "../resp/site-terms.ts";
+import { farewells, firstSlots, isFailing, isReached, meetings } from "./chores.ts";
+import { SiteClock } from "./clock.ts";
 import { Contacts } from "./contacts.ts";
 import { isWhole } from "./decide.ts";
 import type { BoxLine, KeeperEffect, Outlook, Wish } from "./effects.ts";
 import { Founding, isSameList } from "./founding.ts";
+import { healthOf } from "./health.ts";
 import { Judge } from "./judge.ts";
 import {
   busyPauseMs,
   idlePauseMs,
   retryDoublingsMax,
+  staleMs,
   steadyTimeouts,
   turnMsMin,
   turnTimeouts,
@@ -38,6 +44,8 @@ import type { BoxRecord, Site } from "./site.ts";
 import { Survey } from "./survey.ts";
 import { Backing } from "./turn.ts";
 import { keyOf, type Task } from "./verdict.ts";
+import { firstVoterId, ownVoterId, voterIdsOf } from "./voters.ts";
+import { Watch } from "./watch.ts";
 
 /** The last step has failed so many times in a row. */
 interface Failure {
@@ -50,14 +58,21 @@ interface Failure {
 export class Keeper {
   outlook: Outlook;
   pauseMs = urgentPauseMs;
+  readonly clock = new SiteClock();
+  private health: Health = { level: "down", reason: "this box is looking for the others" };
+  /** When the last round has ended. */
+  private roundMs = 0;
+  private calledIp: string | undefined;
+  private readonly watch: Watch;
   private stage: Founding | Membership;
   private readonly book: Contacts;
   private readonly backing: Backing;
   private readonly judge: Judge;
   private seen: Look = { nodes: [], absent: [], freeBytes: 0 };
   private nodes: readonly NodeReport[] = [];
-  private ownerIds: readonly string[] = [];
-  private reachedIds: readonly string[] = [];
+  /** What this box's nodes think of the others. */
+  private opinions: Pick<BoxReport, "ownerIds" | "reachedIds" | "suspectedIds"> = {};
+  private failedPrimaryIds: readonly string[] = [];
   private survey: Survey | undefined;
   private name: string | undefined;
   private wantsRestart = false;
@@ -74,6 +89,7 @@ export class Keeper {
     this.book = new Contacts(settings);
     this.backing = new Backing(Math.max(turnMsMin, turnTimeouts * settings.nodeTimeoutMs));
     this.judge = new Judge(settings.nodeTimeoutMs);
+    this.watch = new Watch(settings.nodeTimeoutMs);
     const founding = new Founding(settings.nodeTimeoutMs, settings.former);
     const membership = record && new Membership(record);
     this.stage = membership ?? founding;
@@ -88,9 +104,17 @@ export class Keeper {
   look(look: Look): void {
     this.seen = look;
     this.nodes = look.nodes.map(reportOf).sort((left, right) => left.port - right.port);
-    const owners = look.nodes.flatMap(({ view }) => view.filter(({ slots }) => slots.length > 0));
-    this.ownerIds = [...new Set(owners.map(({ id }) => id))];
-    this.reachedIds = [...new Set(owners.filter(isReached).map(({ id }) => id))];
+    this.clock.setWall(look.wallOffsetMs);
+    const lines = look.nodes.flatMap(({ view }) => view);
+    const idsOf = (some: typeof lines): string[] => [...new Set(some.map(({ id }) => id))];
+    const owners = lines.filter(({ slots }) => slots.length > 0);
+    const failing = lines.filter(isFailing);
+    this.opinions = {
+      ownerIds: idsOf(owners),
+      reachedIds: idsOf(owners.filter(isReached)),
+      suspectedIds: idsOf(failing),
+    };
+    this.failedPrimaryIds = idsOf(failing.filter(({ isPrimary }) => isPrimary));
   }
 
   contacts(): string[] {
@@ -101,14 +125,15 @@ export class Keeper {
   }
 
   report(): BoxReport {
-    const { runId, name, stage, nodes, ownerIds, wantsRestart, doing, record, seen } = this;
-    const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword } = this.settings;
+    const { runId, name, stage, nodes, wantsRestart, doing, record, seen } = this;
+    const { port, isWitness, list, shape, nodeTimeoutMs, hasOwnPassword, release } = this.settings;
     // The record may have nodes that the last look did not know.
     const absent: AbsentNode[] = [];
     for (let each = port; each < port + (record?.nodeCount ?? 0); each++) {
       if (nodes.some((node) => node.port === each)) continue;
-      const reason = seen.absent.find((node) => node.port === each)?.reason ?? "starting";
-      absent.push({ port: each, reason });
+      absent.push(
+        seen.absent.find((node) => node.port === each) ?? { port: each, reason: "starting" },
+      );
     }
     return {
       id: record?.id ?? runId,
@@ -123,8 +148,13 @@ export class Keeper {
       nodes,
       absent,
       freeBytes: seen.freeBytes,
-      ownerIds,
-      reachedIds: this.reachedIds,
+      ...this.opinions,
+      silentIds: this.survey?.silent.map(({ member }) => member.id),
+      doubtedIds: this.watch.doubtedIds,
+      diskTrouble: seen.diskTrouble,
+      clockTrouble: this.clock.trouble(this.roundMs),
+      level: this.health.level,
+      release,
       nodeTimeoutMs,
       hasOwnPassword,
       wantsRestart,
@@ -135,19 +165,52 @@ export class Keeper {
     };
   }
 
-  onCall(caller: BoxReport, ip: string, nowMs: number): BoxReport {
+  /** `ip` is the caller's address, and `ownIp` the one that it has called. */
+  onCall(caller: BoxReport, ip: string, nowMs: number, ownIp?: string): BoxReport {
+    this.hear(caller, ip, nowMs, ownIp);
+    const isStale = this.survey !== undefined && nowMs - this.roundMs > staleMs;
+    return { ...this.report(), clock: this.clock.reading(nowMs), ...(isStale && { isStale }) };
+  }
+
+  /** Returns true if the caller's verdict is another than in its last answer, so that the next round should begin now. */
+  isNews({ runId, level }: BoxReport): boolean {
+    const known = this.survey?.boxes.find(({ report }) => report.runId === runId)?.report;
+    return known !== undefined && runId !== this.runId && known.level !== level;
+  }
+
+  /** "Healthy" holds only for as long as the rounds go on. */
+  healthAt(nowMs: number): Health {
+    const isOld = this.health.level === "healthy" && nowMs - this.roundMs > staleMs;
+    return isOld
+      ? { level: "at-risk", reason: "this box is slow to look at the site" }
+      : this.health;
+  }
+
+  /** Returns the keeper's part of what the box tells its nodes. */
+  terms(nowMs: number): SiteTerms {
+    const { survey, seen, calledIp } = this;
+    return {
+      health: this.healthAt(nowMs),
+      voterIds: survey && voterIdsOf(survey),
+      isUnfit: (seen.diskTrouble ?? this.clock.trouble(nowMs)) !== undefined,
+      ip: calledIp,
+    };
+  }
+
+  private hear(caller: BoxReport, ip: string, nowMs: number, ownIp: string | undefined): void {
     const { record, runId, settings } = this;
-    if (caller.runId === runId || caller.site === undefined) return this.report();
+    if (caller.runId === runId || caller.site === undefined) return;
     const isMember = caller.site.id === record?.site.id;
     // All boxes of the list may have lost their disks, while one that joined later has the site.
     const isGuide = record === undefined && isSameList(caller.list, settings.list);
     if (isMember || isGuide) this.book.onCall(caller, ip, nowMs);
     if (isMember) this.backing.hear(caller, nowMs);
-    return this.report();
+    if (isMember && ownIp !== undefined) this.book.onCalledAt(ownIp, nowMs);
   }
 
   round(answers: readonly Answer[], nowMs: number): KeeperEffect[] {
     this.book.onAnswers(answers, nowMs);
+    this.roundMs = nowMs;
     const { stage, record: before } = this;
     const effects =
       stage instanceof Founding
@@ -201,7 +264,9 @@ export class Keeper {
     this.outlook = { state: "forming", text: found ? "the nodes start" : founding.text };
     if (found === undefined) return [];
     const { record, isNew } = found;
-    this.stage = new Membership(record);
+    const membership = new Membership(record);
+    membership.setVoter(firstVoterId(record.site, membership.own));
+    this.stage = membership;
     return [{ kind: "log", text: `${isNew ? "Founded" : "Joined"} the site ${record.site.id}.` }];
   }
 
@@ -217,10 +282,13 @@ export class Keeper {
     assert(this.name !== undefined, "a member never loses its name");
     membership.merge(renamed(membership.site, membership.own, this.name));
     const effects = this.finishStep(membership, nowMs);
-    const survey = new Survey(membership.site, this.report(), answers);
-    this.survey = survey;
+    this.calledIp = this.book.calledIp(answers, this.runId);
+    const survey = this.takeSurvey(membership, answers, nowMs);
+    const { level: before } = this.health;
+    this.health = healthOf(survey);
+    membership.setVoter(ownVoterId(survey, this.seen.nodes));
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
-    const { outlook, due } = this.judge.judge(survey, nowMs);
+    const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;
     if (outlook.state === "healthy") this.failure = undefined;
     if (survey.twins === undefined) effects.push(...meetings(survey, this.seen.nodes));
@@ -229,10 +297,23 @@ export class Keeper {
     }
     effects.push(...this.take(membership, due, survey, nowMs));
     const idleMs = Math.min(idlePauseMs, this.settings.nodeTimeoutMs / 5);
-    const isUrgent = this.asked !== undefined || (survey.isUnused && survey.awaited.length === 0);
+    const isFounding = survey.isUnused && survey.awaited.length === 0;
+    // The others learn of a new verdict with the next call.
+    const isUrgent = this.asked !== undefined || isFounding || this.health.level !== before;
     const isBusy = this.outlook.state === "working" || this.outlook.state === "forming";
     this.pauseMs = Math.min(idleMs, isUrgent ? urgentPauseMs : isBusy ? busyPauseMs : idleMs);
     return effects;
+  }
+
+  private takeSurvey({ site }: Membership, answers: readonly Answer[], nowMs: number): Survey {
+    const { watch, clock, calledIp } = this;
+    const heard = answers.map((answer) =>
+      "report" in answer && calledIp !== undefined ? { ...answer, ownIp: calledIp } : answer,
+    );
+    this.survey = new Survey(site, this.report(), heard, watch.overdue);
+    clock.compare(this.survey, nowMs);
+    watch.observe(this.survey, this.failedPrimaryIds, nowMs);
+    return this.survey;
   }
 
   /** The box goes on answering until another one knows that it is gone. Otherwise they would wait for it for ever. */

@@ -2,6 +2,7 @@
  * The rules for a site in which not every slot has exactly one answering primary. The keeper elects nobody: only the
  * nodes know which replica may take over. It gives out only slots of which no copy can exist.
  */
+import { splitAddress } from "../base/address.ts";
 import { assert } from "../base/assert.ts";
 import { rangesText } from "../resp/node-lines.ts";
 import { isFree, release } from "./arrange.ts";
@@ -61,9 +62,9 @@ function claimUnowned(survey: Survey): Task | undefined {
   return task(node.box, { kind: "claim", port: node.port, slots: unowned }, text);
 }
 
-/** If nothing can return any more, it also says what an operator can do. */
-function lossText(survey: Survey): string {
-  const { unserved, orphans, heir, silent, boxes, lostOwnerIds } = survey;
+/** Says what is lost or awaited. If the wait may not end by itself, it also names the command that ends it. */
+export function lossText(survey: Survey): string {
+  const { unserved, candidates, heir, silent, boxes, lostOwnerIds, damaged } = survey;
   const slots =
     unserved.length > 3 ? `${countOf(unserved)} slots` : `the slots ${rangesText(unserved)}`;
   // Just after a move, the source's report may be newer than the target's.
@@ -71,14 +72,28 @@ function lossText(survey: Survey): string {
   if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
     return `${slots} are still served, by nodes whose box is silent`;
   }
-  const fact = orphans.some(({ primaryId }) => lostOwnerIds.includes(primaryId))
-    ? `${slots} have no primary until a replica takes over`
-    : `no answering node has a copy of ${slots}`;
-  if (survey.absences().length > 0) return fact;
-  if (heir !== undefined) {
-    return `${fact}; if none does, send CLUSTER FAILOVER TAKEOVER to ${heir.shown}`;
+  const isMissing = survey.absences().length > 0;
+  const best = heir ?? (isMissing ? candidates[0] : undefined);
+  if (best !== undefined && !survey.isElectionOverdue) {
+    return `${slots} have no primary; ${best.shown} is elected if it is a current copy`;
   }
-  const box = silent[0] ?? boxes[0];
+  const [broken] = damaged;
+  const repair = broken && `on ${broken.box.shown}, run ${broken.damage?.command}`;
+  if (best !== undefined) {
+    const { host } = splitAddress(best.box.member.name);
+    const command = `atoll cli -h ${host} -p ${best.port} CLUSTER FAILOVER TAKEOVER`;
+    const fact = `${slots} have no primary, and ${best.shown} was not elected`;
+    if (!isMissing) return `${fact}; ${command} lets it take over as it is`;
+    const remedy = repair ?? "bring it back";
+    return `${fact}; the missing primary may have newer data: ${remedy}, or give that data up with ${command}`;
+  }
+  const fact = `no answering node has a copy of ${slots}`;
+  if (repair !== undefined) return `${fact}; ${repair}`;
+  if (isMissing && (survey.awaited.length === 0 || !survey.isElectionOverdue)) return fact;
+  const box = survey.awaited[0] ?? silent[0] ?? boxes[0];
   assert(box !== undefined, "a majority has at least one box");
-  return `${fact}; atoll leave --box ${box.shown} --lose-data lets them begin again without keys`;
+  const command = `atoll leave --box ${box.shown} --lose-data lets them begin again without keys`;
+  return isMissing
+    ? `${fact}; if the missing box is lost for good, ${command}`
+    : `${fact}; ${command}`;
 }

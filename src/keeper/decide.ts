@@ -3,9 +3,11 @@
  * so a rule may rely on the fact that none above it applies. The more a rule does for the safety of the data, the
  * earlier it is. Rules read only the survey, so boxes that have the same reports find the same step.
  */
+
 import { assert } from "../base/assert.ts";
 import { release } from "./arrange.ts";
 import { coverSlots } from "./cover.ts";
+import { ailingBoxes, isDoubted } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { nextMove } from "./moves.ts";
 import { shardOf } from "./placement.ts";
@@ -49,11 +51,13 @@ const siteRules: readonly Rule<Survey>[] = [
   { name: "replace a box", apply: replaceBox },
 ];
 
-/** All slots are served, but a box or a node is missing. It may come back, so no data is moved or given up. */
+/** All slots are served, but a box or a node is missing or ails. That may pass, so no data is moved or given up. */
 const repairRules: readonly Rule<Plan>[] = [
+  // Each slot has a primary that answers, so the damaged files are no shard's last copy.
+  { name: "set damaged files aside", apply: setAside },
   // The last step may have added this node for the next one.
   { name: "await a starting node", apply: (plan) => idleWhile(plan, "starting") },
-  // Primaries are the votes, so a box with too many of them could not be replaced. A failover gives up no copy.
+  // An unfit box must give its primaries up, and one with too many takes too much with it. A failover gives up no copy.
   {
     name: "spread the primaries",
     apply: ({ survey, arrangement }) => (disagreement(survey) ? undefined : arrangement.spread()),
@@ -67,7 +71,16 @@ const repairRules: readonly Rule<Plan>[] = [
     name: "replace a missing replica",
     apply: (plan) => {
       const verdict = addReplica(plan);
-      return verdict?.kind === "task" ? { ...verdict, isForAbsence: true } : verdict;
+      const isForAbsence = !plan.survey.isComplete;
+      return verdict?.kind === "task" ? { ...verdict, isForAbsence } : verdict;
+    },
+  },
+  // A restart may be the cure. But while one box ails, the site cannot do without another one.
+  {
+    name: "restart the ailing box",
+    apply: ({ survey }) => {
+      const areOthersWell = ailingBoxes(survey).every(({ report }) => report.wantsRestart);
+      return survey.isComplete && areOthersWell ? restart(survey) : undefined;
     },
   },
 ];
@@ -87,7 +100,7 @@ const safetyRules: readonly Rule<Plan>[] = [
     apply: ({ survey, arrangement }) =>
       arrangement.synchronization() ? undefined : restart(survey),
   },
-  // Primaries are the votes. Only a synchronized replica takes over, so this need not wait for other replicas.
+  // Only a synchronized replica takes over, so this need not wait for other replicas.
   { name: "spread the primaries", apply: ({ arrangement }) => arrangement.spread() },
   // The rules that follow give up copies, which is safe only when the wanted ones have the data.
   { name: "await a synchronization", apply: ({ arrangement }) => arrangement.synchronization() },
@@ -132,6 +145,8 @@ const arrangeRules: readonly Rule<Plan>[] = [
   { name: "let a box leave", apply: depart },
   // This holds up nothing. It only tells the operator why the site does not grow.
   { name: "name a box that is too small", apply: ({ refusal }) => refusal },
+  // Nor does this.
+  { name: "name a box that keeps failing", apply: doubt },
 ];
 
 const rulesByAim: Readonly<Record<Plan["aim"], readonly Rule<Plan>[]>> = {
@@ -156,6 +171,10 @@ function keepShards(survey: Survey): Decision | undefined {
 function checkStep(survey: Survey, { kind }: Action): void {
   assert(survey.isMajority(), "a step needs the majority");
   if (kind === "replicate" || kind === "addNode" || kind === "dismiss") return;
+  if (kind === "setAside") {
+    assert(survey.isServed, "damaged files may be the last copy");
+    return;
+  }
   assert(survey.isComplete || kind === "failover", "a missing node may have the last copy");
   if (kind === "release" || kind === "claim") return;
   assert(survey.isServed && survey.isAgreed, "only a settled cluster is rearranged");
@@ -193,9 +212,25 @@ function replaceBox(survey: Survey): Task | undefined {
   return task(old.successor, { kind: "dismiss", memberId: old.member.id }, text);
 }
 
-function idleWhile({ hosts }: Plan, reason: "starting" | "loading"): Verdict | undefined {
-  const absent = hosts.flatMap(({ report }) => report.absent);
-  return absent.some((node) => node.reason === reason) ? idle : undefined;
+function idleWhile({ survey, hosts }: Plan, reason: "starting" | "loading"): Verdict | undefined {
+  const isAwaited = hosts.some((box) =>
+    box.report.absent.some((node) => node.reason === reason && !survey.isOverdue(box, node.port)),
+  );
+  return isAwaited ? idle : undefined;
+}
+
+/** A primary that has just restarted may still learn that it lacks data, so each must take writes. */
+function setAside({ survey }: Plan): Task | undefined {
+  const node = survey.damaged.find(({ box }) => box.report.diskTrouble === undefined);
+  if (node === undefined || !survey.owners.every(({ isOk }) => isOk)) return undefined;
+  const text = `set the damaged files of ${node.shown} aside`;
+  return task(node.box, { kind: "setAside", port: node.port }, text);
+}
+
+function doubt({ survey, arrangement }: Plan): Wait | undefined {
+  const boxes = arrangement.shards.flatMap(({ passedOver }) => passedOver ?? []);
+  const box = boxes.find((each) => isDoubted(survey, each));
+  return box && wait(`${box.shown} has failed again and again, and gets its primary back later`);
 }
 
 /** A replica that has not heard of a failover yet only seems to be missing. */

@@ -1,4 +1,5 @@
 /** What the keeper asks its box to do. `port` always names a node of this box. */
+import type { toldStates } from "../resp/keeper-info.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { AbsentNode, NodeReport } from "./report.ts";
 import type { BoxRecord } from "./site.ts";
@@ -22,6 +23,8 @@ export type Step =
   | { readonly kind: "claim"; readonly port: number; readonly slots: readonly SlotRange[] }
   /** Stops the last node and deletes its folder, if it is still a primary without slots and keys. */
   | { readonly kind: "removeNode"; readonly port: number }
+  /** Moves the files that the node cannot load out of its way, so that it starts as a new node. */
+  | { readonly kind: "setAside"; readonly port: number }
   /** Stops the nodes, and starts the executable again. It does not end. */
   | { readonly kind: "restart" };
 
@@ -39,7 +42,7 @@ export type KeeperEffect =
 
 /** The next step, or what is awaited. `atoll status` and the dashboard show it. */
 export interface Outlook {
-  readonly state: "forming" | "working" | "waiting" | "paused" | "healthy";
+  readonly state: (typeof toldStates)[number];
   /** One line, without a full stop: "2 of 3 boxes; 192.0.2.12 refuses the connection". */
   readonly text: string;
 }
@@ -59,6 +62,9 @@ export interface BoxLine {
   readonly isOwn: boolean;
   readonly isWitness: boolean;
   readonly isLeaving: boolean;
+  readonly release?: string | undefined;
+  /** What is wrong with its disk and its clock. */
+  readonly troubles?: readonly string[] | undefined;
   /** Why it does not answer. */
   readonly silence?: string | undefined;
   readonly nodes: readonly NodeReport[];

@@ -1,9 +1,11 @@
 /** Says what the site awaits, and lets a step become due when the site has been steady for long enough. */
+import type { Health } from "../resp/keeper-info.ts";
 import { decide, restart } from "./decide.ts";
 import type { Outlook } from "./effects.ts";
-import { absenceTimeouts, electionTimeouts, steadyTimeouts } from "./limits.ts";
+import { ailingBoxes } from "./fitness.ts";
+import { absenceTimeouts, electionTimeouts, steadyTimeouts, unsteadyWaitsMax } from "./limits.ts";
 import type { Survey } from "./survey.ts";
-import { idle, type Task } from "./verdict.ts";
+import { idle, keyOf, type Task } from "./verdict.ts";
 
 export interface Judgement {
   readonly outlook: Outlook;
@@ -13,8 +15,10 @@ export interface Judgement {
 export class Judge {
   /** How much longer slots without a primary may just be changing hands, because a box has come or gone. */
   settlesInMs = 0;
-  /** The boxes that answer and the nodes that are down, and since when that is so. */
+  /** The boxes that answer, their troubles, the nodes that are down, and since when that is so. */
   private steady = { presence: "", sinceMs: 0 };
+  /** The next step, and since when it is that. */
+  private next: { readonly key: string; readonly sinceMs: number } | undefined;
   /** A node that pauses the keeper, by the ID of its box. It still does while that box is silent. */
   private readonly pausers = new Map<string, string>();
 
@@ -24,8 +28,10 @@ export class Judge {
     return this.pausers.size > 0;
   }
 
-  judge(survey: Survey, nowMs: number): Judgement {
+  judge(survey: Survey, health: Health, nowMs: number): Judgement {
     this.observe(survey, nowMs);
+    const { next: last } = this;
+    this.next = undefined;
     const { wasWhole } = survey.site;
     const say = (state: Outlook["state"], ...parts: string[]): Judgement => {
       const text = [...survey.absences(), ...parts].join("; ");
@@ -40,18 +46,22 @@ export class Judge {
     if (verdict.kind === "idle") {
       const [pauser] = this.pausers.values();
       if (this.isPaused) return say("paused", `paused by cluster-keeper-paused on ${pauser}`);
-      return survey.isComplete
-        ? say("healthy", "nothing to do", ...survey.differences())
-        : say("waiting");
+      if (!survey.isComplete) return say("waiting");
+      if (ailingBoxes(survey).length > 0) return say("waiting", health.reason);
+      const state = health.level === "healthy" ? "healthy" : "idle";
+      return say(state, "nothing to do", ...survey.differences());
     }
     if (verdict.kind === "wait") return say("waiting", verdict.text);
 
     // After a box or a node has come or gone, the nodes' own failover goes first. A new site has none to wait for.
-    const { box, text, isForAbsence, action } = verdict;
+    const { box, text, isForAbsence, isUrgent, action } = verdict;
     const isFounding = !wasWhole && action.kind === "replicate";
-    const timeouts = isForAbsence ? absenceTimeouts : isFounding ? 0 : steadyTimeouts;
+    const timeouts = isForAbsence ? absenceTimeouts : isFounding || isUrgent ? 0 : steadyTimeouts;
     const waitMs = timeouts * this.nodeTimeoutMs;
-    if (nowMs - this.steady.sinceMs < waitMs) {
+    const key = keyOf(verdict);
+    this.next = last?.key === key ? last : { key, sinceMs: nowMs };
+    const isOverdue = nowMs - this.next.sinceMs >= unsteadyWaitsMax * waitMs;
+    if (nowMs - this.steady.sinceMs < waitMs && !isOverdue) {
       const later = `next, after ${waitMs / 1000} s without a change: ${text}`;
       return say(isForAbsence ? "waiting" : "working", later);
     }
@@ -60,10 +70,13 @@ export class Judge {
     return { ...said, due: verdict };
   }
 
-  private observe({ boxes, silent, nodes, unserved }: Survey, nowMs: number): void {
+  private observe({ boxes, silent, nodes, unserved, cuts }: Survey, nowMs: number): void {
     const presence = boxes
       .flatMap(({ report }) => [
         report.runId,
+        report.diskTrouble !== undefined,
+        report.clockTrouble !== undefined,
+        cuts.length,
         ...report.absent.flatMap(({ port, reason }) => (reason === "down" ? port : [])),
       ])
       .join();

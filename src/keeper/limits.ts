@@ -6,6 +6,14 @@ export const steadyTimeouts = 2;
 export const electionTimeouts = 7;
 /** A missing box may only be restarting. Its replicas are made again elsewhere after this time. */
 export const absenceTimeouts = 12;
+/** A replica may receive or load its data for so long. One that does neither is awaited as long as a missing box. */
+export const transferTimeouts = 120;
+/** If no replica is elected by then, the status names the command that ends the wait. */
+export const takeoverTimeouts = 3;
+/** A step that stays the next one is taken after so many times its wait, even if the site never becomes steady. */
+export const unsteadyWaitsMax = 3;
+/** A box that fails again within this time after its return gets its primary back later. */
+export const doubtTimeouts = 120;
 /** The wait after a failed step begins at `steadyTimeouts`, and doubles so many times. */
 export const retryDoublingsMax = 5;
 
@@ -18,8 +26,18 @@ export const urgentPauseMs = 50;
 export const busyPauseMs = 200;
 export const idlePauseMs = 1000;
 
+/** A box whose last round has ended this long ago is held up, by a node or by its disk. */
+export const staleMs = 2000;
+
+/** Clocks agree within this time, of which an answer may take one second on its way. */
+export const clockToleranceMs = 2000;
+/** A clock before this release's year was never set. */
+export const earliestTimeMs = Date.UTC(2026, 0, 1);
+
 /** A box that has called from an unknown address is called back there for this long. */
 export const callBackMs = 60_000;
+/** An address of this box at which no member has called for this long is no longer announced. */
+export const calledMs = 10_000;
 
 export const boxesMin = 3;
 export const boxesMax = 32;

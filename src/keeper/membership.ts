@@ -29,6 +29,11 @@ export class Membership {
     this.merge(changeMember(this.site, id, { state }));
   }
 
+  setVoter(voterId: string | undefined): void {
+    if (voterId === undefined || voterId === this.own.voterId) return;
+    this.merge(changeMember(this.site, this.record.id, { voterId }));
+  }
+
   addNodes(count: 1 | -1): void {
     this.record = { ...this.record, nodeCount: this.record.nodeCount + count };
   }

@@ -1,12 +1,14 @@
 /** The shards of a site, and the boxes on which their primaries and replicas should be. */
+
 import { assign } from "./assignment.ts";
+import { counts, handicapOf, mayHoldCopy } from "./fitness.ts";
 import { memoryFactor, memoryReserveBytes } from "./limits.ts";
 import type { Box, BoxNode, Survey } from "./survey.ts";
 
 export interface Shard {
   /** A new shard has no slots yet, and at first no node. */
   readonly primary: BoxNode | undefined;
-  /** The best node that each box has of it, with the primary. */
+  /** The best node that each box has of it, with the primary. A copy that cannot be kept current is left out. */
   readonly copies: ReadonlyMap<Box, BoxNode>;
   /** What a copy needs, or will need. */
   readonly bytes: number;
@@ -25,9 +27,12 @@ export interface Placed extends Shard {
   readonly home: Box;
   /** The boxes for all its nodes, with `home` first. */
   readonly wanted: readonly Box[];
+  /** The box that would have the primary if it were fit. */
+  readonly passedOver?: Box;
 }
 
 export interface Terms {
+  readonly survey: Survey;
   readonly hosts: readonly Box[];
   readonly leaving: readonly Box[];
   readonly replicas: number;
@@ -38,6 +43,7 @@ export interface Terms {
 export function shardOf(survey: Survey, primary: BoxNode, bytes = primary.usedBytes): LiveShard {
   const copies = new Map([[primary.box, primary]]);
   for (const node of survey.followersOf(primary.id)) {
+    if (!counts(survey, node, primary)) continue;
     const known = copies.get(node.box);
     const isBetter = known !== primary && node.isSynchronized && !known?.isSynchronized;
     if (known === undefined || isBetter) copies.set(node.box, node);
@@ -68,8 +74,14 @@ const forbiddenCost = 1e11;
 
 /** Spreads the primaries first, because they are the votes, and then all nodes. It changes as little as possible. */
 export function place(shards: readonly Shard[], terms: Terms): Placed[] {
-  const { hosts, leaving, replicas, movesCopies } = terms;
-  const takes = (box: Box, shard: Shard): boolean => !leaving.includes(box) && hasRoom(box, shard);
+  const { survey, hosts, leaving, replicas, movesCopies } = terms;
+  const takes = (box: Box, shard: Shard): boolean => {
+    const { primary } = shard;
+    // A second node beside one that does not count would fare no better.
+    const hasOne = primary && survey.followersOf(primary.id).some((node) => node.box === box);
+    const isFit = !hasOne && mayHoldCopy(survey, box, primary);
+    return isFit && !leaving.includes(box) && hasRoom(box, shard);
+  };
   const crowding = (box: Box, count: number): number =>
     count * unevenCost + (movesCopies && leaving.includes(box) ? forbiddenCost : 0);
 
@@ -111,5 +123,26 @@ export function place(shards: readonly Shard[], terms: Terms): Placed[] {
       return movesCopies ? copyCost : forbiddenCost;
     },
   });
-  return [...others].map(([shard, boxes]) => ({ ...shard, wanted: [shard.home, ...boxes] }));
+  return [...others].map(([shard, boxes]) =>
+    withFitHome({ ...shard, wanted: [shard.home, ...boxes] }, terms),
+  );
+}
+
+/** Fitness changes only which copy is the primary. So no data moves for a trouble that may be over in a minute. */
+function withFitHome(shard: Placed, { survey, leaving }: Terms): Placed {
+  const { primary, wanted, home: planned } = shard;
+  if (primary === undefined || primary.slots.length === 0) return shard;
+  const handicap = (box: Box): number => handicapOf(survey, box, box === primary.box);
+  const distance = (box: Box): number =>
+    box === planned ? 0 : box === primary.box ? 1 : shard.copies.get(box)?.isSynchronized ? 2 : 3;
+  const [home = planned] = wanted
+    .filter((box) => box === planned || !leaving.includes(box))
+    .sort((left, right) => handicap(left) - handicap(right) || distance(left) - distance(right));
+  if (home === planned) return shard;
+  return {
+    ...shard,
+    home,
+    wanted: [home, ...wanted.filter((box) => box !== home)],
+    passedOver: planned,
+  };
 }

@@ -1,6 +1,8 @@
 /** What a site that serves all slots should become: which shards it has, and on which boxes. `decide.ts` finds the way. */
+
 import { megabytes } from "../base/megabytes.ts";
 import { Arrangement, isFree } from "./arrange.ts";
+import { ailingBoxes } from "./fitness.ts";
 import { staying } from "./membership.ts";
 import { bytesNeeded, type LiveShard, place, type Shard, shardOf } from "./placement.ts";
 import { bySlots } from "./ranges.ts";
@@ -18,7 +20,7 @@ interface Outset {
 }
 
 export interface Plan extends Outset {
-  /** "repair": a box or a node is missing. "dissolve": there are too many shards. */
+  /** "repair": a box or a node is missing, or ails. "dissolve": there are too many shards. */
   readonly aim: "repair" | "dissolve" | "arrange";
   /** With the new ones. Those to dissolve are the last. */
   readonly shards: readonly Shard[];
@@ -36,7 +38,9 @@ export function planOf(survey: Survey): Plan {
     leaving: survey.boxes.filter(({ member }) => !members.includes(member)),
   };
   const shards = survey.owners.map((owner) => shardOf(survey, owner));
-  if (!survey.isComplete) return placed("repair", outset, shards);
+  // A box that ails may leave, which is the remedy for a dying disk.
+  const isAiling = ailingBoxes(survey).some((box) => !outset.leaving.includes(box));
+  if (!survey.isComplete || isAiling) return placed("repair", outset, shards);
   if (shards.length <= outset.size.shards) return grown(outset, shards);
   // The shards of leaving boxes are dissolved, and else the smallest.
   const stays = ({ primary }: LiveShard): number => Number(!outset.leaving.includes(primary.box));
@@ -83,6 +87,12 @@ function grown(outset: Outset, present: readonly Shard[]): Plan {
 function placed(aim: Plan["aim"], outset: Outset, shards: readonly Shard[]): Plan {
   const { survey, size, hosts, leaving } = outset;
   const replicas = Math.min(size.replicas, hosts.length - 1);
-  const places = place(shards, { hosts, leaving, replicas, movesCopies: aim === "arrange" });
+  const places = place(shards, {
+    survey,
+    hosts,
+    leaving,
+    replicas,
+    movesCopies: aim === "arrange",
+  });
   return { ...outset, aim, shards, arrangement: new Arrangement(survey, places, replicas) };
 }

@@ -2,8 +2,11 @@
  * What boxes tell each other, and what a box knows about itself. Boxes of different versions exchange reports during an
  * upgrade: fields may be added, but not changed.
  */
+
 import { SLOT_COUNT } from "../base/hash-slot.ts";
+import type { Health } from "../resp/keeper-info.ts";
 import { type NodeLine, type SlotRange, slotSignature } from "../resp/node-lines.ts";
+import type { SiteFacts } from "../resp/site-terms.ts";
 import { without } from "./ranges.ts";
 import type { Shape, Site } from "./site.ts";
 
@@ -20,6 +23,8 @@ export interface BoxSettings {
   readonly nodeTimeoutMs: number;
   /** The clients' password does not follow from the secret. */
   readonly hasOwnPassword?: boolean | undefined;
+  /** "0.2.0, commit 1a2b3c4d". */
+  readonly release?: string | undefined;
 }
 
 /** What is left of a box whose record is damaged. It joins only this site, as a new box with its old nodes. */
@@ -45,6 +50,14 @@ export interface NodeFigures {
   readonly evicts: boolean;
   /** `cluster-keeper-paused`. */
   readonly isPaused: boolean;
+  /** Its replication offset. */
+  readonly offset?: number | undefined;
+  /** It receives the whole data of its primary. */
+  readonly isTransferring?: boolean | undefined;
+  /** Undefined for a node of release 0.1.0. */
+  readonly site?: SiteFacts | undefined;
+  /** Of its users, and of the settings that all nodes need alike, by their names in messages. */
+  readonly digests?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A node of this box that answers, with its CLUSTER NODES. */
@@ -62,12 +75,16 @@ export interface NodeReport extends NodeFigures {
   readonly unowned: readonly SlotRange[];
   /** Equal for nodes that agree about the owners of all slots. */
   readonly layout: number;
+  /** `cluster-replica-no-failover`. */
+  readonly isBarred?: boolean | undefined;
 }
 
 /** A node that should run, and does not answer. "starting": its process is new, and has not died before. */
 export interface AbsentNode {
   readonly port: number;
   readonly reason: "starting" | "loading" | "down";
+  /** It cannot load its files. The command lets an operator repair them. */
+  readonly damage?: { readonly reason: string; readonly command: string } | undefined;
 }
 
 /** A box's look at itself, with which each round begins. Each of the record's nodes is in one of the two lists. */
@@ -76,6 +93,10 @@ export interface Look {
   readonly absent: readonly AbsentNode[];
   /** The memory that the box can still give to its nodes. */
   readonly freeBytes: number;
+  /** A clause that follows the name of the box: "has a full disk". */
+  readonly diskTrouble?: string | undefined;
+  /** The machine's clock minus the keeper's `nowMs`. */
+  readonly wallOffsetMs?: number | undefined;
   /** Set once, in the first look that began after the step of `begin` had ended. */
   readonly ended?: { readonly problem?: string | undefined } | undefined;
 }
@@ -100,6 +121,20 @@ export interface BoxReport {
   readonly ownerIds?: readonly string[] | undefined;
   /** Those of them that its nodes reach. A primary continues when only the process of its box has ended. */
   readonly reachedIds?: readonly string[] | undefined;
+  /** The nodes that its nodes suspect, or know to have failed. */
+  readonly suspectedIds?: readonly string[] | undefined;
+  /** The members that have not answered its last call, and those that it has seen fail again and again. */
+  readonly silentIds?: readonly string[] | undefined;
+  readonly doubtedIds?: readonly string[] | undefined;
+  /** Clauses that follow its name. */
+  readonly diskTrouble?: string | undefined;
+  readonly clockTrouble?: string | undefined;
+  /** Only in an answer: its machine's time and the site's, and that the other fields are old. */
+  readonly clock?: { readonly wallMs: number; readonly siteMs?: number | undefined } | undefined;
+  readonly isStale?: boolean | undefined;
+  /** Its verdict. A change makes the others look at once. */
+  readonly level?: Health["level"] | undefined;
+  readonly release?: string | undefined;
   /** Settings that should be the same on all boxes. */
   readonly nodeTimeoutMs?: number | undefined;
   readonly hasOwnPassword?: boolean | undefined;
@@ -123,6 +158,8 @@ export type Answer =
       /** The addresses of the connection: the other box's, and our own. */
       readonly ip: string;
       readonly ownIp: string;
+      /** By the keeper's `nowMs`. Undefined: at the end of the round. */
+      readonly receivedMs?: number | undefined;
     }
   | {
       readonly contact: string;
@@ -147,5 +184,6 @@ export function reportOf({ view, ...figures }: OwnNode): NodeReport {
       view.flatMap(({ slots }) => slots),
     ),
     layout,
+    ...(own?.flags.includes("nofailover") && { isBarred: true }),
   };
 }

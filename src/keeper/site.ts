@@ -29,6 +29,8 @@ export interface Member {
   /** Only the box itself changes its entry, and raises this. But any box may set "gone", which is final. */
   readonly version: number;
   readonly state: "member" | "leaving" | "gone";
+  /** The node through which it votes (`voters.ts`). Empty: it has just joined. Release 0.1.0 drops this field. */
+  readonly voterId?: string | undefined;
 }
 
 export interface Site {
@@ -67,8 +69,10 @@ export function mergeSites(own: Site, other: Site): Site {
 export function withMember(site: Site, member: Member): Site {
   const known = site.members.find(({ id }) => id === member.id);
   if (known?.state === "gone") return site;
-  if (known !== undefined && member.state !== "gone" && member.version <= known.version)
-    return site;
+  // An entry may have come through a box that has dropped a field.
+  const rank = ({ version, voterId }: Member): number =>
+    2 * version + Number(voterId !== undefined);
+  if (known !== undefined && member.state !== "gone" && rank(member) <= rank(known)) return site;
   const members = [...site.members.filter((each) => each !== known), member];
   return { ...site, members: members.sort((left, right) => (left.id < right.id ? -1 : 1)) };
 }

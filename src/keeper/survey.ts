@@ -5,7 +5,7 @@ import { SLOT_COUNT } from "../base/hash-slot.ts";
 import type { SlotRange } from "../resp/node-lines.ts";
 import type { BoxLine } from "./effects.ts";
 import { common, countOf, without } from "./ranges.ts";
-import type { Answer, BoxReport, NodeReport } from "./report.ts";
+import type { AbsentNode, Answer, BoxReport, NodeReport } from "./report.ts";
 import { type Member, type Site, shortName, succeeds } from "./site.ts";
 
 /** A member that answers. */
@@ -16,6 +16,8 @@ export interface Box {
   readonly shown: string;
   /** Where the other boxes reach it. Undefined for this box while it has no connection. */
   readonly ip: string | undefined;
+  /** When its report has arrived. */
+  readonly receivedMs?: number | undefined;
 }
 
 export interface SilentBox {
@@ -35,6 +37,13 @@ export interface Replica extends BoxNode {
   readonly primaryId: string;
 }
 
+/** Among the waits that are overdue: that for the election of a replica. */
+export const ELECTION = "election";
+
+export function nodeKey({ member }: Box, port: number): string {
+  return `${member.id} ${port}`;
+}
+
 export class Survey {
   /** Sorted by ID, so that all boxes decide alike. */
   readonly boxes: Box[] = [];
@@ -45,11 +54,14 @@ export class Survey {
   readonly replicas: Replica[];
   /** Two running boxes that have the same ID. */
   readonly twins: string | undefined;
+  /** Members that run, but of which at least one does not hear the other. */
+  readonly cuts: readonly (readonly Member[])[];
 
   constructor(
     readonly site: Site,
     readonly own: BoxReport,
     answers: readonly Answer[],
+    private readonly overdue: ReadonlySet<string> = new Set(),
   ) {
     const others = answers.flatMap((answer) =>
       "report" in answer && answer.report.site?.id === site.id && answer.report.runId !== own.runId
@@ -60,9 +72,17 @@ export class Survey {
     for (const member of site.members.filter(({ state }) => state !== "gone")) {
       const shown = shortName(member.name, own.port);
       const found = others.filter(({ report }) => report.id === member.id);
-      const box = member.id === own.id ? { report: own, ip: others[0]?.ownIp } : found[0];
+      const self = { report: own, ip: others[0]?.ownIp, receivedMs: undefined };
+      const box = member.id === own.id ? self : found[0];
       if (box === undefined) missing.push(member);
-      else this.boxes.push({ member, shown, report: box.report, ip: box.ip });
+      else
+        this.boxes.push({
+          member,
+          shown,
+          report: box.report,
+          ip: box.ip,
+          receivedMs: box.receivedMs,
+        });
       const twin = found.find(({ report }) => report.runId !== box?.report.runId);
       if (twin !== undefined) this.twins = `${twin.ip} and ${box?.ip}`;
     }
@@ -75,11 +95,62 @@ export class Survey {
       ),
       successor: this.boxes.find((box) => succeeds(box.member, member)),
     }));
+    this.cuts = this.findCuts();
     this.nodes = this.boxes.flatMap((box) =>
-      box.report.nodes.map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
+      this.nodesOf(box).map((node) => ({ ...node, box, shown: nodeName(box, node.port) })),
     );
     this.owners = this.nodes.filter(({ slots }) => slots.length > 0);
     this.replicas = this.nodes.filter((node): node is Replica => node.primaryId !== undefined);
+  }
+
+  /** A replica's link looks up for a minute after its cable is pulled. Only its primary knows whether it is current. */
+  private nodesOf({ report }: Box): NodeReport[] {
+    const primaries = this.boxes.flatMap((box) => box.report.nodes);
+    return report.nodes.map((node) => {
+      if (!node.isSynchronized) return node;
+      const primary = primaries.find(({ id }) => id === node.primaryId);
+      // A primary asks its replicas only while it takes writes.
+      const isAsking = primary?.isOk && primary.slots.length > 0;
+      const isBehind = isAsking && primary.site?.currentIds.includes(node.id) === false;
+      return isBehind ? { ...node, isSynchronized: false } : node;
+    });
+  }
+
+  /** Both ends and the boxes between them must find the same cuts, or they would undo each other's steps. */
+  private findCuts(): Member[][] {
+    const { boxes, silent, own } = this;
+    const hears = ({ member, report }: Box, { id }: Member): boolean | undefined => {
+      if (member.id === own.id) return boxes.some((box) => box.member.id === id);
+      const isKnown = report.site?.members.some((each) => each.id === id && each.state !== "gone");
+      return isKnown && report.silentIds ? !report.silentIds.includes(id) : undefined;
+    };
+    const running = [...boxes, ...silent]
+      .map(({ member }) => member)
+      .filter((member) => boxes.some((box) => hears(box, member)));
+    const misses = (one: Member, other: Member): boolean =>
+      boxes.some((box) => box.member === one && hears(box, other) === false);
+    return running.flatMap((one, at) =>
+      running
+        .slice(at + 1)
+        .filter((other) => misses(one, other) || misses(other, one))
+        .map((other) => [one, other]),
+    );
+  }
+
+  areCut(one: Box, other: Box): boolean {
+    return (
+      one !== other &&
+      this.cuts.some((cut) => cut.includes(one.member) && cut.includes(other.member))
+    );
+  }
+
+  /** Returns true if the keeper has waited too long for this node to start, to load, or to become a current copy. */
+  isOverdue(box: Box, port: number): boolean {
+    return this.overdue.has(nodeKey(box, port));
+  }
+
+  get isElectionOverdue(): boolean {
+    return this.overdue.has(ELECTION);
   }
 
   /** The silent boxes whose place no other has taken. */
@@ -152,11 +223,25 @@ export class Survey {
     return this.awaited.length === 0 ? [] : this.lostOwnerIds.filter((id) => reached.includes(id));
   }
 
-  /** A replica that has keys of a primary with slots that does not answer. */
-  get heir(): BoxNode | undefined {
+  /** The replicas of primaries with slots that do not answer. Those that have got the furthest come first. */
+  get candidates(): Replica[] {
     const { lostOwnerIds } = this;
-    return this.orphans.find(
-      ({ hasKeys, primaryId }) => hasKeys && lostOwnerIds.includes(primaryId),
+    return this.orphans
+      .filter(({ primaryId }) => lostOwnerIds.includes(primaryId))
+      .sort((left, right) => (right.offset ?? 0) - (left.offset ?? 0));
+  }
+
+  /** The first of them that has keys. */
+  get heir(): BoxNode | undefined {
+    return this.candidates.find(({ hasKeys }) => hasKeys);
+  }
+
+  /** The nodes that cannot load their files. */
+  get damaged(): (Required<AbsentNode> & { readonly box: Box; readonly shown: string })[] {
+    return this.boxes.flatMap((box) =>
+      box.report.absent.flatMap(({ damage, ...node }) =>
+        damage === undefined ? [] : { ...node, damage, box, shown: nodeName(box, node.port) },
+      ),
     );
   }
 
@@ -166,11 +251,13 @@ export class Survey {
 
   lines(): BoxLine[] {
     const lineOf = ({ id, name, isWitness, state }: Member): BoxLine => {
-      const { nodes = [], absent = [] } =
-        this.boxes.find((box) => box.member.id === id)?.report ?? {};
+      const box = this.boxes.find((each) => each.member.id === id);
+      const { absent = [], release, diskTrouble, clockTrouble } = box?.report ?? {};
+      const nodes = box === undefined ? [] : this.nodesOf(box);
+      const troubles = [diskTrouble ?? [], clockTrouble ?? []].flat();
       const silence = this.silent.find((box) => box.member.id === id)?.silence;
       const [isOwn, isLeaving] = [id === this.own.id, state === "leaving"];
-      return { name, isOwn, isWitness, isLeaving, silence, nodes, absent };
+      return { name, isOwn, isWitness, isLeaving, release, troubles, silence, nodes, absent };
     };
     return [...this.boxes, ...this.silent]
       .map(({ member }) => lineOf(member))
@@ -202,7 +289,8 @@ export class Survey {
     ];
     const nodes = this.boxes.flatMap((box) =>
       box.report.absent.map(
-        ({ port, reason }) => `node ${nodeName(box, port)} ${absenceTexts[reason]}`,
+        ({ port, reason, damage }) =>
+          `node ${nodeName(box, port)} ${damage ? "has damaged files" : absenceTexts[reason]}`,
       ),
     );
     const count = `${this.boxes.length} of ${this.boxes.length + boxes.length} boxes`;

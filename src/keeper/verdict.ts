@@ -18,6 +18,8 @@ export interface Task {
   readonly text: string;
   /** It is needed only if what is missing stays away. */
   readonly isForAbsence?: boolean;
+  /** Clients get errors until it is done, and no election will help them. */
+  readonly isUrgent?: boolean;
 }
 
 export interface Wait {

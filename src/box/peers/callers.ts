@@ -92,7 +92,9 @@ export class Callers {
 
   private answer(caller: Caller, report: BoxReport): void {
     this.keepProven(caller);
-    caller.channel.send(this.settings.onCall(report, caller.ip));
+    caller.channel.send(
+      this.settings.onCall(report, caller.ip, plainIp(caller.socket.localAddress)),
+    );
     if (caller.hasCalled) return;
     caller.hasCalled = true;
     this.onArrival();

@@ -48,7 +48,7 @@ export class Contact {
     if (typeof report === "string") return { contact, silence: report };
     // Not at the proof already: a box whose answers are useless would be dialled without a pause.
     this.pauseMs = redialMs;
-    return { contact, report, ip: link.ip, ownIp: link.ownIp };
+    return { contact, report, ip: link.ip, ownIp: link.ownIp, receivedMs: performance.now() };
   }
 
   /** Dials now, unless the link is open. A running dial may be waiting for a packet that was lost. */

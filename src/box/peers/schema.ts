@@ -2,6 +2,7 @@
  * Checks what another box has sent, or what this one has stored. Unknown fields are dropped, because a later release may
  * have added them.
  */
+
 import * as z from "zod/mini";
 import { toByteText } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
@@ -9,6 +10,8 @@ import { PORT_MAX } from "../../base/ip.ts";
 import { printableUnicode } from "../../base/printable.ts";
 import type { AbsentNode, BoxReport, NodeReport } from "../../keeper/report.ts";
 import type { Member, Seat, Shape, Site } from "../../keeper/site.ts";
+import { healthLevels } from "../../resp/keeper-info.ts";
+import { refusals, type SiteFacts } from "../../resp/site-terms.ts";
 import { boxListLengthMax, boxTextLengthMax } from "./limits.ts";
 
 /** Also demands the optional fields, which would otherwise be dropped without a word from the compiler. */
@@ -51,6 +54,7 @@ const member = fields<Member>({
   isWitness: flag,
   version: count,
   state: z.enum(["member", "leaving", "gone"]),
+  voterId: z.optional(word),
 });
 
 export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
@@ -60,6 +64,13 @@ export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   members: listOf(member),
   wasWhole: flag,
   abandoned: listOf(word),
+});
+
+const siteFacts = fields<SiteFacts>({
+  hasVote: flag,
+  voterCount: count,
+  currentIds: listOf(word),
+  refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
 
 const node = fields<NodeReport>({
@@ -78,11 +89,17 @@ const node = fields<NodeReport>({
   hasOpenSlots: flag,
   unowned: ranges,
   layout: z.number(),
+  offset: z.optional(bytes),
+  isTransferring: z.optional(flag),
+  isBarred: z.optional(flag),
+  site: z.optional(siteFacts),
+  digests: z.optional(z.record(sentence, word)),
 });
 
 const absentNode = fields<AbsentNode>({
   port,
   reason: z.catch(z.enum(["starting", "loading", "down"]), "down"),
+  damage: z.optional(z.object({ reason: sentence, command: sentence })),
 });
 
 export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
@@ -100,6 +117,15 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   freeBytes: bytes,
   ownerIds: z.optional(listOf(word)),
   reachedIds: z.optional(listOf(word)),
+  suspectedIds: z.optional(listOf(word)),
+  silentIds: z.optional(listOf(word)),
+  doubtedIds: z.optional(listOf(word)),
+  diskTrouble: z.optional(sentence),
+  clockTrouble: z.optional(sentence),
+  clock: z.optional(z.object({ wallMs: z.number(), siteMs: z.optional(z.number()) })),
+  isStale: z.optional(flag),
+  level: z.catch(z.optional(z.enum(healthLevels)), undefined),
+  release: z.optional(sentence),
   nodeTimeoutMs: z.optional(count),
   hasOwnPassword: z.optional(flag),
   wantsRestart: flag,

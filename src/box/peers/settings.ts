@@ -11,8 +11,8 @@ export interface LinkSettings {
   /** The address to listen on and to dial from. Without it, all addresses. */
   readonly bind?: string | undefined;
   readonly secrets: () => Secrets;
-  /** Answers the call of a box at `ip`. */
-  readonly onCall: (report: BoxReport, ip: string) => BoxReport;
+  /** Answers the call of a box at `ip`, which has dialled `ownIp`. */
+  readonly onCall: (report: BoxReport, ip: string, ownIp: string) => BoxReport;
   /** A link has come up, so the next round should begin early. */
   readonly onNews: () => void;
   readonly log: (text: string) => void;

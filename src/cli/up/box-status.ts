@@ -6,7 +6,7 @@ import { askBox, type NoReply } from "../../box/control-socket.ts";
 import { endedText, readBoxFile, startCommand } from "../../box/folder.ts";
 import { NodeLink } from "../../box/look.ts";
 import { leftNodes } from "../../box/nodes.ts";
-import { isWell, summaryOf } from "../../box/output.ts";
+import { healthLines, isWell, summaryOf } from "../../box/output.ts";
 import type { BoxLine } from "../../keeper/effects.ts";
 import { countOf } from "../../keeper/ranges.ts";
 import { type AbsentNode, type NodeReport, reportOf } from "../../keeper/report.ts";
@@ -24,15 +24,19 @@ const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
   down: "is down",
 };
 
-/** Returns the exit code: 0 when all boxes and nodes answer, and the cluster is ok. */
-export async function boxStatus(directory: string): Promise<number> {
+/** Returns the exit code: 0 when all boxes and nodes answer, and all slots take writes. `isStrict`: only when it is healthy. */
+export async function boxStatus(directory: string, isStrict: boolean): Promise<number> {
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply);
-  const { boxes, outlook, phase, pid, version, dashboard } = reply.state;
+  const { boxes, outlook, health, phase, pid, version, dashboard } = reply.state;
   const isRunning = phase === "running";
   const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
-  print([...boxLines(boxes, `process ${pid}, Atoll ${version}`), ...dashboard, last]);
-  return isRunning && outlook.state !== "forming" && isWell(boxes) ? 0 : 1;
+  const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
+  const verdict = isRunning && outlook.state !== "forming" ? healthLines(health) : [];
+  print([...boxLines(boxes, `process ${pid}, Atoll ${release}`), ...dashboard, ...verdict, last]);
+  // A box of release 0.1.0 gives no verdict.
+  const isGood = isStrict ? health?.level === "healthy" : health?.level !== "down";
+  return isRunning && outlook.state !== "forming" && isWell(boxes) && isGood ? 0 : 1;
 }
 
 /** `ownText` describes this box. */
@@ -44,13 +48,17 @@ export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
   );
   return boxes.flatMap((box) => {
     const notes = [
-      box.isOwn ? `this box (${ownText})` : [],
+      box.isOwn ? `this box (${ownText})` : box.release ? `(Atoll ${box.release})` : [],
+      box.troubles ?? [],
       box.isLeaving ? "is leaving" : [],
       box.silence ?? [],
     ].flat();
     const nodes = [
       ...box.nodes.map((node) => [node.port, nodeText(node, box.isWitness, names)] as const),
-      ...box.absent.map(({ port, reason }) => [port, ABSENCES[reason]] as const),
+      ...box.absent.map(
+        ({ port, reason, damage }) =>
+          [port, damage ? `cannot load its files: ${damage.reason}` : ABSENCES[reason]] as const,
+      ),
     ].sort(([left], [right]) => left - right);
     return [
       `${box.isWitness ? "Witness" : "Box"} ${box.name}${notes.length > 0 ? `  ${notes.join(", ")}` : ""}`,

@@ -25,7 +25,7 @@ const LOCK_POLL_MS = 100;
 /** A holder that is just ending cannot be found either, but its lock goes soon. */
 const UNKNOWN_HOLDER_POLLS_MAX = 20;
 
-const STATUS_HELP = `usage: atoll status [--dir PATH]
+const STATUS_HELP = `usage: atoll status [--dir PATH] [--strict]
 
 Shows the nodes of the cluster or Sentinel setup in PATH (default ./${DIRECTORY}), and the
 address of their dashboard.
@@ -34,6 +34,8 @@ or VALKEYCLI_AUTH in the environment, or else the one in the files of a Sentinel
 
 For a box of atoll up --join it shows all boxes, and the next step or what is awaited. It needs no
 password there. Without ./${DIRECTORY}, the default is the service's box in ${SERVICE_DIRECTORY}.
+The exit code is also 1 if some slot refuses writes. With --strict it is 0 only if the site is
+healthy: it would survive the loss of any one box now.
 `;
 
 const DOWN_HELP = `usage: atoll down [--dir PATH]
@@ -51,9 +53,13 @@ interface FoundCluster {
 
 /** Returns the exit code: 0 when every node responds and reports that the cluster is ok. */
 export async function status(argv: readonly string[]): Promise<number> {
-  const found = findCluster("status", argv, STATUS_HELP);
+  const command = readCommand("status", argv, STATUS_HELP, { strict: { type: "boolean" } });
+  if (typeof command === "number") return command;
+  const isStrict = command.values.strict === true;
+  const found = findCluster("status", command.directory);
   if (typeof found === "number") return found;
-  if ("box" in found) return (await import("./box-status.ts")).boxStatus(found.box);
+  if ("box" in found) return (await import("./box-status.ts")).boxStatus(found.box, isStrict);
+  if (isStrict) return reportError("status", "--strict is for a box of atoll up --join");
   const password = passwordFor(found);
   const nodes = await Promise.all(
     placesOf(found.directory, found.layout).map(async (place) => {
@@ -91,7 +97,9 @@ function passwordFor({ directory, layout }: FoundCluster): string | undefined {
 
 /** Returns the exit code: 0 when no node is running any more. */
 export async function down(argv: readonly string[]): Promise<number> {
-  const found = findCluster("down", argv, DOWN_HELP);
+  const command = readCommand("down", argv, DOWN_HELP, {});
+  if (typeof command === "number") return command;
+  const found = findCluster("down", command.directory);
   if (typeof found === "number") return found;
   const lock = await acquireLock("box" in found ? found.box : found.directory);
   if (typeof lock === "string") return reportError("down", lock);
@@ -153,18 +161,11 @@ async function acquireLock(directory: string): Promise<DirectoryLock | string> {
   }
 }
 
-/**
- * Returns the cluster or box that the arguments select. If there is none, prints the reason or the help and returns the
- * exit code.
- */
+/** Returns the cluster or box in a directory. If there is none, prints that and returns the exit code. */
 function findCluster(
   name: string,
-  argv: readonly string[],
-  help: string,
+  directory: string,
 ): FoundCluster | { readonly box: string } | number {
-  const values = readCommand(name, argv, help, {});
-  if (typeof values === "number") return values;
-  const { directory } = values;
   const layout = findLayout(directory);
   if (layout !== undefined) return { directory, layout };
   if (holdsBox(directory)) return { box: directory };

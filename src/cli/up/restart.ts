@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { attempt } from "../../base/attempt.ts";
 import { askBox, type BoxState } from "../../box/control-socket.ts";
-import { isWell, outlookText, type Progress } from "../../box/output.ts";
+import { healthLines, isWell, outlookText, type Progress } from "../../box/output.ts";
 import { SERVICE_DIRECTORY } from "../../box/paths.ts";
 import { DIRECTORY } from "../../supervisor/directory.ts";
 import { suggest } from "../../supervisor/texts.ts";
@@ -16,7 +16,7 @@ Restarts this box of a cluster on several machines, without a lost write. It wai
 boxes can do without this one, and lets their replicas take over. Then the box runs the executable
 that is now at its path, with the same options and process ID, and its nodes read site.conf again.
 
-The command returns when the cluster is healthy again, so that the next box can follow. To upgrade,
+The command returns when the keeper has nothing left to do, so that the next box can follow. To upgrade,
 replace the executable and run it on one box after the other. Ctrl-C takes back a restart that has
 not begun.
 
@@ -61,9 +61,11 @@ export async function restart(argv: readonly string[]): Promise<number> {
     } else if (state.nodePids.some((pid) => before.nodePids.includes(pid))) {
       return fail("the box is back, but a node could not save its data and was not restarted");
     } else if (isSettled(state)) {
-      progress.print(
-        `This box is back with Atoll ${state.version}, and the cluster is ok. The next box may follow.`,
+      const releases = state.boxes.map(
+        ({ name, release }) => `${name}  Atoll ${release ?? "0.1.0"}`,
       );
+      const back = `This box is back with Atoll ${state.version}, and the cluster is ok. The next box may follow.`;
+      progress.print([...releases, ...healthLines(state.health), back].join("\n"));
       return 0;
     } else progress.show(outlookText(state.outlook));
   }
@@ -75,7 +77,9 @@ function isSettled({ outlook, boxes }: BoxState): boolean {
   const isInSync = boxes.every(({ nodes }) =>
     nodes.every(({ primaryId, isSynchronized }) => primaryId === undefined || isSynchronized),
   );
-  return ["healthy", "paused"].includes(outlook.state) && isWell(boxes) && isInSync;
+  // A setting that is changed box by box leaves the site at risk until the last one has it.
+  const isAtRest = ["healthy", "idle", "paused"].includes(outlook.state);
+  return isAtRest && isWell(boxes) && isInSync;
 }
 
 /** A process that has ended stays a zombie until its parent asks for it. */

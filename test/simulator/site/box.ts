@@ -1,4 +1,5 @@
 /** A simulated box: a machine with an address and a disk, whose process runs the real keeper and its nodes. */
+
 import { unreachable } from "../../../src/base/assert.ts";
 import { Keeper } from "../../../src/keeper/core.ts";
 import type { KeeperEffect, Step, Wish } from "../../../src/keeper/effects.ts";
@@ -7,8 +8,9 @@ import type { BoxRecord } from "../../../src/keeper/site.ts";
 import type { Machine } from "../network.ts";
 import { call } from "./calls.ts";
 import type { Box, BoxNode } from "./node.ts";
+import { demand } from "./rules.ts";
 import { commandOf, performStep } from "./steps.ts";
-import type { SiteWorld } from "./world.ts";
+import { type SiteWorld, trueTimeMs } from "./world.ts";
 
 export const plentyBytes = 2 ** 34;
 /** The longest times for a look at the nodes, for a command, and until a node's process answers. */
@@ -21,6 +23,9 @@ export class SimBox implements Box {
   memoryBytes = plentyBytes;
   /** `maxmemory`. */
   nodeLimitBytes = plentyBytes;
+  diskTrouble: string | undefined;
+  /** How far its machine's clock is ahead. */
+  clockErrorMs = 0;
   /** On the disk. */
   record: BoxRecord | undefined;
   /** The nodes that have a folder, by port. */
@@ -109,6 +114,13 @@ export class SimBox implements Box {
     this.later(0, () => this.startNodes());
   }
 
+  /** A node dies, and cannot load its files any more. */
+  damage(node: BoxNode): void {
+    this.world.noteFault();
+    node.crash();
+    node.isDamaged = true;
+  }
+
   removeNode(node: BoxNode): void {
     node.crash();
     this.nodes.splice(this.nodes.indexOf(node), 1);
@@ -143,10 +155,11 @@ export class SimBox implements Box {
     return this.nodes.find((node) => node.port === port && node.up && !node.isAsleep);
   }
 
-  private startNodes(): void {
+  startNodes(): void {
     const { world, nodes, starting } = this;
     for (const port of this.ports) {
-      if (starting.has(port) || nodes.some((node) => node.port === port && node.up)) continue;
+      const isThere = nodes.some((node) => node.port === port && (node.up || node.isDamaged));
+      if (starting.has(port) || isThere) continue;
       starting.add(port);
       this.later(world.prng.below(nodeStartMaxMs), () => {
         starting.delete(port);
@@ -154,7 +167,7 @@ export class SimBox implements Box {
         const known = nodes.find((node) => node.port === port);
         const node = known ?? world.newNode(this, port);
         if (known === undefined) nodes.push(node);
-        node.start();
+        if (!node.isDamaged) node.start();
       });
     }
   }
@@ -163,11 +176,16 @@ export class SimBox implements Box {
     const nodes = this.ports.flatMap((port) => this.nodeAt(port)?.look() ?? []);
     const absent = this.ports
       .filter((port) => !nodes.some((node) => node.port === port))
-      .map((port): AbsentNode => ({ port, reason: this.starting.has(port) ? "starting" : "down" }));
-    const { ended, freeBytes } = this;
+      .map((port): AbsentNode => {
+        const isDamaged = this.nodes.some((node) => node.port === port && node.isDamaged);
+        const damage = isDamaged ? { reason: "zeros", command: `repair ${port}` } : undefined;
+        return { port, reason: this.starting.has(port) ? "starting" : "down", damage };
+      });
+    const { ended, freeBytes, diskTrouble } = this;
+    const wallOffsetMs = trueTimeMs + this.clockErrorMs - this.clockOffsetMs;
     this.ended = undefined;
     this.later(this.world.prng.below(lookMaxMs), () => {
-      keeper.look({ nodes, absent, freeBytes, ended });
+      keeper.look({ nodes, absent, freeBytes, diskTrouble, wallOffsetMs, ended });
       this.callAll(keeper);
     });
   }
@@ -190,7 +208,17 @@ export class SimBox implements Box {
     this.answers = answers;
     this.perform(keeper.round(answers, this.clockMs));
     this.world.rules.noteRound(this);
+    if (this.keeper === keeper) this.tell(keeper);
     this.later(keeper.pauseMs, () => this.look(keeper));
+  }
+
+  private tell(keeper: Keeper): void {
+    const terms = keeper.terms(this.clockMs);
+    for (const port of this.ports) this.nodeAt(port)?.tell(terms);
+    const { offsetMs } = keeper.clock;
+    if (!this.world.checksTime || offsetMs === undefined) return;
+    const errorMs = offsetMs + this.clockOffsetMs - trueTimeMs;
+    demand(Math.abs(errorMs) < 1000, () => `${this.name} tells a time that is ${errorMs} ms wrong`);
   }
 
   private perform(effects: readonly KeeperEffect[]): void {
@@ -252,6 +280,12 @@ export class SimBox implements Box {
       if (step.kind === "restart") {
         this.stop();
         world.after(world.prng.below(nodeStartMaxMs), () => this.start());
+        return;
+      }
+      if (step.kind === "setAside") {
+        const damaged = this.nodes.find(({ port, isDamaged }) => port === step.port && isDamaged);
+        if (damaged !== undefined) this.emptyNode(damaged);
+        onEnd(damaged ? undefined : "the node runs again");
         return;
       }
       const node = this.nodeAt(step.port);

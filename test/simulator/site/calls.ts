@@ -41,8 +41,7 @@ export function call(
       answered === undefined
         ? { contact, silence: "refuses the connection" }
         : { contact, report: carry(answered), ip: callee.ip, ownIp };
-    world.after(network.delay(), () =>
-      reply(passes(callee, caller) ? () => onAnswer(answer) : timeOut),
-    );
+    const arrive = (): void => onAnswer({ ...answer, receivedMs: caller.clockMs });
+    world.after(network.delay(), () => reply(passes(callee, caller) ? arrive : timeOut));
   });
 }

@@ -1,4 +1,5 @@
 /** A node of a simulated box: what its box sees of it, and the commands that it takes. */
+
 import { NodeFlag } from "../../../src/cluster/bus/message.ts";
 import type { AdminCommand } from "../../../src/cluster/events.ts";
 import { nodeFlagsText } from "../../../src/cluster/file/node-line.ts";
@@ -9,6 +10,7 @@ import type { Step } from "../../../src/keeper/effects.ts";
 import type { Answer, BoxSettings, OwnNode } from "../../../src/keeper/report.ts";
 import type { BoxRecord } from "../../../src/keeper/site.ts";
 import { type NodeLine, parseClusterNodes, type SlotRange } from "../../../src/resp/node-lines.ts";
+import type { SiteTerms } from "../../../src/resp/site-terms.ts";
 import type { Machine } from "../network.ts";
 import { firstPort, SimNode, type World } from "../sim-node.ts";
 
@@ -32,6 +34,7 @@ export interface Box extends Machine {
   readonly clockMs: number;
   readonly freeBytes: number;
   readonly nodeLimitBytes: number;
+  readonly diskTrouble: string | undefined;
   later(delayMs: number, action: () => void): void;
   removeNode(node: BoxNode): void;
 }
@@ -39,6 +42,10 @@ export interface Box extends Machine {
 export class BoxNode extends SimNode {
   /** Its folder exists no more. */
   isDeleted = false;
+  /** It cannot load its files. */
+  isDamaged = false;
+  /** What its box has told it since its start. */
+  private told = "";
   /** `cluster-keeper-paused`. */
   isKeeperPaused = false;
   /** The number of jobs that move slots from or to it. */
@@ -102,12 +109,29 @@ export class BoxNode extends SimNode {
   holds(slot: number): boolean {
     const { myself, owners, heldData } = this.state;
     const isOfShard = owners[slot] === (myself.primary ?? myself) && heldData !== "foreign";
-    return !this.isDeleted && isOfShard && (this.up ? this.data.values : this.saved).has(slot);
+    return (
+      !this.isDeleted &&
+      !this.isDamaged &&
+      isOfShard &&
+      (this.up ? this.data.values : this.saved).has(slot)
+    );
   }
 
   override crash(): void {
     if (this.up) this.saved = new Set(this.data.values.keys());
+    this.told = "";
     super.crash();
+  }
+
+  override serves(slot: number): boolean {
+    return this.box.diskTrouble === undefined && super.serves(slot);
+  }
+
+  tell({ voterIds, isUnfit }: SiteTerms): void {
+    const told = `${voterIds} ${isUnfit}`;
+    if (told === this.told) return;
+    this.told = told;
+    this.handle({ kind: "site", voterIds: voterIds ?? null, isUnfit });
   }
 
   look(): OwnNode {
@@ -124,6 +148,11 @@ export class BoxNode extends SimNode {
       limitBytes: this.box.nodeLimitBytes,
       evicts: false,
       isPaused: this.isKeeperPaused,
+      offset: this.data.facts.offset,
+      site: {
+        ...this.core.queries.siteFacts,
+        refusal: this.box.diskTrouble ? "disk" : this.lacksLease ? "majority" : undefined,
+      },
       view,
     };
   }

@@ -128,6 +128,7 @@ export class Rules {
     // Its folder was deleted after the look, and the step is going to fail.
     if (node === undefined) return;
     if (step.kind === "replicate") this.checkReplicate(node, step.primaryId);
+    if (step.kind === "setAside") this.checkAside(node);
     if (step.kind === "release") this.checkRelease(node);
     if (step.kind === "move" && this.isCalm) this.checkMove(node, step);
     if (step.kind === "claim") this.checkClaim(node, step);
@@ -150,6 +151,11 @@ export class Rules {
     demand(twin === undefined, () => `${node.name} joins the shard of ${twin?.name}`);
     const bytes = (this.world.nodeOf(primaryId)?.slotCount ?? 0) * slotBytes;
     demand(bytes <= node.box.freeBytes, () => `${node.name} has no memory for its copy`);
+  }
+
+  private checkAside(node: BoxNode): void {
+    const slots = node.peers.reduce((sum, { up, slotCount }) => sum + (up ? slotCount : 0), 0);
+    demand(slots >= 16_384 || !this.isCalm, () => `${node.name} may have the last copy`);
   }
 
   private checkRelease(node: BoxNode): void {

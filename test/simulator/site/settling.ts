@@ -22,8 +22,10 @@ export function isHealthy(boxes: readonly SimBox[]): boolean {
   const members = running(boxes);
   const keepers = members.map(({ keeper }) => keeper!);
   return (
-    keepers.every(({ outlook }) => outlook.state === "healthy") &&
-    keepers.every((keeper) => keeper.lines().length === members.length)
+    keepers.every(
+      ({ outlook, record }) =>
+        outlook.state === (record?.site.shape.replicas === 0 ? "idle" : "healthy"),
+    ) && keepers.every((keeper) => keeper.lines().length === members.length)
   );
 }
 

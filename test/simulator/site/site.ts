@@ -151,8 +151,13 @@ export class Site {
     const advice = this.giveUpDead(true) ?? box.keeper?.outlook.text ?? "";
     const [, name] = /--box (\S+) --lose-data/.exec(advice) ?? [];
     if (name !== undefined) box.wish({ kind: "dismiss", name, losesData: true });
-    if (!advice.includes("TAKEOVER")) return;
-    const [, host = "", port] = /([\w.]+):(\d+)/.exec(advice) ?? [];
+    const [, at = "", broken] = /on (\S+), run repair (\d+)/.exec(advice) ?? [];
+    for (const node of world.boxAt(at)?.nodes ?? [])
+      if (`${node.port}` === broken) node.isDamaged = false;
+    if (broken !== undefined) (world.boxAt(at) as SimBox | undefined)?.startNodes();
+    if (broken !== undefined || !advice.includes("TAKEOVER")) return;
+    const [, host = "", port] =
+      /-h (\S+) -p (\d+)/.exec(advice) ?? /([\w.]+):(\d+)/.exec(advice) ?? [];
     const heir = world.boxAt(host)?.nodes.find((node) => node.port === Number(port));
     world.note(`--- ${heir?.name} is told to take over`);
     heir?.order({ kind: "failover", mode: "takeover" });

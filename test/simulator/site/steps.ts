@@ -13,7 +13,7 @@ const hasChanged = "the node has changed";
 
 export function performStep(
   node: BoxNode,
-  step: Exclude<Step, { kind: "restart" }>,
+  step: Exclude<Step, { kind: "restart" | "setAside" }>,
   onEnd: OnEnd,
 ): void {
   switch (step.kind) {

@@ -1,4 +1,5 @@
 /** The kinds of schedules. */
+
 import { watchedSlots } from "../dataset.ts";
 import { plentyBytes, type SimBox } from "./box.ts";
 import {
@@ -16,6 +17,7 @@ import { slotBytes } from "./node.ts";
 import { copiesOf, demand, wantedReplicas } from "./rules.ts";
 import { longQuietMs, running, settlingMaxMs } from "./settling.ts";
 import { Site } from "./site.ts";
+import { ailments, weather } from "./weather.ts";
 
 /** The boxes start in any order, and are disturbed from the first moment. */
 function disturbFounding(site: Site): void {
@@ -129,7 +131,7 @@ function changes(site: Site): void {
 function everything(site: Site): void {
   const { prng } = site.world;
   site.found();
-  const kinds = [wishes, wishes, wishes, outages, outages, outages, losses, deaths];
+  const kinds = [wishes, wishes, wishes, outages, outages, outages, ailments, losses, deaths];
   if (site.hasNames) kinds.push(moves);
   for (let count = 2 + prng.below(6); count > 0; count--) befall(site, prng.pick(kinds), 1, 3000);
   site.recover();
@@ -191,9 +193,10 @@ function neighbours(site: Site): void {
 
 /** With the number of times that each is drawn. */
 export const stories: readonly (readonly [weight: number, name: string, (site: Site) => void])[] = [
-  [90, "beginning", beginning],
+  [60, "beginning", beginning],
   [22, "founding", founding],
   [12, "failures", failures],
+  [30, "weather", weather],
   [14, "disks", emptiedDisks],
   [4, "addresses", otherAddresses],
   [2, "absence", longAbsence],

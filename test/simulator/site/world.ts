@@ -18,6 +18,8 @@ export interface SiteOptions {
 }
 
 export const nodeTimeoutMs = 1000;
+/** What a right clock says when the simulated time is 0. */
+export const trueTimeMs = Date.UTC(2027, 0, 1);
 
 export const nameOfBox = (name: string): string => `${name}:${firstPort}`;
 
@@ -36,6 +38,10 @@ export class SiteWorld extends Timeline {
   onStep: (box: Box) => void = () => {};
   /** When a process last died, or a disk was lost. */
   lastFaultMs = 0;
+  /** With emptied disks any number of writes may be lost; `Rules` knows when. */
+  lostMsMax = Number.POSITIVE_INFINITY;
+  /** At most one clock is wrong, so all nodes must be told the true time. */
+  checksTime = false;
   /** Firewalls in front of box ports, as "caller callee". The nodes still reach each other. */
   private readonly walls = new Set<string>();
   private readonly clusters = new Map<string | undefined, World & { nodes: SimNode[] }>();
@@ -68,12 +74,13 @@ export class SiteWorld extends Timeline {
     this.lastFaultMs = this.nowMs;
   }
 
-  /** Ends the faults of the network and of the steps. */
+  /** Ends the faults of the network, the steps, the disks and the clocks. */
   heal(): void {
     this.note("--- all is healed");
     this.network.heal();
     this.network.delayMaxMs = 20;
     this.walls.clear();
+    for (const box of this.boxes) Object.assign(box, { diskTrouble: undefined, clockErrorMs: 0 });
     this.onStep = () => {};
     this.faults.crashBetweenEffects = 0;
     this.faults.stepFailure = 0;
@@ -107,8 +114,12 @@ export class SiteWorld extends Timeline {
     const nodes: SimNode[] = [];
     const lastFailureMs = (name: string): number =>
       nodes.find((node) => node.name === name)?.lastFailureMs ?? 0;
-    // With emptied disks any number of writes may be lost; `Rules` knows when.
-    const bounds = { sideBySideMs: nodeTimeoutMs * 4 + 2000, lostMs: Number.POSITIVE_INFINITY };
+    const bounds = {
+      sideBySideMs: nodeTimeoutMs * 4 + 2000,
+      get lostMs() {
+        return world.lostMsMax;
+      },
+    };
     const cluster = this.clusters.get(siteId) ?? {
       get nowMs() {
         return world.nowMs;
@@ -135,6 +146,7 @@ export class SiteWorld extends Timeline {
   describe(): string {
     const lines = this.boxes.flatMap(({ name, ip, keeper, nodes, record, hasEnded }) => [
       `${name} ${ip} ${hasEnded ? "has ended" : JSON.stringify(keeper?.outlook ?? "stopped")}`,
+      `  ${JSON.stringify(keeper?.healthAt(0))}`,
       `  members ${record?.site.members.map((each) => `${each.id} ${each.name} ${each.state}`).join(", ")}`,
       ...nodes.map((node) => `  ${node.describe()}`),
     ]);

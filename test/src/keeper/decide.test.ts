@@ -229,10 +229,24 @@ describe("after the loss of a disk", () => {
   const emptied = { a: "X z", b: "Y x", c: "silent Z y", c2: "- -" };
   const slots = "the slots [10923-16383]";
   const unowned = [{ first: 10_923, last: 16_383 }];
+  const electing = `${slots} have no primary; a:7001 is elected if it is a current copy`;
+  const takeover = "atoll cli -h a -p 7001 CLUSTER FAILOVER TAKEOVER";
+  const overdue = ["election"];
+
+  test("a wait for the newest data says so, and names the command that ends it", () => {
+    const boxes = { ...usual, c: "silent Z y" };
+    expect(next(boxes, { overdue })).toEndWith(
+      `the missing primary may have newer data: bring it back, or give that data up with ${takeover}`,
+    );
+    expect(next({ ...boxes, a: "X -" }, { overdue })).toContain("atoll leave --box c --lose-data");
+    const ahead = { overdue, nodes: { "b:7002": { offset: 9 } } };
+    expect(next({ ...boxes, b: "Y x z" }, ahead)).toContain("-h b -p 7002");
+  });
 
   test("the old nodes stay until their replicas are elected", () => {
-    expect(next(emptied)).toBe(
-      `${slots} have no primary until a replica takes over; if none does, send CLUSTER FAILOVER TAKEOVER to a:7001`,
+    expect(next(emptied)).toBe(electing);
+    expect(next(emptied, { overdue })).toBe(
+      `${slots} have no primary, and a:7001 was not elected; ${takeover} lets it take over as it is`,
     );
     expect(next({ ...emptied, a: "X Z", c: "silent -" })).toBe(
       "let c take the place of its lost nodes",
@@ -245,10 +259,8 @@ describe("after the loss of a disk", () => {
     );
   });
 
-  test("no such advice is given while a box may return", () => {
-    expect(next({ ...usual, c: "silent Z y" })).toBe(
-      `${slots} have no primary until a replica takes over`,
-    );
+  test("no such advice is given at once while a box may return", () => {
+    expect(next({ ...usual, c: "silent Z y" })).toBe(electing);
     expect(next({ ...usual, a: "X -", c: "silent Z y" })).toBe(
       `no answering node has a copy of ${slots}`,
     );
@@ -259,7 +271,7 @@ describe("after the loss of a disk", () => {
     const site = { abandoned: ["Z"] };
     expect(next({ ...usual, a: "X z?" }, { nodes, site })).toBe("empty the spare replica a:7001");
     expect(next({ ...usual, a: "X z?" }, { nodes })).toContain("--lose-data");
-    expect(next(usual, { nodes, site })).toContain("TAKEOVER");
+    expect(next(usual, { nodes, site, overdue })).toContain("TAKEOVER");
   });
 
   test("slots without an owner go to the smallest primary, if no node knows one", () => {

@@ -26,6 +26,8 @@ export interface Details {
   readonly boxes?: Record<string, Partial<BoxReport>>;
   /** By "a:7000"; "all" is for all nodes. */
   readonly nodes?: Record<string, Partial<NodeReport>>;
+  /** The waits that have lasted too long: "election", or nodes such as "a 7001". */
+  readonly overdue?: readonly string[];
 }
 
 const boxWords = ["silent", "leaving", "witness", "restart"];
@@ -121,7 +123,7 @@ export function answersOf(boxes: Boxes, details: Details = {}): Answer[] {
 
 export function surveyOf(boxes: Boxes, details: Details = {}): Survey {
   const [own] = reportsOf(boxes, details);
-  return new Survey(own!.site!, own!, answersOf(boxes, details));
+  return new Survey(own!.site!, own!, answersOf(boxes, details), new Set(details.overdue));
 }
 
 /** Returns the text of the next step, or of what is awaited. */

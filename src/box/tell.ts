@@ -1,0 +1,50 @@
+/** What a box tells its nodes with CLUSTER KEEPER: the outlook, and the terms on which they belong to the site. */
+import { sharesFor } from "../io/process/machine-memory.ts";
+import type { Outlook } from "../keeper/effects.ts";
+import { memoryFactor, memoryReserveBytes } from "../keeper/limits.ts";
+import type { NodeReport } from "../keeper/report.ts";
+import { type SiteTerms, wordsOfTerms } from "../resp/site-terms.ts";
+import type { NodeLink } from "./look.ts";
+
+/** Just below the pause between two rounds, so that each of these repeats it. */
+const TELL_EVERY_MS = 900;
+
+/**
+ * Each node has the share that it would have with the usual number of nodes, so a stand-in takes nothing from the others.
+ * While there is one, the shares add up to more than the machine has. The primaries then divide what is really free.
+ */
+export function memoryTerms(
+  nodes: readonly NodeReport[],
+  usual: number,
+  freeBytes: number,
+): Pick<SiteTerms, "shares" | "roomBytes"> {
+  const shares = sharesFor(usual);
+  const holders = nodes.filter(({ slots, primaryId }) => slots.length > 0 || primaryId);
+  if (holders.length <= usual) return { shares };
+  const roomBytes = Math.max(0, freeBytes - memoryReserveBytes) / memoryFactor / holders.length;
+  return { shares, roomBytes: Math.floor(roomBytes) };
+}
+
+export class Teller {
+  private readonly told = new WeakMap<NodeLink, { readonly text: string; readonly atMs: number }>();
+
+  /** Tells a node what has changed, or repeats it before it is stale. `seen` is undefined while the node loads its data. */
+  tell(link: NodeLink, seen: NodeReport | undefined, outlook: Outlook, terms: SiteTerms): void {
+    const nowMs = performance.now();
+    const { bootMs, roomBytes } = terms;
+    // These two differ a little in each round.
+    const text = JSON.stringify([
+      outlook,
+      { ...terms, bootMs: bootMs === undefined, roomBytes: 0 },
+    ]);
+    const last = this.told.get(link);
+    if (text === last?.text && nowMs < last.atMs + TELL_EVERY_MS) return;
+    this.told.set(link, { text, atMs: nowMs });
+    // A box that has crashed and was upgraded takes over nodes of release 0.1.0.
+    const isOld = seen !== undefined && seen.site === undefined;
+    const state = isOld && outlook.state === "idle" ? "waiting" : outlook.state;
+    const own = { ...terms, roomBytes: seen?.slots.length ? roomBytes : undefined };
+    const words = isOld ? [] : wordsOfTerms(own);
+    link.call("CLUSTER", "KEEPER", state, outlook.text, ...words).catch(() => undefined);
+  }
+}

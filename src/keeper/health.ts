@@ -1,0 +1,147 @@
+/**
+ * The verdict on a site. It is healthy if every slot takes writes now, and would do so again if any one box died now. A
+ * fact that is missing or old counts against that. `atoll status`, the dashboard and the metrics only show this verdict.
+ */
+import { majorityOf, votesByRole } from "../base/votes.ts";
+import type { Health } from "../resp/keeper-info.ts";
+import type { Refusal } from "../resp/site-terms.ts";
+import { lossText } from "./cover.ts";
+import { staying } from "./membership.ts";
+import { shardOf } from "./placement.ts";
+import { sizeOf } from "./shape.ts";
+import { shortName } from "./site.ts";
+import type { BoxNode, Survey } from "./survey.ts";
+
+/** More reasons than this are only counted. */
+const reasonsShownMax = 4;
+
+export function healthOf(survey: Survey): Health {
+  const troubles = [...survey.absences(), ...unfitness(survey)];
+  const outage = outageOf(survey);
+  if (outage !== undefined) return { level: "down", reason: summary([outage, ...troubles]) };
+  // A missing box explains the missing copies and votes.
+  const risks = [
+    ...troubles,
+    ...(survey.isComplete ? weaknesses(survey) : []),
+    ...oddSettings(survey),
+  ];
+  return { level: risks.length === 0 ? "healthy" : "at-risk", reason: summary(risks) };
+}
+
+function summary(reasons: readonly string[]): string {
+  const rest = reasons.length - reasonsShownMax;
+  return [...reasons.slice(0, reasonsShownMax), ...(rest > 0 ? [`and ${rest} more`] : [])].join(
+    "; ",
+  );
+}
+
+const refusalTexts: Readonly<Record<Refusal, string>> = {
+  disk: "cannot write its files, and refuses writes; free some space there, or repair the disk",
+  memory: "is full, and refuses writes; delete keys, raise maxmemory, or add a box",
+  replicas: "has fewer replicas than min-replicas-to-write, and refuses writes",
+  majority: "holds writes back, because it does not hear the majority; check its network",
+  time: "waits for the boxes to compare their clocks",
+};
+
+/** Returns why some slot takes no writes. */
+function outageOf(survey: Survey): string | undefined {
+  const { owners, nodes, unserved, lostOwnerIds, unattendedIds } = survey;
+  const areAllOk = nodes.length > 0 && nodes.every(({ isOk }) => isOk);
+  // The slots may be served by nodes of a silent box. And during a failover, reports are from different moments.
+  const isLost = unserved.length > 0 && !(areAllOk && lostOwnerIds.length === unattendedIds.length);
+  if (isLost && !survey.site.wasWhole) return "the site is being founded";
+  const stopped = owners.find(({ isOk }) => !isOk);
+  if (!survey.isMajority() && (isLost || stopped !== undefined)) {
+    return "this box takes no writes without the majority; start the other boxes, or repair the network";
+  }
+  if (isLost) return lossText(survey);
+  if (stopped !== undefined)
+    return `${stopped.shown} takes no writes until the cluster is ok for it`;
+  const [refused] = owners.flatMap(({ shown, site }) =>
+    site?.refusal === undefined ? [] : `${shown} ${refusalTexts[site.refusal]}`,
+  );
+  return refused;
+}
+
+/** Returns what is wrong with the boxes that answer, and with the links between them. */
+export function unfitness(survey: Survey): string[] {
+  const { boxes, cuts, twins, own } = survey;
+  const ofBoxes = boxes.flatMap(({ shown, report }) =>
+    [report.diskTrouble, report.clockTrouble, report.isStale ? "is slow to answer" : undefined]
+      .filter((trouble) => trouble !== undefined)
+      .map((trouble) => `${shown} ${trouble}`),
+  );
+  const ofLinks = cuts.map((cut) => {
+    const [one, other] = cut.map(({ name }) => shortName(name, own.port));
+    return `the link between ${one} and ${other} is broken`;
+  });
+  const ofTwins = twins === undefined ? [] : [`${twins} run copies of the same folder`];
+  return [...ofTwins, ...ofBoxes, ...ofLinks];
+}
+
+/** All nodes answer, and all slots take writes. Returns why they would not after the loss of some box. */
+function weaknesses(survey: Survey): string[] {
+  if (!survey.isServed) return ["some slots change their primary"];
+  const { replicas } = sizeOf(survey.site.shape, staying(survey));
+  if (replicas === 0) return ["the site was founded with --replicas 0"];
+  const ofShards = survey.owners.flatMap((owner) => shardWeakness(survey, owner, replicas) ?? []);
+  return [...ofShards, ...busWeakness(survey), ...voteWeakness(survey)];
+}
+
+function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string | undefined {
+  const isReady = (node: BoxNode): boolean => node !== owner && node.isSynchronized;
+  const ready = [...shardOf(survey, owner).copies.values()].filter(isReady);
+  const late = survey.followersOf(owner.id).filter((node) => !node.isSynchronized);
+  const stuck = late.find(({ box, port }) => survey.isOverdue(box, port));
+  // A further copy that is on its way takes nothing away.
+  const behind = stuck ?? (ready.length < wanted ? late[0] : undefined);
+  if (behind !== undefined) return `${behind.shown} is no current copy of ${owner.shown}`;
+  if (ready.length < wanted) return `${owner.shown} lacks a replica`;
+  if (ready.every(({ isBarred }) => isBarred)) {
+    return `cluster-replica-no-failover forbids the replicas of ${owner.shown} to take over`;
+  }
+  const full = ready.find(({ site }) => site?.refusal === "memory");
+  return full && `${full.shown} has too little memory to take over from ${owner.shown}`;
+}
+
+/** The boxes may reach each other although their nodes do not. */
+function busWeakness({ boxes, nodes, cuts }: Survey): string[] {
+  const odd = nodes.find(({ isOk }) => !isOk);
+  if (odd !== undefined) return [`the cluster is not ok for ${odd.shown}`];
+  if (cuts.length > 0) return [];
+  return boxes.flatMap(({ shown, report }) => {
+    const missed = nodes.find(({ id }) => report.suspectedIds?.includes(id));
+    return missed === undefined ? [] : `the nodes of ${shown} do not reach ${missed.shown}`;
+  });
+}
+
+function voteWeakness({ boxes, nodes, owners }: Survey): string[] {
+  // A node of release 0.1.0 does not say whether it votes.
+  const hasVote = ({ site, box, slots, primaryId }: BoxNode): boolean => {
+    const role = box.member.isWitness ? "witness" : primaryId ? "replica" : "primary";
+    return (
+      site?.hasVote ??
+      votesByRole(role, role === "replica" || slots.length > 0, owners.length === 1)
+    );
+  };
+  const voters = nodes.filter(hasVote);
+  const count = Math.max(voters.length, ...nodes.map(({ site }) => site?.voterCount ?? 0));
+  const needed = boxes.find(
+    (box) => voters.filter((node) => node.box !== box).length < majorityOf(count),
+  );
+  return needed === undefined ? [] : [`without ${needed.shown}, too few votes would be left`];
+}
+
+/** After a failover, clients would meet other users or another behaviour. The most common value counts as meant. */
+function oddSettings({ nodes }: Survey): string[] {
+  const hosts = nodes.filter(({ box, digests }) => !box.member.isWitness && digests !== undefined);
+  const names = new Set(hosts.flatMap(({ digests }) => Object.keys(digests ?? {})));
+  return [...names].flatMap((name) => {
+    const having = hosts.filter(({ digests }) => digests?.[name] !== undefined);
+    const groups = [...Map.groupBy(having, ({ digests }) => digests?.[name]).values()];
+    const [usual, odd] = groups
+      .sort((left, right) => right.length - left.length)
+      .map(([node]) => node);
+    return usual && odd ? `${odd.shown} differs from ${usual.shown} in ${name}` : [];
+  });
+}
