@@ -28,6 +28,7 @@ export function writeContents(
     "lib/systemd/system/atoll-server@.service": fill("system/atoll-server@.service"),
     "lib/systemd/system/atoll-sentinel.service": fill("system/atoll-sentinel.service"),
     "lib/systemd/system/atoll-site.service": fill("system/atoll-site.service"),
+    "lib/systemd/system/atoll-site-cleanup.service": fill("system/atoll-site-cleanup.service"),
     "share/atoll/atoll-site.default": fill("system/atoll-site.default"),
     "share/atoll/atoll.conf": fill("system/atoll.conf"),
     "share/atoll/sentinel.conf": fill("system/sentinel.conf"),

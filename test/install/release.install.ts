@@ -193,10 +193,18 @@ function lifeOfPackage(): void {
 
   test("systemd accepts the units", async () => {
     const run = await system.run(
-      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service",
+      "systemd-analyze verify --man=no atoll-server.service atoll-server@7000.service atoll-sentinel.service atoll-site.service atoll-site-cleanup.service",
     );
     expect(run).toMatchObject({ code: 0 });
     expect(run.errors).not.toContain("atoll");
+  });
+
+  test("the site's nodes outlive their box, but not its unit", async () => {
+    const read = (name: string) => system.sh(`cat /usr/lib/systemd/system/${name}.service`);
+    expect(await read("atoll-site")).toMatch(/^Wants=.* atoll-site-cleanup.*^KillMode=process$/ms);
+    expect(await read("atoll-site-cleanup")).toMatch(
+      /^StopWhenUnneeded=yes$.*^ExecStop=-\S+ down --dir \/var\/lib\/atoll\/site$/ms,
+    );
   });
 
   test("each unit has its own data and settings, and listens only locally", async () => {
