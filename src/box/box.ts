@@ -23,7 +23,7 @@ import { directoryProblem } from "../supervisor/texts.ts";
 import { type BoxState, type ControlReply, serveControl } from "./control-socket.ts";
 import { Executable } from "./executable.ts";
 import { findTwin } from "./first-calls.ts";
-import { rejoinText, writeBoxFile } from "./folder.ts";
+import { RecordStore, rejoinText } from "./folder.ts";
 import { LogTrimmer } from "./logs.ts";
 import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
@@ -54,6 +54,7 @@ export class Box {
   private readonly output: BoxOutput;
   private readonly executable: Executable;
   private readonly logs = new LogTrimmer();
+  private readonly store: RecordStore;
   /** Undefined while the box must not answer. */
   private peers: Peers | undefined;
   /** Effects that wait behind a record which cannot be saved. */
@@ -81,6 +82,7 @@ export class Box {
       record,
     );
     this.output = new BoxOutput(options, directory, modules);
+    this.store = new RecordStore(directory, options, record);
     this.executable = new Executable(modules.serverCommand);
     this.nodes = new BoxNodes(options, directory, {
       serverCommand: () => this.executable.nodeCommand,
@@ -169,6 +171,7 @@ export class Box {
     const thisRound = this.nextRound;
     this.nextRound = Promise.withResolvers<void>();
     this.checkSecrets();
+    this.store.retry();
     const nodeLogs = [...this.nodes.processes.values()].map(({ logPath }) => logPath);
     this.logs.trim([join(this.start.directory, BOX_LOG), ...nodeLogs], performance.now());
     if (this.obstacle !== undefined) {
@@ -243,9 +246,9 @@ export class Box {
 
   /** The nodes continue if it fails. But no other box may hear of what this one could forget. */
   private save(record: BoxRecord): boolean {
-    const { directory, options } = this.start;
+    const { directory } = this.start;
     try {
-      writeBoxFile(directory, options, record);
+      this.store.save(record);
       return true;
     } catch (error) {
       this.obstacle = `cannot write to ${directory}: ${messageOf(error)}`;

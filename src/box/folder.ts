@@ -92,6 +92,42 @@ export function writeBoxFile(directory: string, options: BoxOptions, record: Box
   if (attempt(() => readFileSync(path, "latin1")) !== text) writeAtomically(path, text);
 }
 
+/** Writes the records of a running box. */
+export class RecordStore {
+  private unsaved: BoxRecord | undefined;
+
+  constructor(
+    private readonly directory: string,
+    private readonly options: BoxOptions,
+    private saved: BoxRecord | undefined,
+  ) {}
+
+  /**
+   * Throws if a change of the box itself cannot be written. News of other boxes may wait for the disk: after a crash the
+   * box learns them again, like one that was off.
+   */
+  save(record: BoxRecord): void {
+    this.unsaved = undefined;
+    try {
+      writeBoxFile(this.directory, this.options, record);
+      this.saved = record;
+    } catch (error) {
+      if (this.saved === undefined || ownPart(record) !== ownPart(this.saved)) throw error;
+      this.unsaved = record;
+    }
+  }
+
+  /** Must be called in each round. */
+  retry(): void {
+    if (this.unsaved !== undefined) this.save(this.unsaved);
+  }
+}
+
+function ownPart({ id, site, nodeCount, hasEnded }: BoxRecord): string {
+  const own = site.members.find((member) => member.id === id);
+  return [own?.version, own?.state, nodeCount, hasEnded].join();
+}
+
 function wordsOf(options: BoxOptions): string[] {
   const { list, port, shape, nodeTimeoutMs } = options;
   const values = {

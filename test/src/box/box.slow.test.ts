@@ -15,9 +15,11 @@ import {
 import { join } from "node:path";
 import { boxLogBytesMax } from "../../../src/base/limits.ts";
 import { folders } from "../../support/box-folder.ts";
+import { unless } from "../../support/needs.ts";
 import { BUS_PORT_OFFSET, freePorts } from "../../support/ports.ts";
 import { runProgram } from "../../support/programs.ts";
 import { atollCommand, until } from "../../support/server.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
 import { pace } from "../../support/time.ts";
 
 const TIMEOUT_MS = 240_000;
@@ -326,3 +328,32 @@ step("two boxes and a witness run one shard, with the operator's password", asyn
   const ping = await site.run("cli", "-p", String(site.port(0)), "-a", "own", "PING");
   expect(ping.output).toBe("PONG\n");
 });
+
+unless(missingMount, step)(
+  "a box starts on a read-only disk, and uses it when it works",
+  async () => {
+    const site = new Site();
+    const disk = mountDisk(64 * 2 ** 20);
+    symlinkSync(disk, site.path("box1"));
+    try {
+      await site.newSecret();
+      for (const box of [0, 1, 2]) await site.up(box);
+      await site.healthy(1);
+      await site.ask(1, "down");
+      remount(disk, "ro");
+      expect(await site.up(1)).toMatchObject({ code: 0, errors: "" });
+      expect((await site.up(1)).errors).toMatch(/another atoll \(process \d+\) is running/);
+      await site.untilStatus(0, `${site.port(1)}  is down`);
+      expect((await site.ask(1, "status")).output).toContain("this box (process");
+      expect(await site.ask(1, "down")).toMatchObject({ code: 0, errors: "" });
+      await site.up(1);
+      const { length } = site.log(1);
+      remount(disk, "rw");
+      await site.healthy(1);
+      await until(() => site.log(1).slice(length).includes("is running again"), TIMEOUT_MS / 2);
+    } finally {
+      await site.stop();
+      unmount(disk);
+    }
+  },
+);

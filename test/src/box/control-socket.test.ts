@@ -1,9 +1,16 @@
 import { expect, test } from "bun:test";
-import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { askBox, type ControlReply, serveControl } from "../../../src/box/control-socket.ts";
+import {
+  askBox,
+  type ControlReply,
+  serveControl,
+  sparePath,
+} from "../../../src/box/control-socket.ts";
 import type { Wish } from "../../../src/keeper/effects.ts";
 import { folders } from "../../support/box-folder.ts";
+import { unless } from "../../support/needs.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
 
 const newFolder = folders();
 const long = "é".repeat(200_000);
@@ -32,3 +39,25 @@ test("a wish of a later version is not taken for another one", async () => {
   });
   close();
 });
+
+unless(missingMount, test)(
+  "a read-only disk has its socket elsewhere, but no stranger's",
+  async () => {
+    const directory = mountDisk(4096);
+    try {
+      const closeFirst = await serveControl(directory, echo);
+      remount(directory, "ro");
+      closeFirst();
+      const close = await serveControl(directory, echo);
+      const spare = sparePath(directory);
+      expect(statSync(spare).mode & 0o777).toBe(0o600);
+      expect(await askBox(directory, { kind: "leave" })).toMatchObject({ refusal: "leave" });
+      chownSync(spare, 999, 999);
+      expect(await askBox(directory)).toMatchObject({ isDown: true });
+      close();
+      expect(existsSync(spare)).toBe(false);
+    } finally {
+      unmount(directory);
+    }
+  },
+);

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
-import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { matchFolder, readBoxFile, writeBoxFile } from "../../../src/box/folder.ts";
+import { matchFolder, RecordStore, readBoxFile, writeBoxFile } from "../../../src/box/folder.ts";
 import { readTraces } from "../../../src/box/former.ts";
 import { leftNodes } from "../../../src/box/nodes.ts";
 import { defaultDirectory } from "../../../src/cli/up/command.ts";
@@ -36,6 +36,25 @@ test("a record is read as it was written, also with another list and address", (
   const options = boxOptions("--join", "d", "--bind", "::1", "--plain-port", "6379");
   expect(matchFolder(directory, options)).toEqual(boxRecord({ shards: 3 }));
   expect(matchFolder(join(directory, "new"), options)).toBeUndefined();
+});
+
+test("on a bad disk, news of other boxes is written later, but a box's own change fails", () => {
+  const record = boxRecord();
+  const directory = member(record);
+  const store = new RecordStore(directory, boxOptions(), record);
+  const without = (at) => {
+    const gone = { ...record.site.members[at], state: "gone" };
+    return { ...record, site: { ...record.site, members: record.site.members.with(at, gone) } };
+  };
+  const obstacle = join(directory, "atoll-box.json.tmp");
+  mkdirSync(obstacle);
+  expect(() => store.save(without(0))).toThrow();
+  expect(() => store.save({ ...record, nodeCount: 3 })).toThrow();
+  store.save(without(1));
+  store.retry();
+  rmdirSync(obstacle);
+  store.retry();
+  expect(readBoxFile(directory).record).toEqual(without(1));
 });
 
 test("the stored command has the same list, also with IPv6 addresses", () => {

@@ -6,12 +6,15 @@ import {
   readdirSync,
   readFileSync,
   statSync,
+  writeFileSync,
   writeSync,
 } from "node:fs";
 import { join } from "node:path";
 import { boxLogBytesMax } from "../../../src/base/limits.ts";
 import { LogTrimmer } from "../../../src/box/logs.ts";
 import { folders } from "../../support/box-folder.ts";
+import { unless } from "../../support/needs.ts";
+import { missingMount, mountDisk, unmount } from "../../support/small-disk.ts";
 
 const newFolder = folders();
 
@@ -32,4 +35,16 @@ test("a long log gets one older file, and its process continues at the beginning
   closeSync(log);
   expect(readFileSync(path, "utf8")).toBe("next\n");
   expect(statSync(`${path}.1`).size).toBe(boxLogBytesMax + 2);
+});
+
+unless(missingMount, test)("a long log is cut also if the disk has no room for its copy", () => {
+  const directory = mountDisk(boxLogBytesMax + 65_536);
+  try {
+    const path = join(directory, "atoll.log");
+    writeFileSync(path, Buffer.alloc(boxLogBytesMax + 1, "x"));
+    new LogTrimmer().trim([path], 0);
+    expect(statSync(path).size).toBe(0);
+  } finally {
+    unmount(directory);
+  }
 });

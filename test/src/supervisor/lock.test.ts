@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lockDirectory } from "../../../src/supervisor/lock.ts";
+import { unless } from "../../support/needs.ts";
+import { missingMount, mountDisk, remount, unmount } from "../../support/small-disk.ts";
 
 test.each([1, process.ppid, "", "x"])(
   "the holder is found although the file says %p",
@@ -18,5 +20,24 @@ test.each([1, process.ppid, "", "x"])(
       { held: false, holder: process.pid },
       { held: false, holder: process.pid },
     ]);
+  },
+);
+
+unless(missingMount, test).each([true, false])(
+  "a read-only disk is locked (file: %p)",
+  (hasFile) => {
+    const directory = mountDisk(4096);
+    try {
+      if (hasFile) writeFileSync(join(directory, "atoll-up.lock"), "1\n");
+      remount(directory, "ro");
+      const lock = lockDirectory(directory);
+      const during = lockDirectory(directory);
+      remount(directory, "rw");
+      const after = lockDirectory(directory);
+      lock.release();
+      expect([during, after]).toEqual(Array(2).fill({ held: false, holder: process.pid }));
+    } finally {
+      unmount(directory);
+    }
   },
 );

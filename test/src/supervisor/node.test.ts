@@ -1,6 +1,11 @@
 /** What `atoll up` shows when a node has ended. */
 import { describe, expect, test } from "bun:test";
-import { lineThatExplains } from "../../../src/supervisor/node.ts";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { lineThatExplains, NodeProcess } from "../../../src/supervisor/node.ts";
+import { folders } from "../../support/box-folder.ts";
+
+const newFolder = folders();
 
 describe("the log line that explains a node's end", () => {
   test("is the configuration error", () => {
@@ -30,4 +35,11 @@ describe("the log line that explains a node's end", () => {
     expect(lineThatExplains("starting\nbye\n\n")).toBe("bye");
     expect(lineThatExplains("")).toBe("");
   });
+});
+
+test("the end of a node is reported although its pid file cannot be removed", async () => {
+  const directory = newFolder();
+  mkdirSync(join(directory, "atoll.pid"));
+  const node = NodeProcess.start({ host: "127.0.0.1", port: 1, directory }, ["false"], []);
+  expect((await node.exited).how).toBe("exit code 1");
 });
