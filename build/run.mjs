@@ -54,6 +54,10 @@ const tasks = {
     what: "the long tests, *.soak.ts",
     run: (args) => bun("build/executable.ts").then(() => bun("test", ...soaks(), ...args)),
   },
+  "bad-days": {
+    what: "a site of real boxes with random faults; --help lists the options",
+    run: (args) => bun("test/soak/bad-days.ts", ...args),
+  },
   simulate: {
     what: "clusters with random faults in one process; see test/simulator/main.ts",
     run: (args) => bun("test/simulator/main.ts", ...args),

@@ -157,7 +157,11 @@ export class Connections {
     let client = this.clients.get(member);
     try {
       if (client?.closed !== false) {
-        client = await within(connect(member), REPLY_WITHIN_MS, member.address);
+        const connecting = connect(member);
+        client = await within(connecting, REPLY_WITHIN_MS, member.address).catch((reason) => {
+          connecting.then((late) => late.close()).catch(() => undefined);
+          throw reason;
+        });
         this.clients.set(member, client);
       }
       return await within(client.pipeline(commands), REPLY_WITHIN_MS, member.address);

@@ -16,18 +16,28 @@ const NODES_MAX = 13;
 /** No interface has this address, so what is sent to it is lost. */
 const NOWHERE = "02:00:00:00:00:fe";
 
-/** Runs commands of `ip`, in a namespace if its name is given. Returns the output. */
+/** A slow link, on which packets wait in a queue, or one that loses packets. `losesOneIn` is a power of two. */
+export type Hindrance = { readonly kilobitsPerSecond: number } | { readonly losesOneIn: number };
+
 function ip(space: string | null, ...commands: readonly string[]): string {
+  return batch("ip", space, commands);
+}
+
+/** Runs commands, in a namespace if its name is given. Returns the output. */
+function batch(program: "ip" | "tc", space: string | null, commands: readonly string[]): string {
   const options = space === null ? [] : ["-n", space];
   const stdin = Buffer.from(`${commands.join("\n")}\n`);
-  const run = Bun.spawnSync(["ip", ...options, "-batch", "-"], { stdin });
-  if (run.exitCode !== 0) throw new Error(`ip ${commands[0]}: ${String(run.stderr).trim()}`);
+  const run = Bun.spawnSync([program, ...options, "-batch", "-"], { stdin });
+  if (run.exitCode !== 0)
+    throw new Error(`${program} ${commands[0]}: ${String(run.stderr).trim()}`);
   return String(run.stdout);
 }
 
 let networks = 0;
 
 export class TestNetwork {
+  private readonly hindered = new Set<number>();
+
   private constructor(
     private readonly bridge: string,
     /** Returns the address of the node with this index at the start. There are `NODES_MAX` of them. */
@@ -94,6 +104,24 @@ export class TestNetwork {
     ip(this.space(from), ...commands);
   }
 
+  /** Hinders what node `from` sends to these nodes. It needs `tc`, but not netem, which many kernels lack. */
+  hinder(from: number, to: readonly number[], hindrance: Hindrance): void {
+    // A queue without room loses all. The low bits of the IP checksum choose the packets for it.
+    const [rate, packetsMax, mask] =
+      "losesOneIn" in hindrance
+        ? [1000, 0, hindrance.losesOneIn - 1]
+        : [hindrance.kilobitsPerSecond, 100, 0];
+    const filter = (index: number): string =>
+      `filter add dev eth0 parent 1: protocol ip u32 match ip dst ${this.addresses[index]} match u8 0 ${mask.toString(16)} at 11 flowid 1:1`;
+    batch("tc", this.space(from), [
+      "qdisc add dev eth0 root handle 1: htb",
+      `class add dev eth0 parent 1: classid 1:1 htb rate ${rate}kbit`,
+      `qdisc add dev eth0 parent 1:1 pfifo limit ${packetsMax}`,
+      ...to.map(filter),
+    ]);
+    this.hindered.add(from);
+  }
+
   /** Pulls or plugs a node's cable. Without it, nobody hears that its processes end, as when power is lost. */
   plug(index: number, isPlugged: boolean): void {
     const cable = `${this.bridge}-${index}`;
@@ -119,6 +147,7 @@ export class TestNetwork {
   heal(): void {
     for (const index of this.addresses.keys()) {
       ip(this.space(index), "neighbour flush dev eth0 nud permanent");
+      if (this.hindered.delete(index)) batch("tc", this.space(index), ["qdisc del dev eth0 root"]);
     }
   }
 

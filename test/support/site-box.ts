@@ -12,6 +12,7 @@ import { join } from "node:path";
 import type { Subprocess } from "bun";
 import { attempt } from "../../src/base/attempt.ts";
 import { infoText } from "../../src/resp/info-fields.ts";
+import { readKeeperInfo } from "../../src/resp/keeper-info.ts";
 import { type NodeLine, parseClusterNodes } from "../../src/resp/node-lines.ts";
 import { clientsPassword } from "../../src/secret/derived.ts";
 import { readSecrets } from "../../src/secret/secret-file.ts";
@@ -35,6 +36,8 @@ export interface BoxSetup {
 export class TestBox {
   /** What follows `atoll up`. */
   args: readonly string[] = [];
+  /** A command that runs the box's programs, such as `env`. */
+  wrapper: readonly string[] = [];
   /** The output of all its processes so far. */
   output = "";
   private child: Subprocess<"ignore", "pipe", "pipe"> | undefined;
@@ -93,9 +96,10 @@ export class TestBox {
     const logs = this.nodes.map(({ port }) => {
       const path = join(this.directory, String(port), "atoll.log");
       const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
-      return `-- ${this.name}:${port}\n${lines.slice(-40).join("\n")}`;
+      return `-- ${this.name}:${port}\n${lines.slice(-60).join("\n")}`;
     });
-    return [`== ${this.name} at ${this.host}\n${this.output}`, ...logs].join("\n");
+    const output = this.output.split("\n").slice(-200).join("\n");
+    return [`== ${this.name} at ${this.host}\n${output}`, ...logs].join("\n");
   }
 
   writeSecrets(...secrets: readonly string[]): void {
@@ -158,14 +162,14 @@ export class TestBox {
   }
 
   /** A process may have ended, and its ID may be another's now. */
-  private isOwn(pid: number): boolean {
+  isOwn(pid: number): boolean {
     const directory = attempt(() => readlinkSync(`/proc/${pid}/cwd`));
     return directory?.startsWith(this.setup.home) === true;
   }
 
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
     const { home, program } = this.setup;
-    const command = [...(this.setup.place().wrapper ?? []), program, ...words];
+    const command = [...(this.setup.place().wrapper ?? []), ...this.wrapper, program, ...words];
     return Bun.spawn(command, { cwd: home, stdio: ["ignore", "pipe", "pipe"] });
   }
 
@@ -200,6 +204,17 @@ export interface NodeState extends NodeLine {
   readonly fullSyncs: number;
   /** "healthy: nothing to do". */
   readonly outlook: string;
+  /** The verdict on the site, with its reason. Empty for an executable that has none. */
+  readonly verdict: string;
+  readonly isHealthy: boolean;
+  /** Its position in the replication stream. */
+  readonly offset: number;
+}
+
+/** Reads INFO. For an executable without a verdict, the state of the keeper counts. */
+export function saysHealthy(info: string): boolean {
+  const keeper = readKeeperInfo(info);
+  return (keeper?.health?.level ?? keeper?.state) === "healthy";
 }
 
 export class BoxNode implements WrittenNode {
@@ -270,6 +285,9 @@ export class BoxNode implements WrittenNode {
         isSynchronized,
         fullSyncs: Number(infoText(info, "sync_full")),
         outlook: outlook.join(": "),
+        verdict: Object.values(readKeeperInfo(info)?.health ?? {}).join(" "),
+        isHealthy: saysHealthy(info),
+        offset: Number(infoText(info, "master_repl_offset")),
       };
     } catch {
       return undefined;

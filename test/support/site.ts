@@ -9,6 +9,7 @@ import { SLOT_COUNT } from "../../src/base/hash-slot.ts";
 import { countOf } from "../../src/keeper/ranges.ts";
 import { useExecutable } from "./cluster/cluster.ts";
 import type { WrittenCluster } from "./confirmed-writes.ts";
+import type { TestDisk } from "./disk.ts";
 import type { Place } from "./member.ts";
 import { missingNetwork, TestNetwork } from "./network.ts";
 import { freePorts } from "./ports.ts";
@@ -29,6 +30,8 @@ export interface TestSiteOptions {
   readonly nodeTimeoutMs?: number | "default";
   /** After this time a wait fails. Default: a minute. */
   readonly waitMs?: number;
+  /** Default: that of `ATOLL_BINARY`, or a new one. */
+  readonly executable?: string;
 }
 
 let hasNetworks: boolean | undefined;
@@ -40,7 +43,9 @@ export class TestSite implements WrittenCluster {
   /** A link to the executable, by which the boxes call it. */
   readonly program = join(this.directory, "atoll");
   readonly port: number;
-  private readonly waitMs: number;
+  readonly waitMs: number;
+  /** Those that boxes have got. They are removed with the site. */
+  readonly disks: TestDisk[] = [];
 
   private constructor(
     executable: string,
@@ -84,7 +89,7 @@ export class TestSite implements WrittenCluster {
 
   /** Starts nothing. The first three boxes are in the list of all. */
   static async create(options: TestSiteOptions = {}): Promise<TestSite> {
-    const executable = await useExecutable();
+    const executable = options.executable ?? (await useExecutable());
     hasNetworks ??= process.env["ATOLL_LOOPBACK"] !== "1" && missingNetwork() === undefined;
     const network = hasNetworks ? TestNetwork.create(options.boxes ?? 3) : undefined;
     return new TestSite(executable, network, options);
@@ -182,8 +187,28 @@ export class TestSite implements WrittenCluster {
     );
   }
 
+  /** Waits until all nodes answer, and each shard has a current replica. With `needsVerdict`, all must say "healthy". */
+  untilCopied(needsVerdict = false): Promise<NodeState[]> {
+    let before: readonly NodeState[] = [];
+    return this.until((states) => {
+      const offsetOf = ({ id }: NodeState): number =>
+        before.find((each) => each.id === id)?.offset ?? Infinity;
+      const hasCopy = (owner: NodeState): boolean =>
+        replicasOf(states, owner).some(({ offset }) => offset >= offsetOf(owner));
+      const problem =
+        this.outlookProblem(states, /^/) ??
+        serviceProblem(states) ??
+        (needsVerdict && !states.every(({ isHealthy }) => isHealthy) ? "not healthy" : undefined) ??
+        (ownersOf(states).every(hasCopy) ? undefined : "a shard has no current replica");
+      before = states;
+      return problem;
+    });
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const disk of this.disks) disk.resume();
     await Promise.all(this.boxes.map((box) => box.kill()));
+    for (const disk of this.disks) disk.close();
     this.network?.close();
     rmSync(this.directory, { recursive: true, force: true });
   }
@@ -255,12 +280,13 @@ export function describe(states: readonly NodeState[]): string {
     isSynchronized,
     view,
     outlook,
+    verdict,
   }: NodeState): string => {
     const role =
       primaryId === undefined
         ? `${countOf(slots)} slots`
         : `of ${primaryId.slice(0, 6)}, synchronized: ${isSynchronized}`;
-    return `${node.box.name}:${node.port} ${id.slice(0, 6)} ${role}, ok: ${isOk}, knows ${view.length}; ${outlook}`;
+    return `${node.box.name}:${node.port} ${id.slice(0, 6)} ${role}, ok: ${isOk}, knows ${view.length}; ${outlook}; ${verdict}`;
   };
   return states.map(line).join("\n");
 }

@@ -1,15 +1,14 @@
 /** An operator changes a site of real boxes while clients write. No write may be lost, confirmed or not. */
 
 import { expect, test } from "bun:test";
-import { copyFileSync, readlinkSync, renameSync } from "node:fs";
-import { join } from "node:path";
+import { readlinkSync } from "node:fs";
 import { countOf } from "../../../src/keeper/ranges.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
 import { ownersOf, SITE_TIMEOUT_MS, TestSite } from "../../support/site.ts";
 import type { NodeState } from "../../support/site-box.ts";
 import { elapse } from "../../support/time.ts";
-import { underLoad, untilMoreWrites, withReplicasWatched } from "./scenarios.ts";
+import { replaceAndRestart, underLoad, withReplicasWatched } from "./scenarios.ts";
 
 /** More than the keeper waits after a change, with the node timeout of these tests. */
 const STEADY_MS = 4000;
@@ -105,16 +104,7 @@ test(
   async () => {
     await using site = await TestSite.create({ nodeTimeoutMs: 2000 });
     await site.found();
-    await underLoad(site, 0, async (writes) => {
-      const next = join(site.directory, "next");
-      copyFileSync(site.program, next);
-      renameSync(next, site.program);
-      for (const box of site.boxes) {
-        await box.must("restart");
-        await untilMoreWrites(writes);
-      }
-      await site.untilHealthy();
-    });
+    await underLoad(site, 0, (writes) => replaceAndRestart(site, site.program, writes));
     const pids = site.boxes.map(({ pid }) => pid);
     for (const node of site.members) pids.push(await node.pid());
     expect(pids.map((pid) => readlinkSync(`/proc/${pid}/exe`))).toEqual(

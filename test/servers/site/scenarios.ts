@@ -1,5 +1,7 @@
 /** What the tests of sites and their benchmark both do. */
 import { expect } from "bun:test";
+import { copyFileSync, renameSync } from "node:fs";
+import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { ConfirmedWrites } from "../../support/confirmed-writes.ts";
 import { until } from "../../support/server.ts";
@@ -53,6 +55,22 @@ export async function underLoad(
   await site.untilServed();
   await writes.expectKept("the site");
   return writes.values.size;
+}
+
+/** Gives the site another executable, and runs `atoll restart` on one box after the other. */
+export async function replaceAndRestart(
+  site: TestSite,
+  executable: string,
+  writes: ConfirmedWrites,
+): Promise<void> {
+  const next = join(site.directory, "next");
+  copyFileSync(executable, next);
+  renameSync(next, site.program);
+  for (const box of site.boxes) {
+    await box.must("restart");
+    await untilMoreWrites(writes);
+  }
+  await site.untilHealthy();
 }
 
 /** Runs `change`, and checks all the time that each shard has a synchronized replica on another box. */

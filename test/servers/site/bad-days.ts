@@ -1,0 +1,261 @@
+/**
+ * Three real boxes under a light load, and one fault at a time (`faults.ts`). The site must serve while the fault lasts,
+ * lose at most 2 s of writes, let no key expire early, and be healthy again afterwards. Its verdict is tested, too: a
+ * site that has called itself healthy for three seconds must survive a power cut of any box.
+ */
+import { Prng } from "../../../src/base/prng.ts";
+import { AppendingClients, type Audit } from "../../support/appending-clients.ts";
+import { until } from "../../support/server.ts";
+import { describe, ownersOf, TestSite, type TestSiteOptions } from "../../support/site.ts";
+import type { NodeState } from "../../support/site-box.ts";
+import { pace } from "../../support/time.ts";
+import { Verdicts } from "../../support/verdicts.ts";
+import { Machine } from "../../support/weather.ts";
+import { type FaultName, faultNames, faults, type Lasting, type Scene } from "./faults.ts";
+
+const LOST_MS_MAX = 2000;
+/** The clients write ten times a second, and see their replies late on a busy machine. */
+const LOST_ALLOWANCE_MS = 300;
+/** A verdict may be wrong for so long. */
+const TRUSTED_AFTER_MS = 3000;
+/** A fault lasts for a random time up to this, and at least until the site serves. */
+const SHORT_FAULT_MS_MAX = 2000;
+/** Long enough to test a verdict. */
+const LONG_FAULT_MS = TRUSTED_AFTER_MS + 1000;
+const LONG_FAULT_CHANCE = 0.25;
+const CUT_WHEN_HEALTHY_CHANCE = 0.1;
+const POLL_MS = 50;
+
+export interface Outcome extends Audit {
+  /** From the beginning of the fault, or of the power cut, until the site served again. */
+  readonly outageMs: number;
+  /** The box that lost power because the site called itself healthy. */
+  readonly cut: string | undefined;
+}
+
+export interface StrikeOptions {
+  readonly lastsMs?: number;
+  /** Runs when the site serves, before the fault ends. */
+  meanwhile?(scene: Scene): Promise<unknown>;
+}
+
+export class BadDays {
+  readonly machines: readonly Machine[];
+  readonly clients: AppendingClients;
+  private readonly verdicts: Verdicts;
+  /** Those of the last moment at which the site was healthy. */
+  private states: readonly NodeState[] = [];
+
+  private constructor(
+    readonly site: TestSite,
+    private readonly random: Prng,
+  ) {
+    this.machines = site.boxes.map((box) => new Machine(site, box));
+    this.clients = new AppendingClients(site);
+    this.verdicts = new Verdicts(site);
+  }
+
+  /** Starts no box. */
+  static async create(seed: number, options: TestSiteOptions = {}): Promise<BadDays> {
+    return new BadDays(await TestSite.create(options), new Prng(seed));
+  }
+
+  async found(): Promise<void> {
+    await this.site.found();
+    await this.untilServed([]);
+    await this.recover();
+  }
+
+  /** One fault, from its beginning until the site is healthy again. Throws if the site breaks a promise. */
+  async strike(name: FaultName, { lastsMs = 0, meanwhile }: StrikeOptions = {}): Promise<Outcome> {
+    const scene = this.chooseScene();
+    this.note(
+      `${name} on ${scene.node.box.name}:${scene.node.port}, partner ${scene.partner.box.name}`,
+    );
+    this.clients.errors.clear();
+    const { out, isSlow, end }: Lasting = await faults[name](scene);
+    const beganMs = performance.now();
+    const without = out ? [out] : [];
+    const isTrusted = (): boolean => this.verdicts.healthyMs(beganMs) >= TRUSTED_AFTER_MS;
+    const endMs = beganMs + (isSlow ? LONG_FAULT_MS : lastsMs);
+    while (performance.now() < endMs && !isTrusted()) await pace(POLL_MS);
+    let outageMs = isTrusted() ? 0 : await this.untilServed(without, beganMs);
+    let cut: Machine | undefined;
+    if (isTrusted()) {
+      cut = await this.cutPower();
+      outageMs = Math.max(outageMs, await this.untilServed([cut]));
+    }
+    await meanwhile?.(scene);
+    this.note("the fault ends");
+    await end?.();
+    return { ...(await this.recover()), outageMs, cut: cut?.box.name };
+  }
+
+  /** Cuts the power of a box as soon as the verdict can be trusted. */
+  async strikeWhenHealthy(): Promise<Outcome> {
+    await until(
+      () => this.verdicts.healthyMs(0) >= TRUSTED_AFTER_MS,
+      this.site.waitMs,
+      () => this.explain("a lasting verdict"),
+    );
+    const cut = await this.cutPower();
+    const outageMs = await this.untilServed([cut]);
+    return { ...(await this.recover()), outageMs, cut: cut.box.name };
+  }
+
+  /** Heals the network, starts all boxes, waits for the verdict "healthy", and checks the data. */
+  async recover(): Promise<Audit> {
+    const { site } = this;
+    site.network!.heal();
+    for (const box of site.boxes) if (!box.isRunning) box.start();
+    let audit: Audit | undefined;
+    let failure: unknown;
+    const isAudited = async (): Promise<boolean> => {
+      this.states = await site.untilCopied(true);
+      try {
+        audit = await this.clients.audit(this.states);
+      } catch (reason) {
+        // The keeper may be moving a primary.
+        failure = reason;
+      }
+      return audit !== undefined;
+    };
+    await until(isAudited, site.waitMs, () => this.explain(`the data (${failure})`));
+    const { lost, lostMs, problems } = audit!;
+    const breaches = problems.slice(0, 3);
+    if (lostMs > LOST_MS_MAX + LOST_ALLOWANCE_MS)
+      breaches.unshift(`${lost} confirmed writes of ${seconds(lostMs)} are lost`);
+    if (breaches.length > 0) throw new Error(this.explain(breaches.join("; ")));
+    return audit!;
+  }
+
+  /** Returns the length of the outage. */
+  async untilServed(without: readonly Machine[], sinceMs = performance.now()): Promise<number> {
+    const ignored = without.map(({ box }) => box);
+    const deadlineMs = performance.now() + this.site.waitMs;
+    for (; performance.now() < deadlineMs; await pace(POLL_MS)) {
+      const outageMs = this.clients.outageMs(sinceMs, ignored);
+      if (outageMs !== undefined) return outageMs;
+    }
+    const errors = [...this.clients.errors].map(
+      ([{ box, port }, text]) => `${box.name}:${port} -${text}`,
+    );
+    const states = describe(await this.site.look());
+    throw new Error(this.explain(["the site does not serve", ...errors, states].join("\n")));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([this.clients.stop(), this.verdicts.stop()]);
+    await this.site[Symbol.asyncDispose]();
+  }
+
+  private async cutPower(): Promise<Machine> {
+    const { victim } = this.chooseScene();
+    this.note(`the site calls itself healthy, so ${victim.box.name} loses power`);
+    await victim.losePower();
+    return victim;
+  }
+
+  /** Prefers boxes with primaries. It asks no node, because some may hang. */
+  private chooseScene(): Scene {
+    const { site, machines, random } = this;
+    const states = this.states;
+    const chosen = random.pick(random.chance(0.8) ? ownersOf(states) : states);
+    const shardId = chosen.primaryId ?? chosen.id;
+    const copies = states.filter(
+      ({ id, primaryId, node }) => (primaryId ?? id) === shardId && node.box !== chosen.node.box,
+    );
+    const partner = random.pick(
+      copies.length > 0 ? copies : states.filter(({ node }) => node.box !== chosen.node.box),
+    );
+    const [victim, other] = [chosen, partner].map(
+      ({ node }) => machines[site.boxes.indexOf(node.box)]!,
+    );
+    const untilServed = (without: readonly Machine[]) => this.untilServed(without);
+    return {
+      site,
+      machines,
+      random,
+      victim: victim!,
+      node: chosen.node,
+      partner: other!,
+      untilServed,
+    };
+  }
+
+  /** Puts a line between those of each box. */
+  private note(text: string): void {
+    for (const box of this.site.boxes) box.output += `>> ${new Date().toISOString()} ${text}\n`;
+  }
+
+  private explain(text: string): string {
+    return `${text}\n${this.site.history}`;
+  }
+}
+
+export interface SoakOptions {
+  readonly seed: number;
+  readonly count: number;
+  readonly site: TestSiteOptions;
+  /** Default: all. */
+  readonly names?: readonly FaultName[];
+  /** After a breach, continue with a new site. */
+  readonly keepsGoing?: boolean;
+  readonly signal?: AbortSignal;
+  print(line: string): void;
+}
+
+/** Returns the number of breaches. The seed decides the faults and their lengths, but not the timing of the boxes. */
+export async function soakSite(options: SoakOptions): Promise<number> {
+  const { seed, count, site, names = faultNames, keepsGoing, signal, print } = options;
+  const random = new Prng(seed);
+  const startedMs = performance.now();
+  const outcomes: Outcome[] = [];
+  const deck: FaultName[] = [];
+  let [number, breaches] = [0, 0];
+  const report = (name: string, outcome: Outcome): void => {
+    outcomes.push(outcome);
+    const { outageMs, lostMs, cut } = outcome;
+    const figures = `served after ${seconds(outageMs)}, lost ${seconds(lostMs)}`;
+    const time = `${Math.round((performance.now() - startedMs) / 1000)} s`.padStart(6);
+    const verdict = cut ? `; said healthy, so ${cut} lost power` : "";
+    print(`${String(number).padStart(4)} ${time}  ${name.padEnd(19)}${figures}${verdict}`);
+  };
+  const isOver = (): boolean =>
+    number >= count || signal?.aborted === true || (breaches > 0 && !keepsGoing);
+  while (!isOver()) {
+    await using days = await BadDays.create(random.uint32(), site);
+    await days.found();
+    let name = "";
+    try {
+      while (!isOver()) {
+        // Each fault comes once before any comes again.
+        if (deck.length === 0) deck.push(...names);
+        const fault = deck.splice(random.below(deck.length), 1)[0]!;
+        const shortMs = random.below(SHORT_FAULT_MS_MAX);
+        const lastsMs = random.chance(LONG_FAULT_CHANCE) ? LONG_FAULT_MS : shortMs;
+        const cutsAfterwards = random.chance(CUT_WHEN_HEALTHY_CHANCE);
+        [number, name] = [number + 1, fault];
+        report(name, await days.strike(fault, { lastsMs }));
+        if (cutsAfterwards) report("(afterwards)", await days.strikeWhenHealthy());
+      }
+    } catch (reason) {
+      breaches++;
+      print(
+        `BREACH at fault ${number}, ${name}: ${reason instanceof Error ? reason.message : reason}`,
+      );
+    }
+  }
+  const worst = (figure: "outageMs" | "lostMs"): string =>
+    seconds(Math.max(0, ...outcomes.map((each) => each[figure])));
+  print(
+    `seed ${seed}: ${number} faults and ` +
+      `${outcomes.filter(({ cut }) => cut).length} tested verdicts in ${seconds(performance.now() - startedMs)}; ` +
+      `longest outage ${worst("outageMs")}, largest loss ${worst("lostMs")}; ${breaches} breaches`,
+  );
+  return breaches;
+}
+
+function seconds(milliseconds: number): string {
+  return `${(milliseconds / 1000).toFixed(1)} s`;
+}

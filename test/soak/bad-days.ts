@@ -1,0 +1,80 @@
+/** npm run bad-days: the soak of `test/servers/site/bad-days.ts`. */
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { soakSite } from "../servers/site/bad-days.ts";
+import { type FaultName, faultNames } from "../servers/site/faults.ts";
+import { replaceAndRestart, underLoad } from "../servers/site/scenarios.ts";
+import { useExecutable } from "../support/cluster/cluster.ts";
+import { soakSeed } from "../support/seed.ts";
+import { TestSite, type TestSiteOptions } from "../support/site.ts";
+import { missingWeather } from "../support/weather.ts";
+
+const usage = `npm run bad-days -- [options]
+  --faults N           so many faults (default 200)
+  --shards 1|3         (default 3)
+  --seed N             (default: a new one)
+  --node-timeout MS    (default 1000)
+  --wait S             a site that needs longer to serve, or to be healthy, has failed (default 60)
+  --only A,B           only these faults: ${faultNames.join(", ")}
+  --keep-going         after a breach, continue with a new site
+  --upgrade-from FILE  no faults: found a site with this executable, and upgrade it under load
+ATOLL_BINARY names the executable to test. Without it, one is built.`;
+
+function fail(text: string): never {
+  console.error(text);
+  process.exit(2);
+}
+
+async function upgrade(options: TestSiteOptions): Promise<void> {
+  await using site = await TestSite.create(options);
+  await site.found();
+  const next = await useExecutable();
+  const count = await underLoad(site, 0, (writes) => replaceAndRestart(site, next, writes));
+  console.log(`upgraded box by box; all ${count} confirmed writes are there`);
+}
+
+const { values } = parseArgs({
+  options: {
+    faults: { type: "string", default: "200" },
+    shards: { type: "string", default: "3" },
+    seed: { type: "string", default: String(soakSeed) },
+    "node-timeout": { type: "string", default: "1000" },
+    wait: { type: "string", default: "60" },
+    only: { type: "string", default: faultNames.join() },
+    "keep-going": { type: "boolean", default: false },
+    "upgrade-from": { type: "string" },
+    help: { type: "boolean" },
+  },
+});
+const number = (text: string): number => (/^\d+$/.test(text) ? Number(text) : fail(usage));
+const names = values.only.split(",") as FaultName[];
+const [seed, shards] = [number(values.seed), number(values.shards)];
+if (values.help || ![1, 3].includes(shards) || names.some((name) => !faultNames.includes(name)))
+  fail(usage);
+const missing = missingWeather();
+if (missing !== undefined) fail(`cannot run: ${missing}`);
+
+const site = {
+  args: shards === 1 ? ["--shards", "1"] : [],
+  nodeTimeoutMs: number(values["node-timeout"]),
+  waitMs: 1000 * number(values.wait),
+};
+if (values["upgrade-from"] !== undefined) {
+  await upgrade({ ...site, executable: resolve(values["upgrade-from"]) });
+  process.exit(0);
+}
+
+// The current fault ends first, so that no mount and no frozen process remains.
+const interruption = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
+console.log(`seed ${seed}`);
+const breaches = await soakSite({
+  seed,
+  count: number(values.faults),
+  site,
+  names,
+  keepsGoing: values["keep-going"],
+  signal: interruption.signal,
+  print: console.log,
+});
+process.exit(breaches > 0 || interruption.signal.aborted ? 1 : 0);

@@ -1,0 +1,39 @@
+/** Tests of sites would pass without a reason if these faults did nothing. */
+import { expect, test } from "bun:test";
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { missingDisks, TestDisk } from "./disk.ts";
+import { unless } from "./needs.ts";
+
+unless(missingDisks(), test)(
+  "a test's disk loses unsynced bytes, fills and turns read-only",
+  () => {
+    const home = mkdtempSync(join(tmpdir(), "atoll-disk-"));
+    const disk = new TestDisk(join(home, "disk"));
+    const file = join(home, "disk", "file");
+    const append = (): void => appendFileSync(file, "x".repeat(2000));
+    try {
+      append();
+      Bun.spawnSync(["sync", file]);
+      append();
+      disk.losePower();
+      expect(readFileSync(file)).toHaveLength(2000);
+
+      disk.fill();
+      expect(append).toThrow("ENOSPC");
+      disk.makeRoom();
+      append();
+
+      disk.turnReadOnly();
+      expect(append).toThrow("EROFS");
+      disk.losePower("ro");
+      expect(append).toThrow("EROFS");
+      disk.allowWrites();
+      append();
+    } finally {
+      disk.close();
+      rmSync(home, { recursive: true });
+    }
+  },
+);
