@@ -243,6 +243,28 @@ groups:
             Its log names the address. If that is one of your nodes, compare cluster_bus_secret_fingerprints in
             CLUSTER INFO of both. Otherwise close the bus port to that address.
 
+      # A failover takes seconds.
+      - alert: AtollSiteDown
+        expr: atoll_site_health{level="down"} == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The site is down for {{ $labels.instance }}"
+          description: Some or all slots take no writes. "atoll status" on that box gives the reason, and the command if one helps.
+
+      # A reboot or a repair by the keeper takes minutes. A moment of "down" does not start the wait again.
+      - alert: AtollSiteAtRisk
+        expr: |
+          atoll_site_health{level="healthy"} == 0
+          unless on (job, instance) min_over_time(atoll_site_health{level="down"}[2m]) == 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The site has been at risk for 10 minutes, says {{ $labels.instance }}"
+          description: >-
+            The loss of one more box may stop it, or lose data. "atoll status" on that box gives the reason, and says what
+            the keeper is doing.
+
       # A box that is switched off, or a pause for maintenance, is no trouble at first. The state may change meanwhile.
       - alert: AtollKeeperStalled
         expr: sum without (state) (atoll_keeper_state{state=~"forming|waiting|paused"}) > 0

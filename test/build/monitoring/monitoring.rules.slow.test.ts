@@ -57,6 +57,12 @@ const sentinel: Series = {
   redis_sentinel_master_ok_slaves: 2,
 };
 const keeper = (state: string) => `atoll_keeper_state{state="${state}"}`;
+const site = (healthy, atRisk, down) => ({
+  ...member,
+  'atoll_site_health{level="healthy"}': healthy,
+  'atoll_site_health{level="at-risk"}': atRisk,
+  'atoll_site_health{level="down"}': down,
+});
 const unsaved = { ...single, redis_rdb_changes_since_last_save: 1 };
 
 /** The name, the alerts without "Atoll", the series, and the minute in which they are expected. */
@@ -132,9 +138,14 @@ const cases: [string, string[], Series, minute?: number][] = [
   [
     "a healthy site",
     [],
-    { ...member, [keeper("healthy")]: 1, [keeper("absent")]: 0, [keeper("waiting")]: 0 },
+    { ...site(1, 0, 0), [keeper("healthy")]: 1, [keeper("absent")]: 0, [keeper("waiting")]: 0 },
     65,
   ],
+  ["a failover in a site", [], site("1x19 0", 0, "0x19 1")],
+  ["a box that reboots", [], site("1x14 0x9", "0x14 1x9", 0)],
+  ["a site that stays at risk", ["SiteAtRisk"], { ...site(0, 1, 0), [keeper("idle")]: 1 }, 65],
+  ["the same, and down for a moment", ["SiteAtRisk"], site(0, "1x14 0 1x9", "0x14 1 0x9")],
+  ["a site that stays down", ["SiteDown"], site(0, 0, 1)],
   ["a port scan", [], { ...member, atoll_bus_links_refused_total: "0x16 9x9" }],
   ["a wrong secret", ["BusRefusesLinks"], { ...member, atoll_bus_links_refused_total: "0+9x70" }],
   ["a long move", [], { ...member, [keeper("working")]: 1 }, 65],

@@ -2,6 +2,9 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { wordsOfTerms } from "../../../src/resp/site-terms.ts";
+import { nodesPassword, nodesUser } from "../../../src/secret/derived.ts";
+import { Secret } from "../../../src/secret/secret.ts";
 import { HttpNode } from "../../src/http/support.ts";
 import { freePort } from "../../support/ports.ts";
 import { outputOf } from "../../support/programs.ts";
@@ -13,6 +16,7 @@ const authority = new TestAuthority();
 const instanceOf = (node: HttpNode) => `127.0.0.1:${node.httpPort}`;
 let cluster: HttpNode[];
 let single: HttpNode;
+let boxed: HttpNode;
 let all: HttpNode[];
 
 beforeAll(async () => {
@@ -38,8 +42,10 @@ beforeAll(async () => {
   await replica.untilReadiness("200 ok\n");
   const sentinel = await HttpNode.startSentinel(`sentinel monitor m 127.0.0.1 ${primary.port} 1\n`);
   await until(async () => /ok_slaves.* 1\n/.test(await sentinel.page()), 60_000);
-  for (const node of cluster) await node.untilReadiness("200 ok\n");
-  all = [...cluster, single, primary, replica, sentinel];
+  boxed = await startBoxed();
+  await boxed.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+  for (const node of [...cluster, boxed]) await node.untilReadiness("200 ok\n");
+  all = [...cluster, boxed, single, primary, replica, sentinel];
   await work();
 }, 120_000);
 
@@ -47,6 +53,21 @@ afterAll(async () => {
   await HttpNode.stopAll();
   authority.remove();
 });
+
+/** Starts a node whose client may speak as its box. */
+async function startBoxed() {
+  const [path, secret] = [authority.path(`${crypto.randomUUID()}.key`), crypto.randomUUID()];
+  writeFileSync(path, secret, { mode: 0o600 });
+  const closed = ["--cluster-bus-secret-file", path, "--cluster-secret-users", "yes"];
+  const node = await HttpNode.start("--cluster-enabled", "yes", "--http-auth", "none", ...closed);
+  await node.client.must("AUTH", nodesUser, nodesPassword([new Secret(secret)], ""));
+  return node;
+}
+
+function tell(node: HttpNode, level) {
+  const terms = wordsOfTerms({ health: { level, reason: "a reason" }, isUnfit: false });
+  return node.client.must("CLUSTER", "KEEPER", "idle", "nothing to do", ...terms);
+}
 
 /** A write, a hit, a miss and an error. */
 function work() {
@@ -68,12 +89,10 @@ function labelsIn(text: string): string[] {
 }
 
 test("Atoll serves each metric that the files name, with the labels that they use", async () => {
-  writeFileSync(authority.path("site.key"), crypto.randomUUID(), { mode: 0o600 });
-  const closed = ["--cluster-bus-secret-file", authority.path("site.key")];
-  const boxed = await HttpNode.start("--cluster-enabled", "yes", ...closed);
-  await boxed.client.call("CLUSTER", "KEEPER", "healthy", "3 boxes");
+  const told = await startBoxed();
+  await tell(told, "healthy");
   const served = new Map<string, string[]>([["up", []]]);
-  for (const node of [...all, boxed]) {
+  for (const node of [...all, told]) {
     for (const series of Object.keys(await node.metrics()))
       served.set(series.replace(/\{.*/, ""), series.match(/(?<=[{,])\w+(?==")/g) ?? []);
   }
@@ -137,8 +156,10 @@ testWithPrometheus(
       };
       await until(isDone, 60_000, () => `none of ${JSON.stringify(found, null, 1)}`);
     };
+    const atRisk = `AtollSiteAtRisk ${instanceOf(boxed)}`;
     const untilAlerts = (...expected: string[]) =>
       untilNone(async () => {
+        await tell(boxed, "at-risk");
         const firing = (await query("ALERTS")).map(
           ({ metric }) => `${metric["alertname"]} ${metric["instance"]}`,
         );
@@ -154,6 +175,7 @@ testWithPrometheus(
     expect(await query("last_over_time(ALERTS[1h])")).toEqual([]);
     await untilNone(async () => {
       await work();
+      await tell(boxed, "at-risk");
       const empty = [];
       for (const { expr } of targets) {
         const filled = expr
@@ -165,16 +187,19 @@ testWithPrometheus(
       return empty;
     });
 
+    await untilAlerts(atRisk);
+
     const [primary] = cluster as [HttpNode];
     const replicaPort = /slave0:.*port=(\d+)/.exec(String(await primary.client.call("INFO")))?.[1];
     const replica = cluster.find(({ port }) => String(port) === replicaPort) as HttpNode;
     await primary.server.signal("SIGKILL");
     const down = `AtollDown ${instanceOf(primary)}`;
-    await untilAlerts(down, `AtollPrimaryWithoutReplica ${instanceOf(replica)}`);
+    await untilAlerts(atRisk, down, `AtollPrimaryWithoutReplica ${instanceOf(replica)}`);
 
     await replica.server.signal("SIGKILL");
     const others = cluster.filter((node) => node !== primary && node !== replica).map(instanceOf);
     await untilAlerts(
+      atRisk,
       down,
       `AtollDown ${instanceOf(replica)}`,
       ...others.flatMap((each) => [`AtollClusterDown ${each}`, `AtollNotReady ${each}`]),
