@@ -25,6 +25,15 @@ export function keepingOf(fleet: Fleet): Keeping | undefined {
   return { state, next, isActive: takesSteps(state), health, nodes };
 }
 
+/** Returns the keeper's text without the parts that the reason of the verdict has, too. */
+export function stepText({ next, health }: Keeping): string {
+  const said = health?.reason.split("; ") ?? [];
+  return next
+    .split("; ")
+    .filter((part) => !said.includes(part))
+    .join("; ");
+}
+
 export function isUnkept({ facts }: FleetNode): boolean {
   return facts?.keeper?.state === "absent";
 }

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { keepingOf } from "../../../src/dashboard/keeper.ts";
+import { keepingOf, stepText } from "../../../src/dashboard/keeper.ts";
 import { changed, judged, keeperSays, kept, sampleFleet } from "../../support/sample-fleets.ts";
 
 test("the outlook is that of the own box, or else of one whose process runs", () => {
@@ -33,4 +33,11 @@ test("the verdict comes from the same box, or from the own node if that box has 
 
 test("an idle keeper still undoes changes that are made by hand", () => {
   expect(keepingOf(kept(sampleFleet(), "idle")).isActive).toBe(true);
+});
+
+test("the keeper's text does not repeat the reason of the verdict", () => {
+  const next = "2 of 3 boxes; c is silent; next: start a node";
+  const health = { level: "at-risk", reason: "b has a full disk; 2 of 3 boxes; c is silent" };
+  expect(stepText({ next, health })).toBe("next: start a node");
+  expect(stepText({ next, health: undefined })).toBe(next);
 });

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { KeeperState } from "../../../resp/keeper-info.ts";
 import { isDown, namesOf } from "../../findings/finding.ts";
-import { type Keeping, pausesKeeper } from "../../keeper.ts";
+import { type Keeping, pausesKeeper, stepText } from "../../keeper.ts";
 import { useSurroundings } from "../data/hooks.ts";
 import { changeSetting } from "../data/setting.ts";
 import { useInquiry } from "../parts/asking.tsx";
@@ -27,13 +27,13 @@ export const keeperLooks: Readonly<Record<KeeperState, readonly [Tone, string]>>
 };
 
 export function Keeper({ keeping }: { keeping: Keeping }): JSX.Element {
-  const { state, next } = keeping;
+  const { state } = keeping;
   const [tone, word] = keeperLooks[state];
   return (
     <section class="overview-keeper" aria-label="Keeper">
       <h2>Keeper</h2>
       <Badge tone={tone}>{word}</Badge>
-      <p>{state === "absent" ? "No box process reports to its nodes" : next}</p>
+      <p>{state === "absent" ? "No box process reports to its nodes" : stepText(keeping)}</p>
       <Pause keeping={keeping} />
     </section>
   );

@@ -21,7 +21,7 @@ export function Totals(): JSX.Element {
   const owners = ownersOf(fleet);
   const known = owners.filter(({ facts }) => facts !== null);
   const upCount = nodes.filter((node) => !isDown(node) && node.standing === "up").length;
-  const served = slotSumOf(owners.filter((node) => !isDown(node)));
+  const served = fleet.cluster?.isDown ? 0 : slotSumOf(owners.filter((node) => !isDown(node)));
   const memory = sumOf(known, (facts) => facts.memoryBytes);
   const ceiling = sumOf(known, (facts) => facts.ceilingBytes);
   const servers = nodes.filter(({ role }) => role !== "sentinel");

@@ -220,8 +220,10 @@ describeWithBrowser("the overview", () => {
     await tab.expectSound("site-at-risk");
 
     fleet = judged(changed(boxes, { 1: failedNode }), "down", "x".repeat(500));
+    fleet = { ...fleet, cluster: { isDown: true, replicasVote: false } };
     await untilSentence(tab, "The site is down.");
     expect(await spokenIn(tab)).toBe("The site is down.");
+    await tab.untilText("16,384 are not");
     await tab.page.setViewportSize(phone);
     await tab.expectSound("site-down-phone");
   }, 180_000);
