@@ -4,6 +4,7 @@ import { printableUnicode } from "../../../base/printable.ts";
 import type { NodeFacts } from "../../../dashboard/fleet.ts";
 import { infoDatabases, infoNumber, infoText } from "../../../resp/info-fields.ts";
 import { type KeeperInfo, readKeeperInfo } from "../../../resp/keeper-info.ts";
+import { readSiteFacts } from "../../../resp/site-terms.ts";
 import type { Answer } from "./readings.ts";
 
 function numberIn(info: string, field: string): number {
@@ -23,6 +24,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
   const policy = infoText(info, "maxmemory_policy") ?? "";
   const hasVictims = policy.startsWith("volatile") && databases.some(({ expires }) => expires > 0);
   const keeper = readKeeperInfo(info);
+  const site = keeper?.doBoxesVote && readSiteFacts(info);
   return {
     ...productOf(info),
     uptimeSeconds: number("uptime_in_seconds"),
@@ -37,12 +39,7 @@ export function factsOf(answer: Answer, primary: Answer | undefined, nowMs: numb
     link: isReplica(answer) ? linkOf(answer, primary) : null,
     save: saveOf(info, nowMs),
     ...(keeper && { keeper: withPrintableTexts(keeper) }),
-    ...(keeper?.doBoxesVote && {
-      boxVotes: {
-        hasOne: number("cluster_site_has_vote") === 1,
-        count: number("cluster_site_voters"),
-      },
-    }),
+    ...(site && { boxVotes: { hasOne: site.hasVote, count: site.voterCount } }),
   };
 }
 
