@@ -10,6 +10,8 @@ const signs: readonly (readonly [DamageNote["kind"], RegExp])[] = [
   ["aof-end", /^(?:Bad file format|Unexpected end of file) reading the append only file/],
   ["aof", /^\*\*\* FATAL AOF MANIFEST|^The append log file .* doesn't exist/],
   ["aof", /^Error reading the RDB base file|^Unknown command|is not the last file$/],
+  ["aof", /^Can't read the append only file/],
+  ["rdb", /^Can't read the RDB file/],
   ["rdb", /^Terminating server after rdb|^Fatal error loading the DB: Invalid argument/],
 ];
 

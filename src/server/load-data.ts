@@ -1,3 +1,4 @@
+import { systemErrorText } from "../io/system-error.ts";
 import type { Node } from "../node/node.ts";
 import type { SavedHistory } from "../node/persistence/header.ts";
 import { noteDamage } from "./damage.ts";
@@ -10,12 +11,20 @@ import type { DataServices } from "./data-services.ts";
 export function loadData(node: Node, data: DataServices, onReady: () => void): void {
   const { log, cluster } = node;
   warnOfEarlyClock(node, data);
-  loadDataset(node, data, (fault, history, hasFile) => {
-    if (fault !== undefined) {
-      for (const line of fault) log.warning(line);
-      noteDamage(node.configuration, fault);
-      process.exit(1);
-    }
+  const fail = (lines: readonly string[]): never => {
+    for (const line of lines) log.warning(line);
+    noteDamage(node.configuration, lines);
+    return process.exit(1);
+  };
+  // A bad block of the disk is no bug of ours. Any slice of the load may meet it.
+  const onError = (reason: NodeJS.ErrnoException): void => {
+    if (reason.code !== "EIO" || reason.syscall !== "read") return;
+    const file = node.configuration.get("appendonly") ? "append only" : "RDB";
+    fail([`Can't read the ${file} file: ${systemErrorText(reason)}. Exiting.`]);
+  };
+  const onLoaded: Parameters<typeof loadDataset>[2] = (fault, history, hasFile) => {
+    process.off("uncaughtException", onError);
+    if (fault !== undefined) fail(fault);
     if (hasUnreachableKeys(node)) {
       log.warning("You can't have keys in a DB different than DB 0 when in Cluster mode. Exiting.");
       log.warning("To keep these keys, set cluster-databases to the number of databases.");
@@ -30,7 +39,14 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
     cluster?.onDataLoaded();
     data.saveCheck.begin();
     onReady();
-  });
+  };
+  process.prependListener("uncaughtException", onError);
+  try {
+    loadDataset(node, data, onLoaded);
+  } catch (reason) {
+    onError(reason as NodeJS.ErrnoException);
+    throw reason;
+  }
 }
 
 /** A file server's clock may be ahead of ours, and some file systems round times. */

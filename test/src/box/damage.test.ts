@@ -1,6 +1,14 @@
 /** A real node of a site with damaged files. */
 import { afterEach, expect, test } from "bun:test";
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { damageOf, setAside } from "../../../src/box/damage.ts";
 import { damageNoteName } from "../../../src/io/files/damage-note.ts";
@@ -102,6 +110,14 @@ test.each([
   const damage = await failedStart(place);
   expect(damage.command).toBe(`atoll ${command.replace("DIR", place.directory)}`);
   expect(Bun.spawnSync(commandOf(damage)).exitCode).toBe(1);
+});
+
+test("a file that the disk cannot read is damaged, and no bug", async () => {
+  const place = await nodeWith(0, newFolder(), 'save ""');
+  // Its first page is not mapped, so reading fails with EIO.
+  symlinkSync("/proc/self/mem", join(place.directory, "dump.rdb"));
+  expect((await failedStart(place)).reason).toBe("dump.rdb is damaged");
+  expect(started.at(-1).logFrom(0)).toEndWith("RDB file: Input/output error. Exiting.\n");
 });
 
 test("other failures, and nodes outside a site, leave no note", async () => {
