@@ -31,8 +31,8 @@ export const staleMs = 2000;
 
 /** Clocks agree within this time, of which an answer may take one second on its way. */
 export const clockToleranceMs = 2000;
-/** A clock before this release's year was never set. */
-export const earliestTimeMs = Date.UTC(2026, 0, 1);
+/** A clock before 2026, the year of this release, was never set. */
+export const earliestTimeMs = 1_767_225_600_000;
 
 /** A box that has called from an unknown address is called back there for this long. */
 export const callBackMs = 60_000;

@@ -332,3 +332,48 @@ test("settings that differ between the boxes are named", () => {
     text: "nothing to do; b has --node-timeout 900, but this box has 5000; clients need another password on c than on this box",
   });
 });
+
+describe("the verdict", () => {
+  test("does not outlast the rounds, here or in an answer", () => {
+    const { keeper } = new Bench(usual);
+    const caller = reportsOf(usual)[1];
+    const at = (nowMs) => [keeper.healthAt(nowMs).level, keeper.onCall(caller, "b", nowMs).isStale];
+    expect([at(2000), at(2001)]).toEqual([
+      ["healthy", undefined],
+      ["at-risk", true],
+    ]);
+  });
+
+  test("spreads without a pause", () => {
+    const bench = new Bench(usual, { boxes: { b: { level: "healthy" } } });
+    const caller = reportsOf(usual)[1];
+    expect(["healthy", "down"].map((level) => bench.keeper.isNews({ ...caller, level }))).toEqual([
+      false,
+      true,
+    ]);
+    bench.details = { nodes: { "b:7001": { isBarred: true } } };
+    bench.round();
+    expect([bench.keeper.outlook.state, bench.keeper.pauseMs]).toEqual(["idle", 50]);
+  });
+});
+
+test("a site that never becomes steady still takes its step", () => {
+  const bench = new Bench(uneven);
+  const effects = Array.from({ length: 8 }, (_, i) => {
+    bench.details = { boxes: { c: { ...backing, runId: `run-c${i}` } } };
+    return bench.round(steadyMs / 2);
+  });
+  expect(effects.findIndex((some) => some.length > 0)).toBe(6);
+  expect(effects[6]).toEqual([failover]);
+});
+
+test("the nodes announce the address that the other boxes call, if calls leave from another", () => {
+  const bench = new Bench(usual);
+  const announced = (ownIp, afterMs) => {
+    bench.keeper.onCall(reportsOf(usual)[1], "10.0.0.2", bench.nowMs + afterMs, ownIp);
+    bench.round(afterMs);
+    return bench.keeper.terms(bench.nowMs).ip;
+  };
+  expect([announced("10.0.0.1", 0), announced("10.0.0.77", 0)]).toEqual([undefined, "10.0.0.77"]);
+  expect(announced("10.0.0.1", 11_000)).toBeUndefined();
+});

@@ -104,7 +104,7 @@ function dial({ port }: { port: number }, localAddress = "127.0.0.1") {
 describe("a call", () => {
   test("brings the report and plain addresses of each box, also of this one", async () => {
     const [a, b] = [openBox("a"), openBox("b")];
-    const addresses = { ip: "127.0.0.1", ownIp: "127.0.0.1" };
+    const addresses = { ip: "127.0.0.1", ownIp: "127.0.0.1", receivedMs: expect.any(Number) };
     const mapped = `[::ffff:127.0.0.1]:${b.port}`;
     expect(await a.call(mapped, a.name)).toEqual([
       { contact: mapped, report: b.report, ...addresses },

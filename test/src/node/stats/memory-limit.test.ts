@@ -122,3 +122,24 @@ test("a replica accepts data up to the whole machine's memory, or up to a larger
   });
   expect(capacities).toEqual([416, 416, 600, 1000]);
 });
+
+test("in a site the ceiling follows the box, but never falls below data that has fitted", () => {
+  const { engine, node } = fakeNode();
+  const watch = new MemoryWatch(node);
+  watch.setBounds({ source: "machine", bytes: 1000 << 20, shares: 4 }, undefined);
+  const quarter = watch.limitBytes;
+  const share = (usedBytes, shares, roomBytes) => {
+    engine.usedMemory = usedBytes;
+    watch.share(shares, roomBytes, false);
+    expect(engine.ceiling[0]).toBe(watch.limitBytes);
+    return watch.limitBytes;
+  };
+  // The files of the start.
+  expect(share(quarter + 5, 4)).toBe(quarter + 5);
+  const half = share(quarter, 2);
+  expect(half).toBeGreaterThan(2 * quarter);
+  expect(share(quarter, 2, 100)).toBe(quarter + 100);
+  expect(share(quarter + 200, 2, 0)).toBe(quarter + 100);
+  expect(watch.isFull(0, false)).toBe(true);
+  expect([share(quarter, 2), share(half - 9, 4), share(9, 4)]).toEqual([half, half - 9, quarter]);
+});

@@ -1,0 +1,50 @@
+import { expect } from "bun:test";
+import { scenario } from "../../../simulator/scenario.ts";
+import { formBoxes, siteDirectives } from "../../../support/cluster/boxes.ts";
+
+const options = { runs: 10, directives: siteDirectives, isQuick: true };
+
+scenario("a primary names only its current replicas", options, (simulation) => {
+  const [[a], [, d]] = formBoxes(simulation);
+  const isNamed = () => a.core.queries.siteFacts.currentIds.includes(d.id);
+  expect(isNamed()).toBe(true);
+  // Its link stays up, and it answers on the bus.
+  d.data.lagMs = 4000;
+  simulation.until("the slow replica is not current", 3000, () => !isNamed());
+  d.data.lagMs = 0;
+  simulation.until("it has caught up", 6000, isNamed);
+  simulation.network.block(a, d);
+  simulation.until("the silent replica is not current", 2500, () => !isNamed());
+});
+
+function fallBehind(simulation) {
+  const [[a], [b, d]] = formBoxes(simulation);
+  // Only the third box knows how far A has got.
+  for (const node of [b, d]) simulation.network.block(a, node);
+  simulation.run(10_000);
+  a.crash();
+  simulation.run(20_000);
+  return { a, d };
+}
+
+scenario("a replica that is behind waits for the newest data", options, (simulation) => {
+  const { a, d } = fallBehind(simulation);
+  expect(d.core.queries.isPrimary).toBe(false);
+  simulation.healAndAgree();
+  expect(simulation.writes.countLost(100, a.data.values.get(100))).toBeLessThanOrEqual(20);
+});
+
+scenario("an operator can end that wait", options, (simulation) => {
+  const { d } = fallBehind(simulation);
+  d.admin({ kind: "failover", mode: "force" });
+  simulation.until("the replica takes over", 3000, () => d.serves(100));
+});
+
+scenario(
+  "with the validity factor 0, old data is better than none",
+  {
+    ...options,
+    directives: { ...siteDirectives, replicaValidityFactor: 0, replicaPingPeriodMs: 30_000 },
+  },
+  (simulation) => expect(fallBehind(simulation).d.serves(100)).toBe(true),
+);

@@ -1,0 +1,61 @@
+import { expect } from "bun:test";
+import { scenario } from "../../../simulator/scenario.ts";
+import { formBoxes, siteDirectives, tell } from "../../../support/cluster/boxes.ts";
+
+const options = { runs: 10, directives: siteDirectives, isQuick: true };
+
+scenario("a box that is cut off loses at most two seconds of writes", options, (simulation) => {
+  const [[a, f], [, d]] = formBoxes(simulation);
+  simulation.network.isolate([a, f]);
+  simulation.until("A holds writes back", 2000, () => !a.serves(100));
+  expect(a.core.queries.state).toBe("ok");
+  simulation.until("its replica takes over", 8000, () => d.serves(100));
+  // A client writes ten times a second.
+  expect(simulation.writes.countLost(100, d.data.values.get(100))).toBeLessThanOrEqual(20);
+});
+
+scenario("a short interruption only delays writes", options, (simulation) => {
+  const [[a, f]] = formBoxes(simulation);
+  simulation.network.isolate([a, f]);
+  simulation.run(2200);
+  expect(a.lacksLease).toBe(true);
+  simulation.network.heal();
+  simulation.until("A confirms writes again", 3000, () => {
+    expect(a.core.queries.state).toBe("ok");
+    return a.serves(100);
+  });
+});
+
+scenario("the lease needs only one of the other boxes", options, (simulation) => {
+  const [[a], second] = formBoxes(simulation);
+  for (const node of second) simulation.network.block(a, node);
+  for (let count = 0; count < 150; count++) {
+    simulation.run(100);
+    expect(a.serves(100)).toBe(true);
+  }
+});
+
+scenario("a box with two of three primaries is no majority", options, (simulation) => {
+  const [[a], [b, d], [, e]] = formBoxes(simulation);
+  d.admin({ kind: "failover", mode: "normal" });
+  simulation.until("the second box has two primaries", 5000, () => d.serves(100));
+  simulation.until("A follows", 5000, () => a.data.linkUp);
+  simulation.run(2000);
+  simulation.network.isolate([b, d]);
+  simulation.until("it holds writes back", 2000, () => !b.serves(6000) && !d.serves(100));
+  simulation.until("the others take over", 15_000, () => a.serves(100) && e.serves(6000));
+  expect([b, d].map(({ core }) => core.queries.state)).toEqual(["fail", "fail"]);
+  simulation.healAndAgree();
+  expect([a.owns(100), e.owns(6000)]).toEqual([true, true]);
+});
+
+scenario("a restarted node follows the boxes' votes when it is told", options, (simulation) => {
+  const [[, f]] = formBoxes(simulation);
+  f.admin({ kind: "failover", mode: "normal" });
+  simulation.until("F is a primary", 5000, () => f.serves(12_000));
+  f.crash();
+  f.start();
+  expect(f.core.queries.siteFacts.hasVote).toBe(true);
+  tell(f, simulation);
+  expect(f.core.queries.siteFacts).toMatchObject({ hasVote: false, voterCount: 3 });
+});

@@ -1,0 +1,60 @@
+import { expect, test } from "bun:test";
+import { SiteClock } from "../../../src/keeper/clock.ts";
+import { surveyOf, usual } from "./sites.ts";
+
+const right = Date.UTC(2027, 5, 1);
+const [hour, year] = [3_600_000, 365 * 86_400_000];
+const [ahead, behind, unset] = [right + year, right - hour, 9000];
+
+/** Each other box is its clock, or its clock and the time that it keeps; "off"; or "old" for release 0.1.0. */
+function compare(clock, own, ...others) {
+  const boxes = { ...usual };
+  const details = {};
+  for (const [i, other] of others.entries()) {
+    const id = "bc"[i];
+    const [wallMs, siteMs] = [other].flat();
+    if (other === "off") boxes[id] = `silent ${boxes[id]}`;
+    else if (other !== "old") details[id] = { clock: { wallMs, siteMs } };
+  }
+  clock.setWall(own);
+  clock.compare(surveyOf(boxes, { boxes: details }), 0);
+  return [clock.offsetMs, clock.trouble(0)];
+}
+
+const notSet = "has a clock that is not set";
+
+test.each([
+  ["all agree", [right, right + 900, right - 900], right, undefined],
+  ["another box is wrong", [right, ahead, right], right, undefined],
+  ["this one is ahead", [ahead, right, right], right, "has a clock that is 365 days ahead"],
+  ["this one is behind", [right - 5000, right, right], right, "has a clock that is seconds behind"],
+  ["this one is alone", [ahead, "off", "off"], undefined, undefined],
+  ["two disagree", [ahead, right, "off"], right, "has a clock that is 365 days ahead"],
+  [
+    "two disagree, and one has kept the time",
+    [behind, [right, right], "off"],
+    right,
+    "has a clock that is minutes behind",
+  ],
+  ["two are in 1970", [unset, unset, right], right, notSet],
+  ["all are in 1970", [unset, unset + 500, unset + 20_000], unset, notSet],
+  ["the others show no clock", [right, "old", "old"], right, undefined],
+])("at the start: %s", (_, clocks, time, trouble) => {
+  expect(compare(new SiteClock(), ...clocks)).toEqual([time, trouble]);
+});
+
+test("a clock that jumps is not followed, also without the majority", () => {
+  const clock = new SiteClock();
+  compare(clock, right, right, right);
+  expect(compare(clock, ahead, "off", "off")[0]).toBe(right);
+  expect(compare(clock, behind, [right, right], "off")[0]).toBe(right);
+  expect(compare(clock, right, [behind, right], "off")).toEqual([right, undefined]);
+  expect(clock.reading(5)).toEqual({ wallMs: right + 5, siteMs: right + 5 });
+});
+
+test("the site follows when the majority is set, or the first clock leaves 1970", () => {
+  const clock = new SiteClock();
+  compare(clock, unset, unset, unset);
+  expect(compare(clock, unset, [behind, unset], [unset, unset])[0]).toBe(behind);
+  expect(compare(clock, behind, [right, behind], [right, behind])[0]).toBe(right);
+});

@@ -1,0 +1,79 @@
+/** One real node, and a test that plays its box. */
+import { expect, test } from "bun:test";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { uptimeMs } from "../../../../src/io/process/uptime.ts";
+import { wordsOfTerms } from "../../../../src/resp/site-terms.ts";
+import { clientsPassword, nodesPassword, nodesUser } from "../../../../src/secret/derived.ts";
+import { newSecretText } from "../../../../src/secret/secret.ts";
+import { readSecrets } from "../../../../src/secret/secret-file.ts";
+import { folders } from "../../../support/box-folder.ts";
+import { startServer, until } from "../../../support/server.ts";
+
+const preload = join(import.meta.dir, "../../../support/settable-clock.ts");
+const yearMs = 365 * 86_400_000;
+const newFolder = folders();
+
+async function startNode(directory, ...more) {
+  const file = join(directory, "site.key");
+  writeFileSync(file, newSecretText(), { mode: 0o600 });
+  const { secrets } = readSecrets(file);
+  const site = "--cluster-enabled yes --cluster-secret-users yes --cluster-bus-secret-file";
+  const args = [...site.split(" "), file, ...more];
+  const server = await startServer({ args, directory, preload, env: { ATOLL_BOX: "1" } });
+  const [box, client] = [await server.connect(), await server.connect()];
+  await box.must("AUTH", nodesUser, nodesPassword(secrets, ""));
+  await client.must("AUTH", clientsPassword(secrets[0]));
+  const words = (terms) => {
+    const bootMs = Math.round(Date.now() - uptimeMs());
+    const all = { health: { level: "healthy", reason: "" }, isUnfit: false, bootMs, ...terms };
+    return ["CLUSTER", "KEEPER", "healthy", "nothing to do", ...wordsOfTerms(all)];
+  };
+  const untilInfo = (text, ...command) =>
+    until(async () => String(await box.call(...command)).includes(text), 20_000);
+  return { server, client, words, untilInfo, tell: (terms) => box.must(...words(terms)) };
+}
+
+test("no key expires by the machine's clock: not when that jumps, and not at a start", async () => {
+  const directory = newFolder();
+  let node = await startNode(directory);
+  try {
+    await node.tell();
+    await node.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+    await node.untilInfo("cluster_state:ok", "CLUSTER", "INFO");
+    await node.client.must("SET", "k", "v", "EX", "1000");
+    writeFileSync(join(directory, "clock-error"), String(yearMs));
+    // The box is silent meanwhile, and the node stops to vouch for it.
+    await node.untilInfo("cluster_site_health:at-risk", "INFO", "cluster");
+    expect(await node.client.must("TTL", "k")).toBeWithin(900, 1001);
+    await node.client.must("SAVE");
+    await node.server.stop();
+
+    node = await startNode(directory);
+    await node.untilInfo("cluster_state:ok", "CLUSTER", "INFO");
+    expect(await node.client.rawCall("GET", "k")).toStartWith("-CLUSTERDOWN");
+    await node.tell();
+    expect(await node.client.must("TTL", "k")).toBeWithin(900, 1001);
+    await node.client.must("SET", "k", "v", "PX", "50");
+    await node.untilInfo("expired_keys:1", "INFO", "stats");
+  } finally {
+    await node.server.stop();
+  }
+}, 60_000);
+
+test("a node that is never told the time serves in the end, and only its box may tell it", async () => {
+  const node = await startNode(newFolder());
+  try {
+    await node.client.must("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+    await node.untilInfo("OK", "SET", "k", "v");
+    expect(await node.client.rawCall(...node.words())).toStartWith("-ERR only the box");
+    await node.tell({ ip: "192.0.2.7" });
+    expect(String(await node.client.must("CLUSTER", "NODES"))).toContain(" 192.0.2.7:");
+    await node.client.must("CONFIG", "SET", "cluster-announce-ip", "192.0.2.8");
+    expect(String(await node.client.must("CLUSTER", "NODES"))).toContain(" 192.0.2.8:");
+    await node.client.must("CONFIG", "SET", "maxmemory", "1");
+    await node.untilInfo("cluster_site_refusal:memory", "INFO", "cluster");
+  } finally {
+    await node.server.stop();
+  }
+}, 60_000);
