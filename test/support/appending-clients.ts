@@ -11,8 +11,7 @@ import type { BoxNode, NodeState, TestBox } from "./site-box.ts";
 /** Their slots are in the first, second and last third. They are also the hash tags of the keys that expire. */
 const LISTS = ["b", "c", "a"];
 const PAUSE_MS = 100;
-/** A longer time without a confirmed write is an outage. */
-const GAP_MS = 700;
+const RECENT_MS = 700;
 const LIFETIMES_MS = [10_000, 60_000, 86_400_000];
 const VALUES_PER_EXPIRING_KEY = 5;
 /** Boxes cannot compare their clocks exactly. */
@@ -55,24 +54,23 @@ export class AppendingClients {
     return this.loops.stop();
   }
 
-  /**
-   * Returns how long after `sinceMs` the last outage ended, or undefined unless all lists take writes now. Writes to
-   * the boxes in `ignored` do not count.
-   */
-  outageMs(sinceMs: number, ignored: readonly TestBox[]): number | undefined {
-    let endMs = sinceMs;
-    for (const writes of this.writes.values()) {
-      const recent = writes.filter(
-        ({ sentMs, node }) => sentMs > sinceMs && !ignored.includes(node.box),
+  /** Returns true if all lists take writes now, and have taken some since that time. The `ignored` boxes do not count. */
+  areServed(sinceMs: number, ignored: readonly TestBox[]): boolean {
+    const recentMs = Math.max(sinceMs, performance.now() - RECENT_MS);
+    const counts = ({ sentMs, confirmedMs, node }: Write): boolean =>
+      sentMs > sinceMs && confirmedMs > recentMs && !ignored.includes(node.box);
+    return [...this.writes.values()].every((writes) => writes.filter(counts).length >= 2);
+  }
+
+  /** Returns the longest time since `sinceMs` between two writes to a list, of those that no audit has missed. */
+  outageMs(sinceMs: number): number {
+    const gaps = [...this.writes.values()].flatMap((writes) => {
+      const kept = writes.filter((write) => write.confirmedMs > sinceMs && !this.lost.has(write));
+      return kept.map(
+        ({ confirmedMs }, at) => confirmedMs - (kept[at - 1]?.confirmedMs ?? sinceMs),
       );
-      let lastMs = sinceMs;
-      for (const { confirmedMs } of recent) {
-        if (confirmedMs > lastMs + GAP_MS) endMs = Math.max(endMs, confirmedMs);
-        lastMs = confirmedMs;
-      }
-      if (recent.length < 2 || performance.now() > lastMs + 3 * PAUSE_MS) return undefined;
-    }
-    return endMs - sinceMs;
+    });
+    return Math.max(0, ...gaps);
   }
 
   /** Compares all confirmed writes with what the primaries have. Each loss is reported once. Throws if a primary changes. */

@@ -61,7 +61,10 @@ export class TestDisk {
     if (result !== 0) throw new Error(`cannot shut down the disk of ${this.directory}`);
     unmount(this.directory);
     this.mount();
-    if (mode === "ro") must("mount", "-o", "remount,ro", this.directory);
+    if (mode === "rw") return;
+    must("mount", "-o", "remount,ro", this.directory);
+    // Only the file system stays read-only, not the mount. Else `allowWrites` would miss its copies in other namespaces.
+    must("mount", "-o", "remount,bind,rw", this.directory);
   }
 
   fill(): void {

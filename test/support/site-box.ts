@@ -136,7 +136,9 @@ export class TestBox {
   async kill(): Promise<void> {
     for (const node of this.nodesByPort.values()) node.disconnect();
     await this.killAlone();
-    const pids = this.orphans.splice(0).filter((pid) => this.isOwn(pid));
+    // A box that has ended by itself may have left nodes, too.
+    const left = allPids().filter((pid) => worksIn(pid, this.directory));
+    const pids = [...this.orphans.splice(0).filter((pid) => this.isOwn(pid)), ...left];
     for (const pid of pids) attempt(() => process.kill(pid, "SIGKILL"));
     await until(() => !pids.some(isAlive), 30_000);
   }
@@ -163,8 +165,7 @@ export class TestBox {
 
   /** A process may have ended, and its ID may be another's now. */
   isOwn(pid: number): boolean {
-    const directory = attempt(() => readlinkSync(`/proc/${pid}/cwd`));
-    return directory?.startsWith(this.setup.home) === true;
+    return worksIn(pid, this.setup.home);
   }
 
   private spawn(...words: string[]): Subprocess<"ignore", "pipe", "pipe"> {
@@ -178,10 +179,16 @@ export class TestBox {
   }
 }
 
+function allPids(): number[] {
+  return readdirSync("/proc").map(Number).filter(Number.isInteger);
+}
+
+function worksIn(pid: number, directory: string): boolean {
+  return attempt(() => readlinkSync(`/proc/${pid}/cwd`))?.startsWith(directory) === true;
+}
+
 function childrenOf(pid: number): number[] {
-  return readdirSync("/proc")
-    .filter((name) => /^\d+$/.test(name) && statusOf(Number(name))[1] === String(pid))
-    .map(Number);
+  return allPids().filter((each) => statusOf(each)[1] === String(pid));
 }
 
 function isAlive(pid: number): boolean {

@@ -27,7 +27,7 @@ const CUT_WHEN_HEALTHY_CHANCE = 0.1;
 const POLL_MS = 50;
 
 export interface Outcome extends Audit {
-  /** From the beginning of the fault, or of the power cut, until the site served again. */
+  /** The longest time in which a shard took no write, or only writes that were lost. */
   readonly outageMs: number;
   /** The box that lost power because the site called itself healthy. */
   readonly cut: string | undefined;
@@ -62,7 +62,6 @@ export class BadDays {
 
   async found(): Promise<void> {
     await this.site.found();
-    await this.untilServed([]);
     await this.recover();
   }
 
@@ -73,22 +72,23 @@ export class BadDays {
       `${name} on ${scene.node.box.name}:${scene.node.port}, partner ${scene.partner.box.name}`,
     );
     this.clients.errors.clear();
+    const struckMs = performance.now();
     const { out, isSlow, end }: Lasting = await faults[name](scene);
     const beganMs = performance.now();
     const without = out ? [out] : [];
     const isTrusted = (): boolean => this.verdicts.healthyMs(beganMs) >= TRUSTED_AFTER_MS;
     const endMs = beganMs + (isSlow ? LONG_FAULT_MS : lastsMs);
     while (performance.now() < endMs && !isTrusted()) await pace(POLL_MS);
-    let outageMs = isTrusted() ? 0 : await this.untilServed(without, beganMs);
+    if (!isTrusted()) await this.untilServed(without);
     let cut: Machine | undefined;
     if (isTrusted()) {
       cut = await this.cutPower();
-      outageMs = Math.max(outageMs, await this.untilServed([cut]));
+      await this.untilServed([cut]);
     }
     await meanwhile?.(scene);
     this.note("the fault ends");
     await end?.();
-    return { ...(await this.recover()), outageMs, cut: cut?.box.name };
+    return this.outcome(struckMs, cut);
   }
 
   /** Cuts the power of a box as soon as the verdict can be trusted. */
@@ -98,9 +98,10 @@ export class BadDays {
       this.site.waitMs,
       () => this.explain("a lasting verdict"),
     );
+    const struckMs = performance.now();
     const cut = await this.cutPower();
-    const outageMs = await this.untilServed([cut]);
-    return { ...(await this.recover()), outageMs, cut: cut.box.name };
+    await this.untilServed([cut]);
+    return this.outcome(struckMs, cut);
   }
 
   /** Heals the network, starts all boxes, waits for the verdict "healthy", and checks the data. */
@@ -108,6 +109,7 @@ export class BadDays {
     const { site } = this;
     site.network!.heal();
     for (const box of site.boxes) if (!box.isRunning) box.start();
+    await this.untilServed([]);
     let audit: Audit | undefined;
     let failure: unknown;
     const isAudited = async (): Promise<boolean> => {
@@ -129,14 +131,11 @@ export class BadDays {
     return audit!;
   }
 
-  /** Returns the length of the outage. */
-  async untilServed(without: readonly Machine[], sinceMs = performance.now()): Promise<number> {
+  async untilServed(without: readonly Machine[]): Promise<void> {
     const ignored = without.map(({ box }) => box);
-    const deadlineMs = performance.now() + this.site.waitMs;
-    for (; performance.now() < deadlineMs; await pace(POLL_MS)) {
-      const outageMs = this.clients.outageMs(sinceMs, ignored);
-      if (outageMs !== undefined) return outageMs;
-    }
+    const sinceMs = performance.now();
+    for (; performance.now() < sinceMs + this.site.waitMs; await pace(POLL_MS))
+      if (this.clients.areServed(sinceMs, ignored)) return;
     const errors = [...this.clients.errors].map(
       ([{ box, port }, text]) => `${box.name}:${port} -${text}`,
     );
@@ -147,6 +146,11 @@ export class BadDays {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([this.clients.stop(), this.verdicts.stop()]);
     await this.site[Symbol.asyncDispose]();
+  }
+
+  private async outcome(struckMs: number, cut: Machine | undefined): Promise<Outcome> {
+    const audit = await this.recover();
+    return { ...audit, outageMs: this.clients.outageMs(struckMs), cut: cut?.box.name };
   }
 
   private async cutPower(): Promise<Machine> {
