@@ -1,0 +1,170 @@
+/**
+ * One test for each way in which a box can be neither on nor off. `BadDays` checks in each that the site serves, loses
+ * at most 2 s of writes, lets no key expire early, and becomes healthy again.
+ */
+import { expect } from "bun:test";
+import { infoText } from "../../../src/resp/info-fields.ts";
+import { testSeed } from "../../support/seed.ts";
+import { ownersOf, replicasOf, SITE_TIMEOUT_MS, type TestSiteOptions } from "../../support/site.ts";
+import type { BoxNode } from "../../support/site-box.ts";
+import { elapse } from "../../support/time.ts";
+import { testWithWeather } from "../../support/weather.ts";
+import { BadDays, soakSite } from "./bad-days.ts";
+import type { Scene } from "./faults.ts";
+
+function testSite(
+  name: string,
+  body: (days: BadDays) => Promise<void>,
+  options: TestSiteOptions = {},
+): void {
+  const run = async (): Promise<void> => {
+    await using days = await BadDays.create(testSeed, options);
+    await days.found();
+    await body(days);
+  };
+  testWithWeather(name, run, SITE_TIMEOUT_MS);
+}
+
+/** Waits until the other boxes name the victim as a risk, and have all primaries. */
+function untilUnfit({ site, victim: { box } }: Scene): Promise<unknown> {
+  return site.until((states) => {
+    const others = states.filter(({ node }) => node.box !== box);
+    if (ownersOf(others).length < 3) return `${box.name} has a primary`;
+    const isNamed = others.every(({ verdict }) => verdict.match(`^at-risk .*${box.name}`));
+    return isNamed ? undefined : `${box.name} is not named`;
+  });
+}
+
+testSite("a box with a wrong clock is named, has no primary, and deletes no key", async (days) => {
+  for (const fault of ["clock-jump", "boot-next-year", "boot-in-1970"] as const)
+    await days.strike(fault, { meanwhile: untilUnfit });
+});
+
+testSite("a copy behind a broken link does not count, and another is made", async (days) => {
+  await days.strike("link", {
+    meanwhile: async ({ site, victim, partner }) => {
+      await site.until((states) =>
+        states.some(({ isHealthy }) => isHealthy) ? "a box says healthy" : undefined,
+      );
+      await site.until((states) => {
+        const hasCopy = ownersOf(states).every((owner) =>
+          replicasOf(states, owner).some((replica) =>
+            [owner, replica].some(({ node }) => ![victim.box, partner.box].includes(node.box)),
+          ),
+        );
+        return hasCopy ? undefined : "a shard has no copy beside the broken link";
+      });
+      await victim.losePower();
+      await days.untilServed([victim]);
+    },
+  });
+});
+
+testSite(
+  "a box that is cut off with its clients stops confirming writes, but not for a hiccup",
+  async (days) => {
+    days.clients.errors.clear();
+    days.machines[0]!.cutOff();
+    await elapse(1000);
+    expect((await days.recover()).lost).toBe(0);
+    expect([...days.clients.errors.values()]).toEqual([]);
+    // Some writes are lost, so the clients did reach the box.
+    expect((await days.strike("cut-off")).lost).toBeGreaterThan(0);
+  },
+  { nodeTimeoutMs: "default" },
+);
+
+async function memoryOf(node: BoxNode): Promise<{ used: number; ceiling: number }> {
+  const info = String(await node.must("INFO", "memory"));
+  return {
+    used: Number(infoText(info, "used_memory")),
+    ceiling: Number(infoText(info, "maxmemory")),
+  };
+}
+
+testWithWeather(
+  "data that fitted still fits after stand-ins and a power cut",
+  async () => {
+    await using days = await BadDays.create(testSeed);
+    const { site, machines } = days;
+    for (const machine of machines) machine.limitMemory(160 * 2 ** 20);
+    await days.found();
+    const value = "x".repeat(100_000);
+    const before = await memoryOf(site.members[0]!);
+    expect(before.ceiling).toBeLessThan(80 * 2 ** 20);
+    for (const { node } of ownersOf(await site.look())) {
+      // It refuses the keys of other shards.
+      for (let key = 0; (await memoryOf(node)).used < 0.7 * before.ceiling; key++)
+        await node
+          .must("SET", key, value)
+          .catch((error) => expect(error.message).toStartWith("MOVED"));
+    }
+    await days.recover();
+
+    await machines[0]!.losePower();
+    await site.until((states) => (states.length > 4 ? undefined : "no stand-in runs"));
+    await Promise.all(machines.slice(1).map((machine) => machine.losePower()));
+    days.clients.errors.clear();
+    await days.recover();
+    await days.untilServed([]);
+    await site.untilHealthy();
+    expect([...days.clients.errors.values()].filter((text) => text.includes("OOM"))).toEqual([]);
+    for (const { node } of ownersOf(await site.look())) {
+      const { used, ceiling } = await memoryOf(node);
+      expect(ceiling).toBeGreaterThan(used);
+    }
+  },
+  SITE_TIMEOUT_MS,
+);
+
+testSite("a box with a bad disk loses its primary, and gets it back", async (days) => {
+  await days.strike("disk-full", { meanwhile: untilUnfit });
+  await days.site.untilHealthy();
+  for (const fault of ["disk-read-only", "boot-read-only"] as const) {
+    await days.strike(fault, {
+      meanwhile: async (scene) => {
+        await untilUnfit(scene);
+        expect(scene.victim.box.isRunning, scene.victim.box.history).toBe(true);
+      },
+    });
+  }
+});
+
+testSite("a box with a damaged file gets its data from the others", async (days) => {
+  for (const fault of ["damaged-aof", "damaged-nodes-conf", "empty-box-file"] as const)
+    await days.strike(fault);
+});
+
+testSite("the box with two of three primaries may fail", async (days) => {
+  await days.strike("power", {
+    meanwhile: async ({ site, victim }) => {
+      // The paused keeper leaves the primaries where they are.
+      const pauser = site.running[0]!.nodes[0]!;
+      await pauser.must("CONFIG", "SET", "cluster-keeper-paused", "yes");
+      victim.box.start();
+      const boxes = ownersOf(await site.untilCopied()).map(({ node }) => node.box);
+      const loaded = days.machines.find(
+        ({ box }) => boxes.filter((each) => each === box).length === 2,
+      )!;
+      await loaded.losePower();
+      await days.untilServed([loaded]);
+      if (pauser.box.isRunning) await pauser.must("CONFIG", "SET", "cluster-keeper-paused", "no");
+    },
+  });
+});
+
+for (const shards of [1, 3]) {
+  testWithWeather(
+    `a few random faults, with --shards ${shards}`,
+    async () => {
+      const lines: string[] = [];
+      const site = { args: ["--shards", String(shards)] };
+      const print = (line: string) => void lines.push(line);
+      expect(
+        await soakSite({ seed: testSeed + shards, count: 3, site, print }),
+        lines.join("\n"),
+      ).toBe(0);
+    },
+    SITE_TIMEOUT_MS,
+  );
+}
