@@ -3,7 +3,7 @@
 import type { OwnNode } from "../keeper/report.ts";
 import type { Site } from "../keeper/site.ts";
 import { CallFailure } from "../remote/call-failure.ts";
-import { RespClient, type RespClientOptions } from "../remote/resp-client.ts";
+import { RespClient } from "../remote/resp-client.ts";
 import { infoKeyCount, infoNumber, infoText } from "../resp/info-fields.ts";
 import { parseClusterNodes } from "../resp/node-lines.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -11,10 +11,8 @@ import { recordsIn } from "../resp/reply.ts";
 import { readSiteFacts } from "../resp/site-terms.ts";
 import { nodesPassword, nodesUser } from "../secret/derived.ts";
 import type { Secrets } from "../secret/secret.ts";
-import type { NodePlace } from "../supervisor/node.ts";
+import type { Login, NodePlace } from "../supervisor/node.ts";
 import { COMPARED_DIRECTIVES } from "./digests.ts";
-
-export type Login = Pick<RespClientOptions, "user" | "password">;
 
 export function loginOf(secrets: Secrets, site: Site): Login {
   return { user: nodesUser, password: nodesPassword(secrets, site.id) };
