@@ -3,6 +3,7 @@
 import {
   closeSync,
   existsSync,
+  fstatSync,
   openSync,
   readFileSync,
   readSync,
@@ -63,10 +64,14 @@ export class NodeProcess {
     readonly place: NodePlace,
     readonly pid: number,
     ended: Promise<{ readonly how: string; readonly isKilled: boolean }>,
+    /** Earlier lines are those of other processes. */
+    logStart = 0,
   ) {
     this.exited = ended.then(({ how, isKilled }) => {
       attempt(() => rmSync(join(place.directory, PID)));
-      const lastLine = isKilled ? "" : lineThatExplains(this.logFrom(0));
+      // The log may have been cut since.
+      const text = this.logFrom(this.logLength < logStart ? 0 : logStart);
+      const lastLine = isKilled ? "" : lineThatExplains(text);
       this.exit = { how, lastLine };
       return this.exit;
     });
@@ -83,6 +88,7 @@ export class NodeProcess {
     clearDamage(place.directory);
     const log = openSync(join(place.directory, LOG), "a");
     try {
+      const logStart = fstatSync(log).size;
       const child = Bun.spawn([...command, configName(place), ...serverArguments], {
         cwd: place.directory,
         env: { ...sharingMemory(nodeCount), ...variables },
@@ -95,7 +101,7 @@ export class NodeProcess {
         const isKilled = child.signalCode !== null;
         return { how: isKilled ? `killed by ${child.signalCode}` : `exit code ${code}`, isKilled };
       });
-      const node = new NodeProcess(place, child.pid, ended);
+      const node = new NodeProcess(place, child.pid, ended, logStart);
       try {
         writeFileSync(join(place.directory, PID), `${child.pid}\n`);
       } catch {
@@ -260,7 +266,7 @@ export function lineThatExplains(text: string): string {
   const config = lines.findLastIndex((line) => /^\*{3} FATAL CO\w+ \w+ ERROR/.test(line));
   if (config >= 0) return lines.slice(config + 1, config + 6).join(": ") || (lines[config] ?? "");
   const errors = lines.filter((line) =>
-    /error|fatal|cannot|can't|could not|fail|panic/i.test(line),
+    /error|fatal|cannot|can't|could not|fail(?!over)|panic/i.test(line),
   );
   return errors.at(-1) ?? lines.at(-1) ?? "";
 }

@@ -1,6 +1,6 @@
 /** What `atoll up` shows when a node has ended. */
 import { describe, expect, test } from "bun:test";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { lineThatExplains, NodeProcess } from "../../../src/supervisor/node.ts";
 import { folders } from "../../support/box-folder.ts";
@@ -42,4 +42,11 @@ test("the end of a node is reported although its pid file cannot be removed", as
   mkdirSync(join(directory, "atoll.pid"));
   const node = NodeProcess.start({ host: "127.0.0.1", port: 1, directory }, ["false"], []);
   expect((await node.exited).how).toBe("exit code 1");
+});
+
+test("neither an earlier process's error nor a failover explains an end", async () => {
+  const place = { host: "127.0.0.1", port: 1, directory: newFolder() };
+  writeFileSync(join(place.directory, "atoll.log"), "An old error\n");
+  const node = NodeProcess.start(place, ["sh", "-c", "echo Failover won; echo Bad format"], []);
+  expect((await node.exited).lastLine).toBe("Bad format");
 });
