@@ -8,7 +8,7 @@ import { unreachable } from "../base/assert.ts";
 import { messageOf } from "../base/attempt.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { failureOf } from "../io/files/disk.ts";
-import { availableMemory } from "../io/process/machine-memory.ts";
+import { availableMemory, memoryBound } from "../io/process/machine-memory.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
 import type { BoxLine, KeeperEffect, Outlook, Step, Wish } from "../keeper/effects.ts";
@@ -29,6 +29,7 @@ import { BoxNodes } from "./nodes.ts";
 import type { BoxOptions } from "./options.ts";
 import { adviceOf, BoxOutput } from "./output.ts";
 import { BOX_LOG } from "./paths.ts";
+import { isOwnAddress } from "./peers/addresses.ts";
 import { Peers } from "./peers/peers.ts";
 import { hasOwnPassword, settingsProblem } from "./settings.ts";
 import { takeStep } from "./steps.ts";
@@ -66,7 +67,10 @@ export class Box {
   private hasLooked = false;
   private isAnswered = false;
   private restartProblem: string | undefined;
-  private free = { bytes: 0, atMs: 0 };
+  private memory: { freeBytes: number; totalBytes?: number; atMs: number } = {
+    freeBytes: 0,
+    atMs: 0,
+  };
   private news = Promise.withResolvers<void>();
   /** Settles when a round that has not begun yet has ended, or the box ends. */
   private nextRound = Promise.withResolvers<void>();
@@ -199,8 +203,11 @@ export class Box {
     const { offsetMs } = keeper.clock;
     const bootMs = offsetMs === undefined ? undefined : Math.round(nowMs + offsetMs - uptimeMs());
     const { nodes, freeBytes } = keeper.report();
-    const terms = { ...keeper.terms(nowMs), health: this.health, bootMs };
-    this.nodes.tell(this.outlook, terms, nodes, freeBytes);
+    const { ip, ...terms } = keeper.terms(nowMs);
+    // The address at which the others have just called may be gone, as after a new lease from DHCP.
+    const own = { health: this.health, bootMs, ip: ip && isOwnAddress(ip) ? ip : undefined };
+    const all = { ...terms, ...own, machineBytes: this.memory.totalBytes };
+    this.nodes.tell(this.outlook, all, nodes, freeBytes);
   }
 
   private async round(): Promise<void> {
@@ -218,10 +225,10 @@ export class Box {
   private freeBytes(): number {
     const nowMs = performance.now();
     const isAtRest = ["healthy", "idle"].includes(this.keeper.outlook.state);
-    if (!isAtRest || nowMs > this.free.atMs + IDLE_MEMORY_EVERY_MS) {
-      this.free = { bytes: availableMemory(), atMs: nowMs };
+    if (!isAtRest || nowMs > this.memory.atMs + IDLE_MEMORY_EVERY_MS) {
+      this.memory = { freeBytes: availableMemory(), totalBytes: memoryBound().bytes, atMs: nowMs };
     }
-    return this.free.bytes;
+    return this.memory.freeBytes;
   }
 
   private checkSecrets(): void {

@@ -2,6 +2,7 @@
 
 import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { attempt } from "../base/attempt.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
@@ -49,6 +50,7 @@ interface KeptNode {
 }
 
 const READY_WITHIN_MS = 60_000;
+const STOPPED_WITHIN_MS = 60_000;
 /** A node's directory gets this name before it is deleted, so that no half of one remains. */
 const REMOVED = "removed-node";
 
@@ -166,8 +168,11 @@ export class BoxNodes {
       node.answers = seen !== "silent";
       if (seen === "silent") {
         if (process !== undefined) this.explainSilence(node, process);
-        const damage = process === undefined ? damageOf(node.link.place) : undefined;
-        absent.push({ port, reason: node.isNew ? "starting" : "down", ...(damage && { damage }) });
+        const cause = process === undefined && {
+          problem: node.restarter.lastReason,
+          damage: damageOf(node.link.place),
+        };
+        absent.push({ port, reason: node.isNew ? "starting" : "down", ...cause });
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {
         node.isNew = node.isReported = false;
@@ -238,7 +243,9 @@ export class BoxNodes {
     node.restarter.stop();
     try {
       const running = this.running.filter((each) => each.place.port === port);
-      if (!(await new NodeStop(running, () => undefined, this.login).run())) {
+      // A node that hangs on its disk would hold up the steps of all boxes.
+      const stopped = new NodeStop(running, () => undefined, this.login).run();
+      if (!(await Promise.race([stopped, setTimeout(STOPPED_WITHIN_MS, false, { ref: false })]))) {
         throw new Error("the node does not stop; see its log");
       }
       this.deleteRemoved();

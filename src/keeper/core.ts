@@ -306,11 +306,8 @@ export class Keeper {
   }
 
   private takeSurvey({ site }: Membership, answers: readonly Answer[], nowMs: number): Survey {
-    const { watch, clock, calledIp } = this;
-    const heard = answers.map((answer) =>
-      "report" in answer && calledIp !== undefined ? { ...answer, ownIp: calledIp } : answer,
-    );
-    this.survey = new Survey(site, this.report(), heard, watch.overdue);
+    const { watch, clock } = this;
+    this.survey = new Survey(site, this.report(), answers, watch.overdue);
     clock.compare(this.survey, nowMs);
     watch.observe(this.survey, this.failedPrimaryIds, nowMs);
     return this.survey;

@@ -75,7 +75,7 @@ export function lossText(survey: Survey): string {
   const isMissing = survey.absences().length > 0;
   const best = heir ?? (isMissing ? candidates[0] : undefined);
   if (best !== undefined && !survey.isElectionOverdue) {
-    return `${slots} have no primary; ${best.shown} is elected if it is a current copy`;
+    return `${slots} have no primary; ${best.shown} will take over if it is a current copy`;
   }
   const [broken] = damaged;
   const repair = broken && `on ${broken.box.shown}, run ${broken.damage?.command}`;

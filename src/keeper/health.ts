@@ -16,9 +16,11 @@ import type { BoxNode, Survey } from "./survey.ts";
 const reasonsShownMax = 4;
 
 export function healthOf(survey: Survey): Health {
-  const troubles = [...survey.absences(), ...unfitness(survey)];
+  const troubles = [...survey.absences(false), ...unfitness(survey)];
   const outage = outageOf(survey);
-  if (outage !== undefined) return { level: "down", reason: summary([outage, ...troubles]) };
+  // The outage comes last, because it ends with the command.
+  const reason = [summary(troubles), outage].filter(Boolean).join("; ");
+  if (outage !== undefined) return { level: "down", reason };
   // A missing box explains the missing copies and votes.
   const risks = [
     ...troubles,
@@ -52,7 +54,7 @@ function outageOf(survey: Survey): string | undefined {
   if (isLost && !survey.site.wasWhole) return "the site is being founded";
   const stopped = owners.find(({ isOk }) => !isOk);
   if (!survey.isMajority() && (isLost || stopped !== undefined)) {
-    return "this box takes no writes without the majority; start the other boxes, or repair the network";
+    return "this box takes no writes without the majority; start the other boxes, or repair the network. A box that is lost for good needs a new one under its name";
   }
   if (isLost) return lossText(survey);
   if (stopped !== undefined)
@@ -64,7 +66,7 @@ function outageOf(survey: Survey): string | undefined {
 }
 
 /** Returns what is wrong with the boxes that answer, and with the links between them. */
-export function unfitness(survey: Survey): string[] {
+function unfitness(survey: Survey): string[] {
   const { boxes, cuts, twins, own } = survey;
   const ofBoxes = boxes.flatMap(({ shown, report }) =>
     [report.diskTrouble, report.clockTrouble, report.isStale ? "is slow to answer" : undefined]

@@ -135,14 +135,10 @@ function withFitHome(shard: Placed, { survey, leaving }: Terms): Placed {
   const handicap = (box: Box): number => handicapOf(survey, box, box === primary.box);
   const distance = (box: Box): number =>
     box === planned ? 0 : box === primary.box ? 1 : shard.copies.get(box)?.isSynchronized ? 2 : 3;
-  const [home = planned] = wanted
+  const [home = planned] = [...wanted, primary.box]
     .filter((box) => box === planned || !leaving.includes(box))
     .sort((left, right) => handicap(left) - handicap(right) || distance(left) - distance(right));
   if (home === planned) return shard;
-  return {
-    ...shard,
-    home,
-    wanted: [home, ...wanted.filter((box) => box !== home)],
-    passedOver: planned,
-  };
+  const boxes = [...new Set([home, ...wanted])].slice(0, wanted.length);
+  return { ...shard, home, wanted: boxes, passedOver: planned };
 }

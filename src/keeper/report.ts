@@ -83,6 +83,8 @@ export interface NodeReport extends NodeFigures {
 export interface AbsentNode {
   readonly port: number;
   readonly reason: "starting" | "loading" | "down";
+  /** Why it has no process: "cannot be started: ...". */
+  readonly problem?: string | undefined;
   /** It cannot load its files. The command lets an operator repair them. */
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;
 }

@@ -237,7 +237,7 @@ export class Survey {
   }
 
   /** The nodes that cannot load their files. */
-  get damaged(): (Required<AbsentNode> & { readonly box: Box; readonly shown: string })[] {
+  get damaged(): (AbsentNode & { readonly box: Box; readonly shown: string })[] {
     return this.boxes.flatMap((box) =>
       box.report.absent.flatMap(({ damage, ...node }) =>
         damage === undefined ? [] : { ...node, damage, box, shown: nodeName(box, node.port) },
@@ -281,8 +281,8 @@ export class Survey {
     });
   }
 
-  /** Returns "2 of 3 boxes", and what is the matter with each missing box and node. Empty if none is missing. */
-  absences(): string[] {
+  /** Returns "2 of 3 boxes" if wanted, and what is the matter with each missing box and node. Empty if none is missing. */
+  absences(isCounted = true): string[] {
     const boxes = [
       ...this.awaited.map(({ shown, silence }) => `${shown} ${silence}`),
       ...this.emptySeats.map((name) => `${shortName(name, this.own.port)} has not joined yet`),
@@ -294,7 +294,7 @@ export class Survey {
       ),
     );
     const count = `${this.boxes.length} of ${this.boxes.length + boxes.length} boxes`;
-    return [...(boxes.length > 0 ? [count] : []), ...boxes, ...nodes];
+    return [...(isCounted && boxes.length > 0 ? [count] : []), ...boxes, ...nodes];
   }
 }
 

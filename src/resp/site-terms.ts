@@ -15,7 +15,8 @@ export interface SiteTerms {
   readonly bootMs?: number | undefined;
   /** Where the other boxes reach this one, if its connections come from another address. */
   readonly ip?: string | undefined;
-  /** Among how many nodes the machine's memory is divided. */
+  /** The machine's memory, and among how many nodes it is divided. */
+  readonly machineBytes?: number | undefined;
   readonly shares?: number | undefined;
   /** How much more a primary may take while its box holds more copies than usual. */
   readonly roomBytes?: number | undefined;
@@ -32,19 +33,20 @@ export function wordsOfTerms({ health, voterIds, isUnfit, ...rest }: SiteTerms):
 export function termsOfWords(words: readonly string[]): SiteTerms | undefined {
   const values = new Map<string | undefined, string | undefined>();
   for (let at = 0; at < words.length; at += 2) values.set(words[at], words[at + 1]);
-  const [bootMs, shares, roomBytes] = ["bootMs", "shares", "roomBytes"].map((name) =>
+  const numbers = ["bootMs", "machineBytes", "shares", "roomBytes"].map((name) =>
     values.has(name) ? Number(values.get(name)) : undefined,
   );
+  const [bootMs, machineBytes, shares, roomBytes] = numbers;
   const level = healthLevels.find((each) => each === values.get("level"));
-  const areNumbers = [bootMs, shares, roomBytes].every((each) => Number.isSafeInteger(each ?? 0));
+  const areNumbers = numbers.every((each) => Number.isSafeInteger(each ?? 0));
   if (level === undefined || words.length % 2 !== 0 || !areNumbers) return undefined;
-  if ((shares ?? 1) < 1 || (roomBytes ?? 0) < 0) return undefined;
+  if (Math.min(shares ?? 1, machineBytes ?? 1) < 1 || (roomBytes ?? 0) < 0) return undefined;
   return {
     health: { level, reason: values.get("reason") ?? "" },
     voterIds: values.get("voterIds")?.split(","),
     isUnfit: values.get("isUnfit") === "true",
     ip: values.get("ip"),
-    ...{ bootMs, shares, roomBytes },
+    ...{ bootMs, machineBytes, shares, roomBytes },
   };
 }
 

@@ -29,6 +29,8 @@ export function restartDelayMs(failures: number): number {
 }
 
 export class NodeRestarter {
+  /** Why the last node has ended or could not start: "died (exit code 1): ...". */
+  lastReason: string | undefined;
   private stopped = false;
   /** Each ends a delay. */
   private readonly wakers = new Set<() => void>();
@@ -73,6 +75,7 @@ export class NodeRestarter {
       const reason = typeof node === "string" ? node : `died ${node.exitText(await node.exited)}`;
       if (typeof node !== "string" && Date.now() - node.startedAt >= STABLE_MS) failures = 0;
       if (this.stopped) return;
+      this.lastReason = reason;
       const damage = damagePrint(place.directory);
       // Each try of a node with damaged files answers on the bus, and so delays its failover.
       const delayMs = damage === undefined ? restartDelayMs(failures) : DELAY_MS_MAX;

@@ -1,6 +1,8 @@
 /** Finds the addresses at which the box of a name is dialled. */
-import { hostname } from "node:os";
+
+import { hostname, networkInterfaces } from "node:os";
 import { splitAddress } from "../../base/address.ts";
+import { attempt } from "../../base/attempt.ts";
 import { isLoopback, normalIp } from "../../base/ip.ts";
 import { boxAddressesMax } from "./limits.ts";
 import type { LinkSettings } from "./settings.ts";
@@ -34,4 +36,13 @@ function isMachineName(host: string): boolean {
 /** Returns the normal form, and an IPv4 address without `::ffff:`. */
 export function plainIp(address: string): string {
   return (normalIp(address) ?? address).replace(/^::ffff:(?=\d+\.)/, "");
+}
+
+/** Returns true also if the system does not list its addresses, as in some sandboxes. */
+export function isOwnAddress(ip: string): boolean {
+  const interfaces = attempt(networkInterfaces);
+  if (interfaces === undefined) return true;
+  return Object.values(interfaces).some((list) =>
+    list?.some(({ address }) => plainIp(address) === ip),
+  );
 }

@@ -99,6 +99,7 @@ const node = fields<NodeReport>({
 const absentNode = fields<AbsentNode>({
   port,
   reason: z.catch(z.enum(["starting", "loading", "down"]), "down"),
+  problem: z.optional(sentence),
   damage: z.optional(z.object({ reason: sentence, command: sentence })),
 });
 

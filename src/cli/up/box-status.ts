@@ -55,16 +55,18 @@ export function boxLines(boxes: readonly BoxLine[], ownText: string): string[] {
     ].flat();
     const nodes = [
       ...box.nodes.map((node) => [node.port, nodeText(node, box.isWitness, names)] as const),
-      ...box.absent.map(
-        ({ port, reason, damage }) =>
-          [port, damage ? `cannot load its files: ${damage.reason}` : ABSENCES[reason]] as const,
-      ),
+      ...box.absent.map((node) => [node.port, absenceText(node)] as const),
     ].sort(([left], [right]) => left - right);
     return [
       `${box.isWitness ? "Witness" : "Box"} ${box.name}${notes.length > 0 ? `  ${notes.join(", ")}` : ""}`,
       ...nodes.map(([port, text]) => `  ${port}  ${text}`),
     ];
   });
+}
+
+function absenceText({ reason, problem, damage }: AbsentNode): string {
+  if (damage !== undefined) return `cannot load its files: ${damage.reason}`;
+  return problem === undefined ? ABSENCES[reason] : `${ABSENCES[reason]}; it ${problem}`;
 }
 
 function nodeText(

@@ -28,11 +28,19 @@ export function machineMemory(
       `${sharesVariable} is ignored: it must be the number of servers that share the memory.`,
     );
   }
+  return { ...memoryBound(read, kernelBytes), shares: shares ?? 1 };
+}
+
+/** The bound may change while a process runs. */
+export function memoryBound(
+  read = readText,
+  kernelBytes = totalmem(),
+): Omit<MemoryBound, "shares"> {
   // In a container of LXC or Proxmox, the cgroup with the limit is out of sight. Only /proc/meminfo shows it.
   const totalBytes = Math.min(kernelBytes, numberAfter("MemTotal:", read("/proc/meminfo")) * 1024);
   const cgroupBytes = cgroupLimit(read);
   const source = cgroupBytes < totalBytes ? "cgroup" : "machine";
-  return { source, bytes: Math.min(cgroupBytes, totalBytes), shares: shares ?? 1 };
+  return { source, bytes: Math.min(cgroupBytes, totalBytes) };
 }
 
 function shareCount(): number | undefined {

@@ -32,15 +32,15 @@ export class SiteMember {
 
   tell(terms: SiteTerms): void {
     const { node, terms: before } = this;
-    const { voterIds, isUnfit, bootMs, shares, roomBytes } = terms;
+    const { voterIds, isUnfit, bootMs } = terms;
     this.terms = terms;
     this.toldMs = node.clock.steadyMs();
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
       this.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
     if (before?.ip !== terms.ip) this.configure();
-    if (shares !== undefined && !node.gates.has(Gate.Loading)) {
-      node.diagnostics.memoryWatch.share(shares, roomBytes, !this.core.queries.isPrimary);
+    if (!node.gates.has(Gate.Loading)) {
+      node.diagnostics.memoryWatch.share(terms, !this.core.queries.isPrimary);
     }
     if (bootMs === undefined) return;
     const errorMs = node.clock.follow(bootMs);

@@ -1,6 +1,8 @@
 /** How much data a node may hold, what sets that limit, and the log lines about it. */
+
 import { Stat } from "../../../assembly/abi.ts";
 import { engineBytesMin, hostBytesKept } from "../../base/limits.ts";
+import type { SiteTerms } from "../../resp/site-terms.ts";
 import type { NodeModules } from "../modules.ts";
 import { humanBytes } from "./format.ts";
 
@@ -66,8 +68,13 @@ export class MemoryWatch {
    * Follows the box of a site, whose nodes come and go. The ceiling never falls below data that has fitted: what a file
    * or a primary has brought, or what the last ceiling has allowed.
    */
-  share(shares: number, roomBytes: number | undefined, isReplica: boolean): void {
+  share(terms: Pick<SiteTerms, "machineBytes" | "shares" | "roomBytes">, isReplica: boolean): void {
     if (this.machine === undefined) return;
+    const {
+      machineBytes: bytes = this.machine.bytes,
+      shares = this.machine.shares,
+      roomBytes,
+    } = terms;
     const { usedMemory } = this.node.engine;
     const isAllowed = this.range === undefined || isReplica;
     const leastBytes = isAllowed ? usedMemory : Math.min(usedMemory, this.machineCeiling.bytes);
@@ -75,7 +82,7 @@ export class MemoryWatch {
     const mostBytes = roomBytes === 0 ? 0 : usedMemory + (roomBytes ?? Number.POSITIVE_INFINITY);
     const { bytes: before } = this.ceiling;
     this.range = { leastBytes, mostBytes };
-    this.machine = { ...this.machine, shares };
+    this.machine = { ...this.machine, bytes, shares };
     if (this.ceiling.bytes !== before) this.apply();
   }
 

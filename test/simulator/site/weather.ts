@@ -56,6 +56,12 @@ const faults: Readonly<Record<string, Event>> = {
     world.noteFault();
     world.prng.pick(box.nodes).sleep(world.prng.below(8000));
   },
+  "returns with a broken link": (site, box) => {
+    switchOff(box);
+    untilServed(site);
+    site.world.network.block(box, otherThan(site, box));
+    box.start();
+  },
   // The box that has taken over has two primaries then.
   "returns, and another box dies": (site, box) => {
     switchOff(box);

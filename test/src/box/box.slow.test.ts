@@ -168,6 +168,23 @@ describe("the life of a site", () => {
     expect(site.log(0)).not.toMatch(/[0-9a-f]{40}/);
   });
 
+  step("another password on one node is a risk, and a full primary an outage", async () => {
+    const codes = async () => [
+      (await site.ask(0, "status")).code,
+      (await site.ask(0, "status", "--strict")).code,
+    ];
+    await site.cli(2, "ACL SETUSER default >mistyped");
+    const risk = await site.untilStatus(0, "| idle: nothing to do");
+    expect(risk).toMatch(RegExp(`^at risk: 127.0.0.1:${site.port(2)} differs .* passwords$`, "m"));
+    expect(await codes()).toEqual([0, 1]);
+    await site.cli(2, "ACL SETUSER default <mistyped", "CONFIG SET maxmemory 1");
+    await site.untilStatus(0, `down: 127.0.0.1:${site.port(2)} is full`);
+    expect(await codes()).toEqual([1, 1]);
+    await site.cli(2, "CONFIG SET maxmemory 0");
+    await site.healthy(0);
+    await until(async () => String(await codes()) === "0,0", TIMEOUT_MS / 2);
+  });
+
   step(
     "after kill -9 the box takes its nodes over, also moved and without a pid file",
     async () => {

@@ -75,3 +75,19 @@ test("the process in the background gets the same words, but for --detach", () =
     "up --join a -- --requirepass -d",
   );
 });
+
+test("status names each box's release and troubles, and why a node is down", () => {
+  const ailing = box("b:7000", {
+    release: "0.2.0, commit 1a2b3c4d",
+    troubles: ["has a full disk"],
+    absent: [
+      { port: 7000, reason: "down", problem: "cannot be started: port 6379 is in use" },
+      { port: 7001, reason: "down", problem: "died", damage: { reason: "zeros", command: "" } },
+    ],
+  });
+  expect(boxLines([ailing], "")).toEqual([
+    "Box b:7000  (Atoll 0.2.0, commit 1a2b3c4d), has a full disk",
+    "  7000  is down; it cannot be started: port 6379 is in use",
+    "  7001  cannot load its files: zeros",
+  ]);
+});

@@ -229,7 +229,7 @@ describe("after the loss of a disk", () => {
   const emptied = { a: "X z", b: "Y x", c: "silent Z y", c2: "- -" };
   const slots = "the slots [10923-16383]";
   const unowned = [{ first: 10_923, last: 16_383 }];
-  const electing = `${slots} have no primary; a:7001 is elected if it is a current copy`;
+  const electing = `${slots} have no primary; a:7001 will take over if it is a current copy`;
   const takeover = "atoll cli -h a -p 7001 CLUSTER FAILOVER TAKEOVER";
   const overdue = ["election"];
 

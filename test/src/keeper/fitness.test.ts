@@ -82,6 +82,11 @@ describe("with a broken link between b and c", () => {
     );
   });
 
+  test("a primary stays between them, although both have a copy and fewer primaries", () => {
+    const four = { a: "W X", b: "Y x", c: "x z", d: "Z w y" };
+    expect(next(four, { boxes }) ?? "").not.toMatch(/let [bc]:/);
+  });
+
   test("a box that nobody hears is no end of a link", () => {
     const details = { boxes: { b: { silentIds: ["c"] } } };
     expect(surveyOf({ ...usual, c: "silent Z y" }, details).cuts).toEqual([]);

@@ -31,12 +31,8 @@ test.each([
 });
 
 test.each([
-  ["2 of 3 boxes; c does not answer", { a: "X Z", b: "Y x", c: "silent z y" }, {}],
-  [
-    "2 of 3 boxes; c does not answer",
-    { ...usual, c: "silent Z y" },
-    { boxes: { a: { reachedIds: ["Z"] } } },
-  ],
+  ["c does not answer", { a: "X Z", b: "Y x", c: "silent z y" }, {}],
+  ["c does not answer", { ...usual, c: "silent Z y" }, { boxes: { a: { reachedIds: ["Z"] } } }],
   ["node b:7001 is down", { ...usual, b: "Y down" }, {}],
   ["b has a full disk", usual, { boxes: { b: { diskTrouble: "has a full disk" } } }],
   [
@@ -96,7 +92,8 @@ test.each([
     { site: { wasWhole: false }, nodes: { all: { isOk: false } } },
   ],
 ])("down: %s", (reason, boxes, details) => {
-  expect(verdict(boxes, details)).toStartWith(`down: ${reason}`);
+  expect(verdict(boxes, details)).toContain(reason);
+  expect(verdict(boxes, details)).toStartWith("down: ");
 });
 
 test("many reasons are counted", () => {

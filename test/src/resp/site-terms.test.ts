@@ -7,7 +7,15 @@ test.each([
   least,
   {
     health: { level: "down", reason: "b has a full disk" },
-    ...{ isUnfit: true, voterIds: ["a", "b"], bootMs: -5, ip: "::1", shares: 2, roomBytes: 0 },
+    ...{
+      isUnfit: true,
+      voterIds: ["a", "b"],
+      bootMs: -5,
+      ip: "::1",
+      machineBytes: 9,
+      shares: 2,
+      roomBytes: 0,
+    },
   },
 ])("terms arrive as they were sent, also beside later ones", (terms) => {
   expect(termsOfWords([...wordsOfTerms(terms), "later", "1"])).toEqual(terms);

@@ -128,9 +128,9 @@ test("in a site the ceiling follows the box, but never falls below data that has
   const watch = new MemoryWatch(node);
   watch.setBounds({ source: "machine", bytes: 1000 << 20, shares: 4 }, undefined);
   const quarter = watch.limitBytes;
-  const share = (usedBytes, shares, roomBytes) => {
+  const share = (usedBytes, shares, roomBytes, machineBytes) => {
     engine.usedMemory = usedBytes;
-    watch.share(shares, roomBytes, false);
+    watch.share({ shares, roomBytes, machineBytes }, false);
     expect(engine.ceiling[0]).toBe(watch.limitBytes);
     return watch.limitBytes;
   };
@@ -142,4 +142,5 @@ test("in a site the ceiling follows the box, but never falls below data that has
   expect(share(quarter + 200, 2, 0)).toBe(quarter + 100);
   expect(watch.isFull(0, false)).toBe(true);
   expect([share(quarter, 2), share(half - 9, 4), share(9, 4)]).toEqual([half, half - 9, quarter]);
+  expect(share(9, 4, undefined, 2000 << 20)).toBe(half);
 });
