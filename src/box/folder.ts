@@ -112,7 +112,10 @@ export class RecordStore {
       writeBoxFile(this.directory, this.options, record);
       this.saved = record;
     } catch (error) {
-      if (this.saved === undefined || ownPart(record) !== ownPart(this.saved)) throw error;
+      const { saved } = this;
+      // A node that was removed would only start again, empty.
+      const isOwn = saved === undefined || record.nodeCount > saved.nodeCount;
+      if (isOwn || ownPart(record) !== ownPart(saved)) throw error;
       this.unsaved = record;
     }
   }
@@ -123,9 +126,9 @@ export class RecordStore {
   }
 }
 
-function ownPart({ id, site, nodeCount, hasEnded }: BoxRecord): string {
+function ownPart({ id, site, hasEnded }: BoxRecord): string {
   const own = site.members.find((member) => member.id === id);
-  return [own?.version, own?.state, nodeCount, hasEnded].join();
+  return [own?.version, own?.state, hasEnded].join();
 }
 
 function wordsOf(options: BoxOptions): string[] {

@@ -1,6 +1,8 @@
 /** Performs the keeper's steps on a node of this box. The keeper has decided on an earlier look, so each looks again. */
+
 import { messageOf } from "../base/attempt.ts";
 import { manualFailoverTimeoutMs } from "../cluster/limits.ts";
+import { isFailing } from "../keeper/chores.ts";
 import type { Step } from "../keeper/effects.ts";
 import { type NodeReport, reportOf } from "../keeper/report.ts";
 import { poll } from "../remote/poll.ts";
@@ -19,6 +21,9 @@ export interface StepModules {
 const POLL_MS = 50;
 const KNOWN_WITHIN_MS = 3000;
 const SILENCE_MS_MAX = 10_000;
+const POLLS_PER_LOOK = 20;
+/** Enough for the 256 MB of one step at 1 Mbit/s. */
+const MOVED_WITHIN_MS = 3_600_000;
 /** The node gives up by itself; an election that has begun by then may still be won. */
 const PROMOTED_WITHIN_MS = manualFailoverTimeoutMs + 3000;
 
@@ -99,7 +104,8 @@ async function move(
   const jobs = async () => recordsIn(await link.call("CLUSTER", "GETSLOTMIGRATIONS"));
   const earlier = new Set((await jobs()).map((job) => job.get("name")));
   await link.call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ...rangeWords(slots), "NODE", targetId);
-  for (;;) {
+  const deadlineMs = performance.now() + MOVED_WITHIN_MS;
+  for (let polls = 1; ; polls++) {
     // The job continues while a busy node does not reply.
     let list: Map<string, string>[] | undefined;
     const isAnswered = async (): Promise<boolean> => {
@@ -111,6 +117,14 @@ async function move(
     if (job === undefined) return "the node has restarted";
     if (job.get("state") === "success") return undefined;
     if (!isRunningJob(job)) return job.get("message") || job.get("state");
+    // A job ends when the majority misses its target, but not when only the link between the two is broken.
+    const node = polls % POLLS_PER_LOOK === 0 ? await link.look() : "silent";
+    const isCut =
+      typeof node === "object" && node.view.some((line) => line.id === targetId && isFailing(line));
+    if (isCut || performance.now() > deadlineMs) {
+      await link.call("CLUSTER", "CANCELSLOTMIGRATIONS");
+      return isCut ? "the node does not reach the target" : "it has taken too long";
+    }
     await Bun.sleep(POLL_MS);
   }
 }

@@ -73,7 +73,7 @@ function unfitness(survey: Survey): string[] {
       .filter((trouble) => trouble !== undefined)
       .map((trouble) => `${shown} ${trouble}`),
   );
-  const ofLinks = cuts.map((cut) => {
+  const ofLinks = (survey.isCutCertain ? cuts : []).map((cut) => {
     const [one, other] = cut.map(({ name }) => shortName(name, own.port));
     return `the link between ${one} and ${other} is broken`;
   });

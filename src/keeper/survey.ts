@@ -37,8 +37,9 @@ export interface Replica extends BoxNode {
   readonly primaryId: string;
 }
 
-/** Among the waits that are overdue: that for the election of a replica. */
+/** Among the waits that are overdue: that for the election of a replica, and that for the end of a cut. */
 export const ELECTION = "election";
+export const CUT = "cut";
 
 export function nodeKey({ member }: Box, port: number): string {
   return `${member.id} ${port}`;
@@ -147,6 +148,11 @@ export class Survey {
   /** Returns true if the keeper has waited too long for this node to start, to load, or to become a current copy. */
   isOverdue(box: Box, port: number): boolean {
     return this.overdue.has(nodeKey(box, port));
+  }
+
+  /** A box that has just died seems to be cut off from those that notice it first. */
+  get isCutCertain(): boolean {
+    return this.silent.length === 0 || this.overdue.has(CUT);
   }
 
   get isElectionOverdue(): boolean {

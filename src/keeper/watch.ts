@@ -7,7 +7,7 @@ import {
   takeoverTimeouts,
   transferTimeouts,
 } from "./limits.ts";
-import { ELECTION, nodeKey, type Survey } from "./survey.ts";
+import { CUT, ELECTION, nodeKey, type Survey } from "./survey.ts";
 
 interface Wait {
   readonly sinceMs: number;
@@ -25,7 +25,7 @@ interface Career {
 }
 
 export class Watch {
-  /** The nodes, by `nodeKey`, for which the keeper waits no longer, and perhaps `ELECTION`. */
+  /** The nodes, by `nodeKey`, for which the keeper waits no longer, and perhaps `ELECTION` and `CUT`. */
   overdue: ReadonlySet<string> = new Set();
   /** The boxes that get no primary back yet. */
   doubtedIds: readonly string[] = [];
@@ -66,6 +66,7 @@ export class Watch {
     }
     const isVacant = survey.lostOwnerIds.length > survey.unattendedIds.length;
     if (isVacant && survey.isMajority()) note(ELECTION, false, takeoverTimeouts);
+    if (survey.cuts.length > 0) note(CUT, false, 1);
     this.overdue = overdue;
   }
 

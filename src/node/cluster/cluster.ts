@@ -92,7 +92,11 @@ export class ClusterRuntime implements BusEvents {
     );
     const dispatch = (event: ClusterEvent): void => this.dispatch(event);
     this.bus = modules.bus;
-    this.site = new SiteMember(node, this.core, dispatch, modules.isStartedByBox === true);
+    this.site = new SiteMember(node, this.core, {
+      dispatch,
+      isStartedByBox: modules.isStartedByBox === true,
+      stepDown: (occasion, done) => stepDown(this, modules.connect, occasion, done),
+    });
     this.router = new ClusterRouter(node, this.core, dispatch, modules.bus);
     this.report = new ReplicationReport(node, this.core, dispatch, modules.connect);
     this.saved = new SavedConfig(
@@ -367,7 +371,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   stepDown(done: () => void): boolean {
-    return stepDown(this, this.modules.connect, done);
+    return stepDown(this, this.modules.connect, "before this master stops", done);
   }
 
   /** True if this node is a primary with slots. */

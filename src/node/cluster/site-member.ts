@@ -1,6 +1,11 @@
 /** A node of a site: it follows the terms that its box tells it, and keeps the last ones while the box is silent. */
 import { Gate, Setting } from "../../../assembly/settings.ts";
-import { keeperTextBytesMax, siteHealthMsMax, siteTimeWaitMsMax } from "../../base/limits.ts";
+import {
+  keeperTextBytesMax,
+  siteHandOverTimeouts,
+  siteHealthMsMax,
+  siteTimeWaitMsMax,
+} from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
@@ -8,6 +13,13 @@ import type { Health } from "../../resp/keeper-info.ts";
 import type { Refusal, SiteFacts, SiteTerms } from "../../resp/site-terms.ts";
 import type { DataNode } from "../data-node.ts";
 import { clusterOptions } from "./options.ts";
+
+interface SiteModules {
+  readonly dispatch: (event: ClusterEvent) => void;
+  readonly isStartedByBox: boolean;
+  /** Returns false if no replica can take over. */
+  readonly stepDown: (occasion: string, done: () => void) => boolean;
+}
 
 export class SiteMember {
   private terms: SiteTerms | undefined;
@@ -17,17 +29,18 @@ export class SiteMember {
   private awaitsTime = false;
   /** Since when the cluster is ok, while the time is awaited. */
   private okSinceMs: number | undefined;
+  /** When to give the slots away for a failing disk. Undefined while that works. */
+  private handOverMs: number | undefined;
 
   constructor(
     private readonly node: DataNode,
     private readonly core: ClusterCore,
-    private readonly dispatch: (event: ClusterEvent) => void,
-    private readonly isStartedByBox: boolean,
+    private readonly modules: SiteModules,
   ) {}
 
   /** Called before the data is loaded. */
   start(): void {
-    if (this.isStartedByBox) this.setAwaitsTime(true);
+    if (this.modules.isStartedByBox) this.setAwaitsTime(true);
   }
 
   tell(terms: SiteTerms): void {
@@ -36,7 +49,7 @@ export class SiteMember {
     this.terms = terms;
     this.toldMs = node.clock.steadyMs();
     if (before?.isUnfit !== isUnfit || String(before.voterIds) !== String(voterIds)) {
-      this.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
+      this.modules.dispatch({ kind: "site", voterIds: voterIds ?? null, isUnfit });
     }
     if (before?.ip !== terms.ip) this.configure();
     if (!node.gates.has(Gate.Loading)) {
@@ -53,7 +66,7 @@ export class SiteMember {
     const options = clusterOptions(this.node.configuration);
     const { busPort } = this.core.queries;
     const announceIp = options.announceIp || (this.terms?.ip ?? "");
-    this.dispatch({ kind: "configured", options: { ...options, busPort, announceIp } });
+    this.modules.dispatch({ kind: "configured", options: { ...options, busPort, announceIp } });
   }
 
   onStateChanged(state: "ok" | "fail"): void {
@@ -61,9 +74,32 @@ export class SiteMember {
     this.node.gates.set(Gate.ClusterDown, state === "fail" || this.awaitsTime);
   }
 
-  /** The nodes may have a majority although the boxes have none. The site must then serve with the clock that it has. */
   cron(nowMs: number): void {
-    if (!this.awaitsTime) return;
+    if (this.awaitsTime) this.limitWaitForTime(nowMs);
+    if (this.terms !== undefined) this.leaveBadDisk(nowMs);
+  }
+
+  /**
+   * The keeper moves a primary that cannot write its files. But the same disk may have stopped this box's process, so the
+   * node also does that by itself. It succeeds once for each failure, or two full disks would pass the slots to and fro.
+   */
+  private leaveBadDisk(nowMs: number): void {
+    const { gates, configuration, clock } = this.node;
+    const { queries } = this.core;
+    const waitMs = siteHandOverTimeouts * configuration.get("cluster-node-timeout");
+    const isFailing = gates.has(Gate.DiskError | Gate.AofError);
+    this.handOverMs = isFailing ? (this.handOverMs ?? nowMs + waitMs) : undefined;
+    if (this.handOverMs === undefined || nowMs < this.handOverMs || !queries.isPrimary) return;
+    if (queries.siteFacts.currentIds.length === 0) return;
+    const done = (): void => {
+      if (queries.isPrimary) this.handOverMs = clock.steadyMs() + waitMs;
+    };
+    this.handOverMs = Number.POSITIVE_INFINITY;
+    if (!this.modules.stepDown("while this master cannot write its files", done)) done();
+  }
+
+  /** The nodes may have a majority although the boxes have none. The site must then serve with the clock that it has. */
+  private limitWaitForTime(nowMs: number): void {
     this.okSinceMs = this.state === "ok" ? (this.okSinceMs ?? nowMs) : undefined;
     if (nowMs - (this.okSinceMs ?? nowMs) < siteTimeWaitMsMax) return;
     this.node.log.warning(
@@ -83,7 +119,7 @@ export class SiteMember {
 
   /** Returns undefined for a node that belongs to no box. */
   describe(): (SiteFacts & { readonly health: Health; readonly doBoxesVote: boolean }) | undefined {
-    if (this.terms === undefined && !this.isStartedByBox) return undefined;
+    if (this.terms === undefined && !this.modules.isStartedByBox) return undefined;
     const doBoxesVote = this.terms?.voterIds !== undefined;
     return {
       ...this.core.queries.siteFacts,

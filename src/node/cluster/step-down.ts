@@ -5,12 +5,17 @@ import { callPeer } from "../migration/peer.ts";
 import type { SlotOwner } from "../migration/slot-owner.ts";
 
 /**
- * Lets a replica take over before this primary stops. The primary sends CLUSTER FAILOVER to the replica with the most
+ * Lets a replica take over from this primary; `occasion` ends the sentences of the log. The primary sends CLUSTER FAILOVER to the replica with the most
  * data, as an operator would, so this also works with replicas of Redis. No write is lost: the replica takes over when
  * it has everything. Returns false if no replica can; otherwise calls `done` when this node is a replica, or when it has
  * not become one in time.
  */
-export function stepDown(cluster: SlotOwner, connect: Connect, done: () => void): boolean {
+export function stepDown(
+  cluster: SlotOwner,
+  connect: Connect,
+  occasion: string,
+  done: () => void,
+): boolean {
   const { node } = cluster;
   const { queries } = cluster.core;
   const { clock, system } = node;
@@ -21,12 +26,12 @@ export function stepDown(cluster: SlotOwner, connect: Connect, done: () => void)
   const askNext = (): void => {
     const next = successors.shift();
     if (next === undefined) {
-      node.log.warning("No replica takes over before this master stops.");
+      node.log.warning(`No replica takes over ${occasion}.`);
       done();
       return;
     }
     const address = `${next.host}:${next.port}`;
-    node.log.notice(`Asking replica ${address} to take over before this master stops.`);
+    node.log.notice(`Asking replica ${address} to take over ${occasion}.`);
     callPeer(node, connect, next, ["CLUSTER", "FAILOVER"], (reply) => {
       if (isStatus(reply, "OK")) awaitRole();
       else {

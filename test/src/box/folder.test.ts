@@ -50,6 +50,7 @@ test("on a bad disk, news of other boxes is written later, but a box's own chang
   mkdirSync(obstacle);
   expect(() => store.save(without(0))).toThrow();
   expect(() => store.save({ ...record, nodeCount: 3 })).toThrow();
+  store.save({ ...record, nodeCount: 1 });
   store.save(without(1));
   store.retry();
   rmdirSync(obstacle);

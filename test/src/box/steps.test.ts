@@ -87,3 +87,13 @@ test("a move ends with its own job, also if the node is slow to reply", async ()
   expect(failed.problem).toBe("full");
   expect((await move([])).problem).toBe("the node has restarted");
 });
+
+test("a move is cancelled when the link to its target breaks", async () => {
+  const view = empty.view.map((line) => (line.id === "b" ? { ...line, flags: ["fail?"] } : line));
+  const jobs = Array.from({ length: 20 }, () => [job("new", "streaming")]);
+  const step = { kind: "move", slots, targetId: "b" };
+  expect(await run(step, [empty, { ...empty, view }], [[], ...jobs])).toEqual({
+    problem: "the node does not reach the target",
+    done: ["MIGRATESLOTS SLOTSRANGE 1 5 NODE b", "CANCELSLOTMIGRATIONS"],
+  });
+});

@@ -100,3 +100,11 @@ test("many reasons are counted", () => {
   const ill = { diskTrouble: "has a full disk", clockTrouble: "has a clock that is not set" };
   expect(verdict(usual, { boxes: { a: ill, b: ill, c: ill } })).toMatch(/; and \d+ more$/);
 });
+
+test("a link is not blamed at once for a box that another has only not missed yet", () => {
+  const [boxes, details] = [{ ...usual, c: "silent Z y" }, { boxes: { b: { silentIds: [] } } }];
+  expect(verdict(boxes, details)).not.toContain("link");
+  expect(verdict(boxes, { ...details, overdue: ["cut"] })).toContain(
+    "the link between a and c is broken",
+  );
+});

@@ -27,6 +27,7 @@ test.each([
   ["a replica that does not catch up", "b 7001", behind, {}, 12],
   ["a transfer", "b 7001", behind, { nodes: { all: { isTransferring: true } } }, 120],
   ["a node that loads", "b 7001", { ...usual, b: "Y loading" }, {}, 120],
+  ["a broken link", "cut", usual, { boxes: { b: { silentIds: ["c"] } } }, 1],
   ["an election", "election", away, {}, 3],
 ])("the wait for %s ends", (_, key, boxes, details, seconds) => {
   const time = watcher();
