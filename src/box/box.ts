@@ -201,7 +201,9 @@ export class Box {
     const { keeper } = this;
     const nowMs = performance.now();
     const { offsetMs } = keeper.clock;
-    const bootMs = offsetMs === undefined ? undefined : Math.round(nowMs + offsetMs - uptimeMs());
+    const upMs = uptimeMs();
+    const isKnown = offsetMs !== undefined && upMs !== undefined;
+    const bootMs = isKnown ? Math.round(performance.now() + offsetMs - upMs) : undefined;
     const { nodes, freeBytes } = keeper.report();
     const { ip, ...terms } = keeper.terms(nowMs);
     // The address at which the others have just called may be gone, as after a new lease from DHCP.

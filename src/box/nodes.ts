@@ -207,9 +207,9 @@ export class BoxNodes {
 
   /** A new box gets its nodes one by one, and the first must leave memory for the others. */
   private get usualCount(): number {
-    const { shape, members, seats } = this.site;
+    const { shape, members, seats, wasWhole } = this.site;
     const boxes = members.filter(({ state }) => state !== "gone");
-    const { nodesPerHost } = sizeOf(shape, boxes.length > seats.length ? boxes : seats);
+    const { nodesPerHost } = sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats);
     return this.options.isWitness ? 1 : nodesPerHost;
   }
 

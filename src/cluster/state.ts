@@ -93,7 +93,7 @@ export class ClusterNode {
   orphanedMs = 0;
   replicationOffset = 0;
   /** The last offsets of a primary in a site, the oldest first (`lag.ts`). */
-  readonly offsetSamples: { readonly atMs: number; readonly offset: number }[] = [];
+  readonly offsetSamples: { readonly atMs: number; offset: number }[] = [];
   /** The `gossipCount` of the last message that picked this node. */
   gossipMark = 0;
   /** The slots in the last message of this node. A replica shows those of its primary. */

@@ -36,7 +36,7 @@ import type { ClusterNode } from "./state.ts";
 export function onTick(context: ClusterContext): void {
   const { state, myself } = context;
   noteOverload(context);
-  noteOffset(context, myself, context.facts.offset);
+  noteOffset(context, myself, context.facts.offset, state.state === "ok");
   connectNodes(context);
   if (context.nowMs >= context.nextRandomPingMs) {
     // The next time is counted from when this ping was due, so that late ticks do not make pings rarer.

@@ -12,7 +12,7 @@ const siteToleranceMs = 500;
  */
 export class SystemClock implements Clock {
   private offsetMs: number = offsetAtTick(this);
-  /** How far the system's clock is ahead of the site's time; undefined outside of a site. The second is the last logged. */
+  /** How far the system's clock is ahead of the site's time; undefined outside of a site. The second is that of the last `follow`. */
   private errorMs: number | undefined;
   private toldErrorMs = 0;
 
@@ -41,14 +41,16 @@ export class SystemClock implements Clock {
   }
 
   follow(bootMs: number): number | undefined {
-    const systemMs = Date.now();
-    const errorMs = Math.round(systemMs - bootMs - uptimeMs());
+    const [startedMs, upMs, systemMs] = [this.monotonicMs(), uptimeMs(), Date.now()];
+    // The process may have stood still between the two readings.
+    if (upMs === undefined || this.monotonicMs() - startedMs >= siteToleranceMs) return undefined;
+    const errorMs = Math.round(systemMs - bootMs - upMs);
     const before = this.toldErrorMs;
     if (Math.abs(errorMs) < siteToleranceMs) this.toldErrorMs = 0;
     else if (Math.abs(errorMs - before) >= siteToleranceMs) this.toldErrorMs = errorMs;
     this.errorMs = this.toldErrorMs;
     this.adjust(systemMs);
-    return this.toldErrorMs === before ? undefined : this.toldErrorMs;
+    return this.errorMs;
   }
 
   resync(): void {

@@ -42,8 +42,10 @@ export class SiteClock {
     const isAnySet = [...walls, ...kept].some(isSet);
     const usable = (offsets: number[]): number[] => (isAnySet ? offsets.filter(isSet) : offsets);
     // Boxes of release 0.1.0 show no clock, and have no say.
-    const voters = walls.length + survey.awaited.length;
-    this.offsetMs = choose(usable(walls), usable(kept), voters, survey.isMajority());
+    const unread = others.filter(({ report }) => report.release && !report.clock).length;
+    const voters = walls.length + unread + survey.awaited.length;
+    const isMajority = survey.isMajority(survey.boxes.length - unread);
+    this.offsetMs = choose(usable(walls), usable(kept), voters, isMajority);
   }
 
   /** Returns a clause that follows the name of the box. */
@@ -68,7 +70,7 @@ function choose(
     offsets.filter((each) => Math.abs(each - other) <= clockToleranceMs);
   const agreed = walls.find((wall) => near(walls, wall).length * 2 > voters);
   if (agreed !== undefined) return agreed;
-  // Without agreement, a time in use continues. Otherwise the earliest clock is the one that deletes no key early.
+  // Without agreement, a time in use continues. Otherwise the earliest clock is the one that deletes no stored key early.
   if (kept.length === 0) return isMajority ? Math.min(...walls) : undefined;
   const [going = 0] = near(kept, Math.min(...kept));
   return near(walls, going)[0] ?? going;

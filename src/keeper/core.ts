@@ -233,6 +233,11 @@ export class Keeper {
     } else if (wish.kind === "leave") {
       const refusal = removalProblem(survey, id);
       if (refusal !== undefined) return { refusal };
+      if (this.seen.diskTrouble !== undefined) {
+        const remedy =
+          "stop it when its primaries have moved, and run atoll leave --box on another box";
+        return { refusal: `this box ${this.seen.diskTrouble}; ${remedy}` };
+      }
       stage.setState(id, "leaving");
     } else {
       this.wantsRestart = wish.kind === "restart";
@@ -286,7 +291,9 @@ export class Keeper {
     const survey = this.takeSurvey(membership, answers, nowMs);
     const { level: before } = this.health;
     this.health = healthOf(survey);
-    membership.setVoter(ownVoterId(survey, this.seen.nodes));
+    // A change of its own entry that the box cannot save would silence it.
+    if (this.seen.diskTrouble === undefined)
+      membership.setVoter(ownVoterId(survey, this.seen.nodes));
     if (!site.wasWhole && isWhole(survey)) membership.merge({ ...site, wasWhole: true });
     const { outlook, due } = this.judge.judge(survey, this.health, nowMs);
     this.outlook = outlook;

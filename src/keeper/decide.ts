@@ -66,23 +66,20 @@ const repairRules: readonly Rule<Plan>[] = [
   { name: "await a loading node", apply: (plan) => idleWhile(plan, "loading") },
   // A synchronization costs memory and bandwidth, so only one runs at a time.
   { name: "await a synchronization", apply: ({ arrangement }) => arrangement.synchronization() },
-  // One more copy is always safe. It is wasted if the box only restarts, so the judge waits longer.
+  // One more copy is always safe. It is wasted if the box only restarts, or its card is only busy, so the judge waits
+  // longer then. Beyond a broken link, a copy falls behind with each write.
   {
     name: "replace a missing replica",
     apply: (plan) => {
       const verdict = addReplica(plan);
-      const isForAbsence = !plan.survey.isComplete;
+      const { isComplete, cuts, nodes } = plan.survey;
+      const isStuck = nodes.some(({ box, port }) => plan.survey.isOverdue(box, port));
+      const isForAbsence = !isComplete || (cuts.length === 0 && !isStuck);
       return verdict?.kind === "task" ? { ...verdict, isForAbsence } : verdict;
     },
   },
   // A restart may be the cure. But while one box ails, the site cannot do without another one.
-  {
-    name: "restart the ailing box",
-    apply: ({ survey }) => {
-      const areOthersWell = ailingBoxes(survey).every(({ report }) => report.wantsRestart);
-      return survey.isComplete && areOthersWell ? restart(survey) : undefined;
-    },
-  },
+  { name: "restart the ailing box", apply: restartAiling },
 ];
 
 /** All nodes answer. When none of these rules applies, they agree, and each wanted replica that exists has the data. */
@@ -197,6 +194,19 @@ export function restart(survey: Survey): Task | Wait | undefined {
   const isReady = isWhole(survey) && survey.nodes.every(({ isOk, isMoving }) => isOk && !isMoving);
   if (!isReady) return wait(`${box.shown} restarts when each shard has its replicas`);
   return task(box, { kind: "restart" }, `restart ${box.shown}`);
+}
+
+/** There may be no place for another copy, so it is enough that each shard has a current one without this box. */
+function restartAiling({ survey }: Plan): Task | undefined {
+  const [box, ...others] = ailingBoxes(survey);
+  if (!box?.report.wantsRestart || others.length > 0) return undefined;
+  const isSettled = survey.isComplete && disagreement(survey) === undefined;
+  const isSpare = survey.owners.every((owner) =>
+    [...shardOf(survey, owner).copies.values()].some(
+      (node) => node.box !== box && (node === owner || node.isSynchronized),
+    ),
+  );
+  return isSettled && isSpare ? task(box, { kind: "restart" }, `restart ${box.shown}`) : undefined;
 }
 
 function awaitMove({ nodes }: Survey): Wait | undefined {

@@ -16,7 +16,8 @@ import type { BoxNode, Survey } from "./survey.ts";
 const reasonsShownMax = 4;
 
 export function healthOf(survey: Survey): Health {
-  const troubles = [...survey.absences(false), ...unfitness(survey)];
+  const absences = survey.absences(false);
+  const troubles = [...absences, ...unfitness(survey)];
   const outage = outageOf(survey);
   // The outage comes last, because it ends with the command.
   const reason = [summary(troubles), outage].filter(Boolean).join("; ");
@@ -24,7 +25,7 @@ export function healthOf(survey: Survey): Health {
   // A missing box explains the missing copies and votes.
   const risks = [
     ...troubles,
-    ...(survey.isComplete ? weaknesses(survey) : []),
+    ...(absences.length === 0 ? weaknesses(survey) : []),
     ...oddSettings(survey),
   ];
   return { level: risks.length === 0 ? "healthy" : "at-risk", reason: summary(risks) };

@@ -128,7 +128,7 @@ export function place(shards: readonly Shard[], terms: Terms): Placed[] {
   );
 }
 
-/** Fitness changes only which copy is the primary. So no data moves for a trouble that may be over in a minute. */
+/** Fitness changes only which copy is the primary. So no data moves for a wrong clock. */
 function withFitHome(shard: Placed, { survey, leaving }: Terms): Placed {
   const { primary, wanted, home: planned } = shard;
   if (primary === undefined || primary.slots.length === 0) return shard;

@@ -38,7 +38,7 @@ export function planOf(survey: Survey): Plan {
     leaving: survey.boxes.filter(({ member }) => !members.includes(member)),
   };
   const shards = survey.owners.map((owner) => shardOf(survey, owner));
-  // A box that ails may leave, which is the remedy for a dying disk.
+  // A box that begins to ail must still be able to finish leaving.
   const isAiling = ailingBoxes(survey).some((box) => !outset.leaving.includes(box));
   if (!survey.isComplete || isAiling) return placed("repair", outset, shards);
   if (shards.length <= outset.size.shards) return grown(outset, shards);

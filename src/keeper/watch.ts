@@ -56,7 +56,7 @@ export class Watch {
       const isEndless = nowMs - wait.sinceMs >= transferTimeouts * timeoutMs;
       if (isStill || isEndless || wereOverdue.has(key)) overdue.add(key);
     };
-    for (const node of survey.owners.flatMap(({ id }) => survey.followersOf(id))) {
+    for (const node of survey.nodes.flatMap(({ id }) => survey.followersOf(id))) {
       if (!node.isSynchronized) note(nodeKey(node.box, node.port), node.isTransferring === true);
     }
     for (const box of survey.boxes) {

@@ -16,7 +16,7 @@ export interface Clock {
   resync(): void;
   /**
    * From now on, the wall clock is that of a site, by which the machine has started at `bootMs`. It ignores jumps of the
-   * system's. Returns how far the system's clock is ahead, if that has changed.
+   * system's. Returns how far the system's clock is ahead, or undefined if that cannot be found now.
    */
   follow(bootMs: number): number | undefined;
 }

@@ -48,7 +48,10 @@ export class Contact {
     if (typeof report === "string") return { contact, silence: report };
     // Not at the proof already: a box whose answers are useless would be dialled without a pause.
     this.pauseMs = redialMs;
-    return { contact, report, ip: link.ip, ownIp: link.ownIp, receivedMs: performance.now() };
+    const receivedMs = performance.now();
+    // If this process has stood still, the answer has waited in its socket, and its clock seems to be behind.
+    const timely = receivedMs > deadlineMs ? { ...report, clock: undefined } : report;
+    return { contact, report: timely, ip: link.ip, ownIp: link.ownIp, receivedMs };
   }
 
   /** Dials now, unless the link is open. A running dial may be waiting for a packet that was lost. */

@@ -85,6 +85,8 @@ export function onFail(
   if (node === context.myself) onOwnFailure(context, senderId);
   // Our primary has lost writes (`hand-over.ts`). If we have restarted too, the age of our data is unknown, but no obstacle.
   if (node === sender && node === context.myself.primary) context.dataCurrentMs = context.nowMs;
+  // Nor does it have newer data to wait for (`lag.ts`).
+  if (node === sender) sender.offsetSamples.length = 0;
   if (node === null || node.is(NodeFlag.fail | NodeFlag.myself)) return;
   context.log("notice", `FAIL message received from ${senderId} about ${failedId}`);
   setFailed(context, node);

@@ -9,15 +9,24 @@ import type { ClusterContext } from "../context.ts";
 import { lagMsMax, offsetSamplePeriodMs } from "../limits.ts";
 import type { ClusterNode } from "../state.ts";
 
-/** Notes the offset that a node shows now. It may be our own. */
-export function noteOffset(context: ClusterContext, node: ClusterNode, offset: number): void {
+/**
+ * Notes the offset that a node shows now. It may be our own. `isOk` is its state: a primary that has restarted shows 0
+ * while it loads its files, and these may still have the newest data.
+ */
+export function noteOffset(
+  context: ClusterContext,
+  node: ClusterNode,
+  offset: number,
+  isOk: boolean,
+): void {
   if (context.site === null) return;
   const { nowMs } = context;
   const samples = node.offsetSamples;
   const last = samples.at(-1);
-  // A primary that has restarted may be further back than it was.
-  if (!node.isPrimary || offset < (last?.offset ?? 0)) samples.length = 0;
-  if (!node.isPrimary) return;
+  if (!node.isPrimary) samples.length = 0;
+  if (!node.isPrimary || !isOk) return;
+  // A primary that has restarted may continue from further back.
+  for (const sample of samples) sample.offset = Math.min(sample.offset, offset);
   if (samples.length === 0 || nowMs - (last?.atMs ?? 0) >= offsetSamplePeriodMs) {
     samples.push({ atMs: nowMs, offset });
   }

@@ -24,6 +24,7 @@ interface SiteModules {
 export class SiteMember {
   private terms: SiteTerms | undefined;
   private toldMs = 0;
+  private loggedErrorMs = 0;
   private state: "ok" | "fail" = "fail";
   /** The machine's clock may be wrong. Until the box has compared it, no key expires, and none is served. */
   private awaitsTime = false;
@@ -57,7 +58,9 @@ export class SiteMember {
     }
     if (bootMs === undefined) return;
     const errorMs = node.clock.follow(bootMs);
-    if (errorMs !== undefined) node.log.warning(clockText(errorMs));
+    if (errorMs === undefined) return;
+    if (errorMs !== this.loggedErrorMs) node.log.warning(clockText(errorMs));
+    this.loggedErrorMs = errorMs;
     if (this.awaitsTime) this.setAwaitsTime(false);
   }
 

@@ -77,7 +77,12 @@ export class MemoryWatch {
     } = terms;
     const { usedMemory } = this.node.engine;
     const isAllowed = this.range === undefined || isReplica;
-    const leastBytes = isAllowed ? usedMemory : Math.min(usedMemory, this.machineCeiling.bytes);
+    const fitted = isAllowed ? usedMemory : Math.min(usedMemory, this.machineCeiling.bytes);
+    // While room is short, what deleted keys have freed must stay usable.
+    const leastBytes = Math.max(
+      fitted,
+      roomBytes === undefined ? 0 : (this.range?.leastBytes ?? 0),
+    );
     // Without room, a write that has passed the ceiling must not raise it.
     const mostBytes = roomBytes === 0 ? 0 : usedMemory + (roomBytes ?? Number.POSITIVE_INFINITY);
     const { bytes: before } = this.ceiling;
@@ -91,7 +96,11 @@ export class MemoryWatch {
     const { engine, configuration } = this.node;
     const usedBytes = engine.usedMemory + (this.configured === 0 ? 0 : clientBytes);
     const isOver = usedBytes > this.limitBytes * (isReplica ? nearlyFullShare : 1);
-    return isOver && configuration.get("maxmemory-policy") === "noeviction";
+    if (!isOver) return false;
+    const policy = configuration.get("maxmemory-policy");
+    if (!policy.startsWith("volatile-")) return policy === "noeviction";
+    const counts = Array.from({ length: engine.databaseCount }, (_, at) => engine.expiresCount(at));
+    return counts.every((count) => count === 0);
   }
 
   /** The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling. */

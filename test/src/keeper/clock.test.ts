@@ -6,7 +6,7 @@ const right = Date.UTC(2027, 5, 1);
 const [hour, year] = [3_600_000, 365 * 86_400_000];
 const [ahead, behind, unset] = [right + year, right - hour, 9000];
 
-/** Each other box is its clock, or its clock and the time that it keeps; "off"; or "old" for release 0.1.0. */
+/** Each other box is its clock, or its clock and the time that it keeps; "off"; "late" without a clock; or "old" for release 0.1.0. */
 function compare(clock, own, ...others) {
   const boxes = { ...usual };
   const details = {};
@@ -14,6 +14,7 @@ function compare(clock, own, ...others) {
     const id = "bc"[i];
     const [wallMs, siteMs] = [other].flat();
     if (other === "off") boxes[id] = `silent ${boxes[id]}`;
+    else if (other === "late") details[id] = { release: "0.2.0" };
     else if (other !== "old") details[id] = { clock: { wallMs, siteMs } };
   }
   clock.setWall(own);
@@ -36,6 +37,7 @@ test.each([
     right,
     "has a clock that is minutes behind",
   ],
+  ["the others' clocks are not read yet", [ahead, "late", "late"], undefined, undefined],
   ["two are in 1970", [unset, unset, right], right, notSet],
   ["all are in 1970", [unset, unset + 500, unset + 20_000], unset, notSet],
   ["the others show no clock", [right, "old", "old"], right, undefined],

@@ -19,9 +19,9 @@ describe("a box with a bad disk", () => {
     expect(decide(surveyOf(usual, { boxes, nodes })).isUrgent).toBe(true);
   });
 
-  test("has its copies made again elsewhere, without the wait for a missing box", () => {
+  test("has its copies made again elsewhere, after the wait for a missing box", () => {
     const verdict = decide(surveyOf(returned, { boxes }));
-    expect(verdict).toMatchObject({ action: { kind: "addNode" }, isForAbsence: false });
+    expect(verdict).toMatchObject({ action: { kind: "addNode" }, isForAbsence: true });
     const done = { a: "x z", b: "Y X z", c: "Z y x" };
     expect(next(done, { boxes })).toBeUndefined();
     expect(next(done)).toBe("let a:7000 take over from b:7001");
@@ -30,6 +30,9 @@ describe("a box with a bad disk", () => {
   test("may restart and leave, but no other box may restart", () => {
     const done = { a: "x z", b: "Y X z", c: "Z y x" };
     expect(next({ ...done, a: "restart x z" }, { boxes })).toBe("restart a");
+    const lagging = { boxes, nodes: { "b:7000": { layout: 2 } } };
+    expect(next({ ...done, a: "restart x z" }, lagging)).toBeUndefined();
+    expect(next({ a: "restart x", b: "X", c: "x" }, { ...oneShard, boxes })).toBe("restart a");
     expect(next({ ...done, c: "restart Z y x" }, { boxes })).toBeUndefined();
     const four = { a: "leaving x", b: "X", c: "x", d: "x" };
     expect(next(four, { ...oneShard, boxes })).toBe("empty the spare replica a:7000");
@@ -71,6 +74,11 @@ describe("with a broken link between b and c", () => {
     expect(next({ a: "X Z -", b: "Y x", c: "z y" }, { boxes })).toBe(
       "make a:7002 a replica of b:7000",
     );
+  });
+
+  test("the new copy does not wait as for a missing box", () => {
+    const survey = surveyOf({ a: "X Z -", b: "Y x", c: "z y" }, { boxes });
+    expect(decide(survey).isForAbsence).toBe(false);
   });
 
   test("an end of the link does not take a primary back", () => {

@@ -45,6 +45,7 @@ test.each([
   ["the nodes of b do not reach c:7000", usual, { boxes: { b: { suspectedIds: ["Z"] } } }],
   ["the cluster is not ok for b:7001", usual, { nodes: { "b:7001": { isOk: false } } }],
   ["a:7000 lacks a replica", { ...usual, b: "Y -" }, {}],
+  ["a:7000 lacks a replica", { a: "X z", b: "silent y x", b2: "- -", c: "Z Y" }, {}],
   ["a:7000 lacks a replica", { a: "X z x", b: "Y", c: "Z y" }, {}],
   [
     "b:7001 is no current copy of a:7000",

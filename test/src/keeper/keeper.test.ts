@@ -49,9 +49,9 @@ class Bench {
     const { keeper, boxes } = this;
     const details = { ...this.details, boxes: { b: backing, c: backing, ...this.details.boxes } };
     const reports = reportsOf(boxes, details);
-    const { nodes, absent, freeBytes } = reports[0]!;
+    const { nodes, absent, freeBytes, diskTrouble } = reports[0]!;
     const own = nodes.map((node) => ({ ...node, view: viewOf(reports, node.id) }));
-    keeper.look({ nodes: own, absent, freeBytes, ended });
+    keeper.look({ nodes: own, absent, freeBytes, diskTrouble, ended });
     // The layout of the other nodes is that of ours.
     const all = { layout: keeper.report().nodes[0]!.layout };
     const others = answersOf(boxes, { ...details, nodes: { ...details.nodes, all } }).slice(1);
@@ -376,4 +376,16 @@ test("the nodes announce the address that the other boxes call, if calls leave f
   };
   expect([announced("10.0.0.1", 0), announced("10.0.0.77", 0)]).toEqual([undefined, "10.0.0.77"]);
   expect(announced("10.0.0.1", 11_000)).toBeUndefined();
+});
+
+test("a box with a bad disk changes nothing that it would have to save", () => {
+  const nodes = { "a:7000": { site: { hasVote: true, voterCount: 4, currentIds: ["b1"] } } };
+  const details = { nodes, boxes: { a: { diskTrouble: "has a full disk" } } };
+  const bench = new Bench({ ...usual, d: "- -" }, details);
+  expect(bench.keeper.wish({ kind: "leave" }).refusal).toStartWith(
+    "this box has a full disk; stop it",
+  );
+  expect(bench.keeper.record.site.members[0].voterId).toBeUndefined();
+  bench.details = { nodes };
+  expect(bench.round()[0].record.site.members[0].voterId).toBe("X");
 });

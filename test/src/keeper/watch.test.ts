@@ -25,6 +25,7 @@ const away = { ...usual, c: "silent Z y" };
 
 test.each([
   ["a replica that does not catch up", "b 7001", behind, {}, 12],
+  ["the replica of a new shard", "b 7002", { ...usual, a: "X z W=0", b: "Y x w?" }, {}, 12],
   ["a transfer", "b 7001", behind, { nodes: { all: { isTransferring: true } } }, 120],
   ["a node that loads", "b 7001", { ...usual, b: "Y loading" }, {}, 120],
   ["a broken link", "cut", usual, { boxes: { b: { silentIds: ["c"] } } }, 1],

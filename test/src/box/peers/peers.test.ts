@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from "bun:test";
+import { afterEach, describe, expect, spyOn, test } from "bun:test";
 import { connect } from "node:net";
 import { hostname } from "node:os";
 import { addressesFor } from "../../../../src/box/peers/addresses.ts";
@@ -352,4 +352,15 @@ describe("the box port", () => {
     expect(await a.ask(b.name)).toBe("does not answer");
     expect(b.calls).toEqual([]);
   });
+});
+
+test("the clock of an answer that has waited for this process does not count", async () => {
+  const [a, b] = [openBox("a", { times: { answerMs: 5000 } }), openBox("b")];
+  const clock = { wallMs: 5 };
+  b.report = { ...b.report, clock };
+  expect((await a.call(b.name))[0].report.clock).toEqual(clock);
+  const answers = a.call(b.name);
+  const later = spyOn(performance, "now").mockReturnValue(performance.now() + 6000);
+  const [answer] = await answers.finally(() => later.mockRestore());
+  expect([answer.report.id, answer.report.clock]).toEqual(["b", undefined]);
 });

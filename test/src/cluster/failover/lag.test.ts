@@ -34,6 +34,29 @@ scenario("a replica that is behind waits for the newest data", options, (simulat
   expect(simulation.writes.countLost(100, a.data.values.get(100))).toBeLessThanOrEqual(20);
 });
 
+scenario("a primary that only tries to start does not end that wait", options, (simulation) => {
+  const { a, d } = fallBehind(simulation);
+  Object.defineProperty(a.data, "facts", {
+    value: { offset: 0, lastContactMs: 0, linkUp: false, loading: true },
+  });
+  a.start();
+  simulation.run(1000);
+  a.crash();
+  simulation.run(35_000);
+  expect(d.core.queries.isPrimary).toBe(false);
+});
+
+scenario("a primary that returns without its data does", options, (simulation) => {
+  const { a, d } = fallBehind(simulation);
+  const kept = d.data.values.get(100);
+  a.loseData();
+  simulation.repair();
+  simulation.until("the replica takes over", 40_000, () => d.serves(100));
+  expect(simulation.writes.countLost(100, d.data.values.get(100))).toBeLessThanOrEqual(
+    simulation.writes.countLost(100, kept),
+  );
+});
+
 scenario("an operator can end that wait", options, (simulation) => {
   const { d } = fallBehind(simulation);
   d.admin({ kind: "failover", mode: "force" });

@@ -124,7 +124,7 @@ test("a replica accepts data up to the whole machine's memory, or up to a larger
 });
 
 test("in a site the ceiling follows the box, but never falls below data that has fitted", () => {
-  const { engine, node } = fakeNode();
+  const { engine, node, settings } = fakeNode();
   const watch = new MemoryWatch(node);
   watch.setBounds({ source: "machine", bytes: 1000 << 20, shares: 4 }, undefined);
   const quarter = watch.limitBytes;
@@ -140,7 +140,14 @@ test("in a site the ceiling follows the box, but never falls below data that has
   expect(half).toBeGreaterThan(2 * quarter);
   expect(share(quarter, 2, 100)).toBe(quarter + 100);
   expect(share(quarter + 200, 2, 0)).toBe(quarter + 100);
-  expect(watch.isFull(0, false)).toBe(true);
+  const isFull = (policy, expiring) => {
+    settings["maxmemory-policy"] = policy;
+    Object.assign(engine, { databaseCount: 1, expiresCount: () => expiring });
+    return watch.isFull(0, false);
+  };
+  expect([isFull("noeviction", 1), isFull("volatile-lru", 0)]).toEqual([true, true]);
+  expect([isFull("allkeys-lru", 0), isFull("volatile-lru", 1)]).toEqual([false, false]);
+  expect(share(9, 2, 0)).toBe(quarter + 100);
   expect([share(quarter, 2), share(half - 9, 4), share(9, 4)]).toEqual([half, half - 9, quarter]);
   expect(share(9, 4, undefined, 2000 << 20)).toBe(half);
 });
