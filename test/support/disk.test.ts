@@ -8,7 +8,7 @@ import { unless } from "./needs.ts";
 
 unless(missingDisks(), test)(
   "a test's disk loses unsynced bytes, fills and turns read-only",
-  () => {
+  async () => {
     const home = mkdtempSync(join(tmpdir(), "atoll-disk-"));
     const disk = new TestDisk(join(home, "disk"));
     const file = join(home, "disk", "file");
@@ -17,7 +17,7 @@ unless(missingDisks(), test)(
       append();
       Bun.spawnSync(["sync", file]);
       append();
-      disk.losePower();
+      await disk.losePower();
       expect(readFileSync(file)).toHaveLength(2000);
 
       disk.fill();
@@ -27,7 +27,7 @@ unless(missingDisks(), test)(
 
       disk.turnReadOnly();
       expect(append).toThrow("EROFS");
-      disk.losePower("ro");
+      await disk.losePower("ro");
       expect(append).toThrow("EROFS");
       disk.allowWrites();
       append();

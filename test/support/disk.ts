@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { missingNeed, missingRoot } from "./needs.ts";
+import { until } from "./server.ts";
 
 /** In memory, so that the machine's own disk causes no delays. */
 const IMAGES = "/dev/shm";
@@ -51,7 +52,7 @@ export class TestDisk {
   }
 
   /** Drops all that was not synced, and mounts the disk again. No process may use it. */
-  losePower(mode: "rw" | "ro" = "rw"): void {
+  async losePower(mode: "rw" | "ro" = "rw"): Promise<void> {
     const libc = dlopen("libc.so.6", { ioctl: { args: ["int", "u64", "ptr"], returns: "int" } });
     const descriptor = openSync(this.directory, "r");
     const flags = Uint32Array.of(SHUTDOWN.flags);
@@ -60,6 +61,12 @@ export class TestDisk {
     libc.close();
     if (result !== 0) throw new Error(`cannot shut down the disk of ${this.directory}`);
     unmount(this.directory);
+    // The last threads of killed processes still hold the old file system. A mount would get that one.
+    await until(
+      () => deviceOf(this.image) === "",
+      30_000,
+      () => `the end of ${this.image}`,
+    );
     this.mount();
     if (mode === "rw") return;
     must("mount", "-o", "remount,ro", this.directory);

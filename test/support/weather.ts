@@ -58,7 +58,7 @@ export class Machine {
     this.box.setup.plug(false);
     this.disk.resume();
     await this.box.kill();
-    this.disk.losePower(mode);
+    await this.disk.losePower(mode);
   }
 
   /** All that this box sends to the other is lost, until the network heals. */

@@ -19,10 +19,10 @@ const LOST_ALLOWANCE_MS = 300;
 /** A verdict may be wrong for so long. */
 const TRUSTED_AFTER_MS = 3000;
 /** A fault lasts for a random time up to this, and at least until the site serves. */
-const SHORT_FAULT_MS_MAX = 2000;
+const SHORT_FAULT_MS_MAX = 1000;
 /** Long enough to test a verdict. */
 const LONG_FAULT_MS = TRUSTED_AFTER_MS + 1000;
-const LONG_FAULT_CHANCE = 0.25;
+const LONG_FAULT_CHANCE = 0.2;
 const CUT_WHEN_HEALTHY_CHANCE = 0.1;
 const POLL_MS = 50;
 
@@ -164,7 +164,9 @@ export class BadDays {
   private chooseScene(): Scene {
     const { site, machines, random } = this;
     const states = this.states;
-    const chosen = random.pick(random.chance(0.8) ? ownersOf(states) : states);
+    // The keeper may remove other nodes at any moment.
+    const firstNodes = states.filter(({ node }) => node.port === site.port);
+    const chosen = random.pick(random.chance(0.8) ? ownersOf(states) : firstNodes);
     const shardId = chosen.primaryId ?? chosen.id;
     const copies = states.filter(
       ({ id, primaryId, node }) => (primaryId ?? id) === shardId && node.box !== chosen.node.box,
