@@ -130,6 +130,15 @@ testSite("a box with a bad disk loses its primary, and gets it back", async (day
   }
 });
 
+testSite("a primary leaves a full disk although its box's process is dead", async (days) => {
+  const machine = days.machines[0]!;
+  await machine.box.killAlone();
+  machine.disk.fill();
+  await days.untilServed([machine]);
+  machine.disk.makeRoom();
+  await days.recover();
+});
+
 testSite("a box with a damaged file gets its data from the others", async (days) => {
   for (const fault of ["damaged-aof", "damaged-nodes-conf", "empty-box-file"] as const)
     await days.strike(fault);
