@@ -158,6 +158,38 @@ const sabotages: readonly (readonly [string, story: string, breach: RegExp, Sabo
   ],
   ["leaves primaries where they are", "absence", /primaries are not spread/, dropping("failover")],
   ["moves no slots", "memory", /it has \d shards/, dropping("move")],
+  ["believes its own clock", "weather", /tells a time/, hearing(() => ({ clock: undefined }))],
+  [
+    "overlooks a bad disk",
+    "weather",
+    /all slots take writes/,
+    (keeper) => {
+      const look = keeper.look.bind(keeper);
+      keeper.look = (seen) => look({ ...seen, diskTrouble: undefined });
+    },
+  ],
+  [
+    "always says healthy",
+    "weather",
+    /all slots take writes|lost what was written/,
+    (keeper) => {
+      keeper.healthAt = () => ({ level: "healthy", reason: "" });
+    },
+  ],
+  [
+    "lets the primaries vote",
+    "weather",
+    /all slots take writes|all boxes say healthy/,
+    (keeper) => {
+      const terms = keeper.terms.bind(keeper);
+      keeper.terms = (nowMs) => ({ ...terms(nowMs), voterIds: undefined });
+      const healthAt = keeper.healthAt.bind(keeper);
+      keeper.healthAt = (nowMs) =>
+        healthAt(nowMs).reason.includes("votes")
+          ? { level: "healthy", reason: "" }
+          : healthAt(nowMs);
+    },
+  ],
 ];
 
 test.each(sabotages.slice(effort(2, 0), effort(3, sabotages.length)))(
