@@ -49,6 +49,8 @@ export const siteHealthMsMax = 2500;
 export const keeperAbsentMs = 15_000;
 /** A primary of a site that cannot write its files leaves the keeper so many node timeouts to replace it. */
 export const siteHandOverTimeouts = 2;
+/** A replica of a site that misses writes connects again if its link is silent for so long. */
+export const siteLinkSilenceMsMax = 4000;
 /** A node of a cluster that is ok waits at most so long for its box to tell it the site's time. */
 export const siteTimeWaitMsMax = 5000;
 /** Slots that a node gets within this time of the last ones are the same event. */

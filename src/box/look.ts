@@ -21,7 +21,7 @@ export function loginOf(secrets: Secrets, site: Site): Login {
 const TIMEOUT_MS = 2_000;
 /** A node with thousands of users has much to do for ACL LIST. */
 const DIGESTS_EVERY_MS = 2_500;
-const SECTIONS = ["memory", "persistence", "replication", "cluster", "keyspace"];
+const SECTIONS = ["clients", "memory", "persistence", "replication", "cluster", "keyspace"];
 
 export function isRunningJob(job: ReadonlyMap<string, string>): boolean {
   return !["success", "failed", "cancelled"].includes(job.get("state") ?? "");
@@ -32,6 +32,9 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
   const view = parseClusterNodes(nodes);
   const own = view.find(({ flags }) => flags.includes("myself"));
   const primary = view.find(({ id }) => id === own?.primaryId);
+  const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
+    .map((field) => infoNumber(info, field) ?? 0)
+    .reduce((sum, count) => sum + count);
   return {
     port,
     view,
@@ -49,6 +52,7 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
+    isCrowded: clients >= (infoNumber(info, "maxclients") ?? Number.POSITIVE_INFINITY),
     site: readSiteFacts(info),
   };
 }

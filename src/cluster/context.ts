@@ -14,6 +14,7 @@ import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
 import type { ReplicationFacts } from "./events.ts";
 import { reachableVoters } from "./failover/voters.ts";
 import { toConfig } from "./file/saved-state.ts";
+import { handOverRepeatMs } from "./limits.ts";
 import { announcedPorts, stanceOf } from "./membership/identity.ts";
 import type { ClusterOptions } from "./options.ts";
 import type { ClusterNode, ClusterState, Link } from "./state.ts";
@@ -226,7 +227,10 @@ export class ClusterContext {
   /** True if this replica has not synchronized since its start, and may be elected with the data of its file. */
   get standsWithFile(): boolean {
     const { lastContactMs, loadedOffset } = this.facts;
-    return lastContactMs === 0 && loadedOffset !== undefined && this.hasMissedNothing;
+    if (lastContactMs !== 0 || loadedOffset === undefined) return false;
+    // The primary of a site has compared our file with its own before it asks to be replaced (`hand-over.ts`).
+    const isAsked = this.site !== null && this.nowMs - this.dataCurrentMs < 4 * handOverRepeatMs;
+    return isAsked || this.hasMissedNothing;
   }
 
   log(level: LogLevel, text: string): void {

@@ -142,7 +142,9 @@ function replaceSilentLink(context: ClusterContext, node: ClusterNode): void {
   const { link, pingSentMs, dataReceivedMs } = node;
   if (link === null || pingSentMs === 0) return;
   const timeoutMs = options.nodeTimeoutMs * (nowMs < overloadedUntilMs ? overloadPatience : 1);
-  const silentMs = nowMs - Math.max(pingSentMs, dataReceivedMs);
+  // The lease needs pongs, so it does not help that the node's own link still works.
+  const silentMs =
+    nowMs - (needsLease(context) ? pingSentMs : Math.max(pingSentMs, dataReceivedMs));
   if (nowMs - link.createdMs > timeoutMs && silentMs > timeoutMs / 2) closeLink(context, link);
 }
 

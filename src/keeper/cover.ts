@@ -70,7 +70,7 @@ export function lossText(survey: Survey): string {
   // Just after a move, the source's report may be newer than the target's.
   if (lostOwnerIds.length === 0 && survey.isComplete) return `${slots} change their primary`;
   if (lostOwnerIds.length > 0 && survey.unattendedIds.length === lostOwnerIds.length) {
-    return `${slots} are still served, by nodes whose box is silent`;
+    return `${slots} seem to be served still, by nodes whose box is silent`;
   }
   const isMissing = survey.absences().length > 0;
   const best = heir ?? (isMissing ? candidates[0] : undefined);

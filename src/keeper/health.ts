@@ -66,7 +66,7 @@ function outageOf(survey: Survey): string | undefined {
   return refused;
 }
 
-/** Returns what is wrong with the boxes that answer, and with the links between them. */
+/** Returns what is wrong with the boxes and nodes that answer, and with the links between them. */
 function unfitness(survey: Survey): string[] {
   const { boxes, cuts, twins, own } = survey;
   const ofBoxes = boxes.flatMap(({ shown, report }) =>
@@ -79,7 +79,11 @@ function unfitness(survey: Survey): string[] {
     return `the link between ${one} and ${other} is broken`;
   });
   const ofTwins = twins === undefined ? [] : [`${twins} run copies of the same folder`];
-  return [...ofTwins, ...ofBoxes, ...ofLinks];
+  const crowded = survey.nodes.filter(({ isCrowded }) => isCrowded);
+  const ofNodes = crowded.map(
+    ({ shown }) => `${shown} has reached maxclients, and refuses new clients`,
+  );
+  return [...ofTwins, ...ofBoxes, ...ofLinks, ...ofNodes];
 }
 
 /** All nodes answer, and all slots take writes. Returns why they would not after the loss of some box. */
@@ -98,10 +102,17 @@ function shardWeakness(survey: Survey, owner: BoxNode, wanted: number): string |
   const stuck = late.find(({ box, port }) => survey.isOverdue(box, port));
   // A further copy that is on its way takes nothing away.
   const behind = stuck ?? (ready.length < wanted ? late[0] : undefined);
-  if (behind !== undefined) return `${behind.shown} is no current copy of ${owner.shown}`;
+  if (behind !== undefined) {
+    const isShut = stuck !== undefined && !survey.areCut(stuck.box, owner.box);
+    const hint = isShut ? ", so check its log, and that no firewall closes that port" : "";
+    return `${behind.shown} is no current copy of ${owner.shown}${hint}`;
+  }
   if (ready.length < wanted) return `${owner.shown} lacks a replica`;
   if (ready.every(({ isBarred }) => isBarred)) {
     return `cluster-replica-no-failover forbids the replicas of ${owner.shown} to take over`;
+  }
+  if ([owner, ...ready].some(({ site }) => (site?.replicasMin ?? 0) >= ready.length)) {
+    return `after the loss of a box, min-replicas-to-write would stop the shard of ${owner.shown}`;
   }
   const full = ready.find(({ site }) => site?.refusal === "memory");
   return full && `${full.shown} has too little memory to take over from ${owner.shown}`;

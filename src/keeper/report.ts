@@ -54,6 +54,8 @@ export interface NodeFigures {
   readonly offset?: number | undefined;
   /** It receives the whole data of its primary. */
   readonly isTransferring?: boolean | undefined;
+  /** It has `maxclients` clients. */
+  readonly isCrowded?: boolean | undefined;
   /** Undefined for a node of release 0.1.0. */
   readonly site?: SiteFacts | undefined;
   /** Of its users, and of the settings that all nodes need alike, by their names in messages. */

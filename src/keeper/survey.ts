@@ -258,7 +258,8 @@ export class Survey {
   lines(): BoxLine[] {
     const lineOf = ({ id, name, isWitness, state }: Member): BoxLine => {
       const box = this.boxes.find((each) => each.member.id === id);
-      const { absent = [], release, diskTrouble, clockTrouble } = box?.report ?? {};
+      const { absent = [], diskTrouble, clockTrouble } = box?.report ?? {};
+      const release = box && (box.report.release ?? "0.1.0");
       const nodes = box === undefined ? [] : this.nodesOf(box);
       const troubles = [diskTrouble ?? [], clockTrouble ?? []].flat();
       const silence = this.silent.find((box) => box.member.id === id)?.silence;

@@ -128,6 +128,11 @@ export class ReplicationCore {
     }
   }
 
+  /** Call this after `endLoading` on a node of a site: see `ReplicaSide.filePoint`. */
+  vouchForFile(reached: ReplicationHistory | undefined): void {
+    if (this.isReplica && reached?.replid) this.replicaSide.filePoint = reached;
+  }
+
   handle(event: ReplicationEvent, nowMs: number): ReplicationEffect[] {
     this.context.nowMs = nowMs;
     this.dispatch(event);
@@ -378,6 +383,9 @@ export class ReplicationCore {
         return;
       case "primaryClosed":
         replica.onClosed(event.linkId, event.reason);
+        return;
+      case "writesMissed":
+        replica.onWritesMissed(event.silenceMs);
         return;
       case "primaryData":
         replica.onData(event.linkId, event.bytes);

@@ -166,6 +166,8 @@ export type ReplicationEvent =
   | { readonly kind: "primaryConnected"; readonly linkId: number }
   /** The connection failed or was closed. `reason` is a text as from strerror. */
   | { readonly kind: "primaryClosed"; readonly linkId: number; readonly reason: string }
+  /** The cluster bus shows that the primary has writes which have not arrived. */
+  | { readonly kind: "writesMissed"; readonly silenceMs: number }
   /** Bytes from the primary. Once `linkUp` is true, `streamReceived` may be used instead. */
   | { readonly kind: "primaryData"; readonly linkId: number; readonly bytes: Uint8Array }
   /** Sent after `rdbEnd`, when the new data set is loaded and in use, perhaps without some keys. */

@@ -52,6 +52,7 @@ export class Handshake {
   private readonly expected: ExpectedReply[] = [];
 
   private readonly resumable: boolean;
+  private readonly filePoint: ReplicationHistory | undefined;
   private readonly nodeId: string | null;
   private readonly sendsVersion: boolean;
   private handsOver: boolean;
@@ -62,6 +63,8 @@ export class Handshake {
     options: {
       /** True: ask to continue from `context.history`. False: ask for a full synchronization. */
       readonly resumable: boolean;
+      /** See `ReplicaSide`. */
+      readonly filePoint?: ReplicationHistory | undefined;
       /** The cluster node that should respond at this address. Null: any server is accepted. */
       readonly nodeId: string | null;
       /** True: the other server is our replica and should become the primary (FAILOVER). */
@@ -71,6 +74,7 @@ export class Handshake {
     },
   ) {
     this.resumable = options.resumable;
+    this.filePoint = options.filePoint;
     this.nodeId = options.nodeId;
     this.handsOver = options.handsOver;
     this.sendsVersion = options.sendsVersion;
@@ -170,7 +174,8 @@ export class Handshake {
     const { history } = this.context;
     if (!this.resumable) {
       this.context.log("notice", "Partial resynchronization not possible (no cached master)");
-      this.request("psync", ["PSYNC", "?", "-1"]);
+      const { replid = "", offset = -2 } = this.filePoint ?? {};
+      this.request("psync", ["PSYNC", `?${replid}`, String(offset + 1)]);
       return;
     }
     const offset = String(history.offset + 1);

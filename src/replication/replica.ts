@@ -48,6 +48,11 @@ export class ReplicaSide {
   state: ReplicaState = "none";
   /** Our data is a prefix of the history in `context.history`, so PSYNC may ask to continue from it. */
   resumable = false;
+  /**
+   * About how far the append-only file of our start goes, until that data is replaced. It is too inexact to continue from.
+   * But a primary that has lost more must not overwrite it, so PSYNC names it after the "?" that asks for all data.
+   */
+  filePoint: ReplicationHistory | undefined;
   /** When the last byte arrived from the primary, for timeouts and INFO. */
   lastIoMs = 0;
   /** When the link was lost. Null: it is up, or never was. */
@@ -156,6 +161,7 @@ export class ReplicaSide {
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
     this.resumable = false;
+    this.filePoint = undefined;
     this.downSinceMs = null;
     const { history } = this.context;
     history.shift();
@@ -180,6 +186,7 @@ export class ReplicaSide {
     const send = (parts: readonly string[]): void => this.sendCommand(parts);
     this.handshake = new Handshake(this.context, send, {
       resumable: this.resumable,
+      filePoint: this.filePoint,
       nodeId: this.primary?.nodeId ?? null,
       handsOver: this.onTakeover !== null,
       sendsVersion: this.wasTransferCut,
@@ -256,6 +263,7 @@ export class ReplicaSide {
     else history.adopt(this.context.random.hex(REPLID_LENGTH), 0);
     history.createBacklog(options);
     this.resumable = this.offsetsKnown;
+    this.filePoint = undefined;
     // Our append-only file still belongs to the old data.
     if (this.fsyncedOffset !== null) this.fsyncedOffset = 0;
     this.fsyncAwaited = null;
@@ -355,6 +363,12 @@ export class ReplicaSide {
     this.connectIfKnown();
     this.sendAck();
     if (this.transfer?.rdbStarted && !this.transfer.linkLost) this.send(latin1("\n"));
+  }
+
+  /** The primary is known to run and to have writes for us, so a link that is silent for this long is broken. */
+  onWritesMissed(silenceMs: number): void {
+    const isSilent = this.context.nowMs - this.lastIoMs > silenceMs;
+    if (isSilent && (this.state === "connecting" || this.state === "connected")) this.onTimeout();
   }
 
   private onTimeout(): void {

@@ -60,6 +60,8 @@ export interface SiteFacts {
   readonly voterCount: number;
   /** The replicas that have all but the last moments of this primary's writes. */
   readonly currentIds: readonly string[];
+  /** `min-replicas-to-write`, if that is in force. */
+  readonly replicasMin?: number | undefined;
   /** For a replica, "disk" and "memory" say what it would do as a primary. */
   readonly refusal?: Refusal | undefined;
 }
@@ -72,6 +74,7 @@ export function readSiteFacts(info: string): SiteFacts | undefined {
     hasVote: infoNumber(info, "cluster_site_has_vote") === 1,
     voterCount,
     currentIds: infoText(info, "cluster_site_current_replicas")?.match(/\w+/g) ?? [],
+    replicasMin: infoNumber(info, "cluster_site_replicas_min"),
     refusal: refusals.find((each) => each === infoText(info, "cluster_site_refusal")),
   };
 }

@@ -179,6 +179,7 @@ export class Dataset implements Host {
     const reached = this.log?.start(this.core);
     this.startedEmpty = file === null && reached === undefined;
     this.core.endLoading(file?.history ?? null, reached);
+    if (owner.machine !== undefined) this.core.vouchForFile(reached);
     this.tick();
   }
 
@@ -353,12 +354,18 @@ export class Dataset implements Host {
     } else throw new Error(`${this.name} got ${words.join(" ")} from a replica`);
   }
 
-  private isBehind(replid: string, position: number): boolean {
+  onWritesMissed(): void {
+    this.handle({ kind: "writesMissed", silenceMs: 4000 });
+  }
+
+  private isBehind(asked: string, position: number): boolean {
     const { core, owner } = this;
+    const replid = asked.replace(/^\?/, "");
+    if (replid === "") return false;
     if (!this.startedEmpty) {
       return core?.isBehind(replid, position, owner.historyBeforeStart) === true;
     }
-    return position > 0 && replid !== "?" && this.values.size === 0;
+    return position > 0 && this.values.size === 0;
   }
 
   // --- the core ---

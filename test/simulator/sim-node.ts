@@ -212,6 +212,7 @@ export class SimNode implements Host, Owner {
     data.tick();
     this.write();
     this.handle({ kind: "tick" });
+    if (this.up && this.core.queries.missesWrites) data.onWritesMissed();
     if (world.clocksJump && world.prng.chance(clockJumpShare)) this.setClock();
     if (this.up && this.waiting === null) this.checkUpstream();
   }

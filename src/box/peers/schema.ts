@@ -70,6 +70,7 @@ const siteFacts = fields<SiteFacts>({
   hasVote: flag,
   voterCount: count,
   currentIds: listOf(word),
+  replicasMin: z.optional(count),
   refusal: z.catch(z.optional(z.enum(refusals)), undefined),
 });
 
@@ -91,6 +92,7 @@ const node = fields<NodeReport>({
   layout: z.number(),
   offset: z.optional(bytes),
   isTransferring: z.optional(flag),
+  isCrowded: z.optional(flag),
   isBarred: z.optional(flag),
   site: z.optional(siteFacts),
   digests: z.optional(z.record(sentence, word)),

@@ -28,12 +28,15 @@ const ABSENCES: Readonly<Record<AbsentNode["reason"], string>> = {
 export async function boxStatus(directory: string, isStrict: boolean): Promise<number> {
   const reply = await askBox(directory);
   if (!("state" in reply)) return statusWithoutBox(directory, reply);
-  const { boxes, outlook, health, phase, pid, version, dashboard } = reply.state;
+  const { boxes, outlook, health, phase, pid, version, advice, dashboard } = reply.state;
   const isRunning = phase === "running";
   const last = isRunning ? summaryOf(outlook, boxes) : `this box is ${phase}`;
   const release = boxes.find(({ isOwn }) => isOwn)?.release ?? version;
   const verdict = isRunning && outlook.state !== "forming" ? healthLines(health) : [];
-  print([...boxLines(boxes, `process ${pid}, Atoll ${release}`), ...dashboard, ...verdict, last]);
+  // The command that ends an outage may need it.
+  const password = health?.level === "down" && verdict.length > 0 ? advice.slice(0, 1) : [];
+  const lines = boxLines(boxes, `process ${pid}, Atoll ${release}`);
+  print([...lines, ...dashboard, ...password, ...verdict, last]);
   // A box of release 0.1.0 gives no verdict.
   const isGood = isStrict ? health?.level === "healthy" : health?.level !== "down";
   return isRunning && outlook.state !== "forming" && isWell(boxes) && isGood ? 0 : 1;

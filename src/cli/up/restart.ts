@@ -61,9 +61,7 @@ export async function restart(argv: readonly string[]): Promise<number> {
     } else if (state.nodePids.some((pid) => before.nodePids.includes(pid))) {
       return fail("the box is back, but a node could not save its data and was not restarted");
     } else if (isSettled(state)) {
-      const releases = state.boxes.map(
-        ({ name, release }) => `${name}  Atoll ${release ?? "0.1.0"}`,
-      );
+      const releases = state.boxes.map(({ name, release }) => `${name}  Atoll ${release}`);
       const back = `This box is back with Atoll ${state.version}, and the cluster is ok. The next box may follow.`;
       progress.print([...releases, ...healthLines(state.health), back].join("\n"));
       return 0;

@@ -12,7 +12,7 @@ import type { ClusterContext } from "../context.ts";
 import type { AdminReply, LinkId, SlotState } from "../effects.ts";
 import { failReportCount } from "../failover/failure.ts";
 import { isHandingOver } from "../failover/hand-over.ts";
-import { currentReplicas } from "../failover/lag.ts";
+import { currentReplicas, missesWrites } from "../failover/lag.ts";
 import { canFailOver, hasVote, reachableVoters } from "../failover/voters.ts";
 import { nodeLine } from "../file/node-line.ts";
 import type { ClusterConfig } from "../file/nodes-conf.ts";
@@ -98,6 +98,10 @@ export class ClusterQueries {
 
   get busPort(): number {
     return this.context.options.busPort;
+  }
+
+  get missesWrites(): boolean {
+    return missesWrites(this.context);
   }
 
   get siteFacts(): SiteFacts {

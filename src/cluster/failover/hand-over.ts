@@ -6,7 +6,8 @@
  *
  * Such a replica asks to continue a history beyond our data. Either it is the history of our file, or one that began
  * later: nodes.conf has the ID of the last one that a replica has followed. Data that an operator has restored
- * belongs to neither (`src/node/cluster/start-files.ts`).
+ * belongs to neither (`src/node/cluster/start-files.ts`). In a site, a replica that has restarted, too, says how far its
+ * append-only file goes.
  */
 import { NodeFlag } from "../bus/message.ts";
 import type { ClusterContext } from "../context.ts";

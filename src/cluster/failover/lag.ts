@@ -56,3 +56,9 @@ export function currentReplicas({ myself, nowMs }: ClusterContext): ClusterNode[
       nowMs - dataReceivedMs < lagMsMax && replicationOffset >= offsetDue(myself),
   );
 }
+
+/** On a replica: its primary is heard on the bus, and has writes that should have arrived by now. */
+export function missesWrites({ myself: { primary }, facts, nowMs }: ClusterContext): boolean {
+  if (primary === null || nowMs - primary.dataReceivedMs >= lagMsMax) return false;
+  return facts.offset < offsetDue(primary);
+}

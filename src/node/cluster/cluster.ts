@@ -152,6 +152,8 @@ export class ClusterRuntime implements BusEvents {
       if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
     this.dispatch({ kind: "dataLoaded", slotsWithKeys });
+    if (this.modules.isStartedByBox)
+      this.node.replication.vouchForFile(this.node.appendOnly.loadedPoint);
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
   }
 

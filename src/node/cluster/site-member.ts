@@ -4,6 +4,7 @@ import {
   keeperTextBytesMax,
   siteHandOverTimeouts,
   siteHealthMsMax,
+  siteLinkSilenceMsMax,
   siteTimeWaitMsMax,
 } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
@@ -79,7 +80,10 @@ export class SiteMember {
 
   cron(nowMs: number): void {
     if (this.awaitsTime) this.limitWaitForTime(nowMs);
-    if (this.terms !== undefined) this.leaveBadDisk(nowMs);
+    if (this.terms === undefined) return;
+    this.leaveBadDisk(nowMs);
+    // A connection that a cut or a new address has broken would otherwise last for `repl-timeout`.
+    if (this.core.queries.missesWrites) this.node.replication.onWritesMissed(siteLinkSilenceMsMax);
   }
 
   /**
@@ -123,9 +127,13 @@ export class SiteMember {
   /** Returns undefined for a node that belongs to no box. */
   describe(): (SiteFacts & { readonly health: Health; readonly doBoxesVote: boolean }) | undefined {
     if (this.terms === undefined && !this.modules.isStartedByBox) return undefined;
+    const { configuration } = this.node;
+    const isGuarded = configuration.get("min-replicas-max-lag") > 0;
+    const replicasMin = isGuarded ? configuration.get("min-replicas-to-write") : 0;
     const doBoxesVote = this.terms?.voterIds !== undefined;
     return {
       ...this.core.queries.siteFacts,
+      replicasMin,
       refusal: this.refusal,
       health: this.health,
       doBoxesVote,

@@ -21,7 +21,8 @@ export class StartFiles {
   records: FileRecords;
   /** The files that were put there since the orderly stop. */
   private restored: DataKind | undefined;
-  private wasStopped = false;
+  /** The last process has stopped in order. */
+  wasStopped = false;
   /** True once a copy was made, or when none is needed. */
   private isSettled = false;
   private isLoaded = false;

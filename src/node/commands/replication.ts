@@ -99,7 +99,7 @@ function mayBeAhead(
   request: SyncRequest,
 ): boolean {
   if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
-  return replication.isBehind(request, cluster.historyBeforeStart);
+  return replication.isBehind(request, cluster.historyBeforeStart, cluster.startFiles.wasStopped);
 }
 
 function failover(replication: NodeReplication, call: HostCall): HostReply {

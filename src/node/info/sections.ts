@@ -205,6 +205,7 @@ function site(node: Node): string {
     cluster_site_voters:${facts.voterCount}
     cluster_site_has_vote:${Number(facts.hasVote)}
     cluster_site_current_replicas:${facts.currentIds.join(" ")}
+    cluster_site_replicas_min:${facts.replicasMin ?? 0}
     cluster_site_refusal:${facts.refusal ?? ""}
   `;
 }

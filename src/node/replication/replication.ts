@@ -327,12 +327,24 @@ export class NodeReplication implements ReplicationStream {
 
   /**
    * Returns true if we have restarted without the last writes of our history, and this replica has them.
-   * `lastReplid` is the ID that replicas were told last before the restart.
+   * `lastReplid` is the ID that replicas were told last before the restart. `wasStopped`: our files were complete then.
    */
-  isBehind({ replid, offset }: SyncRequest, lastReplid: string): boolean {
+  isBehind({ replid, offset }: SyncRequest, lastReplid: string, wasStopped = false): boolean {
     const position = Number(offset) - 1;
-    if (!this.startedEmpty) return this.core.isBehind(replid, position, lastReplid);
-    return position > 0 && !replid.startsWith("?") && this.node.engine.isEmpty;
+    const history = replid.replace(/^\?/, "");
+    if (history === "") return false;
+    if (this.startedEmpty) return position > 0 && this.node.engine.isEmpty;
+    // The point of a replica's file may be ahead by mere pings.
+    if (history !== replid && wasStopped) return false;
+    return this.core.isBehind(history, position, lastReplid);
+  }
+
+  vouchForFile(reached: StreamPoint | undefined): void {
+    this.core.vouchForFile(reached);
+  }
+
+  onWritesMissed(silenceMs: number): void {
+    this.handle({ kind: "writesMissed", silenceMs });
   }
 
   // The core.

@@ -2,7 +2,10 @@
  * One test for each way in which a box can be neither on nor off. `BadDays` checks in each that the site serves, loses
  * at most 2 s of writes, lets no key expire early, and becomes healthy again.
  */
+
 import { expect } from "bun:test";
+import { readdirSync, rmSync, truncateSync } from "node:fs";
+import { join } from "node:path";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { testSeed } from "../../support/seed.ts";
 import { ownersOf, replicasOf, SITE_TIMEOUT_MS, type TestSiteOptions } from "../../support/site.ts";
@@ -143,6 +146,34 @@ testSite("a box with a damaged file gets its data from the others", async (days)
   for (const fault of ["damaged-aof", "damaged-nodes-conf", "empty-box-file"] as const)
     await days.strike(fault);
 });
+
+testSite(
+  "after a power cut of all, no primary with less data overwrites its replica",
+  async (days) => {
+    const { site, machines } = days;
+    const owners = ownersOf(await site.look());
+    const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+    const ask = async (...words: string[]) => {
+      const replies = await Promise.allSettled(site.members.map((node) => node.must(...words)));
+      return replies.find(({ status }) => status === "fulfilled")?.value;
+    };
+    for (const key of keys) await ask("SET", key, key);
+    for (const { node } of owners) {
+      // The clients' writes of this connection are on the disks of both copies.
+      expect(await node.must("WAITAOF", "1", "1", "4000")).toEqual([1, 1]);
+    }
+    await Promise.all(machines.map((machine) => machine.losePower()));
+    const [gone, emptied] = owners.map(({ node }) =>
+      join(node.box.directory, `${node.port}`, "appendonlydir"),
+    );
+    rmSync(gone!, { recursive: true });
+    for (const name of readdirSync(emptied!))
+      if (name.includes("incr")) truncateSync(join(emptied!, name));
+    await days.recover();
+    for (const key of keys) expect(await ask("GET", key)).toBe(key);
+  },
+  { nodeTimeoutMs: 2000 },
+);
 
 testSite("the box with two of three primaries may fail", async (days) => {
   await days.strike("power", {

@@ -56,6 +56,12 @@ const faults: Readonly<Record<string, Event>> = {
     world.noteFault();
     world.prng.pick(box.nodes).sleep(world.prng.below(8000));
   },
+  "all lose power, and a primary its files": ({ members, world }, box) => {
+    for (const each of members) switchOff(each);
+    box.nodes.find(({ slotCount }) => slotCount > 0)?.loseData();
+    world.run(1000);
+    for (const each of members) each.start();
+  },
   "returns with a broken link": (site, box) => {
     switchOff(box);
     untilServed(site);

@@ -54,3 +54,10 @@ test.each([
   expect(await link.look()).toBe(expected);
   link.close();
 });
+
+test("links of the bus count against maxclients", () => {
+  const info = (clients) =>
+    `connected_clients:${clients}\r\ncluster_connections:10\r\nmaxclients:20\r\n`;
+  const isCrowded = (clients) => ownNodeOf(1, info(clients), "", { items: [] }).isCrowded;
+  expect([isCrowded(9), isCrowded(10)]).toEqual([false, true]);
+});

@@ -308,7 +308,7 @@ describe("wishes", () => {
 
 test("a box whose nodes still serve is not called lost, and cannot be given up", () => {
   const { keeper } = new Bench({ a: "X w", b: "Y x", c: "silent Z y", d: "W z" });
-  expect(keeper.outlook.text).toEndWith("are still served, by nodes whose box is silent");
+  expect(keeper.outlook.text).toEndWith("seem to be served still, by nodes whose box is silent");
   expect(keeper.wish({ kind: "dismiss", name: "c", losesData: true })).toEqual({
     refusal: expect.stringContaining("still serve slots"),
   });

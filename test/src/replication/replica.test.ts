@@ -194,6 +194,14 @@ describe("restart", () => {
     ]);
   });
 
+  test("a replica of a site names the point of its append-only file, and asks for all data", () => {
+    const node = new Transcript({ primary });
+    node.core.vouchForFile({ replid, offset: 500 });
+    node.connect(node.do({ kind: "tick" }));
+    node.data("+PONG\r\n");
+    expect(node.data("+OK\r\n+OK\r\n").map(commandOf)).toEqual([`PSYNC ?${replid} 501`]);
+  });
+
   test("a primary with a saved history accepts partial synchronizations", () => {
     const node = new Transcript({ restored: { replid, offset: 500 } });
     node.feed("more");

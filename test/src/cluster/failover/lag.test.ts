@@ -17,6 +17,18 @@ scenario("a primary names only its current replicas", options, (simulation) => {
   simulation.until("the silent replica is not current", 2500, () => !isNamed());
 });
 
+scenario(
+  "a replica whose link has stalled connects again within seconds",
+  options,
+  (simulation) => {
+    const [[a], [, d]] = formBoxes(simulation);
+    for (const { socket } of a.data.clients.values()) socket.send = () => {};
+    const isCurrent = () => a.core.queries.siteFacts.currentIds.includes(d.id);
+    simulation.until("the replica is behind", 3000, () => !isCurrent());
+    simulation.until("it is current again", 4000, isCurrent);
+  },
+);
+
 function fallBehind(simulation) {
   const [[a], [b, d]] = formBoxes(simulation);
   // Only the third box knows how far A has got.

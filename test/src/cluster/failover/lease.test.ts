@@ -35,6 +35,15 @@ scenario("the lease needs only one of the other boxes", options, (simulation) =>
   }
 });
 
+scenario("a ping that is lost does not end the lease for good", options, (simulation) => {
+  const [[a], [b], [c]] = formBoxes(simulation);
+  for (const node of [b, c]) simulation.network.blockOneWay(node, a);
+  simulation.run(900);
+  simulation.network.heal();
+  simulation.run(4000);
+  expect(a.serves(100)).toBe(true);
+});
+
 scenario("a box with two of three primaries is no majority", options, (simulation) => {
   const [[a], [b, d], [, e]] = formBoxes(simulation);
   d.admin({ kind: "failover", mode: "normal" });
