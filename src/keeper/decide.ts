@@ -229,10 +229,10 @@ function idleWhile({ survey, hosts }: Plan, reason: "starting" | "loading"): Ver
   return isAwaited ? idle : undefined;
 }
 
-/** A primary that has just restarted may still learn that it lacks data, so each must take writes. */
+/** The cluster need not be ok, because it may lack this node's vote. But no node may know of a later primary. */
 function setAside({ survey }: Plan): Task | undefined {
   const node = survey.damaged.find(({ box }) => box.report.diskTrouble === undefined);
-  if (node === undefined || !survey.owners.every(({ isOk }) => isOk)) return undefined;
+  if (node === undefined || !survey.isAgreed || survey.lostOwnerIds.length > 0) return undefined;
   const text = `set the damaged files of ${node.shown} aside`;
   return task(node.box, { kind: "setAside", port: node.port }, text);
 }

@@ -130,8 +130,12 @@ describe("damaged files", () => {
   test("are set aside when all slots are served", () => {
     const boxes = { ...usual, b: "Y down" };
     expect(next(boxes, { boxes: damaged(7001) })).toBe("set the damaged files of b:7001 aside");
-    const nodes = { "a:7000": { isOk: false } };
+    const withoutVote = { all: { isOk: false } };
+    expect(next(boxes, { boxes: damaged(7001), nodes: withoutVote })).toContain("aside");
+    const nodes = { "c:7000": { layout: 2 } };
     expect(next(boxes, { boxes: damaged(7001), nodes })).not.toContain("aside");
+    const replaced = { ...damaged(7001), c: { ownerIds: ["later"] } };
+    expect(next(boxes, { boxes: replaced })).not.toContain("aside");
   });
 
   test("of a last copy stay, and the command is named", () => {
