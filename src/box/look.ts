@@ -32,9 +32,6 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
   const view = parseClusterNodes(nodes);
   const own = view.find(({ flags }) => flags.includes("myself"));
   const primary = view.find(({ id }) => id === own?.primaryId);
-  const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
-    .map((field) => infoNumber(info, field) ?? 0)
-    .reduce((sum, count) => sum + count);
   return {
     port,
     view,
@@ -52,9 +49,20 @@ export function ownNodeOf(port: number, info: string, nodes: string, jobs: Reply
     isPaused: infoNumber(info, "cluster_keeper_paused") === 1,
     offset: infoNumber(info, "master_repl_offset"),
     isTransferring: infoNumber(info, "master_sync_in_progress") === 1,
-    isCrowded: clients >= (infoNumber(info, "maxclients") ?? Number.POSITIVE_INFINITY),
+    warning: warningOf(info),
     site: readSiteFacts(info),
   };
+}
+
+function warningOf(info: string): string | undefined {
+  const clients = ["connected_clients", "connected_slaves", "cluster_connections"]
+    .map((field) => infoNumber(info, field) ?? 0)
+    .reduce((sum, count) => sum + count);
+  if (clients >= (infoNumber(info, "maxclients") ?? Number.POSITIVE_INFINITY)) {
+    return "has reached maxclients, and refuses new clients";
+  }
+  const hasSecret = infoText(info, "cluster_bus_secret_file_status") !== "err";
+  return hasSecret ? undefined : "cannot read the secret file, and could not start again";
 }
 
 export class NodeLink {

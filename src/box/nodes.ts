@@ -99,6 +99,11 @@ export function leftNodes(directory: string): { places: NodePlace[]; login: Logi
   };
 }
 
+/** Returns a clause about a node that runs, but does not answer. */
+function silenceOf({ failure }: NodeLink, { pid, logPath }: NodeProcess): string {
+  return suspension(pid) ?? `runs, but ${failure?.message}; see ${logPath}`;
+}
+
 export class BoxNodes {
   /** The last process of each node, by port. */
   readonly processes = new Map<number, NodeProcess>();
@@ -168,10 +173,10 @@ export class BoxNodes {
       node.answers = seen !== "silent";
       if (seen === "silent") {
         if (process !== undefined) this.explainSilence(node, process);
-        const cause = process === undefined && {
-          problem: node.restarter.lastReason,
-          damage: damageOf(node.link.place),
-        };
+        const cause =
+          process === undefined
+            ? { problem: node.restarter.lastReason, damage: damageOf(node.link.place) }
+            : node.isReported && { problem: silenceOf(node.link, process) };
         absent.push({ port, reason: node.isNew ? "starting" : "down", ...cause });
       } else if (seen === "loading") absent.push({ port, reason: "loading" });
       else {
@@ -223,7 +228,7 @@ export class BoxNodes {
   }
 
   /** The start and the end of a process are reported elsewhere. */
-  private explainSilence(node: KeptNode, { name, pid, logPath }: NodeProcess): void {
+  private explainSilence(node: KeptNode, process: NodeProcess): void {
     const { failure } = node.link;
     if (node.isReported || failure === undefined) return;
     if (failure.code === "unreachable" || failure.code === "lost") return;
@@ -231,9 +236,7 @@ export class BoxNodes {
     if (node.isNew && failure.code !== "refused") return;
     node.isNew = false;
     node.isReported = true;
-    this.modules.print(
-      `Node ${name} ${suspension(pid) ?? `runs, but ${failure.message}; see ${logPath}`}`,
-    );
+    this.modules.print(`Node ${process.name} ${silenceOf(node.link, process)}`);
   }
 
   /** Stops a node and deletes its directory. If that fails, it throws, and the node continues. */

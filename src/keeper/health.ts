@@ -79,9 +79,8 @@ function unfitness(survey: Survey): string[] {
     return `the link between ${one} and ${other} is broken`;
   });
   const ofTwins = twins === undefined ? [] : [`${twins} run copies of the same folder`];
-  const crowded = survey.nodes.filter(({ isCrowded }) => isCrowded);
-  const ofNodes = crowded.map(
-    ({ shown }) => `${shown} has reached maxclients, and refuses new clients`,
+  const ofNodes = survey.nodes.flatMap(({ shown, warning }) =>
+    warning ? `${shown} ${warning}` : [],
   );
   return [...ofTwins, ...ofBoxes, ...ofLinks, ...ofNodes];
 }

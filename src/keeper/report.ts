@@ -54,8 +54,8 @@ export interface NodeFigures {
   readonly offset?: number | undefined;
   /** It receives the whole data of its primary. */
   readonly isTransferring?: boolean | undefined;
-  /** It has `maxclients` clients. */
-  readonly isCrowded?: boolean | undefined;
+  /** A risk of this node alone, as a clause that follows its name. */
+  readonly warning?: string | undefined;
   /** Undefined for a node of release 0.1.0. */
   readonly site?: SiteFacts | undefined;
   /** Of its users, and of the settings that all nodes need alike, by their names in messages. */
@@ -85,7 +85,7 @@ export interface NodeReport extends NodeFigures {
 export interface AbsentNode {
   readonly port: number;
   readonly reason: "starting" | "loading" | "down";
-  /** Why it has no process: "cannot be started: ...". */
+  /** Why it does not answer: "cannot be started: ...". */
   readonly problem?: string | undefined;
   /** It cannot load its files. The command lets an operator repair them. */
   readonly damage?: { readonly reason: string; readonly command: string } | undefined;

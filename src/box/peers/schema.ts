@@ -92,7 +92,7 @@ const node = fields<NodeReport>({
   layout: z.number(),
   offset: z.optional(bytes),
   isTransferring: z.optional(flag),
-  isCrowded: z.optional(flag),
+  warning: z.optional(sentence),
   isBarred: z.optional(flag),
   site: z.optional(siteFacts),
   digests: z.optional(z.record(sentence, word)),

@@ -235,9 +235,10 @@ describe("the life of a site", () => {
     await until(() => site.log(2).includes("is running again"), TIMEOUT_MS / 2);
     await site.healthy(2);
     process.kill(site.pid(2, 1), "SIGSTOP");
-    await until(() => site.log(2).includes("is suspended; kill -CONT"), TIMEOUT_MS / 2).finally(
-      () => process.kill(site.pid(2, 1), "SIGCONT"),
-    );
+    await site
+      .untilStatus(0, "is down; it is suspended; kill -CONT")
+      .finally(() => process.kill(site.pid(2, 1), "SIGCONT"));
+    expect(site.log(2)).toContain("is suspended; kill -CONT");
     await site.healthy(2);
   });
 

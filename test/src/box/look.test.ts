@@ -55,9 +55,12 @@ test.each([
   link.close();
 });
 
-test("links of the bus count against maxclients", () => {
-  const info = (clients) =>
-    `connected_clients:${clients}\r\ncluster_connections:10\r\nmaxclients:20\r\n`;
-  const isCrowded = (clients) => ownNodeOf(1, info(clients), "", { items: [] }).isCrowded;
-  expect([isCrowded(9), isCrowded(10)]).toEqual([false, true]);
+test("a node warns at maxclients, which the bus's links count against, and without its secret file", () => {
+  const warning = (text) =>
+    ownNodeOf(1, `${text.replaceAll(" ", "\r\n")}\r\n`, "", { items: [] }).warning;
+  expect(warning("connected_clients:9 cluster_connections:10 maxclients:20")).toBeUndefined();
+  expect(warning("connected_clients:10 cluster_connections:10 maxclients:20")).toContain(
+    "maxclients",
+  );
+  expect(warning("cluster_bus_secret_file_status:err")).toContain("secret file");
 });

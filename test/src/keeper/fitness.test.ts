@@ -133,9 +133,9 @@ describe("damaged files", () => {
     const withoutVote = { all: { isOk: false } };
     expect(next(boxes, { boxes: damaged(7001), nodes: withoutVote })).toContain("aside");
     const nodes = { "c:7000": { layout: 2 } };
-    expect(next(boxes, { boxes: damaged(7001), nodes })).not.toContain("aside");
+    expect(next(boxes, { boxes: damaged(7001), nodes })).toBeUndefined();
     const replaced = { ...damaged(7001), c: { ownerIds: ["later"] } };
-    expect(next(boxes, { boxes: replaced })).not.toContain("aside");
+    expect(next(boxes, { boxes: replaced }) ?? "").not.toContain("aside");
   });
 
   test("of a last copy stay, and the command is named", () => {

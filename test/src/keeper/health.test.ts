@@ -58,7 +58,11 @@ test.each([
     { overdue: ["b 7001"] },
   ],
   ["min-replicas-to-write would stop", usual, { nodes: { "b:7001": site({ replicasMin: 1 }) } }],
-  ["b:7000 has reached maxclients", usual, { nodes: { "b:7000": { isCrowded: true } } }],
+  [
+    "b:7000 has reached maxclients",
+    usual,
+    { nodes: { "b:7000": { warning: "has reached maxclients" } } },
+  ],
   ["cluster-replica-no-failover forbids", usual, { nodes: { "b:7001": { isBarred: true } } }],
   ["b:7001 has too little memory", usual, { nodes: { "b:7001": site({ refusal: "memory" }) } }],
   ["without b, too few votes would be left", crowded, {}],
