@@ -21,7 +21,8 @@ test("reads and writes are counted, and so are lost writes", async () => {
         15_000,
         () => `${pattern} in ${output}`,
       );
-    await seen(/^\d{2,} R \(0 err\) \| \d{2,} W \(0 err\) \| $/m);
+    // Only a key that is read again shows a loss, so there must be many.
+    await seen(/^\d{3,} R \(0 err\) \| \d{3,} W \(0 err\) \| $/m);
     for (const member of cluster.members) await member.must("FLUSHALL");
     await seen(/ W \(0 err\) \| \d+ lost \| $/m);
     // The node of the command line leaves the cluster. The others continue without errors.

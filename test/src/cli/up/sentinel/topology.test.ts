@@ -77,7 +77,10 @@ test("it starts with TLS and a password, survives the primary's death, and conti
   );
   process.kill(Number(file(old, "atoll.pid")), "SIGKILL");
   await until(
-    () => /running again[\s\S]*mymaster ok.* 2 replicas,/.test(output),
+    // The two lines come from different loops, in any order.
+    () =>
+      output.includes("running again") &&
+      /mymaster down[\s\S]*mymaster ok.* 2 replicas, 3 sentinels \|/.test(output),
     90_000,
     () => output,
   );
