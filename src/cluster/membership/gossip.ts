@@ -175,7 +175,9 @@ function learnKnownNode(
     }
   }
   // If all agree that the node is well, a newer pong that another node received replaces a ping of our own.
-  if (!reportedDown && node.pingSentMs === 0 && failReportCount(context, node) === 0) {
+  // In a site others always have a new one, for their leases. But only a pong of our own takes our FAIL back.
+  const needsOwnPong = node.pingSentMs !== 0 || (node.isFailed && context.site !== null);
+  if (!reportedDown && !needsOwnPong && failReportCount(context, node) === 0) {
     const pongMs = entry.pongReceivedMs === 0 ? 0 : entry.pongReceivedMs - context.wallOffsetMs;
     if (pongMs <= context.nowMs + gossipClockToleranceMs && pongMs > node.pongReceivedMs) {
       node.pongReceivedMs = pongMs;

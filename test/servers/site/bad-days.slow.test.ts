@@ -70,6 +70,8 @@ testSite(
     days.machines[0]!.cutOff();
     await elapse(1000);
     expect((await days.recover()).lost).toBe(0);
+    // TCP repeats the lost pings only after a pause, and until then the lease is not renewed.
+    await elapse(3000);
     expect([...days.clients.errors.values()]).toEqual([]);
     // Some writes are lost, so the clients did reach the box.
     expect((await days.strike("cut-off")).lost).toBeGreaterThan(0);
@@ -159,7 +161,8 @@ testSite(
     };
     for (const key of keys) await ask("SET", key, key);
     for (const { node } of owners) {
-      // The clients' writes of this connection are on the disks of both copies.
+      // WAITAOF counts from the connection's last write, and a refused one ends the connection.
+      for (const key of keys) if (await node.must("SET", key, key).catch(() => false)) break;
       expect(await node.must("WAITAOF", "1", "1", "4000")).toEqual([1, 1]);
     }
     await Promise.all(machines.map((machine) => machine.losePower()));

@@ -168,16 +168,16 @@ describe("the life of a site", () => {
     expect(site.log(0)).not.toMatch(/[0-9a-f]{40}/);
   });
 
-  step("another password on one node is a risk, and a full primary an outage", async () => {
+  step("another user on one node is a risk, and a full primary an outage", async () => {
     const codes = async () => [
       (await site.ask(0, "status")).code,
       (await site.ask(0, "status", "--strict")).code,
     ];
-    await site.cli(2, "ACL SETUSER default >mistyped");
+    await site.cli(2, "ACL SETUSER app on >mistyped");
     const risk = await site.untilStatus(0, "| idle: nothing to do");
     expect(risk).toMatch(RegExp(`^at risk: 127.0.0.1:${site.port(2)} differs .* passwords$`, "m"));
     expect(await codes()).toEqual([0, 1]);
-    await site.cli(2, "ACL SETUSER default <mistyped", "CONFIG SET maxmemory 1");
+    await site.cli(2, "ACL DELUSER app", "CONFIG SET maxmemory 1");
     await site.untilStatus(0, `down: 127.0.0.1:${site.port(2)} is full`);
     expect(await codes()).toEqual([1, 1]);
     await site.cli(2, "CONFIG SET maxmemory 0");
