@@ -336,6 +336,14 @@ export class Engine {
     return this.wasm.expiresCount(database);
   }
 
+  /** True if a key of any database has an expiry time. */
+  get hasExpiring(): boolean {
+    for (let index = this.databaseCount - 1; index >= 0; index--) {
+      if (this.expiresCount(index) > 0) return true;
+    }
+    return false;
+  }
+
   /** Returns the estimated mean time to live, in milliseconds. */
   averageTtl(database: number): number {
     return this.wasm.averageTtl(database);

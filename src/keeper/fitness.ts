@@ -18,8 +18,12 @@ export function handicapOf(survey: Survey, box: Box, hasIt: boolean): number {
   // Its nodes use the site's time. But they would not know it after a start without the others.
   if (box.report.clockTrouble !== undefined) return 3;
   // Replicas and plain ports beyond the broken link cannot reach it.
-  if (survey.cuts.some((cut) => cut.includes(box.member))) return 2;
+  if (isAtCut(survey, box)) return 2;
   return !hasIt && isDoubted(survey, box) ? 1 : 0;
+}
+
+function isAtCut({ cuts }: Survey, { member }: Box): boolean {
+  return cuts.some((cut) => cut.includes(member));
 }
 
 export function isDoubted({ boxes }: Survey, { member }: Box): boolean {
@@ -31,7 +35,7 @@ export function ailingBoxes(survey: Survey): Box[] {
   return survey.boxes.filter(
     (box) =>
       box.report.diskTrouble !== undefined ||
-      survey.cuts.some((cut) => cut.includes(box.member)) ||
+      isAtCut(survey, box) ||
       box.report.nodes.some(({ port }) => survey.isOverdue(box, port)),
   );
 }

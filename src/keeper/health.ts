@@ -19,9 +19,10 @@ export function healthOf(survey: Survey): Health {
   const absences = survey.absences(false);
   const troubles = [...absences, ...unfitness(survey)];
   const outage = outageOf(survey);
-  // The outage comes last, because it ends with the command.
-  const reason = [summary(troubles), outage].filter(Boolean).join("; ");
-  if (outage !== undefined) return { level: "down", reason };
+  if (outage !== undefined) {
+    // The outage comes last, because it ends with the command.
+    return { level: "down", reason: [summary(troubles), outage].filter(Boolean).join("; ") };
+  }
   // A missing box explains the missing copies and votes.
   const risks = [
     ...troubles,

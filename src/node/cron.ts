@@ -77,19 +77,11 @@ export class Cron {
       pauses.nextEndMs !== undefined ||
       clients.waits.size > 0 ||
       clients.size > clientsCronMin ||
-      this.hasExpiring;
+      this.node.engine.hasExpiring;
     if (isWorking) return 0;
     let slackMs = cronSlackMs;
     for (const task of this.tasks) slackMs = Math.min(slackMs, task.slackMs ?? slackMs);
     return slackMs;
-  }
-
-  private get hasExpiring(): boolean {
-    const { engine } = this.node;
-    for (let index = engine.databaseCount - 1; index >= 0; index--) {
-      if (engine.expiresCount(index) > 0) return true;
-    }
-    return false;
   }
 
   tick(): void {

@@ -22,12 +22,12 @@ export function noteOffset(
   if (context.site === null) return;
   const { nowMs } = context;
   const samples = node.offsetSamples;
-  const last = samples.at(-1);
   if (!node.isPrimary) samples.length = 0;
   if (!node.isPrimary || !isOk) return;
   // A primary that has restarted may continue from further back.
   for (const sample of samples) sample.offset = Math.min(sample.offset, offset);
-  if (samples.length === 0 || nowMs - (last?.atMs ?? 0) >= offsetSamplePeriodMs) {
+  const last = samples.at(-1);
+  if (last === undefined || nowMs - last.atMs >= offsetSamplePeriodMs) {
     samples.push({ atMs: nowMs, offset });
   }
   while (nowMs - (samples[1]?.atMs ?? nowMs) >= lagMsMax) samples.shift();

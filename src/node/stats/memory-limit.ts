@@ -98,9 +98,7 @@ export class MemoryWatch {
     const isOver = usedBytes > this.limitBytes * (isReplica ? nearlyFullShare : 1);
     if (!isOver) return false;
     const policy = configuration.get("maxmemory-policy");
-    if (!policy.startsWith("volatile-")) return policy === "noeviction";
-    const counts = Array.from({ length: engine.databaseCount }, (_, at) => engine.expiresCount(at));
-    return counts.every((count) => count === 0);
+    return policy.startsWith("volatile-") ? !engine.hasExpiring : policy === "noeviction";
   }
 
   /** The bytes that the data set may use: `maxmemory`, but no more than the engine can hold. Without it, the ceiling. */

@@ -142,7 +142,7 @@ test("in a site the ceiling follows the box, but never falls below data that has
   expect(share(quarter + 200, 2, 0)).toBe(quarter + 100);
   const isFull = (policy, expiring) => {
     settings["maxmemory-policy"] = policy;
-    Object.assign(engine, { databaseCount: 1, expiresCount: () => expiring });
+    Object.assign(engine, { hasExpiring: expiring > 0 });
     return watch.isFull(0, false);
   };
   expect([isFull("noeviction", 1), isFull("volatile-lru", 0)]).toEqual([true, true]);
