@@ -2,10 +2,11 @@
  * `atoll check-aof`, also called through a link named `redis-check-aof`: checks append-only files, and cuts off an
  * incomplete end or everything after a moment. Texts and exit codes are those of redis-check-aof.
  */
-import { readSync } from "node:fs";
+import { readSync, utimesSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { latin1Text, toByteText } from "../../base/bytes.ts";
-import { readText } from "../../io/files/disk.ts";
+import { failureOf, readText } from "../../io/files/disk.ts";
+import { pathBytes } from "../../io/files/path.ts";
 import { compileHostCode } from "../../io/process/compiler-policy.ts";
 import { AofScanner, beginsWithRdb } from "../../persistence/aof-scan.ts";
 import { type AofManifest, beginsAsManifest, parseManifest } from "../../persistence/manifest.ts";
@@ -148,7 +149,7 @@ async function checkPart(part: AofPart, request: Request): Promise<Verdict> {
 function cutAtTimestamp(
   file: CheckedFile,
   { validEnd }: AofScanner,
-  { name, isLast }: AofPart,
+  { name, path, isLast }: AofPart,
   { secondsMax }: Request,
 ): Verdict {
   if (validEnd === 0) {
@@ -164,6 +165,9 @@ If you insist, please delete all files after this file according to the manifest
   if (failure !== undefined) {
     return failed(`Failed to truncate AOF ${name} to timestamp ${secondsMax}: ${failure}`);
   }
+  // A node of a site then takes the shorter file for a restore, not for a fault of its disk (`start-files.ts`).
+  const untouched = failureOf(() => utimesSync(pathBytes(dirname(path)), new Date(), new Date()));
+  if (untouched !== undefined) printLine(`In a site, also touch the file's folder: ${untouched}`);
   return passed(`Successfully truncated AOF ${name} to timestamp ${secondsMax}`);
 }
 

@@ -41,6 +41,16 @@ export interface ClusterConfig {
   /** The data files at an orderly stop, and the digest of restored ones. The core does not use them (`start-files.ts`). */
   stoppedWith?: StoppedFiles | undefined;
   restoredFrom?: string | undefined;
+  /** Only in a site, beside `stoppedWith`. */
+  stoppedFolder?: FolderPrint | undefined;
+}
+
+/** Shows whether somebody has put files into the folder of the append-only file. */
+export interface FolderPrint {
+  /** Hexadecimal digits that change with the folder and with each of its files, except the last. */
+  readonly stamp: string;
+  /** The length of the last file. */
+  readonly lastBytes: number;
 }
 
 /** The digests of the RDB file and of the append-only file ("": none), and a time at which both were complete. */
@@ -53,6 +63,10 @@ export interface StoppedFiles {
 /** Returns what a variable of the `vars` line says about the data files. `name` is in lower case. */
 export function fileVariable(name: string | undefined, text: string): Partial<ClusterConfig> {
   if (name === "restoredfrom" && /^[0-9a-f]+$/.test(text)) return { restoredFrom: text };
+  const [, stamp, bytes] = /^([0-9a-f]+),(\d{1,15})$/.exec(text) ?? [];
+  if (name === "stoppedfolder" && stamp !== undefined) {
+    return { stoppedFolder: { stamp, lastBytes: Number(bytes) } };
+  }
   const [, rdb = "", aof = "", time] = /^([0-9a-f]*),([0-9a-f]*),(\d{1,15})$/.exec(text) ?? [];
   if (name !== "stoppedwith" || time === undefined) return {};
   return { stoppedWith: { rdb, aof, timeMs: Number(time) } };
@@ -78,6 +92,9 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.stoppedWith !== undefined) {
     const { rdb, aof, timeMs } = config.stoppedWith;
     text += ` stoppedWith ${rdb},${aof},${timeMs}`;
+  }
+  if (config.stoppedFolder !== undefined) {
+    text += ` stoppedFolder ${config.stoppedFolder.stamp},${config.stoppedFolder.lastBytes}`;
   }
   if (config.restoredFrom !== undefined) text += ` restoredFrom ${config.restoredFrom}`;
   const witnesses = config.nodes.filter((node) => (node.flags & NodeFlag.witness) !== 0);

@@ -14,6 +14,7 @@ import {
 import { basename, dirname } from "node:path";
 import { attempt } from "../../base/attempt.ts";
 import type { Logger } from "../../base/log.ts";
+import type { FolderPrint } from "../../cluster/file/nodes-conf.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { DataFiles, DataKind, DataPrint } from "../../node/persistence/data-files.ts";
 import { manifestName, parseManifest } from "../../persistence/manifest.ts";
@@ -52,6 +53,19 @@ export class DiskDataFiles implements DataFiles {
     return attempt(() => {
       const paths = this.pathsOf(kind);
       return paths.length === 0 ? undefined : latestMs(paths);
+    });
+  }
+
+  describeFolder(): FolderPrint | undefined {
+    return attempt(() => {
+      const folder = this.configuration.get("appenddirname");
+      const paths = [folder, ...this.listedIn(folder)];
+      if (paths.length < 3) return undefined;
+      const states = paths.map((path) => statSync(pathBytes(path), { bigint: true }));
+      // No tool can give a copy the change time of its original.
+      const times = states.slice(0, -1).map(({ ctimeNs }) => ctimeNs);
+      const stamp = Bun.CryptoHasher.hash("sha1", times.join(), "hex").slice(0, digestLength);
+      return { stamp, lastBytes: Number(states.at(-1)?.size) };
     });
   }
 

@@ -85,7 +85,7 @@ export class ClusterRuntime implements BusEvents {
     const seed = Number.parseInt(system.randomHex(8), 16);
     const directives = clusterOptions(node.configuration);
     this.historyBeforeStart = config?.sharedHistory ?? "";
-    this.startFiles = new StartFiles(node, modules.dataFiles, config);
+    this.startFiles = new StartFiles(node, modules.dataFiles, config, modules.isStartedByBox);
     this.core = new ClusterCore(
       { directives, config, nowMs: clock.steadyMs() },
       { prng: new Prng(seed), makeNodeId: () => system.randomHex(40) },

@@ -6,6 +6,10 @@
  * were written since, are an operator's. Their place in the replication history counts for nothing: they begin a new one.
  * nodes.conf remembers that (`restoredFrom`) for as long as the node would start from these files.
  *
+ * Nobody looks after a site, so there a restore needs a sign of an operator. A disk can lose the end of the last
+ * append-only file, and an older backup can be the same bytes. But whoever puts a backup there also changes the folder
+ * or the manifest (`stoppedFolder`). If neither has changed, the start is like one after a crash.
+ *
  * Without an orderly stop a node cannot tell. It lets the replica take over, and keeps a copy of its files.
  */
 
@@ -14,7 +18,7 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import type { NodeModules } from "../modules.ts";
 import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 
-type FileRecords = Pick<ClusterConfig, "stoppedWith" | "restoredFrom">;
+type FileRecords = Pick<ClusterConfig, "stoppedWith" | "restoredFrom" | "stoppedFolder">;
 
 export class StartFiles {
   /** The variables for nodes.conf. */
@@ -31,8 +35,10 @@ export class StartFiles {
     private readonly node: NodeModules,
     private readonly files: DataFiles,
     config: ClusterConfig | null,
+    private readonly isInSite = false,
   ) {
-    this.records = { stoppedWith: config?.stoppedWith, restoredFrom: config?.restoredFrom };
+    const { stoppedWith, restoredFrom, stoppedFolder } = config ?? {};
+    this.records = { stoppedWith, restoredFrom, stoppedFolder };
   }
 
   get isRestored(): boolean {
@@ -49,11 +55,18 @@ export class StartFiles {
     const { node, files } = this;
     const { stoppedWith } = this.records;
     if (stoppedWith === undefined) return undefined;
-    this.wasStopped = true;
     const rdb = files.describe("rdb");
     const aof = node.configuration.get("appendonly") ? files.describe("aof") : undefined;
     const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
-    if (aof !== undefined && aof.digest !== stoppedWith.aof) this.restored = "aof";
+    const isOtherAof = aof !== undefined && aof.digest !== stoppedWith.aof;
+    if (isOtherAof && !isOtherRdb && this.isOnlyEndChanged()) {
+      node.log.warning(
+        "The append-only file has lost its end since the last shutdown. This is no restore: a node with more data wins.",
+      );
+      return undefined;
+    }
+    this.wasStopped = true;
+    if (isOtherAof) this.restored = "aof";
     else if (isOtherRdb) this.restored = "rdb";
     else if (((aof ?? rdb)?.modifiedMs ?? 0) > stoppedWith.timeMs) {
       // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
@@ -63,6 +76,12 @@ export class StartFiles {
       node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
     }
     return this.restored;
+  }
+
+  private isOnlyEndChanged(): boolean {
+    const before = this.records.stoppedFolder;
+    const now = this.files.describeFolder();
+    return now !== undefined && now.stamp === before?.stamp && now.lastBytes <= before.lastBytes;
   }
 
   /** Called after the load, which may have created or cut files. */
@@ -118,6 +137,7 @@ export class StartFiles {
     const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
     const stoppedWith = { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs };
-    this.records = { ...this.records, stoppedWith };
+    const stoppedFolder = this.isInSite ? this.files.describeFolder() : undefined;
+    this.records = { ...this.records, stoppedWith, stoppedFolder };
   }
 }

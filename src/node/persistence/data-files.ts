@@ -1,3 +1,5 @@
+import type { FolderPrint } from "../../cluster/file/nodes-conf.ts";
+
 /** The RDB file, or the append-only file with its manifest. */
 export type DataKind = "rdb" | "aof";
 
@@ -14,6 +16,8 @@ export interface DataFiles {
   describe(kind: DataKind): DataPrint | undefined;
   /** Returns only the time of `describe`, and reads no data. */
   modifiedMs(kind: DataKind): number | undefined;
+  /** Returns undefined if the append-only file has no folder, or if that cannot be read. */
+  describeFolder(): FolderPrint | undefined;
   /**
    * Keeps the files as `<name>.replaced`, instead of an earlier copy, and logs where they are and `why`. Does nothing
    * if they were kept already.

@@ -4,16 +4,18 @@
  */
 
 import { expect } from "bun:test";
-import { readdirSync, rmSync, truncateSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { infoText } from "../../../src/resp/info-fields.ts";
 import { testSeed } from "../../support/seed.ts";
+import { until } from "../../support/server.ts";
 import { ownersOf, replicasOf, SITE_TIMEOUT_MS, type TestSiteOptions } from "../../support/site.ts";
 import type { BoxNode } from "../../support/site-box.ts";
 import { elapse } from "../../support/time.ts";
 import { testWithWeather } from "../../support/weather.ts";
 import { BadDays, soakSite } from "./bad-days.ts";
-import type { Scene } from "./faults.ts";
+import { folderOf, halveLastFile, type Scene } from "./faults.ts";
 
 function testSite(
   name: string,
@@ -145,7 +147,12 @@ testSite("a primary leaves a full disk although its box's process is dead", asyn
 });
 
 testSite("a box with a damaged file gets its data from the others", async (days) => {
-  for (const fault of ["damaged-aof", "damaged-nodes-conf", "empty-box-file"] as const)
+  for (const fault of [
+    "damaged-aof",
+    "short-aof-after-stop",
+    "damaged-nodes-conf",
+    "empty-box-file",
+  ] as const)
     await days.strike(fault);
 });
 
@@ -177,6 +184,53 @@ testSite(
   },
   { nodeTimeoutMs: 2000 },
 );
+
+for (const shards of ["1", "3"]) {
+  testWithWeather(
+    `after an orderly stop of all, a backup wins and a shortened file does not, with --shards ${shards}`,
+    async () => {
+      await using days = await BadDays.create(testSeed, { args: ["--shards", shards] });
+      const { site } = days;
+      await site.found();
+      const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+      const askAll = async (command: string, ...rest: string[]) => {
+        const owners = ownersOf(await site.untilCopied(true));
+        const replies = [];
+        for (const key of keys) {
+          const tries = owners.map(({ node }) => node.must(command, key, ...rest));
+          await Promise.allSettled(tries);
+          replies.push(await Promise.any(tries));
+        }
+        return new Set(replies);
+      };
+      const whileStopped = async (change: (node: BoxNode, isPrimary: boolean) => void) => {
+        const nodes = site.members;
+        // Otherwise the roles would change while the boxes stop.
+        for (const node of nodes)
+          await node.must("CONFIG", "SET", "shutdown-on-sigterm", "default");
+        await Promise.all(site.boxes.map((box) => box.must("down")));
+        await until(() => site.running.length === 0);
+        for (const node of nodes) {
+          const roles = readFileSync(join(folderOf(node), "nodes.conf"), "latin1");
+          change(node, roles.includes("myself,master"));
+          node.disconnect();
+        }
+        for (const box of site.boxes) box.start();
+      };
+      const copy = (node: BoxNode, from: string, to: string) =>
+        execFileSync("cp", ["-a", `${from}/.`, to], { cwd: folderOf(node) });
+
+      await askAll("SET", "old");
+      await whileStopped((node) => copy(node, "appendonlydir", "backup"));
+      await askAll("SET", "new");
+      await whileStopped((node, isPrimary) => isPrimary && halveLastFile(node));
+      expect(await askAll("GET")).toEqual(new Set(["new"]));
+      await whileStopped((node, isPrimary) => isPrimary && copy(node, "backup", "appendonlydir"));
+      expect(await askAll("GET")).toEqual(new Set(["old"]));
+    },
+    SITE_TIMEOUT_MS,
+  );
+}
 
 testSite("the box with two of three primaries may fail", async (days) => {
   await days.strike("power", {

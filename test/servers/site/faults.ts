@@ -1,5 +1,5 @@
 /** The faults of `bad-days.ts`. Each strikes one box, so two good boxes remain. */
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Prng } from "../../../src/base/prng.ts";
 import { until } from "../../support/server.ts";
@@ -56,7 +56,7 @@ async function bootWithClock(scene: Scene, errorMs: number): Promise<Lasting> {
   return { isSlow: true, end: () => scene.victim.setClockError(0) };
 }
 
-function folderOf({ box, port }: BoxNode): string {
+export function folderOf({ box, port }: BoxNode): string {
   return join(box.directory, String(port));
 }
 
@@ -71,6 +71,15 @@ function largestAppendOnlyFile(node: BoxNode): string {
   const files = new Bun.Glob("appendonlydir/*.{aof,rdb}");
   const paths = [...files.scanSync({ cwd: folderOf(node), absolute: true })];
   return paths.sort((left, right) => statSync(right).size - statSync(left).size)[0]!;
+}
+
+export function halveLastFile(node: BoxNode): void {
+  const files = new Bun.Glob("appendonlydir/*.incr.aof");
+  const paths = [...files.scanSync({ cwd: folderOf(node), absolute: true })];
+  const last = paths
+    .sort((left, right) => left.localeCompare(right, "en", { numeric: true }))
+    .at(-1)!;
+  truncateSync(last, statSync(last).size >> 1);
 }
 
 export const faults = {
@@ -142,6 +151,13 @@ export const faults = {
 
   "damaged-aof": (scene) =>
     reboot(scene, () => writeZeros(largestAppendOnlyFile(scene.node), scene.random)),
+  "short-aof-after-stop": async ({ victim, node }) => {
+    await victim.box.must("down");
+    await victim.losePower();
+    halveLastFile(node);
+    victim.box.start();
+    return {};
+  },
   "damaged-nodes-conf": (scene) =>
     reboot(scene, () => writeZeros(join(folderOf(scene.node), "nodes.conf"), scene.random)),
   "empty-box-file": (scene) =>

@@ -1,6 +1,6 @@
 /** `atoll check-aof` gives the verdicts of redis-check-aof for the same files. */
 import { expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import {
   atoll,
@@ -84,6 +84,13 @@ describeWithRedis("the tools for files", () => {
     expect(readFileSync(join(root, "ours", last), "latin1")).toBe(timed.split("#TS:300")[0] ?? "");
     expect(await cut("99", "early")).toMatchObject({ code: 1 });
     expect(await cut("x", "early")).toMatchObject({ code: 1 });
+  });
+
+  test("a cut at a moment changes the folder, so that a site takes it for a restore", async () => {
+    const directory = directoryWith({ plain: `#TS:100\r\n${set}#TS:200\r\n${set}` });
+    utimesSync(directory, 1000, 1000);
+    await atoll("redis-check-aof", ["--truncate-to-timestamp", "150", "plain"], directory);
+    expect(statSync(directory).mtimeMs).toBeGreaterThan(1_000_000);
   });
 
   test("an incomplete annotation is cut off, too: the next command would become part of it", async () => {

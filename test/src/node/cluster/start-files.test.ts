@@ -7,13 +7,18 @@ import type { DataKind, DataPrint } from "../../../../src/node/persistence/data-
 const own = (digest: string): DataPrint => ({ digest, modifiedMs: 1000 });
 const copied = (digest: string): DataPrint => ({ digest, modifiedMs: 1001 });
 
-function startFiles(disk: Partial<Record<DataKind, DataPrint>>, record = "aa,bb,1000"): StartFiles {
+function startFiles(
+  disk: Partial<Record<DataKind, DataPrint>>,
+  record = "aa,bb,1000",
+  folder?: object,
+): StartFiles {
   const node = { configuration: { get: () => true }, log: { warning: () => undefined } };
-  const files = { describe: (kind: DataKind) => disk[kind] };
+  const files = { describe: (kind: DataKind) => disk[kind], describeFolder: () => folder };
   return new StartFiles(
     node as never,
     files as never,
-    fileVariable("stoppedwith", record) as never,
+    { ...fileVariable("stoppedwith", record), ...fileVariable("stoppedfolder", "ee,500") } as never,
+    true,
   );
 }
 
@@ -46,4 +51,16 @@ test("a stop during the load keeps the record of the stop before", () => {
   const files = startFiles({ rdb: copied("cc") });
   files.onStopped();
   expect(files.records.stoppedWith).toEqual({ rdb: "aa", aof: "bb", timeMs: 1000 });
+});
+
+test.each([
+  ["shorter", own("aa"), { stamp: "ee", lastBytes: 499 }, undefined],
+  ["overwritten at its end", own("aa"), { stamp: "ee", lastBytes: 500 }, undefined],
+  ["longer", own("aa"), { stamp: "ee", lastBytes: 501 }, "aof"],
+  ["shorter in a changed folder", own("aa"), { stamp: "ff", lastBytes: 499 }, "aof"],
+  ["shorter beside another RDB file", own("cc"), { stamp: "ee", lastBytes: 499 }, "aof"],
+] as const)("in a site, a last file that is %s", (_, rdb, folder, restored) => {
+  const files = startFiles({ rdb, aof: copied("dd") }, undefined, folder);
+  expect(files.inspect()).toBe(restored);
+  expect(files.wasStopped).toBe(restored !== undefined);
 });
