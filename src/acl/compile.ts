@@ -12,8 +12,9 @@ import {
   statCount,
   statIndex,
 } from "../commands/table.ts";
+import { counterparts } from "./counterparts.ts";
 import { isLaterName } from "./later-names.ts";
-import type { Selector } from "./selector.ts";
+import { isNamed, type Selector } from "./selector.ts";
 
 /** A rule in the engine: its `Permit` bits and its command, and a pattern, a first argument or a database. */
 interface Rule {
@@ -91,7 +92,17 @@ function allowedCommands({ allCommands, commands }: Selector) {
       firstArguments.push({ index: statIndex(originalRow(command) as CommandRow), text });
     }
   }
+  for (const [name, counterpart] of counterparts) {
+    const [own, old] = [bitOf(name), bitOf(counterpart)];
+    if (((bitmap[old.at] as number) & old.bit) === 0 && !isNamed({ commands }, name))
+      bitmap[own.at] = (bitmap[own.at] as number) & ~own.bit;
+  }
   return { bitmap, firstArguments };
+}
+
+function bitOf(name: string): { readonly at: number; readonly bit: number } {
+  const index = statIndex(originalRow(name) as CommandRow);
+  return { at: index >> 3, bit: 1 << (index & 7) };
 }
 
 /** Returns the bitmap of a category or a command, with their subcommands. */

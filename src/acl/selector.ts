@@ -6,6 +6,7 @@ import { Permit } from "../../assembly/abi.ts";
 import { findCategory } from "../commands/flags.ts";
 import { originalRow } from "../commands/table.ts";
 import { int32Max } from "../config/numbers.ts";
+import { counterparts } from "./counterparts.ts";
 import { isLaterName } from "./later-names.ts";
 
 /** Why a rule is refused, in the words of Redis. */
@@ -128,15 +129,21 @@ function addCommands(
   const fault = nameFault(name, isAllowed);
   if (fault !== undefined) return fault;
   for (const earlier of commands.keys()) {
-    if (earlier === name || earlier.startsWith(`${name}|`)) commands.delete(earlier);
+    const stays = isAllowed && isNamed({ commands }, earlier);
+    if (earlier === name || (earlier.startsWith(`${name}|`) && !stays)) commands.delete(earlier);
   }
   commands.set(name, isAllowed);
   // Before the first exception, a rule only repeats `+@all` or `-@all`.
   for (const [first, value] of commands) {
-    if (value !== allCommands) break;
+    if (value !== allCommands || isNamed({ commands }, first)) break;
     commands.delete(first);
   }
   return undefined;
+}
+
+/** Returns true if a rule allows this one of the `counterparts` by its name. It then does not need the old command. */
+export function isNamed({ commands }: Pick<Selector, "commands">, name: string): boolean {
+  return counterparts.has(name) && commands.get(name) === true;
 }
 
 function nameFault(name: string, isAllowed: boolean): string | undefined {

@@ -2,6 +2,7 @@
  * CLUSTER FLUSHSLOT of Valkey 9.0. The journal gets a DEL for each key, which every version reads. Many keys are deleted
  * in slices. Writes are paused meanwhile, so that none of them is deleted with the old keys; reads continue.
  */
+import { isNamed } from "../../acl/selector.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
 import { slotDeletionMs } from "../../base/limits.ts";
 import { error, ok, type ReplyValue } from "../../base/reply.ts";
@@ -14,6 +15,8 @@ export function flushSlot(call: HostCall): HostReply {
   const slot = call.integer(2) ?? -1;
   if (slot < 0 || slot >= SLOT_COUNT) return error("ERR Invalid or out of range slot");
   if (call.count === 4 && !["sync", "async"].includes(call.word(3))) return syntaxError;
+  const barred = refusalWithoutFlushAll(call, "cluster|flushslot");
+  if (barred !== undefined) return barred;
   const { node, client } = call;
   const obeys = client.kind === "master";
   const refusal = obeys ? undefined : node.cluster?.migrations.refusalOfChange(slot);
@@ -21,6 +24,20 @@ export function flushSlot(call: HostCall): HostReply {
   // A transaction, a script and the stream of a primary cannot wait.
   const reply = deleteKeys(node, slot, obeys || call.insideExec ? Infinity : slotDeletionMs);
   return reply ?? { kind: "later", begin: (answer) => continueInSlices(call, slot, answer) };
+}
+
+/** `rename-command` takes FLUSHALL away from clients as an ACL rule does: see `src/acl/counterparts.ts`. */
+export function refusalWithoutFlushAll(
+  { node, client }: HostCall,
+  name: string,
+): ReplyValue | undefined {
+  if (client.kind === "master" || client.user === undefined) return undefined;
+  if (node.commands.lookup("flushall")?.name === "flushall") return undefined;
+  if (node.access.user(client.user)?.selectors.some((each) => isNamed(each, name)))
+    return undefined;
+  return error(
+    `NOPERM FLUSHALL is renamed or disabled, so this command needs the ACL rule +${name}`,
+  );
 }
 
 /** Returns the reply, or undefined if the time is over and keys are left. */

@@ -16,6 +16,7 @@ import { error, ok, type ReplyValue } from "../../base/reply.ts";
 import type { PrimaryMoves } from "../migration/primary-moves.ts";
 import { SlotDeletions } from "../migration/slot-deletions.ts";
 import { busySlots, parseRanges, slotsOf } from "../migration/slot-job.ts";
+import { refusalWithoutFlushAll } from "./flush-slot.ts";
 import {
   type Handler,
   type HostCall,
@@ -74,7 +75,7 @@ function trimSlots(call: HostCall): ReplyValue {
   const { node } = call;
   if ((node.cluster === undefined || call.client.plain) && !isFromPrimary(call))
     return clusterDisabled;
-  const slots = slotsToTrim(call);
+  const slots = refusalWithoutFlushAll(call, "trimslots") ?? slotsToTrim(call);
   if (!Array.isArray(slots)) return slots;
   if (node.cluster !== undefined && !isFromPrimary(call)) {
     const { core, migrations } = node.cluster;
