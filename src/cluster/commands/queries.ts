@@ -152,6 +152,11 @@ export class ClusterQueries {
     return this.context.myself.workingReplicaCount;
   }
 
+  /** Includes those that have failed. */
+  get replicaCount(): number {
+    return this.context.myself.replicas.length;
+  }
+
   /** Returns where to connect to our replicas that have not failed. */
   workingReplicas(): { readonly host: string; readonly port: number }[] {
     return this.context.myself.replicas

@@ -5,7 +5,8 @@
  *
  * A crash must not make this unknown, so the slots are in nodes.conf and our replicas are told (CLUSTER SYNCSLOTS COPIES).
  * That is not part of the replication stream, because a replica may be a Redis. It is repeated instead, and a replica
- * forgets what its primary no longer repeats.
+ * forgets what its primary no longer repeats. A replica that lags may still have the keys, or get them later. So a slot
+ * is repeated until all replicas have confirmed their deletion.
  */
 
 import { copiesRepeatMs, copiesValidMs } from "../../base/limits.ts";
@@ -22,6 +23,10 @@ export class Copies {
   /** The primary that has named the slots, and when; undefined if they are from our own jobs. */
   private told: { readonly primaryId: string; readonly atMs: number } | undefined;
   private announcedMs = 0;
+  /** On a primary: the offset of the replication stream from which on a slot is empty. */
+  private readonly emptyFrom = new Map<number, number>();
+  /** On a replica: when its link was last down. Its primary may have taken it for failed, and told it nothing. */
+  private unlinkedMs = 0;
 
   constructor(
     private readonly cluster: SlotOwner,
@@ -38,6 +43,7 @@ export class Copies {
   add(ranges: readonly SlotRange[]): void {
     const known = [...this.slots].filter((slot) => this.has(slot));
     this.told = undefined;
+    this.emptyFrom.clear();
     this.set([...known, ...this.foreignSlots(ranges)]);
   }
 
@@ -73,15 +79,25 @@ export class Copies {
     if (this.slots.size === 0) return;
     const { core, node } = this.cluster;
     if (!core.queries.isPrimary) {
-      if (linkUp && lastContactMs - (this.told?.atMs ?? 0) > copiesValidMs) this.clear();
+      if (!linkUp) this.unlinkedMs = node.clock.steadyMs();
+      const sinceMs = Math.max(this.told?.atMs ?? 0, this.unlinkedMs);
+      if (lastContactMs - sinceMs > copiesValidMs) this.clear();
       return;
     }
     const busy = busySlots(this.jobs);
     const left = [...this.slots].filter(
-      (slot) => this.has(slot) && (busy.has(slot) || node.engine.slots.countKeys(slot) > 0),
+      (slot) => this.has(slot) && (busy.has(slot) || !this.isGoneEverywhere(slot)),
     );
     const isDue = node.clock.steadyMs() - this.announcedMs >= copiesRepeatMs;
     if (isDue || left.length < this.slots.size) this.set(left);
+  }
+
+  private isGoneEverywhere(slot: number): boolean {
+    const { core, node } = this.cluster;
+    if (node.engine.slots.countKeys(slot) > 0) return false;
+    const offset = this.emptyFrom.get(slot) ?? node.replication.updateOffset();
+    this.emptyFrom.set(slot, offset);
+    return node.replication.countAcknowledged(offset) >= core.queries.replicaCount;
   }
 
   private foreignSlots(ranges: readonly SlotRange[]): number[] {
@@ -98,6 +114,8 @@ export class Copies {
     if (slots.length === 0 && this.slots.size === 0) return;
     node.engine.slots.hide(slotSet(this.slots), false);
     this.slots = new Set(slots);
+    for (const slot of this.emptyFrom.keys())
+      if (!this.slots.has(slot)) this.emptyFrom.delete(slot);
     node.engine.slots.hide(slotSet(slots), true);
     this.announcedMs = node.clock.steadyMs();
     const words = [

@@ -1,6 +1,6 @@
 import { latin1 } from "../../base/bytes.ts";
 import { SLOT_COUNT } from "../../base/hash-slot.ts";
-import { slotDeletionMs } from "../../base/limits.ts";
+import { exportRetryMs, slotDeletionMs } from "../../base/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 
 /**
@@ -46,9 +46,11 @@ export class SlotDeletions {
   }
 
   private slice(): void {
-    const { clock, system } = this.node;
+    const { clock, system, pauses } = this.node;
     const endMs = clock.monotonicMs() + slotDeletionMs;
-    for (const slot of this.slots) {
+    // CLIENT PAUSE promises that the replication stream stands still.
+    const isPaused = pauses.has("client");
+    for (const slot of isPaused ? [] : this.slots) {
       while (this.deleteSome(slot)) {
         if (clock.monotonicMs() >= endMs) break;
       }
@@ -57,10 +59,12 @@ export class SlotDeletions {
     this.node.execution.afterChanges();
     if (this.slots.size === 0 || this.scheduled) return;
     this.scheduled = true;
-    system.soon(() => {
+    const next = (): void => {
       this.scheduled = false;
       this.slice();
-    });
+    };
+    if (isPaused) system.after(exportRetryMs, next);
+    else system.soon(next);
   }
 
   /** Returns false when the slot is empty, or nothing could be deleted. */

@@ -207,6 +207,7 @@ export class SlotExport {
   }
 
   private mark(): void {
+    if (hasEnded(this.job)) return;
     this.sinceMark = 0;
     this.send("CLUSTER", "SYNCSLOTS", "MARK");
   }
@@ -214,7 +215,9 @@ export class SlotExport {
   // Handing over.
 
   private onCaughtUp(): void {
-    if (this.job.state === "pausing") this.offer();
+    // CLIENT PAUSE promises that the data stays as it is. The target needs a fresh MARK after that.
+    if (this.node.pauses.has("client")) this.node.system.after(exportRetryMs, () => this.mark());
+    else if (this.job.state === "pausing") this.offer();
     else if (this.sinceMark > exportLagBytes) this.mark();
     else this.sendLastWrites();
   }

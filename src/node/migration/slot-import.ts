@@ -43,7 +43,7 @@ export class SlotImport {
   private requestData(): void {
     const { node, core } = this.cluster;
     if (hasEnded(this.job)) return;
-    if (core.queries.state === "ok") this.reply("+OK");
+    if (core.queries.state === "ok" && !node.pauses.has("client")) this.reply("+OK");
     else node.system.after(checkPeriodMs, () => this.requestData());
   }
 
@@ -119,13 +119,14 @@ export class SlotImport {
 
   /**
    * Replies to MARK when all working replicas have the data too. The source will delete it, so a replica without it must
-   * not replace this node. A node that has just joined the cluster cannot take slots yet.
+   * not replace this node. A node that has just joined the cluster cannot take slots yet, nor one under CLIENT PAUSE.
    */
   private awaitReplicas(offset: number): void {
     const { node, core } = this.cluster;
     if (hasEnded(this.job)) return;
     const { state, workingReplicaCount } = core.queries;
-    if (state === "ok" && node.replication.countAcknowledged(offset) >= workingReplicaCount) {
+    const mayTakeSlots = state === "ok" && !node.pauses.has("client");
+    if (mayTakeSlots && node.replication.countAcknowledged(offset) >= workingReplicaCount) {
       this.acknowledgedMs = node.clock.monotonicMs();
       this.reply("+ACK");
       return;
