@@ -84,7 +84,7 @@ export class Context {
   forgetLink(wire: Wire): void {
     this.links.delete(wire.link);
     wire.link = wire.pending = 0;
-    wire.isOpen = false;
+    wire.isOpen = wire.awaitsHello = false;
   }
 
   // Addresses.

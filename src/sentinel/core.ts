@@ -162,6 +162,7 @@ function onReply(
 ): Group | undefined {
   const { wire, group, instance } = owner;
   wire.pending--;
+  if (purpose.kind === "hello") wire.awaitsHello = false;
   if (purpose.kind === "ping") onPong(context, owner, reply);
   else if (purpose.kind === "login" && reply.type === "error")
     noteRefusal(context, group, instance, reply.text);

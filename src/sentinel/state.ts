@@ -8,6 +8,8 @@ export class Wire {
   /** The number by which events and effects name the link; 0 while there is none. */
   link = 0;
   isOpen = false;
+  /** A PUBLISH has no reply yet. A paused server holds it, and all that we send after it. */
+  awaitsHello = false;
   attemptMs = 0;
   heardMs = 0;
   /** Requests without a reply yet. */
@@ -59,6 +61,8 @@ export class Server {
   rebootMs = 0;
   /** A failover has replaced it, and it has not been told yet. */
   isDemoted = false;
+  /** Its address goes back to a hello, which anyone who may publish on a server can send. */
+  isHearsay = false;
   isScriptKillSent = false;
   /** Its step towards the new primary, in a failover that we lead. */
   reconf: "sent" | "inprog" | "done" | undefined;

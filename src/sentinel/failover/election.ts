@@ -165,6 +165,7 @@ export function stand(context: Context, group: Group, cause: Cause): void {
   group.lacksReplica = false;
   holdOff(context, group, 2 * group.settings.failoverTimeoutMs);
   for (const peer of group.peers) peer.askedMs = 0;
+  if (cause === "coordinated") group.primary.infoWantedMs = context.nowMs;
   // The choice of the replica needs offsets from after the failure.
   for (const replica of group.replicas) {
     replica.reconf = undefined;

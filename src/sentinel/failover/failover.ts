@@ -61,9 +61,11 @@ function awaitVotes(context: Context, group: Group, failover: Failover): void {
 function promote(context: Context, group: Group, failover: Failover): void {
   assert(failover.cause !== "confirm", "a confirmation changes no server");
   // An old offset could hide the replica with the most data. But a slow replica must not hold up the failover.
-  const isStale = (replica: Server): boolean =>
-    isReachable(replica) && replica.infoAsOfMs < replica.infoWantedMs;
-  if (group.replicas.some(isStale) && context.nowMs - failover.stepMs < offsetsWaitMs) return;
+  const isStale = (server: Server): boolean => server.infoAsOfMs < server.infoWantedMs;
+  const isAwaited =
+    group.replicas.some((replica) => isReachable(replica) && isStale(replica)) ||
+    (failover.cause === "coordinated" && (isStale(group.primary) || !isReachable(group.primary)));
+  if (isAwaited && context.nowMs - failover.stepMs < offsetsWaitMs) return;
   // After an empty restart, a replica that has synchronized again has lost the data, too.
   const holder =
     group.emptiedMs === 0 ? undefined : selectReplica(context, group, holdersOf(group));
@@ -81,7 +83,9 @@ function promote(context: Context, group: Group, failover: Failover): void {
     const timeoutMs = Math.ceil(
       Math.min(group.settings.downAfterMs / 2, group.settings.failoverTimeoutMs),
     );
-    const { host, port } = replica.address;
+    // The primary compares texts, and may know the replica by its IP address, or by a name that we do not use.
+    const listed = group.primary.info?.replicas.find((it) => context.isSame(it, replica.address));
+    const { host, port } = listed ?? replica.address;
     const words = ["FAILOVER", "TO", host, String(port), "TIMEOUT", String(timeoutMs)];
     context.send(group, group.primary, words, { kind: "failover" }, true);
   } else {

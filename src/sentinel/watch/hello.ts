@@ -13,13 +13,33 @@ import { hasRoom, helloChannel } from "./links.ts";
 
 export function sendHelloIfDue(context: Context, group: Group, to: Instance): void {
   const { state, nowMs } = context;
+  if (isGivingWay(context, group, to)) {
+    // The next link is free for our commands.
+    if (to.contact.awaitsHello) context.closeLink(to.contact);
+    return;
+  }
   if (nowMs - to.helloSentMs < state.periods.publish || !hasRoom(to)) return;
   to.helloSentMs = nowMs;
+  to.contact.awaitsHello = true;
   const { host, port } = context.ownAddress(to.contact.localIp);
   const { address } = group.primary;
   const own = `${host},${port},${state.id},${state.currentEpoch}`;
   const text = `${own},${group.name},${context.hostOf(address)},${address.port},${group.configEpoch}`;
   context.send(group, to, ["PUBLISH", helloChannel, text], { kind: "hello" });
+}
+
+/**
+ * Returns true for a primary that is about to be told to become a replica. Operators pause its writes before that. If a
+ * hello held up our command, the waiting writes would run first, and be lost.
+ */
+function isGivingWay(
+  { nowMs, state }: Context,
+  { failover, primary }: Group,
+  to: Instance,
+): boolean {
+  if (to.kind !== "server" || to.downSinceMs !== 0) return false;
+  if (to === primary) return failover?.cause === "coordinated" && failover.step !== "reconf_slaves";
+  return to.isDemoted && nowMs - to.followsSinceMs < state.periods.publish;
 }
 
 /** Returns true for an ID that is one word in the log and in the file. */
