@@ -8,16 +8,38 @@ import type { HttpPeer } from "../base/http-peer.ts";
 import { isIpv4, isLoopback } from "../base/ip.ts";
 import type { BareNode } from "../node/bare-node.ts";
 import { tokenNames } from "../node/unsupported-settings.ts";
+import { attemptsOf, tooManyAttemptsText } from "./attempts.ts";
 import type { HttpEnv } from "./context.ts";
 
 /** Admits requests that have the token or, if none is set, those of an ACL user who may run the command. */
 export function requireCommand(node: BareNode, command: string): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
     const token = node.configuration.get("http-token");
-    if (token !== "") return tokenRefusal(context, token) ?? next();
-    if (node.configuration.get("http-auth") === "none") return next();
-    return userRefusal(context, node, command) ?? next();
+    if (token === "" && node.configuration.get("http-auth") === "none") return next();
+    const judge = (): Response | undefined =>
+      token === "" ? userRefusal(context, node, command) : tokenRefusal(context, token);
+    const isAttempt = credentials(context, token === "" ? "Basic" : "Bearer") !== undefined;
+    return (isAttempt ? judgeAttempt(context, node, judge) : judge()) ?? next();
   };
+}
+
+/** An address that has sent too many wrong credentials does not learn whether these are right. */
+function judgeAttempt(
+  context: Context<HttpEnv>,
+  node: BareNode,
+  judge: () => Response | undefined,
+): Response | undefined {
+  const attempts = attemptsOf(node);
+  const { remoteIp } = context.env;
+  const nowMs = node.clock.steadyMs();
+  const isFamiliar = attempts.isProven(remoteIp);
+  const seconds = Math.ceil(attempts.waitMs(remoteIp, isFamiliar, nowMs) / 1000);
+  if (seconds > 0)
+    return context.text(`${tooManyAttemptsText(seconds)}\n`, 429, { "Retry-After": `${seconds}` });
+  const refusal = judge();
+  if (refusal === undefined) attempts.addSuccess(remoteIp);
+  else if (refusal.status === 401) attempts.addFailure(remoteIp, isFamiliar, nowMs);
+  return refusal;
 }
 
 function tokenRefusal(context: Context<HttpEnv>, token: string): Response | undefined {
@@ -45,8 +67,10 @@ function userRefusal(
     .toString("latin1")
     .split(":");
   const name = given || "default";
+  // Some programs send a token in the place of the name.
+  const loggedName = access.user(name) === undefined ? "(unknown)" : name;
   const log = (denied: Pick<Denied, "reason" | "object">): void =>
-    logDenied(node, name, `addr=${remoteIp}`, denied);
+    logDenied(node, loggedName, `addr=${remoteIp}`, denied);
   const isKnown =
     encoded === undefined ? needsNoLogin : acceptsPassword(access.user(name), rest.join(":"));
   if (!isKnown) {

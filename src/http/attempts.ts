@@ -1,5 +1,10 @@
-import { ipv6Words } from "../../base/ip.ts";
-import { dashboardAttemptsOfAll, dashboardAttemptsOfOne } from "../../base/limits.ts";
+import { ipv6Words } from "../base/ip.ts";
+import {
+  dashboardAttemptsOfAll,
+  dashboardAttemptsOfOne,
+  dashboardSessionsMax,
+} from "../base/limits.ts";
+import type { BareNode } from "../node/bare-node.ts";
 
 interface Rate {
   readonly count: number;
@@ -10,10 +15,23 @@ interface Rate {
  * Limits wrong passwords. Each one is forgiven an interval after the one before it, and only so many may be unforgiven.
  * The limit for all addresses together also bounds how many are remembered.
  */
-export class Attempts {
+class Attempts {
   /** When all failures are forgiven: those of each network, and those of all. */
   private readonly forgivenMs = new Map<string, number>();
   private allForgivenMs = 0;
+  /** The last networks from which a program has sent right credentials. A program has no session. */
+  private readonly proven = new Set<string>();
+
+  isProven(ip: string): boolean {
+    return this.proven.has(networkOf(ip));
+  }
+
+  addSuccess(ip: string): void {
+    const { proven } = this;
+    proven.delete(networkOf(ip));
+    for (const oldest of proven) if (proven.size >= dashboardSessionsMax) proven.delete(oldest);
+    proven.add(networkOf(ip));
+  }
 
   /** Returns how long the address must wait; 0 if it may try. Strangers cannot make a familiar one wait. */
   waitMs(ip: string, isFamiliar: boolean, nowMs: number): number {
@@ -31,6 +49,19 @@ export class Attempts {
     if (isFamiliar) return;
     this.allForgivenMs = Math.max(this.allForgivenMs, nowMs) + dashboardAttemptsOfAll.everyMs;
   }
+}
+
+const ofNodes = new WeakMap<BareNode, Attempts>();
+
+/** All routes of a node share the limit. */
+export function attemptsOf(node: BareNode): Attempts {
+  const attempts = ofNodes.get(node) ?? new Attempts();
+  ofNodes.set(node, attempts);
+  return attempts;
+}
+
+export function tooManyAttemptsText(seconds: number): string {
+  return `Too many wrong passwords. Try again in ${seconds} ${seconds === 1 ? "second" : "seconds"}.`;
 }
 
 /** One machine can have all addresses of an IPv6 network, and all of 127.0.0.0/8. */

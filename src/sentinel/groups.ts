@@ -37,6 +37,7 @@ export function resetGroup(context: Context, old: Group): Group {
     new Server(old.primary.address, "master", context.nowMs),
     old.settings,
   );
+  group.primary.isHearsay = old.primary.isHearsay;
   group.configEpoch = old.configEpoch;
   group.vote = old.vote;
   context.state.groups.set(group.name, group);
@@ -58,12 +59,21 @@ export function findServer(context: Context, group: Group, address: Address): Se
 /** Returns undefined if the group has this server already, or is full. */
 export function addReplica(context: Context, group: Group, address: Address): Server | undefined {
   const known = findServer(context, group, address);
+  if (known !== undefined) known.isHearsay &&= group.primary.isHearsay;
   if (known !== undefined && !group.rivals.includes(known)) return undefined;
   if (group.replicas.length >= sentinelMembersMax) return undefined;
   const replica = known ?? new Server(address, "slave", context.nowMs);
+  replica.isHearsay = group.primary.isHearsay;
   group.rivals = group.rivals.filter((rival) => rival !== known);
   group.replicas.push(replica);
   return replica;
+}
+
+/** Returns a server that another process calls the primary. */
+export function rumouredServer(address: Address, nowMs: number): Server {
+  const server = new Server(address, "master", nowMs);
+  server.isHearsay = true;
+  return server;
 }
 
 /** A file may list one server under two names, which shows when they are resolved. */
@@ -124,7 +134,7 @@ export function switchPrimary(
 ): void {
   const { nowMs } = context;
   const old = group.primary;
-  const next = findServer(context, group, address) ?? new Server(address, "master", nowMs);
+  const next = findServer(context, group, address) ?? rumouredServer(address, nowMs);
   const change = `${group.name} ${context.words(old.address)} ${context.words(next.address)}`;
   context.announce("warning", "+switch-master", change, group);
   group.primary = next;

@@ -23,7 +23,9 @@ export async function cli(words: readonly string[], program = "redis-cli"): Prom
     const password = clientVariable("AUTH");
     if (password !== undefined) options.password ??= toByteText(password);
     if (options.askPassword) {
-      options.password = await readPassword("Please input password: ", output);
+      const line = await readPassword("Please input password: ", output);
+      options.password =
+        options.askPassword === "hex" ? Buffer.from(line, "hex").toString("latin1") : line;
     }
     const code = await run(options, output);
     output.flush();

@@ -41,10 +41,13 @@ function digitsOf(option: string, value: string, output: Output): string {
   return /^\d+$/.test(value) ? value : refuse(output, `${option} needs a number, not '${value}'.`);
 }
 
-/** As 0, a typing error would send nothing, or go to the wrong database. An empty word is a script's unset variable. */
+/** Templates write `null` for a number that is not set, and redis-cli takes that as 0. No server has the port 0. */
 function numberOf(option: string, value: string, output: Output): number {
-  const isNumber = /^\s*(?:[+-]?\d|$)/.test(value);
-  return isNumber ? integerOf(value) : refuse(output, `${option} needs a number, not '${value}'.`);
+  if (/^\s*(?:[+-]?\d|$)/.test(value)) return integerOf(value);
+  const problem = `${option} needs a number, not '${value}'.`;
+  if (option === "-p") refuse(output, problem);
+  output.printError(`Warning: ${problem} It is taken as 0.\n`);
+  return 0;
 }
 
 const inFamily =
@@ -89,7 +92,11 @@ export const plainOptions: Readonly<Record<string, Setter>> = {
     options.lastFromInput = true;
   },
   "--askpass": (options) => {
-    options.askPassword = true;
+    options.askPassword = "text";
+  },
+  // For the dashboard's jobs.
+  "--askpass-hex": (options) => {
+    options.askPassword = "hex";
   },
   "--no-auth-warning": (options) => {
     options.warnOfPassword = false;

@@ -48,7 +48,7 @@ export interface Options {
   quotedInput: boolean;
   lastFromInput: boolean;
   inputTag: string | undefined;
-  askPassword: boolean;
+  askPassword: "text" | "hex" | false;
   warnOfPassword: boolean;
   verbose: boolean;
   mode: Mode | undefined;

@@ -9,7 +9,12 @@ export function clusterArguments(words: readonly string[]): string[] {
   const [name = "help", ...others] = words;
   // The words after `call` and its address are for the nodes. `-h` is also the option for a host.
   const own = name === "call" && others.length > 1 ? [] : words;
-  if (name === "help" || name === "-h" || own.includes("--help") || own.at(-1) === "-h") {
+  const asksForHelp = own.some(
+    (word, at) =>
+      (word === "--help" || (word === "-h" && at === own.length - 1)) &&
+      !["--user", "--pass", "--password", "-a"].includes(own[at - 1] ?? ""),
+  );
+  if (name === "help" || asksForHelp) {
     return ["--cluster", "help"];
   }
   const args = ["--cluster", name];

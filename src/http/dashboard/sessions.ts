@@ -8,7 +8,7 @@ import {
 import type { BareNode } from "../../node/bare-node.ts";
 import { tokenNames } from "../../node/unsupported-settings.ts";
 import { admitsAnyone, isProtected, logWrongPassword, passwordCheck } from "../access.ts";
-import { Attempts, networkOf } from "./attempts.ts";
+import { attemptsOf, networkOf, tooManyAttemptsText } from "../attempts.ts";
 import type { Source } from "./source.ts";
 import { CallRefusal } from "./visitor.ts";
 
@@ -32,7 +32,6 @@ export interface Session {
 export class Sessions {
   /** By their tokens. A lookup compares hashes, so its time does not show where two texts differ. */
   private readonly sessions = new Map<string, Session>();
-  private readonly attempts = new Attempts();
   private isExpiryDue = false;
 
   constructor(
@@ -67,7 +66,8 @@ export class Sessions {
   }
 
   logIn(user: string, password: string, source: Source): Session {
-    const { node, attempts } = this;
+    const { node } = this;
+    const attempts = attemptsOf(node);
     const { peer, isLocal } = source;
     const nowMs = node.clock.steadyMs();
     const network = networkOf(peer.remoteIp);
@@ -152,8 +152,7 @@ export class Sessions {
 
 export class TooManyAttempts extends CallRefusal {
   constructor(readonly seconds: number) {
-    const unit = seconds === 1 ? "second" : "seconds";
-    super(429, `Too many wrong passwords. Try again in ${seconds} ${unit}.`);
+    super(429, tooManyAttemptsText(seconds));
   }
 }
 

@@ -15,6 +15,7 @@ import { rowOf } from "../command-rows.ts";
 import type { DashboardModules } from "../context.ts";
 import { silent } from "./channel.ts";
 import { ownNode, type Route } from "./dial.ts";
+import { refusalOfHearsay } from "./hearsay.ts";
 import { ownAddressOf } from "./own-address.ts";
 import { refused } from "./policy.ts";
 import type { Runner } from "./runner.ts";
@@ -56,6 +57,8 @@ export class Visit implements Visitor {
     withinMs?: number,
   ): Promise<Reply[] | Failure> {
     const { runner } = this;
+    const refusal = this.refusalOf(address);
+    if (refusal !== undefined) return refusal;
     const result = await runner.withAllowance((allowance) =>
       runner.run(this.routeTo(address), { commands }, { allowance, withinMs }),
     );
@@ -73,7 +76,8 @@ export class Visit implements Visitor {
     const { runner } = this;
     const check = memoize(async (target: string): Promise<Failure | undefined> => {
       try {
-        if (target === wholeFleet || target === this.ownAddress || (await knows(target))) return;
+        if (target === wholeFleet || target === this.ownAddress) return;
+        if (await knows(target)) return this.refusalOf(target);
         return refused("This is not the address of a known node.");
       } catch (reason) {
         if (reason instanceof CallRefusal) return silent(reason.message);
@@ -90,6 +94,12 @@ export class Visit implements Visitor {
         }),
       ),
     );
+  }
+
+  private refusalOf(address: string): Failure | undefined {
+    const { context } = this.modules;
+    if (context === undefined || address === this.ownAddress) return undefined;
+    return refusalOfHearsay(context, address, this.password);
   }
 
   private routeTo(address: string): Route {

@@ -10,7 +10,6 @@ const keptVariables = /^(?:LD_LIBRARY_PATH|SSL_CERT_(?:FILE|DIR)|OPENSSL_\w+|BUN
 
 export interface ToolStart {
   readonly words: readonly string[];
-  readonly variables: Readonly<Record<string, string>>;
   /** This and the output have one character for each byte. */
   readonly input: string;
   onOutput(text: string): void;
@@ -33,7 +32,7 @@ export function startOwnTool(start: ToolStart): RunningTool {
     cwd: "/",
     // With our terminal it would ask there for the password of a key.
     detached: true,
-    env: { ...Object.fromEntries(kept), ...start.variables },
+    env: Object.fromEntries(kept),
     stdio: [latin1(start.input), "pipe", "pipe"],
   });
   // If memory runs out, the kernel would end the larger process, which has the data.

@@ -11,9 +11,16 @@ import { assert } from "../../base/assert.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { sentinelMembersMax } from "../../base/limits.ts";
 import type { Context } from "../context.ts";
-import { findServer, isReachable, release, runReconfigScript, switchPrimary } from "../groups.ts";
+import {
+  findServer,
+  isReachable,
+  release,
+  rumouredServer,
+  runReconfigScript,
+  switchPrimary,
+} from "../groups.ts";
 import { settleMs } from "../periods.ts";
-import { type Group, Server } from "../state.ts";
+import type { Group, Server } from "../state.ts";
 import { hasInfo, isWorkingPrimary } from "./roles.ts";
 import type { ServerInfo } from "./server-info.ts";
 
@@ -104,7 +111,7 @@ function lookAt(context: Context, group: Group, address: Address): Server[] {
   const known = findServer(context, group, address);
   if (known !== undefined) return [known];
   if (group.rivals.length >= sentinelMembersMax) return [];
-  const rival = new Server(address, "master", context.nowMs);
+  const rival = rumouredServer(address, context.nowMs);
   group.rivals.push(rival);
   return [rival];
 }

@@ -85,6 +85,7 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   logCrashes(node, sentinelSections(context));
   log.warning(`Sentinel ID is ${context.state.id}`);
   if (isExposed(node)) log.warning(exposedWarning);
+  if (configuration.get("masterauth") !== "") log.warning(masterauthWarning);
   for (const group of context.state.groups.values())
     context.report("warning", "+monitor", group, group.primary, `quorum ${group.settings.quorum}`);
   const oomScore = new OomScore({ configuration, log, replication: { isReplica: false } });
@@ -97,6 +98,9 @@ function start(server: ServerProcess, isPortAnOption: boolean): number | undefin
   driver.start();
   return undefined;
 }
+
+const masterauthWarning =
+  "WARNING: 'masterauth' does nothing in a sentinel. It logs in to the servers with 'sentinel auth-pass <name> <password>'.";
 
 const exposedWarning =
   "WARNING: other machines can reach this sentinel without a password, and so redirect its clients and its servers. " +

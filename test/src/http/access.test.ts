@@ -6,6 +6,7 @@ import { defaultUser } from "../../../src/acl/user.ts";
 import { requireCommand } from "../../../src/http/access.ts";
 import type { HttpEnv } from "../../../src/http/context.ts";
 import type { Node } from "../../../src/node/node.ts";
+import { until } from "../../support/server.ts";
 import { newConfiguration } from "../config/fake-environment.ts";
 import { HttpNode } from "./support.ts";
 
@@ -48,7 +49,7 @@ test("metrics need an ACL user who may run INFO, or the token; health checks nee
 
 test("protected mode refuses metrics to other hosts", async () => {
   const configuration = newConfiguration();
-  const access = { defaultUser: defaultUser(""), dryRun: () => undefined };
+  const access = { defaultUser: defaultUser(""), user: () => undefined, dryRun: () => undefined };
   const node = { configuration, access, commands: { lookup: () => ({}) } };
   const app = new Hono<HttpEnv>().get(
     "/",
@@ -59,4 +60,29 @@ test("protected mode refuses metrics to other hosts", async () => {
   expect([await status("::1"), await status("192.0.2.1")]).toEqual([200, 403]);
   configuration.set(["protected-mode", "no"]);
   expect(await status("192.0.2.1")).toBe(200);
+});
+
+test.each([
+  ["requirepass", basic(":guess"), basic(":secret")],
+  ["http-token", "Bearer guess", "Bearer secret"],
+])("metrics judge ten wrong credentials for %s, and then none", async (directive, wrong, right) => {
+  const node = await HttpNode.start();
+  await node.set(directive, "secret");
+  const status = async (authorization?: string) =>
+    (await node.get("/metrics", authorization)).slice(0, 3);
+  // Browsers ask without credentials first.
+  for (let count = 0; count < 20; count++) expect(await status()).toBe("401");
+  expect(await status(right)).toBe("200");
+  for (let count = 0; count < 10; count++) expect(await status(wrong)).toBe("401");
+  // One is forgiven every few seconds.
+  await until(async () => (await status(wrong)) === "429" && (await status(right)) === "429");
+});
+
+test("a token in the place of a name is not logged", async () => {
+  const node = await HttpNode.start();
+  await node.set("requirepass", "secret");
+  await node.get("/metrics", basic("my-token:"));
+  const log = String(await node.client.must("ACL", "LOG"));
+  expect(log).toContain("username,(unknown)");
+  expect(log).not.toContain("my-token");
 });

@@ -48,20 +48,18 @@ export async function runTool(work: Work, ...words: string[]): Promise<readonly 
   throw new JobFailure(work.stopReason ?? causeOf(result?.errors ?? []));
 }
 
-/** The system shows a program's environment, so the password is its input, unless it has a line break. */
-function loginOf({ user, password }: Visitor): Pick<ToolStart, "words" | "variables" | "input"> {
-  if (password === "" && user === "default") return { words: [], variables: {}, input: "" };
-  const words = ["--user", asText(user)];
-  const variables = { REDISCLI_AUTH: asText(password) };
-  if (/[\r\n]/.test(password)) return { words, variables, input: "" };
-  return { words: [...words, "--askpass"], variables: {}, input: `${password}\n` };
+/** The system shows a program's arguments and environment, so the password is its input. It may have line breaks. */
+function loginOf({ user, password }: Visitor): Pick<ToolStart, "words" | "input"> {
+  if (password === "" && user === "default") return { words: [], input: "" };
+  const input = `${Buffer.from(password, "latin1").toString("hex")}\n`;
+  return { words: ["--user", asText(user), "--askpass-hex"], input };
 }
 
 /** The runtime passes only Unicode to another program. */
 function asText(bytes: string): string {
   const text = fromByteText(bytes);
   if (toByteText(text) === bytes && !text.includes("\0")) return text;
-  throw new JobFailure("This action needs a user whose name and password are text in UTF-8.");
+  throw new JobFailure("This action needs a user whose name is text in UTF-8.");
 }
 
 function parseReport(line: string): Report {

@@ -40,6 +40,26 @@ describe("with a server", () => {
     }
   });
 
+  test("a database or a count that is no number is 0, with a warning", async () => {
+    const errors = (option: string) =>
+      `Warning: ${option} needs a number, not 'null'. It is taken as 0.\n`;
+    expect(await cli("-n null get small")).toEqual({
+      code: 0,
+      output: "x\n",
+      errors: errors("-n"),
+    });
+    expect(await cli("-r null ping")).toEqual({ code: 0, output: "", errors: errors("-r") });
+  });
+
+  test("a user may have the name --help, and a password with a line break", async () => {
+    await client.must("ACL", "SETUSER", "--help", "on", ">two\nlines", "+@all");
+    const login = ["--user", "--help", "--askpass-hex"];
+    const input = `${Buffer.from("two\nlines").toString("hex")}\n`;
+    const words = ["cluster", "info", `127.0.0.1:${server.port}`, ...login];
+    const { output, errors } = await runAtollAs("atoll", words, { input });
+    expect(output + errors).toContain("is not configured as a cluster node");
+  });
+
   test("-4, -6, --name and --mptcp", async () => {
     expect((await cli("-4 -h localhost --name ann client info")).output).toMatch(
       / addr=127\.0\.0\.1:.* name=ann /,

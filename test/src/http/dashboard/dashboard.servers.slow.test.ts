@@ -100,3 +100,38 @@ test("a sentinel serves it, and has no data", async () => {
   expect(await client.run("*", "PING")).toBe("refused: A sentinel has no data.");
   expect(await client.call("may", [["GET", "a"], ["INFO"]])).toEqual([false, true]);
 });
+
+test("an address that a hello has named gets no password that the sentinel would not send itself", async () => {
+  const users = "user ann on >her-word +@all ~* &*\n";
+  const [primary, forged] = [
+    await startServer({ config: users }),
+    await startServer({ config: users }),
+  ];
+  const config = `requirepass secret\n${users}sentinel monitor m 127.0.0.1 ${primary.port} 2\n`;
+  const { server, client } = await startDashboard({ config, args: ["--sentinel"] });
+  const other = await startServer({ config: `requirepass secret\n${users}`, args: ["--sentinel"] });
+  running.push(primary, forged, server, other);
+  const publisher = await primary.connect();
+  const hello = `127.0.0.1,${other.port},${"a".repeat(40)},5,m,127.0.0.1,${forged.port},5`;
+  await until(async () => {
+    await publisher.must("PUBLISH", "__sentinel__:hello", hello);
+    return server.log.includes("+switch-master");
+  });
+  publisher.close();
+  const whoAt = ({ port }) => client.run(`127.0.0.1:${port}`, "ACL WHOAMI");
+  await client.logIn("ann", "her-word");
+  expect(await whoAt(primary)).toContain("ann");
+  for (const place of [forged, other]) expect(await whoAt(place)).toContain("is not sent there");
+  const problems = Object.fromEntries(await problemsOf(client));
+  expect(problems[`127.0.0.1:${forged.port}`].text).toContain("is not sent there");
+  await client.logIn("default", "secret");
+  expect(await whoAt(other)).toContain("default");
+});
+
+test("a sentinel warns of masterauth, which it does not use", async () => {
+  const server = await startServer({ config: "masterauth secret\n", args: ["--sentinel"] });
+  running.push(server);
+  await until(() => server.log.includes("Sentinel ID"));
+  await until(() => server.log.includes("sentinel auth-pass <name>"));
+  expect(server.log).not.toContain("secret");
+});

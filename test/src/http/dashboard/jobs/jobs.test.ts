@@ -65,17 +65,16 @@ test("of two starts at the same moment one is refused", async () => {
   expect(results).toMatchObject([{ status: "fulfilled" }, { reason: { status: 409 } }]);
 });
 
-test.each([
-  ["secret", "secret\n", {}],
-  ["secret\nword", "", { REDISCLI_AUTH: "secret\nword" }],
-  ["secret\r", "", { REDISCLI_AUTH: "secret\r" }],
-])("password %# is the tool's input if it fits a line", async (password, input, variables) => {
-  const rig = new Rig(password);
-  await rig.start();
-  expect([rig.tool.input, rig.tool.variables]).toEqual([input, variables]);
-  expect(rig.tool.words.includes("--askpass")).toBe(input !== "");
-  expect(rig.tool.words.join(" ")).not.toContain("secret");
-});
+test.each(["secret", "secret\nword", "secret\r", "secret\xff"])(
+  "password %# is only in the tool's input",
+  async (password) => {
+    const rig = new Rig(password);
+    await rig.start();
+    expect(rig.tool.input).toBe(`${Buffer.from(password, "latin1").toString("hex")}\n`);
+    expect(rig.tool.words).toContain("--askpass-hex");
+    expect(JSON.stringify(rig.tool)).not.toContain("secret");
+  },
+);
 
 test("reports may arrive in pieces; the output is bounded, and has no control characters", async () => {
   const rig = new Rig();
@@ -127,8 +126,9 @@ test("only a user who could have started a job may stop it", async () => {
   expect(rig.signals).toEqual([]);
 });
 
-test("a password that cannot be passed on unchanged is refused", async () => {
-  const rig = new Rig("\xff");
+test("a name that cannot be passed on unchanged is refused", async () => {
+  const rig = new Rig("secret");
+  Object.assign(rig.visitor, { user: "\xff" });
   await rig.start();
   expect((await rig.end()).summary).toContain("UTF-8");
 });
