@@ -10,7 +10,12 @@ for user in nonroot:65532 redis:999 valkey:999; do
   useradd --non-unique --no-log-init --uid "$id" --gid "$id" --key UID_MIN=999 --key UID_MAX=65532 \
     --create-home --shell /usr/sbin/nologin "$name"
 done
-install -d -o nonroot -g nonroot /data
+# Root without capabilities can write here only as a member of the group.
+install -d -o nonroot -g root -m 775 /data
+
+# Root without capabilities cannot change its user, but can run a program of that user. Nobody else can reach this one.
+install -d -m 700 /usr/local/lib/atoll/root-only
+install -o nonroot -g nonroot -m 6755 "$(command -v setpriv)" /usr/local/lib/atoll/root-only/setpriv
 
 # Every name leads through start.sh, so a command that replaces the entry point gives up root, too.
 for name in atoll atoll-entrypoint; do ln -s ../lib/atoll/start.sh "/usr/local/bin/$name"; done

@@ -66,20 +66,32 @@ data_files() {
 groups=$(id -G | tr ' ' '\n' | grep -vx 0 | paste -sd, -)
 if [ -n "$groups" ]; then groups=--groups=$groups; else groups=--clear-groups; fi
 
+setpriv=setpriv
 as_default_user() {
-  setpriv --reuid=$default_id --regid=$default_id "$groups" "$@"
+  "$setpriv" --reuid=$default_id --regid=$default_id "$groups" "$@"
 }
-
-if ! as_default_user true 2>/dev/null; then
-  echo "atoll: cannot give up root without the capabilities SETUID and SETGID. Start the container" \
-    "as the owner of /data: --user $(stat -c %u:%g /data)" >&2
-  exit 1
-fi
 
 default_user_fits() {
   as_default_user test -w /data &&
     data_files ! -user $default_id -print0 | as_default_user xargs -0 -r -I{} test -r {} -a -w {}
 }
+
+# With `--cap-drop ALL`. The second way is for `no-new-privileges`, which turns off the first.
+if ! as_default_user true 2>/dev/null; then
+  setpriv=$programs/root-only/setpriv groups=--keep-groups
+  if default_user_fits 2>/dev/null; then
+    [ "${HOME-}" != ~root ] || HOME=~nonroot
+    exec "$setpriv" --reuid=$default_id --regid=$default_id $groups --no-new-privs "$@"
+  fi
+  # 400 is NET_BIND_SERVICE.
+  if grep -Eq '^CapPrm:.0*(400)?$' /proc/self/status && { [ $may_change_owners = no ] ||
+    { [ -w /data ] && [ -z "$(data_files ! \( -readable -writable \) -print)" ]; }; }; then
+    exec setpriv --no-new-privs "$@"
+  fi
+  echo "atoll: cannot give up root without the capabilities SETUID and SETGID. Start the container" \
+    "as the owner of /data: --user $(stat -c %u:%g /data)" >&2
+  exit 1
+fi
 
 has_only_settings() {
   [ -z "$(find "$1/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name '*.conf' ! -name '*.acl')" ]

@@ -49,6 +49,9 @@ describeWith(
   { programs: ["redis-server", "setpriv"], probe: scratchRootNeeds },
   "the image",
   () => {
+    let imageOwner: string;
+    let imageMode: string;
+
     beforeAll(async () => {
       system = await ScratchRoot.create();
       system.copyIn(await buildExecutable(), "/usr/local/lib/atoll/atoll");
@@ -60,6 +63,7 @@ describeWith(
       rm -rf /data /usr/local/bin/atoll /usr/local/bin/redis-* /usr/local/bin/valkey-*`);
       await system.sh(/^RUN (sh .*)$/m.exec(dockerfile)?.[1] ?? "false");
       expect(await ownersOf(".")).toBe("65532");
+      [imageOwner, imageMode] = (await system.sh("stat -c '%u:%g %a' /data")).split(" ");
     }, SLOW_MS);
 
     afterAll(() => system.close());
@@ -178,9 +182,24 @@ describeWith(
       expect(await ids("ATOLL_KEEP_ROOT=yes")).toBe("0\n0");
     });
 
-    test("without capabilities it names the user to start as", async () => {
-      const noCapabilities = "setpriv --bounding-set -all --inh-caps -all";
-      const run = await system.run(`${noCapabilities} ${entryPoint} server`);
+    const noCapabilities = "setpriv --clear-groups --bounding-set -all --inh-caps -all";
+
+    test("without capabilities it serves a volume of the default user as that user", async () => {
+      await fillVolume(asUser(65532), redis, "077");
+      await expectServesAs(await container("server --appendonly yes", noCapabilities), 65532);
+      const reach = await system.run(
+        `${asUser(999)} env /usr/local/lib/atoll/root-only/setpriv -d`,
+      );
+      expect(reach.errors).toContain("Permission denied");
+    });
+
+    test("with no-new-privileges, too, it serves a new volume as a root without power", async () => {
+      await system.sh(`chown ${imageOwner} /data; chmod ${imageMode} /data`);
+      await expectServesAs(await container("server", `${noCapabilities} --no-new-privs`), 0);
+    });
+
+    test("where neither works, it names the user to start as", async () => {
+      const run = await system.run(`${noCapabilities} --no-new-privs ${entryPoint} server`);
       expect(run).toMatchObject({ code: 1 });
       expect(run.errors).toContain("--user 65532:65532");
       await expectServesAs(
