@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { atollVersion } from "../../src/base/version.ts";
 import { root } from "../tools.ts";
-import { LUA_PARTS, type Part, RUNTIME_PARTS } from "./parts.ts";
+import { FURTHER_PARTS, LUA_PARTS, type Part, RUNTIME_PARTS } from "./parts.ts";
 
 /** Packages with code in the executable, and their files with notices. Of AssemblyScript it is the library. */
 export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
@@ -17,7 +17,7 @@ export const BUNDLED_PACKAGES: Readonly<Record<string, readonly string[]>> = {
 };
 
 export function noticesText(commitName: string): string {
-  const runtimeParts = [...RUNTIME_PARTS, ...polyfills()];
+  const runtimeParts = [...RUNTIME_PARTS, ...FURTHER_PARTS, ...polyfills()];
   const licenses = new Set([...LUA_PARTS, ...runtimeParts].flatMap(([, , ids]) => ids));
   return [
     section(
@@ -43,6 +43,14 @@ It is statically linked with two libraries under the LGPL:
 
   WebKit at commit ${process.versions["webkit"]}
   tinycc at commit ${process.versions["tinycc"]}
+
+Their complete source code is at these addresses:
+
+  https://github.com/oven-sh/webkit/tree/${process.versions["webkit"]}
+  https://github.com/oven-sh/tinycc/tree/${process.versions["tinycc"]}
+
+For three years after you received this program, the makers of Atoll will also give anyone who asks
+a copy of that source code, for no more than the cost of sending it. Ask where you got Atoll.
 
 You may change them and link them again. To do so, build Bun with your version of them, as
 https://bun.com/docs/project/license describes. Then, in Atoll's sources, run "npm ci", and

@@ -80,3 +80,76 @@ export const RUNTIME_PARTS: readonly Part[] = [
   ["zlib-ng", "https://github.com/zlib-ng/zlib-ng", ["Zlib"], "(C) 1995-2025 Jean-loup Gailly and Mark Adler"],
   ["zstd", "https://github.com/facebook/zstd", BSD_3, "Copyright (c) Meta Platforms, Inc. and affiliates."],
 ];
+
+/** Licenses, and the names of the parts that have them. */
+type PartGroup = readonly [licenses: readonly string[], names: string];
+
+/** What Bun has ported for its compiler, linter and formatter. Source: `LICENSE.md` and `Cargo.toml` of its repository. */
+// biome-ignore format: a table
+const PORTS: readonly PartGroup[] = [
+  [MIT, `acornjs/acorn ajv-validator/ajv angular/angular babel/babel biomejs/biome cvazac/eslint-plugin-react-perf
+    dryoma/postcss-media-query-parser eslint-community/eslint-plugin-es-x eslint-community/eslint-plugin-n
+    eslint-community/eslint-utils eslint-community/regexpp eslint/eslint eslint/eslintrc
+    fisker/editorconfig-core-js-without-wasm fisker/git-hooks-list gkz/levn gkz/optionator glimmerjs/glimmer-vm
+    graphql/graphql-js import-js/eslint-plugin-import inspect-js/is-core-module jacobsandlund/uucode
+    jest-community/eslint-plugin-jest jestjs/jest jonschlinkert/is-extglob JoshuaKGoldberg/ts-api-utils
+    jsx-eslint/eslint-plugin-jsx-a11y jsx-eslint/eslint-plugin-react jsx-eslint/jsx-ast-utils kaelzhang/node-ignore
+    keithamus/sort-package-json litejs/natural-compare-lite mathiasbynens/emoji-regex micromark/micromark
+    micromatch/is-glob nothings/stb oxc-project/oxc oxc-project/tsgolint postcss/postcss
+    postcss/postcss-selector-parser prettier/eslint-plugin-prettier prettier/prettier prettier/prettier-linter-helpers
+    sindresorhus/eslint-plugin-unicorn sindresorhus/get-east-asian-width sindresorhus/globals
+    sveltejs/prettier-plugin-svelte sveltejs/svelte tailwindlabs/prettier-plugin-tailwindcss
+    tildeio/simple-html-tokenizer typescript-eslint/typescript-eslint vercel/next.js vitest-dev/eslint-plugin-vitest`],
+  [APACHE, `A11yance/aria-query eslint/rewrite google/diff-match-patch ianvs/prettier-plugin-sort-imports
+    jhchen/fast-diff microsoft/typescript-go trivago/prettier-plugin-sort-imports`],
+  [["ISC"], "eslint-community/eslint-plugin-promise gulpjs/glob-parent handlebars-lang/handlebars-parser"],
+  [BSD_2, "eslint/js"],
+  [BSD_3, "estools/esquery v8/v8"],
+];
+
+/** The same for packages of npm, and for type declarations. */
+// biome-ignore format: a table
+const PACKAGES: readonly PartGroup[] = [
+  [MIT, `@types/node angular-estree-parser angular-html-parser narrow-emojis postcss-less postcss-scss
+    postcss-values-parser undici-types yaml-unist-parser`],
+  [APACHE, "expect-type"],
+  [["ISC"], "yaml"],
+];
+
+/** The libraries of Rust in Bun's `Cargo.lock`, without those that only build or test it. */
+// biome-ignore format: a table
+const CRATES: readonly PartGroup[] = [
+  [MIT, `allocator-api2 arrayvec base64 bcrypt bitflags blake2 blake2b_simd block-buffer blowfish bstr bumpalo bytemuck
+    byteorder cfg-if cipher cpufeatures crossbeam-utils crypto-common derive_more digest dtoa enum-map enumset
+    equivalent errno generic-array getrandom hashbrown inout itoa keccak libc linux-raw-sys log memchr mime
+    new_debug_unreachable oxc-toml phf precomputed-hash rust-argon2 rustc-hash rustix scopeguard servo_arc sha3
+    siphasher smallvec sort-package-json stable_deref_trait strum thiserror typed-arena typenum zeroize`],
+  [APACHE, "constant_time_eq"],
+  [[...MIT, ...BSD_3], "encoding_rs"],
+  [BSD_2, "arrayref"],
+  [BSD_3, "subtle"],
+  [["MPL-2.0"], "cssparser dtoa-short selectors"],
+  [["Zlib"], "const_format foldhash konst"],
+];
+
+function partsOf(groups: readonly PartGroup[], place: string): Part[] {
+  return groups.flatMap(([licenses, names]) =>
+    names
+      .split(/\s+/)
+      .map((name): Part => [name, place + name, licenses, `Copyright the authors of ${name}`]),
+  );
+}
+
+/** Parts that the documentation in Bun's package does not name. */
+export const FURTHER_PARTS: readonly Part[] = [
+  [
+    "React Compiler and React's rules for ESLint, ported",
+    "https://github.com/facebook/react",
+    MIT,
+    "Copyright (c) Meta Platforms, Inc. and affiliates.",
+  ],
+  ["LLVM's libc++abi, in parts", "https://github.com/llvm/llvm-project", APACHE],
+  ...partsOf(PORTS, "https://github.com/"),
+  ...partsOf(PACKAGES, "https://npmjs.com/package/"),
+  ...partsOf(CRATES, "https://docs.rs/crate/"),
+];

@@ -66,6 +66,10 @@ describe("atoll licenses", () => {
       "GNU LIBRARY GENERAL PUBLIC LICENSE",
       "GNU LESSER GENERAL PUBLIC LICENSE",
       "punycode (MIT)",
+      "React Compiler",
+      "encoding_rs (MIT, BSD-3-Clause)",
+      `oven-sh/webkit/tree/${process.versions["webkit"]}`,
+      "For three years",
     ]) {
       expect(text).toContain(part);
     }
