@@ -6,7 +6,6 @@ import { setTimeout } from "node:timers/promises";
 import { attempt } from "../base/attempt.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import type { AbsentNode, Look, NodeReport, OwnNode } from "../keeper/report.ts";
-import { sizeOf } from "../keeper/shape.ts";
 import type { BoxRecord, Site } from "../keeper/site.ts";
 import { BOX_VARIABLE, type SiteTerms } from "../resp/site-terms.ts";
 import type { Secrets } from "../secret/secret.ts";
@@ -28,7 +27,7 @@ import { loginOf, NodeLink } from "./look.ts";
 import { writeNodeConfig } from "./node-config.ts";
 import type { BoxOptions } from "./options.ts";
 import { argumentsOf, siteConfigLines } from "./settings.ts";
-import { memoryTerms, Teller } from "./tell.ts";
+import { memoryTerms, Teller, usualNodeCount } from "./tell.ts";
 
 export interface NodesModules {
   readonly serverCommand: () => readonly string[];
@@ -210,12 +209,8 @@ export class BoxNodes {
     }
   }
 
-  /** A new box gets its nodes one by one, and the first must leave memory for the others. */
   private get usualCount(): number {
-    const { shape, members, seats, wasWhole } = this.site;
-    const boxes = members.filter(({ state }) => state !== "gone");
-    const { nodesPerHost } = sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats);
-    return this.options.isWitness ? 1 : nodesPerHost;
+    return this.options.isWitness ? 1 : usualNodeCount(this.site);
   }
 
   /** Lets a node that cannot load its files start as a new one. Throws if that fails. */

@@ -3,11 +3,19 @@ import { sharesFor } from "../io/process/machine-memory.ts";
 import type { Outlook } from "../keeper/effects.ts";
 import { memoryFactor, memoryReserveBytes } from "../keeper/limits.ts";
 import type { NodeReport } from "../keeper/report.ts";
+import { sizeOf } from "../keeper/shape.ts";
+import type { Site } from "../keeper/site.ts";
 import { type SiteTerms, wordsOfTerms } from "../resp/site-terms.ts";
 import type { NodeLink } from "./look.ts";
 
 /** Just below the pause between two rounds, so that each of these repeats it. */
 const TELL_EVERY_MS = 900;
+
+/** A new box gets its nodes one by one, and the first must leave memory for the others. */
+export function usualNodeCount({ shape, members, seats, wasWhole }: Site): number {
+  const boxes = members.filter(({ state }) => state !== "gone");
+  return sizeOf(shape, wasWhole || boxes.length > seats.length ? boxes : seats).nodesPerHost;
+}
 
 /**
  * Each node has the share that it would have with the usual number of nodes, so a stand-in takes nothing from the others.

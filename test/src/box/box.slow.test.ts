@@ -178,7 +178,9 @@ describe("the life of a site", () => {
     expect(risk).toMatch(RegExp(`^at risk: 127.0.0.1:${site.port(2)} differs .* passwords$`, "m"));
     expect(await codes()).toEqual([0, 1]);
     await site.cli(2, "ACL DELUSER app", "CONFIG SET maxmemory 1");
-    await site.untilStatus(0, `down: 127.0.0.1:${site.port(2)} is full`);
+    const outage = await site.untilStatus(0, `down: 127.0.0.1:${site.port(2)} is full`);
+    // The command that ends an outage needs the password.
+    expect([risk, outage].map((text) => text.includes("secret --password"))).toEqual([false, true]);
     expect(await codes()).toEqual([1, 1]);
     await site.cli(2, "CONFIG SET maxmemory 0");
     await site.healthy(0);

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
-import { memoryTerms, Teller } from "../../../src/box/tell.ts";
+import { memoryTerms, Teller, usualNodeCount } from "../../../src/box/tell.ts";
+import { boxRecord } from "../../support/box-folder.ts";
 import { megabyte, reportsOf, usual } from "../keeper/sites.ts";
 
 const nodesOf = (text) => reportsOf({ ...usual, a: text })[0].nodes;
@@ -25,4 +26,12 @@ test("a node is told each change at once, and one of the first release only what
     "waiting two",
     "idle three level at-risk reason x isUnfit false",
   ]);
+});
+
+test("the usual number of nodes follows a site that has shrunk, but not one whose boxes are still arriving", () => {
+  const { site } = boxRecord({ shards: 6 });
+  const seats = [...site.seats, { name: "d:7000", isWitness: false }];
+  const members = [...site.members, { ...site.members[0], state: "gone" }];
+  expect(usualNodeCount({ ...site, seats, members })).toBe(4);
+  expect(usualNodeCount({ ...site, seats, wasWhole: false })).toBe(3);
 });
