@@ -23,6 +23,10 @@ export interface ClientLink {
   readonly pendingBytes: number;
   /** Number of buffers that hold those bytes. */
   readonly pendingCount: number;
+  /** The link's own limit: the most bytes of further replies that it takes now. No longer reply is built. */
+  readonly replyRoom?: number;
+  /** Called when a reply has exceeded a limit, before the client is closed. Its command has run. */
+  onReplyTooLarge?(): void;
   /** Sends `length` bytes at `offset` of `memory`. Bytes that cannot be sent at once are copied. */
   send(memory: Uint8Array, offset: number, length: number): void;
   /** Does the same with pairs of offset and length. */
