@@ -20,7 +20,7 @@ export { initMemory, memoryLeft, memoryMax } from "./base/pages";
 export { sha1Final, sha1Init, sha1Update } from "./base/sha1";
 export { arcSine, cosine, sine } from "./base/trigonometry";
 export { VERIFY } from "./config";
-export { checkDatabases } from "./keyspace/check";
+export { checkDatabases, countDetours } from "./keyspace/check";
 export { crc16, keySlot } from "./protocol/crc16";
 export { parseDouble, parsedDouble, writeDouble, writeDouble17 } from "./protocol/double";
 export { globMatch } from "./protocol/glob";

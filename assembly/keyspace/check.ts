@@ -19,7 +19,7 @@ import {
   SLOT_COUNT,
 } from "./database";
 import { Entry } from "./entry";
-import { KeyHash, SlotTable } from "./slot-table";
+import { KeyHash, nextBucket, SlotTable } from "./slot-table";
 import { valueCount } from "./value";
 import { SlotWalk } from "./walk";
 
@@ -101,7 +101,8 @@ function checkMarks(buckets: usize, bucketCount: u32, count: u32, passed: usize)
       for (let home = KeyHash.home(hash, bucketCount); home != index; ) {
         const cell = passed + ((<usize>home) << 2);
         store<u32>(cell, load<u32>(cell) + 1);
-        if (++home == bucketCount) home = 0;
+        detours++;
+        home = nextBucket(home, bucketCount);
       }
     }
     if (expiring != <u32>load<u16>(bucket, 12)) return false;
@@ -149,7 +150,15 @@ function checkDatabase(database: Database): bool {
   return keys == database.keys && expires == database.expires;
 }
 
+let detours: u32 = 0;
+
+/** Returns how many full buckets a search for every key had to pass, at the last `checkDatabases`. */
+export function countDetours(): u32 {
+  return detours;
+}
+
 export function checkDatabases(): bool {
+  detours = 0;
   beginHashes();
   for (let index: u32 = 0; index < countDatabases(); index++) {
     if (databaseExists(index) && !checkDatabase(databaseAt(index))) return false;

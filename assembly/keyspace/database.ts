@@ -18,6 +18,7 @@ import {
   dropTable,
   KeyHash,
   MOVING,
+  nextBucket,
   removeFromTable,
   resizeBytes,
   resizeTable,
@@ -243,7 +244,7 @@ export function find(database: Database, slot: u32, key: usize, length: u32): us
       matches &= matches - 1;
     }
     if (load<u8>(bucket, 14) == 0) return 0;
-    if (++index == bucketCount) index = 0;
+    index = nextBucket(index, bucketCount);
   }
   return 0;
 }

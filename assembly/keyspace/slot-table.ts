@@ -2,7 +2,7 @@
  * The hash table of one slot: a row of buckets of 64 bytes (one cache line), with 12 entries each. One SIMD comparison
  * searches a bucket. An entry's home bucket is hash * buckets >> 32, so the buckets are in order of hash. Therefore the
  * number of buckets can be any number (tables grow by half, not to double), and SCAN can walk in order of hash, even
- * when the table is resized meanwhile. Entries that do not fit in a full bucket go to the next one, and the full one
+ * when the table is resized meanwhile. Entries that do not fit in a full bucket go to `nextBucket`, and the full one
  * counts them in its overflow byte. A search ends at the first bucket with an overflow of 0 (as in F14).
  *
  *   bucket   +0 12 x u8 tag (0: free)   +12 u16 which entries expire   +14 u8 overflow   +15 unused
@@ -23,6 +23,12 @@ import { ExpiryWalks } from "./expiry-walk";
 
 /** Tables of up to this many buckets are resized at once, which takes a few hundred microseconds at most. */
 const AT_ONCE_MAX: u32 = 512;
+/** New buckets that one step of a move sets to zero: a page. */
+const CLEARED_PER_STEP: u32 = 64;
+/** In tables of up to this many buckets, a full one overflows into its neighbour, which is the cheapest to load. */
+const NEIGHBOURS_MAX: u32 = 128;
+/** 2^32 divided by the golden ratio. */
+const GOLDEN_SHARE: u32 = 0x9e3779b9;
 
 const INTEREST_MASK: usize = 63;
 /**
@@ -48,6 +54,30 @@ export class KeyHash {
   @inline static tag(hash: u32): u32 {
     return (hash & 0x7f) | 0x80;
   }
+}
+
+/**
+ * Returns the bucket that takes what the one at `index` cannot hold. In a large table it is far away: keys that are added
+ * or deleted in the order of SCAN leave one part of the table crowded, and each search would have to cross all of it.
+ */
+export function nextBucket(index: u32, bucketCount: u32): u32 {
+  const next = index + strideOf(bucketCount);
+  return next < bucketCount ? next : next - bucketCount;
+}
+
+function strideOf(bucketCount: u32): u32 {
+  return bucketCount <= NEIGHBOURS_MAX ? 1 : KeyHash.home(GOLDEN_SHARE, bucketCount);
+}
+
+/** Returns whether `nextBucket` leads through all buckets: their number and the stride have no common divisor. */
+function reachesAll(bucketCount: u32): bool {
+  let divisor = bucketCount;
+  for (let rest = strideOf(bucketCount); rest != 0; ) {
+    const next = divisor % rest;
+    divisor = rest;
+    rest = next;
+  }
+  return divisor == 1;
 }
 
 /**
@@ -162,7 +192,7 @@ function put(buckets: usize, bucketCount: u32, e: usize, hash: u32): void {
     }
     const overflow = <u32>load<u8>(bucket, 14);
     if (overflow < OVERFLOW_MAX) store<u8>(bucket, <u8>(overflow + 1), 14);
-    if (++index == bucketCount) index = 0;
+    index = nextBucket(index, bucketCount);
   }
 }
 
@@ -173,27 +203,15 @@ export function addToTable(table: SlotTable, e: usize, hash: u32): void {
     return;
   }
   const move = table.move;
-  if (move.isMoved(hash)) putFresh(move, e, hash);
+  if (move.isMoved(hash)) put(move.fresh, move.freshCount, e, hash);
   else put(move.old, move.oldCount, e, hash);
 }
 
-function putFresh(move: TableMove, e: usize, hash: u32): void {
-  let index = KeyHash.home(hash, move.freshCount);
-  while (true) {
-    clearFresh(move, index + 1);
-    const bucket = move.fresh + <usize>index * BUCKET;
-    if (Bucket.vacant(bucket) != 0) break;
-    if (++index == move.freshCount) index = 0;
-  }
-  put(move.fresh, move.freshCount, e, hash);
-}
-
-/** Ensures that at least `count` new buckets are initialized. */
-function clearFresh(move: TableMove, count: u32): void {
-  const cleared = move.cleared;
-  if (count <= cleared) return;
-  memory.fill(move.fresh + <usize>cleared * BUCKET, 0, <usize>(count - cleared) * BUCKET);
-  move.cleared = count;
+/** Initializes some more of the new buckets. */
+function clearFresh(move: TableMove): void {
+  const count = min(CLEARED_PER_STEP, move.freshCount - move.cleared);
+  memory.fill(move.fresh + <usize>move.cleared * BUCKET, 0, <usize>count * BUCKET);
+  move.cleared += count;
 }
 
 /** Decrements the overflow counts of the buckets from an entry's home up to its actual bucket. */
@@ -202,7 +220,7 @@ function uncountOverflow(buckets: usize, bucketCount: u32, home: u32, actual: u3
     const passed = buckets + <usize>index * BUCKET;
     const overflow = <u32>load<u8>(passed, 14);
     if (overflow < OVERFLOW_MAX) store<u8>(passed, <u8>(overflow - 1), 14);
-    if (++index == bucketCount) index = 0;
+    index = nextBucket(index, bucketCount);
   }
 }
 
@@ -221,8 +239,9 @@ export function removeFromTable(table: SlotTable, bucket: usize, at: u32, hash: 
   uncountOverflow(buckets, bucketCount, KeyHash.home(hash, bucketCount), actual);
 }
 
-/** Changes the number of buckets, at once or by starting a move. The caller has checked the memory. */
+/** Changes the number of buckets to this or a few less, at once or by starting a move. The caller has checked the memory. */
 export function resizeTable(table: SlotTable, bucketCount: u32): void {
+  while (!reachesAll(bucketCount)) bucketCount--;
   const bytes = <usize>bucketCount * BUCKET;
   if (bytes > largestTable) largestTable = bytes;
   if (table.bucketCount > AT_ONCE_MAX) {
@@ -286,21 +305,20 @@ function endMove(table: SlotTable, isDone: bool): void {
 }
 
 /**
- * Moves all entries whose home is the next old bucket. If that has overflowed, some of them are in the buckets after
- * it. Before that, initializes all new buckets that are the home of these hashes.
+ * Moves all entries whose home is the next old bucket. If that has overflowed, some of them are in other
+ * buckets. The first calls only initialize the new row.
  */
 export function continueMove(table: SlotTable): void {
   const move = table.move;
+  if (move.cleared < move.freshCount) return clearFresh(move);
   const home = move.moved;
-  const last = <u32>(KeyHash.firstAfter(home, move.oldCount) - 1);
-  clearFresh(move, KeyHash.home(last, move.freshCount) + 1);
   let index = home;
   for (let probes: u32 = 0; probes < move.oldCount; probes++) {
     const bucket = move.old + <usize>index * BUCKET;
     const overflow = <u32>load<u8>(bucket, 14);
     moveFrom(move, bucket, home, index);
     if (overflow == 0) break;
-    if (++index == move.oldCount) index = 0;
+    index = nextBucket(index, move.oldCount);
   }
   move.moved = home + 1;
   if (move.moved == move.oldCount) endMove(table, true);
@@ -317,7 +335,7 @@ function moveFrom(move: TableMove, bucket: usize, home: u32, index: u32): void {
     store<u8>(bucket + at, 0);
     store<u16>(bucket, <u16>(<u32>load<u16>(bucket, 12) & ~((<u32>1) << at)), 12);
     uncountOverflow(move.old, move.oldCount, home, index);
-    putFresh(move, e, hash);
+    put(move.fresh, move.freshCount, e, hash);
   }
 }
 

@@ -8,7 +8,14 @@ import { PAGE_SHIFT, PageMeta } from "../base/pages";
 import { randomBelow } from "../base/random";
 import { Database, SLOT_COUNT } from "./database";
 import { Entry, freeEntry } from "./entry";
-import { KeyHash, SlotTable, shortenFresh, shortenTable, TableMove } from "./slot-table";
+import {
+  KeyHash,
+  nextBucket,
+  SlotTable,
+  shortenFresh,
+  shortenTable,
+  TableMove,
+} from "./slot-table";
 
 /** Returns the first slot from `slot` on that holds keys, or `SLOT_COUNT`. */
 export function nextOccupied(database: Database, slot: u32): u32 {
@@ -82,8 +89,8 @@ function collectRange(bucket: usize, from: u32, to: u32, cells: usize, count: u3
 }
 
 /**
- * Maximum number of entries that `scanBucket` reports. The entries of a home bucket may be spread over the following
- * ones.
+ * Maximum number of entries that `scanBucket` reports. The entries of a home bucket may be spread over
+ * many others.
  */
 export const SCAN_MAX: u32 = 4096;
 
@@ -107,18 +114,27 @@ export function scanBucket(table: SlotTable, from: u32, cells: usize): u32 {
     bucketCount = moved ? move.freshCount : move.oldCount;
     if (moved) end = KeyHash.firstAfter(move.moved - 1, move.oldCount);
   }
-  let index = KeyHash.home(from, bucketCount);
-  end = min<u64>(end, KeyHash.firstAfter(index, bucketCount));
-  const to = <u32>(end - 1);
+  end = min<u64>(end, KeyHash.firstAfter(KeyHash.home(from, bucketCount), bucketCount));
+  let count = collectHome(buckets, bucketCount, from, <u32>(end - 1), cells);
+  // Keys that came in order of hash can crowd one home beyond the cells. A part of its hashes then waits for the next call.
+  while (count + WIDTH > SCAN_MAX && end - from > 1) {
+    end -= (end - from) >> 1;
+    count = collectHome(buckets, bucketCount, from, <u32>(end - 1), cells);
+  }
   // 2^32, after the last hash, becomes 0.
   scanNext = <u32>end;
+  return count;
+}
+
+/** Collects the entries with a hash in [from, to], which have one home, until the cells are full. Returns their number. */
+function collectHome(buckets: usize, bucketCount: u32, from: u32, to: u32, cells: usize): u32 {
+  let index = KeyHash.home(from, bucketCount);
   let count: u32 = 0;
-  for (let probes: u32 = 0; probes < bucketCount; probes++) {
+  for (let probes: u32 = 0; probes < bucketCount && count + WIDTH <= SCAN_MAX; probes++) {
     const bucket = buckets + <usize>index * BUCKET;
-    if (count + WIDTH > SCAN_MAX) return count;
     count = collectRange(bucket, from, to, cells, count);
     if (load<u8>(bucket, 14) == 0) break;
-    if (++index == bucketCount) index = 0;
+    index = nextBucket(index, bucketCount);
   }
   return count;
 }
