@@ -523,6 +523,10 @@ export enum Family {
   Valkey = 1,
 }
 
+/** Takes the place of a reply that has exceeded a limit of the host. */
+export const replyTooLarge =
+  "OOM the reply is too large for the output limit or the free memory. The command may have run.";
+
 /** Sizes of fixed regions, and limits related to them. */
 export enum Region {
   /** Bytes that one call may pass at most (Bun's receive buffer has 512 KiB). */

@@ -6,6 +6,7 @@ export {
   clearReplies,
   framePtr,
   inputPtr,
+  memoryBesideReplies,
   publishFrame,
   replyReserve,
   replyTrim,
@@ -34,6 +35,7 @@ export {
   scriptEnd,
   scriptEndWithReply,
   scriptHasWritten,
+  scriptReplyRoom,
   scriptReserve,
   scriptShowCaller,
 } from "./execution/script-calls";

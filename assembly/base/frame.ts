@@ -6,7 +6,8 @@ import { Client, ClientFlag, Frame, Region } from "../abi";
 import { Gate, Setting } from "../settings";
 import { equalsWord } from "./bytes";
 import { exemptFromBudget } from "./ceiling";
-import { alloc, canAllocate, free, resize } from "./memory";
+import { room } from "./guard";
+import { alloc, canAllocate, free, resize, usedMemory } from "./memory";
 import { releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
 
 const framePointer: usize = memory.data(Frame.Size * 4, 16);
@@ -142,11 +143,13 @@ function threshold(bytes: f64): u32 {
   return bytes < 0 || bytes > <f64>u32.MAX_VALUE ? u32.MAX_VALUE : <u32>bytes;
 }
 
-// Replies: a region that grows as long as there is memory.
+// Replies: a region that grows as long as there is memory, and the host allows it.
 
 export let replyBase: usize = 0;
 export let replyAt: usize = 0;
+/** Replies may be written up to here without a check. */
 let replyEnd: usize = 0;
+let regionEnd: usize = 0;
 /** Where the replies of the current command begin. */
 export let replyMark: usize = 0;
 
@@ -162,12 +165,17 @@ export function dropReply(): void {
 }
 
 /**
- * Bytes that are allocated after `replyEnd`. When memory cannot hold a reply, the command writes the rest of it over
+ * Bytes that are allocated after `regionEnd`. When memory cannot hold a reply, the command writes the rest of it over
  * the beginning of the reply, and it is dropped at the end. The slack makes those writes safe.
  */
 const REPLY_SLACK: usize = 8192;
-/** True when the reply of the current command did not fit into memory; see `replaceLostReply` in completion.ts. */
+/** True when the reply of the current command did not fit; see `replaceLostReply` in completion.ts. */
 export let replyLost: bool = false;
+/** The cause of that was a limit of the host, not the engine's memory. */
+export let isReplyCut: bool = false;
+/** The host's limits spare short replies and errors, so that each command of a transaction has an answer. */
+const SHORT_REPLY: usize = 128;
+const SHORT_ERROR: usize = 2048;
 
 /** Makes space for `bytes` (at most 4 KiB). Callers then store at `replyAt` and advance it. */
 export function ensureReplySpace(bytes: usize): void {
@@ -178,20 +186,21 @@ export function ensureReplySpace(bytes: usize): void {
  * As `ensureReplySpace`, for any number of bytes. Returns false when the reply is lost; then nothing may be written.
  */
 export function ensureLongReplySpace(bytes: usize): bool {
-  if (replyAt + bytes <= replyEnd) return true;
+  if (<u64>replyAt + bytes <= <u64>replyEnd) return true;
   return growReply(bytes);
 }
 
 /** Drops a lost reply. Returns false when there is no space even for an error in its place. */
 export function dropLostReply(): bool {
   replyLost = false;
+  isReplyCut = false;
   replyAt = replyMark;
-  return replyMark <= replyEnd;
+  return replyMark <= regionEnd;
 }
 
-/** Returns whether a reply of `bytes` can be built. Commands check this before replies that may be very large. */
+/** Returns whether memory can hold a reply of `bytes`. Commands check this before replies that may be very large. */
 export function replyFits(bytes: usize): bool {
-  if (replyAt + bytes <= replyEnd) return true;
+  if (<u64>replyAt + bytes <= <u64>regionEnd) return true;
   const wanted = <u64>(replyAt - replyBase) + <u64>bytes;
   if (ordinaryBase != 0 || wanted > STREAM_MAX) return false;
   return canAllocate(grownSize(<usize>wanted) + REPLY_SLACK) || fitsSpare(wanted);
@@ -212,17 +221,17 @@ function moveToSpare(): void {
   const spare = takeSpare();
   memory.copy(spare, replyBase, length);
   ordinaryBase = replyBase;
-  ordinaryEnd = replyEnd;
+  ordinaryEnd = regionEnd;
   replyBase = spare;
   replyAt = spare + length;
   replyMark = spare + mark;
-  replyEnd = spare + spareBytes() - REPLY_SLACK;
+  regionEnd = spare + spareBytes() - REPLY_SLACK;
 }
 
 function leaveSpare(): void {
   releaseSpare();
   replyBase = ordinaryBase;
-  replyEnd = ordinaryEnd;
+  regionEnd = ordinaryEnd;
   ordinaryBase = 0;
 }
 
@@ -231,27 +240,56 @@ function grownSize(bytes: usize): usize {
   return bytes < 64 << 20 ? bytes << 1 : bytes + (bytes >> 3);
 }
 
+/** Returns how many more bytes the host allows for the current reply. */
+export function replyRoom(): usize {
+  const left = room(commandId, isScripting) - <f64>(replyAt - replyBase);
+  return <usize>max<f64>(0, min<f64>(left, <f64>STREAM_MAX));
+}
+
 function growReply(bytes: usize): bool {
+  if (replyLost) return loseReply(isReplyCut);
+  const isShort = <u64>(replyAt - replyMark) + bytes <= (commandFailed ? SHORT_ERROR : SHORT_REPLY);
+  const allowed = max<usize>(replyRoom(), isShort ? bytes : 0);
+  if (bytes > allowed) return loseReply(true);
+  if (!growRegion(bytes)) return loseReply(false);
+  replyEnd = replyAt + min(allowed, regionEnd - replyAt);
+  return true;
+}
+
+/** Gives up the current reply. Nothing long is copied for it any more. Returns false. */
+export function loseReply(isCut: bool): bool {
+  replyLost = true;
+  isReplyCut = isCut;
+  setCommandFailed();
+  replyAt = replyMark;
+  replyEnd = min(replyMark, regionEnd);
+  return false;
+}
+
+/** Makes the region hold `bytes` more. If it returns true, the caller must set `replyEnd`. */
+function growRegion(bytes: usize): bool {
+  if (<u64>replyAt + bytes <= <u64>regionEnd) return true;
   const length = replyAt - replyBase;
   const mark = replyMark - replyBase;
   const wanted = <u64>length + <u64>bytes;
+  if (ordinaryBase != 0 || wanted > STREAM_MAX) return false;
   const size = grownSize(<usize>wanted);
-  const movable = !replyLost && ordinaryBase == 0 && wanted <= STREAM_MAX;
-  if (!movable || !canAllocate(size + REPLY_SLACK)) {
-    if (movable && fitsSpare(wanted)) {
-      moveToSpare();
-      return true;
-    }
-    replyLost = true;
-    setCommandFailed();
-    replyAt = replyMark;
-    return false;
+  if (!canAllocate(size + REPLY_SLACK)) {
+    if (!fitsSpare(wanted)) return false;
+    moveToSpare();
+    return true;
   }
   replyBase = resize(replyBase, length, size + REPLY_SLACK);
   replyAt = replyBase + length;
   replyMark = replyBase + mark;
-  replyEnd = replyBase + size;
+  regionEnd = replyBase + size;
   return true;
+}
+
+/** Returns the bytes that the engine uses for everything but replies. */
+export function memoryBesideReplies(): f64 {
+  const region = ordinaryBase == 0 ? regionEnd - replyBase : ordinaryEnd - ordinaryBase;
+  return <f64>usedMemory() - <f64>region;
 }
 
 /** Leaves space for the header of an array whose length is not known yet. Returns the offset for `closeReplyGap`. */
@@ -289,8 +327,12 @@ export function closeSetGap(offset: usize, count: u32): void {
   if (resp3 && !replyLost) store<u8>(replyBase + offset, 126);
 }
 
+/** Appends `bytes` for the host, which applies its own limits. Returns their address; 0 when memory is short. */
 export function replyReserve(bytes: usize): usize {
-  if (!replyFits(bytes) || !ensureLongReplySpace(bytes)) return 0;
+  if (<u64>replyAt + bytes > <u64>replyEnd) {
+    if (!growRegion(bytes)) return 0;
+    replyEnd = replyAt + bytes;
+  }
   const target = replyAt;
   replyAt += bytes;
   publishFrame();
@@ -305,12 +347,13 @@ export function replyTrim(bytes: usize): void {
 
 export function clearReplies(): void {
   if (ordinaryBase != 0) leaveSpare();
-  const size = replyEnd - replyBase;
+  const size = regionEnd - replyBase;
   if (size > KEEP_BYTES) {
     free(replyBase);
     replyBase = alloc(<usize>Region.FlushAt * 2 + REPLY_SLACK);
-    replyEnd = replyBase + <usize>Region.FlushAt * 2;
+    regionEnd = replyBase + <usize>Region.FlushAt * 2;
   }
+  replyEnd = regionEnd;
   replyAt = replyBase;
   replyMark = replyBase;
   publishFrame();
@@ -447,7 +490,8 @@ export function initFrame(): void {
   replyBase = alloc(<usize>Region.FlushAt * 2 + REPLY_SLACK);
   replyAt = replyBase;
   replyMark = replyBase;
-  replyEnd = replyBase + <usize>Region.FlushAt * 2;
+  regionEnd = replyBase + <usize>Region.FlushAt * 2;
+  replyEnd = regionEnd;
   Streams.output.spaceFor(OUTPUT_START);
   Streams.journal.spaceFor(OUTPUT_START);
   publishFrame();

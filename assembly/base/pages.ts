@@ -349,8 +349,12 @@ export function extendRun(page: u32, length: u32, extra: u32): bool {
     return true;
   }
   const after = PageMeta.of(end);
-  if (after.kind != FREE_HEAD || after.length < extra) return false;
+  if (after.kind != FREE_HEAD) return false;
   const available = after.length;
+  if (available < extra) {
+    if (end + available != topPage || !ensureTop(extra - available)) return false;
+    topPage = end + extra;
+  }
   const dirty = after.dirty;
   binRemove(end);
   if (available > extra) binPush(end + extra, available - extra, lessDirty(dirty, extra));

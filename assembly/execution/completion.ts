@@ -1,6 +1,6 @@
 /** After a command: counting it, dropping replies that are not wanted, freeing its arguments. */
 
-import { ClientFlag, CommandStat, Stat } from "../abi";
+import { ClientFlag, CommandStat, replyTooLarge, Stat } from "../abi";
 import { ClientState } from "../base/client";
 import {
   changeFlags,
@@ -10,19 +10,22 @@ import {
   commandId,
   dropLostReply,
   dropReply,
+  isReplyCut,
+  isScripting,
   replyAt,
   replyLost,
   replyMark,
   setClient,
   setOwnGate,
 } from "../base/frame";
+import { onCut } from "../base/guard";
 import { notePeak, peakMemory, usedMemory } from "../base/memory";
 import { memoryNearlyFull } from "../base/pages";
 import { freeOwnedArguments } from "../base/pending-input";
 import { Stats } from "../base/stats";
 import { Command } from "../command-ids";
 import { runsAgain } from "../keyspace/blocking";
-import { replyError } from "../protocol/reply";
+import { replyError, replyOutOfMemory } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
 import { Gate } from "../settings";
 import { inputLeft } from "./input";
@@ -78,14 +81,18 @@ export function completeFailure(): void {
 }
 
 /**
- * Replaces a reply for which memory was short by an error, if the client gets replies. When even the error has no
+ * Replaces a reply that did not fit by an error, if the client gets replies. When even the error has no
  * space, marks the connection to be closed.
  */
 export function replaceLostReply(): void {
+  const isCut = isReplyCut;
   const hasSpace = dropLostReply();
   if ((clientFlags & NO_REPLY_FLAGS) != 0) return;
-  if (hasSpace) replyError("OOM command not allowed when used memory > 'maxmemory'.");
+  if (hasSpace && isCut) replyError(replyTooLarge);
+  else if (hasSpace) replyOutOfMemory();
   else changeFlags(0, ClientFlag.Closing);
+  // This comes last, because the host may change the client's flags.
+  if (isCut) onCut(commandId, isScripting);
 }
 
 /** Does what `afterCommand` does, for a command that does not count as a call. */

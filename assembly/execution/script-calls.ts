@@ -28,12 +28,14 @@ import {
   commandFailed,
   commandId,
   dropReply,
+  ensureLongReplySpace,
   gates,
+  loseReply,
   markReply,
   publishFrame,
-  replyLost,
   replyMark,
   replyReserve,
+  replyRoom,
   Settings,
   setArguments,
   setClient,
@@ -421,14 +423,23 @@ export function scriptEnd(): void {
   publishFrame();
 }
 
-/** Does the same, and returns the address for the script's reply; 0 if the caller does not get it. */
-export function scriptEndWithReply(bytes: usize): usize {
+/** Returns how long the script's reply may be. Called after its last command. */
+export function scriptReplyRoom(): usize {
+  dropReply();
+  setCommand(callerCommand);
+  return replyRoom();
+}
+
+/**
+ * Does what `scriptEnd` does, and returns the address for the script's reply; 0 if the caller does not get it. With
+ * `isCut`, that reply has exceeded `scriptReplyRoom`.
+ */
+export function scriptEndWithReply(bytes: usize, isCut: bool): usize {
   scriptEnd();
   if ((clientFlags & NO_REPLY_FLAGS) != 0) return 0;
-  const target = replyReserve(bytes);
-  if (target != 0) return target;
-  replyError(outOfMemory);
-  if (replyLost) replaceLostReply();
+  if (isCut) loseReply(true);
+  else if (ensureLongReplySpace(bytes)) return replyReserve(bytes);
+  replaceLostReply();
   publishFrame();
   return 0;
 }

@@ -1,16 +1,18 @@
 /**
  * The result of a script as a reply: "Data type conversion" in Redis's Lua API reference. It is written into Lua's
- * memory, which limits it: a few tables that contain each other can mean a huge reply.
+ * memory, up to the client's limit: a few tables that contain each other can mean a huge reply.
  */
+import { Region } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { CallEnd, LuaName, LuaType, LuaWord, valueSteps } from "../lua-abi";
 import { INT64_TEXT_MAX, writeInt64 } from "../protocol/number";
 import { LuaState, lua_checkstack, lua_next, lua_pushnil, lua_pushvalue, lua_rawgeti } from "./api";
 import { toLong } from "./arguments";
 import { lengthUntilZero } from "./characters";
+import { scriptReplyRoom } from "./engine";
 import { writeDouble } from "./host";
 import { Char, Mark } from "./marks";
-import { outputSpace, setOutputEnd, writeByte } from "./output";
+import { outputLength, outputSpace, setOutputEnd, writeByte } from "./output";
 import { pop, pushField, Shared, Value } from "./values";
 import { spend } from "./watchdog";
 
@@ -26,6 +28,10 @@ const FIELD_COUNT: i32 = LuaName.Set;
 /** The client's RESP version. */
 let protocol: u32 = 2;
 let isTooDeep: bool = false;
+/** The length that the reply is known to have room for. */
+let roomBytes: usize = 0;
+/** The reply is too long for the client, and the output has only its beginning. */
+export let isCut: bool = false;
 
 /** Writes the value on top of the stack to the output, and removes it. An error stays on the stack instead. */
 export function writeResult(state: LuaState, clientProtocol: u32): CallEnd {
@@ -37,14 +43,26 @@ export function writeResult(state: LuaState, clientProtocol: u32): CallEnd {
   }
   protocol = clientProtocol;
   isTooDeep = false;
+  isCut = false;
+  roomBytes = Region.FlushAt;
   writeValue(state, 0);
   return isTooDeep ? CallEnd.TooDeep : CallEnd.Replied;
+}
+
+function hasRoom(bytes: usize): bool {
+  const wanted = outputLength() + bytes;
+  if (wanted > roomBytes && !isCut) {
+    roomBytes = scriptReplyRoom();
+    isCut = wanted > roomBytes;
+  }
+  return !isCut;
 }
 
 /** Writes the value on top of the stack, and removes it. */
 function writeValue(state: LuaState, depth: u32): void {
   const value = Value.top(state);
   const type = value.type;
+  if (!hasRoom(type == LuaType.String ? value.length : 0)) return pop(state);
   if (type == LuaType.String) {
     writeHeader(Mark.Bulk, value.length);
     writeBytes(value.text, value.length);

@@ -22,7 +22,7 @@ import {
 import { framePtr, scriptBegin, scriptEndWithReply } from "./engine";
 import { copyToEngine, engineWord } from "./env";
 import { pushFromEngine } from "./output";
-import { writeResult } from "./result";
+import { isCut, writeResult } from "./result";
 import { pop, pushName, Shared, Table, Value } from "./values";
 import { forgetYoungStrings, freeYoungStrings } from "./young-strings";
 
@@ -82,7 +82,7 @@ export function callScript(
 function sendOutput(): void {
   const length = Shared.get(LuaWord.OutputLength);
   Shared.set(LuaWord.InServer, 1);
-  const target = scriptEndWithReply(length);
+  const target = scriptEndWithReply(length, isCut);
   if (target != 0) copyToEngine(target, Shared.get(LuaWord.OutputAddress), length);
   Shared.set(LuaWord.InServer, 0);
 }

@@ -206,8 +206,8 @@ export function replyDoubleText(ptr: usize, length: u32): void {
 
 /** Begins an error reply; the caller then writes its text. Counts the error and marks the command as failed. */
 export function beginError(): void {
-  ensureReplySpace(1024);
   setCommandFailed();
+  ensureReplySpace(1024);
   Stats.add(Stat.ErrorReplies, 1);
   store<u8>(replyAt, 45);
   setReplyAt(replyAt + 1);

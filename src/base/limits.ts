@@ -112,6 +112,13 @@ export const streamAheadBytesMax = 1024 * 1024;
  * many clients send a whole long pipeline before they read the first reply.
  */
 export const repliesAheadBytesMax = 16 * 1024 * 1024;
+/** The same while memory for clients is short. A client that holds no more is never closed to make room. */
+export const modestClientBytes = 64 * 1024;
+/** All clients together may hold what the data leaves of the node's budget, but at least this share of it, and these bytes. */
+export const clientsShareMin = 1 / 4;
+export const clientsBytesMin = 16 * 1024 * 1024;
+/** Memory that one instance of Lua may use. A script that needs more gets an error. */
+export const luaBytesMax = 512 * 1024 * 1024;
 
 /** Bytes that may still arrive after reading was paused. The connection is closed when there are more. */
 export const heldInputBytesMax = 64 * 1024 * 1024;

@@ -109,11 +109,13 @@ export function encodeReply(value: ReplyValue, protocol: Protocol): Uint8Array {
   return sink.bytes();
 }
 
+type Encoded = Pick<ByteSink, "buffer" | "length">;
+
 /** Encodes replies into one buffer, for a caller that copies each one before it encodes the next. */
 export class ReplyEncoder {
   private sink = new ReplySink();
 
-  encode(value: ReplyValue, protocol: Protocol): Pick<ByteSink, "buffer" | "length"> {
+  encode(value: ReplyValue, protocol: Protocol): Encoded {
     if (value.kind === "encoded") return { buffer: value.bytes, length: value.bytes.length };
     if (value.kind === "kept") {
       const buffer = value.bytes(protocol);
@@ -124,6 +126,15 @@ export class ReplyEncoder {
     write(sink, value, protocol);
     if (sink.buffer.length > keptBytesMax) this.sink = new ReplySink();
     return sink;
+  }
+
+  /** Does the same. Returns undefined as soon as the reply has more than `bytesMax`. */
+  encodeUpTo(value: ReplyValue, protocol: Protocol, bytesMax: number): Encoded | undefined {
+    const { sink } = this;
+    sink.bytesMax = bytesMax;
+    const encoded = this.encode(value, protocol);
+    sink.bytesMax = Number.POSITIVE_INFINITY;
+    return encoded.length > bytesMax ? undefined : encoded;
   }
 }
 
@@ -154,6 +165,7 @@ export function doubleText(value: number): string {
 }
 
 function write(sink: ReplySink, value: ReplyValue, protocol: Protocol): void {
+  if (sink.length > sink.bytesMax) return;
   const modern = protocol === 3;
   switch (value.kind) {
     case "simple":
@@ -254,6 +266,9 @@ function oneLine(text: Text): Text {
 }
 
 class ReplySink extends ByteSink {
+  /** Beyond this length, further values are left out. */
+  bytesMax = Number.POSITIVE_INFINITY;
+
   line(mark: string, text: Text): void {
     this.byte(mark.charCodeAt(0));
     this.endLine(text);

@@ -1,13 +1,16 @@
 /** Copies are kept in blocks of at least this size, so that small writes to a slow peer share one. */
 const blockBytesMin = 16 * 1024;
+/** A block is freed only as a whole. With this limit, the queue holds little more than it counts. */
+const blockBytesMax = 1024 * 1024;
 
 export interface ByteWriter {
-  /** Returns how many bytes were accepted. A number below 0 means none. */
+  /** Returns how many bytes were accepted. A number below 0 means none. It must copy what it keeps. */
   write(bytes: Uint8Array, offset: number, length: number): number;
 }
 
 interface Block {
   readonly bytes: Uint8Array;
+  readonly isCopy: boolean;
   start: number;
   end: number;
 }
@@ -19,6 +22,7 @@ interface Block {
 export class SendQueue {
   bytes = 0;
   private readonly blocks: Block[] = [];
+  private writing: Block | undefined;
 
   get blockCount(): number {
     return this.blocks.length;
@@ -32,20 +36,25 @@ export class SendQueue {
     const end = bytes.length;
     const start = socket && this.bytes === 0 ? Math.max(0, socket.write(bytes, 0, end)) : 0;
     if (start === end) return;
-    this.blocks.push({ bytes, start, end });
+    this.blocks.push({ bytes, isCopy: false, start, end });
     this.bytes += end - start;
   }
 
   /** Appends a copy of bytes whose memory will be used again. */
   addCopy(memory: Uint8Array, offset: number, length: number): void {
-    if (length === 0) return;
-    let block = this.blocks.at(-1);
-    if (block === undefined || block.bytes.length - block.end < length) {
-      block = { bytes: new Uint8Array(Math.max(length, blockBytesMin)), start: 0, end: 0 };
-      this.blocks.push(block);
+    const end = offset + length;
+    for (let at = offset; at < end; ) {
+      let block = this.blocks.at(-1);
+      if (block === undefined || block.end === block.bytes.length) {
+        const bytes = new Uint8Array(Math.min(Math.max(end - at, blockBytesMin), blockBytesMax));
+        block = { bytes, isCopy: true, start: 0, end: 0 };
+        this.blocks.push(block);
+      }
+      const count = Math.min(end - at, block.bytes.length - block.end);
+      block.bytes.set(memory.subarray(at, at + count), block.end);
+      block.end += count;
+      at += count;
     }
-    block.bytes.set(memory.subarray(offset, offset + length), block.end);
-    block.end += length;
     this.bytes += length;
   }
 
@@ -53,18 +62,27 @@ export class SendQueue {
   flush(socket: ByteWriter): void {
     const { blocks } = this;
     for (let block = blocks[0]; block !== undefined; block = blocks[0]) {
+      this.writing = block;
       const taken = socket.write(block.bytes, block.start, block.end - block.start);
+      this.writing = undefined;
       // A write may close the connection, whose owner then clears the queue.
       if (taken <= 0 || blocks[0] !== block) return;
       block.start += taken;
       this.bytes -= taken;
       if (block.start < block.end) return;
       blocks.shift();
+      free(block);
     }
   }
 
   clear(): void {
+    for (const block of this.blocks) if (block !== this.writing) free(block);
     this.blocks.length = 0;
     this.bytes = 0;
   }
+}
+
+/** Frees a copy at once. The runtime would leave hundreds of megabytes of them. */
+function free({ bytes, isCopy }: Block): void {
+  if (isCopy) (bytes.buffer as ArrayBuffer).transfer(0);
 }

@@ -23,7 +23,7 @@ import { type CallObserver, observedExports } from "./observed.ts";
 import { OutputRegion } from "./output.ts";
 import { Permissions } from "./permissions.ts";
 import { RdbFileReader } from "./rdb-file-reader.ts";
-import { ReplyRegion } from "./replies.ts";
+import { ReplyGuard, ReplyRegion } from "./replies.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import { Slots } from "./slots.ts";
 import { Snapshot } from "./snapshot.ts";
@@ -58,6 +58,7 @@ export class Engine {
   readonly databaseCount: number;
   readonly arguments: Arguments;
   readonly replies: ReplyRegion;
+  readonly guard: ReplyGuard;
   readonly journal: JournalRegion;
   readonly slots: Slots;
   readonly counters: EngineCounters;
@@ -70,15 +71,15 @@ export class Engine {
   readonly debug: DebugCalls;
   /** False if a limit of the process has left the engine less than its 4 GiB of addresses. */
   readonly hasAllAddresses: boolean;
-  private budgetBytes = 0;
 
   /** `seed`: 64 random bits, the key of the hash function. Throws `RangeError` when memory is too small. */
   constructor(
     options: { readonly databases: number; readonly seed: readonly [number, number] },
-    modules: { readonly wasm: EngineExports },
+    modules: { readonly wasm: EngineExports; readonly guard?: ReplyGuard },
   ) {
     this.exports = modules.wasm;
     this.wasm = modules.wasm;
+    this.guard = modules.guard ?? new ReplyGuard();
     if (this.wasm.init(options.seed[0], options.seed[1], options.databases) === 0) {
       throw new RangeError("not enough memory for the engine");
     }
@@ -129,13 +130,12 @@ export class Engine {
 
   /** Data may use `dataBytes`, and everything in the engine `budgetBytes`; 0: no limit. */
   setCeiling(dataBytes: number, budgetBytes: number): void {
-    this.budgetBytes = budgetBytes;
     this.wasm.setCeiling(dataBytes, budgetBytes);
   }
 
-  /** The part of the budget that the engine does not use. */
-  get unusedBudgetBytes(): number {
-    return this.budgetBytes === 0 ? Number.POSITIVE_INFINITY : this.budgetBytes - this.usedMemory;
+  /** `usedMemory` without the region for replies. It is also exact in the middle of a command. */
+  get memoryBesideReplies(): number {
+    return this.exports.memoryBesideReplies();
   }
 
   // Clients and input.

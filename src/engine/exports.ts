@@ -93,6 +93,7 @@ export interface EngineExports {
   replyReserve(length: number): number;
   /** Removes the last `length` bytes of the replies, which `replyReserve` had provided for another purpose. */
   replyTrim(length: number): void;
+  memoryBesideReplies(): number;
   clearReplies(): void;
   clearJournal(): void;
   clearEvents(): void;

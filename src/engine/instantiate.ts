@@ -1,6 +1,7 @@
 import { unlessRefused } from "../base/allocation.ts";
 import { engineBytesMin } from "../base/limits.ts";
 import type { EngineExports } from "./exports.ts";
+import { ReplyGuard } from "./replies.ts";
 
 const pageBytes = 65_536;
 const pagesMax = 65_535;
@@ -16,6 +17,8 @@ export interface InstanceOptions {
   readonly addressBytes?: number | undefined;
   /** With a clock, the engine notices that a call has taken long, and returns for a new time. */
   readonly wallMs?: (() => number) | undefined;
+  /** Give the `Engine` the same one. */
+  readonly guard?: ReplyGuard;
 }
 
 /**
@@ -25,9 +28,9 @@ export interface InstanceOptions {
  */
 export function instantiate(
   module: WebAssembly.Module,
-  { addressBytes = ampleBytes, wallMs = () => 0 }: InstanceOptions = {},
+  { addressBytes = ampleBytes, wallMs = () => 0, guard = new ReplyGuard() }: InstanceOptions = {},
 ): EngineExports {
-  const instance = new WebAssembly.Instance(module, { clock: { wallMs } });
+  const instance = new WebAssembly.Instance(module, { clock: { wallMs }, guard: guard.imports });
   const wasm = instance.exports as unknown as EngineExports;
   if (addressBytes >= ampleBytes) growTo(wasm.memory, startPages);
   else {

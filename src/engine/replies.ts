@@ -1,6 +1,23 @@
 import { Frame } from "../../assembly/abi.ts";
+import type { Command } from "../../assembly/command-ids.ts";
 import type { EngineExports } from "./exports.ts";
 import type { EngineMemory } from "./memory.ts";
+
+/**
+ * The host's limits for the replies to the current client. The engine asks only when they outgrow their usual region, in
+ * the middle of a command. So these functions must not run commands, or free anything in the engine.
+ */
+export class ReplyGuard {
+  /** Returns how long the replies may become. With `isForScript`, a script gets this one. */
+  room: (command: Command, isForScript: boolean) => number = () => Number.POSITIVE_INFINITY;
+  /** Called when an error has replaced a reply that was longer. */
+  onCut: (command: Command, isForScript: boolean) => void = () => {};
+  /** See `assembly/base/guard.ts`. */
+  readonly imports = {
+    room: (command: Command, isForScript: number): number => this.room(command, isForScript === 1),
+    onCut: (command: Command, isForScript: number): void => this.onCut(command, isForScript === 1),
+  };
+}
 
 /** The replies to the current client. They must be cleared before the engine works for another one. */
 export class ReplyRegion {

@@ -38,7 +38,7 @@ export function createBareNode(modules: NodeModules): BareNode {
     subscriptionsOf: (client) => publisher.countsOf(client),
     onDropped: (client) => lifecycle.close(client),
   });
-  const limits = new ClientLimits(modules, clients, diagnostics.stats);
+  const limits = new ClientLimits(modules, clients, diagnostics);
   const commons: Commons = {
     ...modules,
     diagnostics,

@@ -1,7 +1,7 @@
 /** SORT and SORT_RO. Behaviour: Redis 7.0 sort.c. */
 import { Notify, ValueType } from "../../abi";
 import { isBlank } from "../../base/bytes";
-import { Arg, isScripting, slot } from "../../base/frame";
+import { Arg, isScripting, replyLost, slot } from "../../base/frame";
 import { Command } from "../../command-ids";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
@@ -162,7 +162,7 @@ function readWeight(ptr: usize, textLength: u32): bool {
 function replyResult(first: u32, end: u32): void {
   const each: i64 = Options.gets == 0 ? 1 : Options.gets;
   replyArray(<i64>(end - first) * each);
-  for (let i = first; i < end; i++) {
+  for (let i = first; i < end && !replyLost; i++) {
     const row = Rows.at(i);
     if (Options.gets == 0) replyBulk(row.ptr, row.length);
     let at: u32 = 1;

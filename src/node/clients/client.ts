@@ -139,6 +139,8 @@ export class Client {
   readonly held = new HeldInput();
   /** Set by the current host command, or by the end of a wait: the connection closes after the reply. */
   closeAfterReply = false;
+  /** A reply has exceeded its limit. It gets no more, and is closed after its command or transaction. */
+  isCutOff = false;
   /**
    * 1 if the client is parked after a host command: the engine counts that command when it resumes, but it was already
    * measured.

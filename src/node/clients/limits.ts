@@ -1,17 +1,28 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
-import { unauthenticatedOutputBytesMax } from "../../base/limits.ts";
+import {
+  clientsBytesMin,
+  clientsShareMin,
+  modestClientBytes,
+  unauthenticatedOutputBytesMax,
+} from "../../base/limits.ts";
+import type { BufferLimit } from "../../config/special.ts";
 import type { NodeModules } from "../modules.ts";
-import type { ServerStats } from "../stats/stats.ts";
+import type { Diagnostics } from "../stats/diagnostics.ts";
+import { humanBytes } from "../stats/format.ts";
 import type { Client } from "./client.ts";
 import type { ClientRegistry } from "./registry.ts";
 
 /** A lower limit counts as this one, as in Redis, so that an operator can still connect and correct it. */
 const limitBytesMin = 128 * 1024;
+/** Replies are refused at the clients' share. Short ones are not, so a client is closed only this far beyond it. */
+const closingFactor = 9 / 8;
 
 /**
  * Closes clients that use too much memory: one whose unsent replies exceed `client-output-buffer-limit`, and the largest
  * ones while all together exceed `maxmemory-clients`. A client is counted when it may have grown, so the total can be too
  * high. All are counted again before one is closed.
+ *
+ * Whatever these two say, all clients together stay within the node's share of the machine: see `roomBytes`.
  */
 export class ClientLimits {
   /** Hard limit of `client-output-buffer-limit normal`; Infinity if there is none. */
@@ -22,12 +33,58 @@ export class ClientLimits {
   limitBytes = 0;
   private totalBytes = 0;
   private hasWarned = false;
+  private readonly holders: (() => number)[] = [];
 
   constructor(
     private readonly modules: NodeModules,
     private readonly clients: ClientRegistry,
-    private readonly stats: ServerStats,
+    private readonly diagnostics: Pick<Diagnostics, "stats" | "memoryWatch">,
   ) {}
+
+  /** Counts memory that is held for clients outside of their links. The holder must keep it within `roomBytes`. */
+  addHolder(bytes: () => number): void {
+    this.holders.push(bytes);
+  }
+
+  /** What all clients together may still take. */
+  get roomBytes(): number {
+    return Math.max(0, this.shareBytes - this.heldBytes);
+  }
+
+  /** True when clients hold half of what they may. Those with unread replies should then wait. */
+  get isShort(): boolean {
+    return this.heldBytes > this.shareBytes / 2;
+  }
+
+  private get shareBytes(): number {
+    const { budgetBytes } = this.diagnostics.memoryWatch;
+    const dataBytes = this.modules.engine.memoryBesideReplies + this.clients.memory.textBytes;
+    return Math.max(budgetBytes - dataBytes, budgetBytes * clientsShareMin, clientsBytesMin);
+  }
+
+  private get heldBytes(): number {
+    const { bytes, textBytes } = this.clients.memory;
+    return this.holders.reduce((sum, held) => sum + held(), bytes - textBytes);
+  }
+
+  /** Returns the bytes of further replies that the client may get. */
+  replyRoom(client: Client): number {
+    return Math.min(this.ownRoom(client), this.roomBytes);
+  }
+
+  /** Does the same, by the limits of this client alone. */
+  ownRoom(client: Client): number {
+    const { link } = client;
+    const hardBytes = this.outputLimitOf(client).hardBytes || Number.POSITIVE_INFINITY;
+    const room = hardBytes - (link.isShared ? 0 : link.pendingBytes);
+    return Math.max(0, Math.min(room, link.replyRoom ?? room));
+  }
+
+  private outputLimitOf({ kind }: Client): BufferLimit {
+    const limits = this.modules.configuration.get("client-output-buffer-limit");
+    // The link to the primary counts as normal (getClientTypeByName).
+    return limits[kind === "replica" ? "slave" : kind === "pubsub" ? "pubsub" : "normal"];
+  }
 
   /** Called when replies to the client wait to be sent. May close it, or others. */
   checkOutput(client: Client): void {
@@ -35,12 +92,25 @@ export class ClientLimits {
     this.checkMemory(client);
   }
 
+  /** Lets the engine end the client after its command or transaction. It gets no more replies. */
+  cutOff(client: Client): void {
+    client.isCutOff = true;
+    this.modules.engine.setClientFlag(client.handle, ClientFlag.Closing, true);
+  }
+
   closeForOutput(client: Client): void {
+    if (client.closed) return;
+    // A transaction must not end half-way.
+    if ((this.modules.engine.clientFlags(client.handle) & ClientFlag.Executing) !== 0) {
+      this.cutOff(client);
+      return;
+    }
     const description = this.clients.describeForLog(client);
     this.modules.log.warning(
       `Client ${description} scheduled to be closed ASAP for overcoming of output buffer limits.`,
     );
-    this.stats.clientsClosedForOutput++;
+    this.diagnostics.stats.clientsClosedForOutput++;
+    client.link.onReplyTooLarge?.();
     this.clients.drop(client);
   }
 
@@ -49,11 +119,7 @@ export class ClientLimits {
     // A tunnel bounds its own output. The limits apply to the clients that it carries.
     if (client.kind === "tunnel" || client.link.isShared) return false;
     const used = client.link.pendingBytes + client.streamBytes;
-    const limits = this.modules.configuration.get("client-output-buffer-limit");
-    // The link to the primary counts as normal (getClientTypeByName).
-    const name =
-      client.kind === "replica" ? "slave" : client.kind === "pubsub" ? "pubsub" : "normal";
-    const { hardBytes, softBytes, softSeconds } = limits[name];
+    const { hardBytes, softBytes, softSeconds } = this.outputLimitOf(client);
     const needsAuth = (this.modules.engine.clientFlags(client.handle) & ClientFlag.NeedsAuth) !== 0;
     if (needsAuth && used > unauthenticatedOutputBytesMax) return true;
     if (hardBytes > 0 && used >= hardBytes) return true;
@@ -76,6 +142,7 @@ export class ClientLimits {
 
   /** Called when the client's memory has changed. May close it, or others. */
   checkMemory(client: Client): void {
+    if (this.clients.memory.bytes > modestClientBytes) this.checkShare(client);
     if (this.limitBytes === 0) return;
     this.count(client);
     if (this.totalBytes > this.limitBytes) this.evict();
@@ -84,19 +151,42 @@ export class ClientLimits {
 
   /** Updates the client's share of the total. Replication does not count. */
   count(client: Client): void {
-    const counts = !client.closed && (client.kind === "normal" || client.kind === "pubsub");
-    const bytes = counts ? this.clients.memoryBytes(client) : 0;
+    const bytes = isCounted(client) ? this.clients.memoryBytes(client) : 0;
     this.totalBytes += bytes - client.countedBytes;
     client.countedBytes = bytes;
   }
 
   /** Returns the clients that may be closed, the largest first. */
   candidates(): Client[] {
-    const { engine } = this.modules;
-    const spared = ClientFlag.NoEvict | ClientFlag.Internal;
     return [...this.clients]
-      .filter((it) => it.countedBytes > 0 && (engine.clientFlags(it.handle) & spared) === 0)
+      .filter((it) => it.countedBytes > 0 && !this.isSpared(it))
       .sort((left, right) => right.countedBytes - left.countedBytes || right.id - left.id);
+  }
+
+  private isSpared({ handle }: Client): boolean {
+    const spared = ClientFlag.NoEvict | ClientFlag.Internal;
+    return (this.modules.engine.clientFlags(handle) & spared) !== 0;
+  }
+
+  /** Closes the clients that hold most, while all together hold too much. `grown` is the one that has taken more. */
+  private checkShare(grown: Client): void {
+    if (bufferBytesOf(grown) <= modestClientBytes) return;
+    const { shareBytes, heldBytes } = this;
+    if (heldBytes <= shareBytes * closingFactor) return;
+    const largest = [...this.clients]
+      .filter((it) => isCounted(it) && bufferBytesOf(it) > modestClientBytes && !this.isSpared(it))
+      .sort((left, right) => bufferBytesOf(right) - bufferBytesOf(left));
+    let excess = heldBytes - shareBytes;
+    for (const client of largest) {
+      if (excess <= 0 || this.clients.call.isCurrent(client)) return;
+      excess -= bufferBytesOf(client);
+      this.modules.log.warning(
+        `Closing the client that holds most, because memory has room for only ${humanBytes(shareBytes)} of unread ` +
+          `replies and waiting input: ${this.clients.describeForLog(client)}`,
+      );
+      this.diagnostics.stats.evictedClients++;
+      this.clients.drop(client);
+    }
   }
 
   private countAll(): void {
@@ -112,7 +202,7 @@ export class ClientLimits {
       if (this.clients.call.isCurrent(client)) return;
       const description = this.clients.describeForLog(client);
       log.notice(`Evicting client: ${description}`);
-      this.stats.evictedClients++;
+      this.diagnostics.stats.evictedClients++;
       this.clients.drop(client);
       if (this.totalBytes <= this.limitBytes) return;
     }
@@ -120,4 +210,13 @@ export class ClientLimits {
     this.hasWarned = true;
     log.warning("Over client maxmemory after evicting all evictable clients");
   }
+}
+
+function isCounted(client: Client): boolean {
+  return !client.closed && (client.kind === "normal" || client.kind === "pubsub");
+}
+
+/** Returns what the host holds for a client. */
+function bufferBytesOf(client: Client): number {
+  return client.link.pendingBytes + client.held.bytes + client.forwardedInputBytes;
 }

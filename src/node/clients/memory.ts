@@ -7,9 +7,16 @@ const reportStepBytes = 32 * 1024;
  */
 export class ClientMemory {
   bytes = 0;
+  /** The part that belongs to no client: the texts of scripts. */
+  textBytes = 0;
   private reportedBytes = 0;
 
   constructor(private readonly report: (bytes: number) => void) {}
+
+  addText(bytes: number): void {
+    this.textBytes += bytes;
+    this.add(bytes);
+  }
 
   /** Adds `bytes`, which are negative when memory is released. */
   add(bytes: number): void {

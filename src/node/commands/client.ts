@@ -1,5 +1,5 @@
 /** The CLIENT command. */
-import { ClientFlag } from "../../../assembly/abi.ts";
+import { ClientFlag, Region, replyTooLarge } from "../../../assembly/abi.ts";
 import {
   bulk,
   error,
@@ -43,10 +43,23 @@ export const clientHandler: Handler<BareNode> = container({
   ...trackingSubcommands,
 });
 
+/** Enough for the lines of half a million clients. */
+const textBytesMax = 256 * 1024 * 1024;
+
 function list(call: BareCall): ReplyValue {
   const chosen = filterClients(call, "list");
   if (!Array.isArray(chosen)) return chosen;
-  return verbatim(chosen.map((client) => `${describe(call, client)}\n`).join(""));
+  // `ID` may name a client any number of times. The text is held three times until it is sent.
+  const bytesMax = Math.max(
+    Region.Input,
+    Math.min(call.node.limits.replyRoom(call.client), call.node.limits.roomBytes / 3, textBytesMax),
+  );
+  let text = "";
+  for (const client of chosen) {
+    text += `${describe(call, client)}\n`;
+    if (text.length > bytesMax) return error(replyTooLarge);
+  }
+  return verbatim(text);
 }
 
 function describe(call: BareCall, client: Client): string {

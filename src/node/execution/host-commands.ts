@@ -16,6 +16,9 @@ import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
 import { YieldedCommand } from "./yielded-command.ts";
 
+/** Roughly the bytes of objects that a command leaves. */
+const garbagePerCommand = 256;
+
 /** Runs commands that the engine leaves to the host: those that do not access data. */
 export class HostCommands {
   private readonly engine: Engine;
@@ -59,7 +62,9 @@ export class HostCommands {
       return false;
     }
     if (reply.kind !== "silent") replies.addReply(client, reply, row);
-    timing.measureSizes(command, microseconds, replies.totalBytes(client) - repliedBefore);
+    const replyBytes = replies.totalBytes(client) - repliedBefore;
+    timing.measureSizes(command, microseconds, replyBytes);
+    node.system.garbage?.add(garbagePerCommand + replyBytes);
     if (isMonitored) this.showAfter(command);
     return !this.closeIfLast(client);
   }

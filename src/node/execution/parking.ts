@@ -3,6 +3,7 @@ import {
   heldInputBytesMax,
   lingerCheckMs,
   lingerChecksMax,
+  modestClientBytes,
   readAheadBytesMax,
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
@@ -50,10 +51,16 @@ export class Parking {
 
   // Stopping.
 
+  /** Returns true when the client must read its replies before its next command runs. */
+  private mustWait(client: Client): boolean {
+    if (client.link.pendingBytes <= modestClientBytes || client.kind !== "normal") return false;
+    return isCongested(client) || this.node.limits.isShort;
+  }
+
   /** Called between two commands. Returns true when the client must not continue now. */
   parkIfCongested(client: Client): boolean {
     if (client.closed) return true;
-    if (!isCongested(client)) return false;
+    if (!this.mustWait(client)) return false;
     this.parkAs(client, ClientState.Congested);
     return true;
   }
@@ -73,7 +80,7 @@ export class Parking {
 
   /** Called when all input of the client has been executed. */
   afterRun(client: Client): void {
-    if (!client.closed && isCongested(client)) {
+    if (!client.closed && this.mustWait(client)) {
       this.node.clients.setState(client, ClientState.Congested);
       client.parked = false;
       client.link.resumeReading();
@@ -89,7 +96,7 @@ export class Parking {
     client.parked = true;
     // A client that only waits for the next turn is not read meanwhile. All others are read: only then is a closed
     // connection noticed, and a peer may send all its commands before it reads replies.
-    if (state === ClientState.Congested && !isCongested(client)) client.link.pauseReading();
+    if (state === ClientState.Congested && !this.mustWait(client)) client.link.pauseReading();
     else client.link.resumeReading();
   }
 
@@ -199,6 +206,7 @@ export class Parking {
   /** Ends a client after `Yield.Close`. The engine sets the flag when it had no memory for the rest of the input. */
   closeForEngine(client: Client): void {
     this.parts.replies.flushOutput(client);
+    if (client.isCutOff) this.node.limits.closeForOutput(client);
     const lacksMemory = (this.engine.clientFlags(client.handle) & ClientFlag.Closing) !== 0;
     if (lacksMemory && !client.closed && client.kind !== "master") this.closeForMemory(client);
     else this.closeAfterReplies(client);

@@ -1,7 +1,14 @@
-import { ClientFlag, Client as Field, Frame, KeyEvent } from "../../../assembly/abi.ts";
+import {
+  ClientFlag,
+  Client as Field,
+  Frame,
+  KeyEvent,
+  Region,
+  replyTooLarge,
+} from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
-import { type Protocol, ReplyEncoder, type ReplyValue } from "../../base/reply.ts";
+import { error, type Protocol, ReplyEncoder, type ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { quote } from "../../config/quoting.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -14,6 +21,11 @@ import { isAfterReply } from "../pubsub/notification-order.ts";
 import type { Diagnostics } from "../stats/diagnostics.ts";
 import { errorCodeOf } from "../stats/stats.ts";
 import type { ExecutionParts } from "./parts.ts";
+import { ReplyLimits } from "./reply-limits.ts";
+
+/** A reply of this length is never refused. The error for a longer one is such a reply. */
+const shortBytes = 128;
+const pieceBytes = 4 * 1024 * 1024;
 
 /**
  * Takes the engine's output out of its memory: replies for the current client, the journal for replicas, key events for
@@ -24,6 +36,7 @@ export class Replies {
   /** FLUSHALL has deleted all data, and has not been answered yet. The value is true inside EXEC. */
   readonly flushed = new Observers<boolean>();
   private readonly encoder = new ReplyEncoder();
+  private readonly limits: ReplyLimits;
   private readonly engine: Engine;
   private readonly diagnostics: Diagnostics;
 
@@ -31,6 +44,7 @@ export class Replies {
     private readonly node: ExecutionParts,
     private readonly call: CurrentCall,
   ) {
+    this.limits = new ReplyLimits(node);
     this.engine = node.engine;
     this.diagnostics = node.diagnostics;
   }
@@ -55,25 +69,38 @@ export class Replies {
     client.replyBytes += length;
     if (this.node.publisher.hasWaiting) this.node.publisher.flushTo(client);
     if (client.kind === "replica") this.disconnectReplica(client);
-    else if (
-      length >= this.node.limits.replyBytesMax &&
-      client.kind === "normal" &&
-      !client.link.isShared
-    ) {
-      // Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at
-      // once.
+    else if (client.isCutOff || this.isTooLong(client, length))
       this.node.limits.closeForOutput(client);
-    } else if (!client.closed) {
+    else if (!client.closed) {
       const { link } = client;
-      if (engine.replies.uncopiedLength === 0)
-        link.send(engine.memory.bytes, engine.replies.address, length);
-      else if (link.sendParts === undefined) link.send(engine.replies.view(), 0, length);
-      else link.sendParts(engine.memory.bytes, engine.replies.parts());
+      const { replies, memory } = engine;
+      if (replies.uncopiedLength > 0 && link.sendParts)
+        link.sendParts(memory.bytes, replies.parts());
+      else if (length > 4 * pieceBytes) this.sendInPieces(client);
+      else if (replies.uncopiedLength > 0) link.send(replies.view(), 0, length);
+      else link.send(memory.bytes, replies.address, length);
       this.diagnostics.stats.netOutputBytes += length;
       this.diagnostics.stats.writes++;
       if (client.link.pendingBytes > 0) this.node.limits.checkOutput(client);
     }
     engine.replies.clear();
+  }
+
+  /** Redis collects a whole reply before it sends the first byte, so a reply over the limit closes the client at once. */
+  private isTooLong(client: Client, length: number): boolean {
+    if (length < this.node.limits.replyBytesMax) return false;
+    return client.kind === "normal" && !client.link.isShared;
+  }
+
+  /** Returns each piece to the system when the link has its copy, so that a long reply is never held twice. */
+  private sendInPieces(client: Client): void {
+    const { replies, memory } = this.engine;
+    const { byteOffset: start, length } = replies.view();
+    for (let done = 0; done < length && !client.closed; done += pieceBytes) {
+      const bytes = Math.min(pieceBytes, length - done);
+      client.link.send(memory.bytes, start + done, bytes);
+      this.node.system.releaseMemory?.(memory.bytes, start + done, bytes);
+    }
   }
 
   /** Disconnects a replica that caused a reply: it may receive only the replication stream (networking.c). */
@@ -170,7 +197,15 @@ export class Replies {
     }
     if ((flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0) return;
     const protocol: Protocol = engine.clientWord(client.handle, Field.Protocol) === 3 ? 3 : 2;
-    const { buffer, length } = this.encoder.encode(reply, protocol);
-    if (!engine.replies.append(buffer, length)) this.node.clients.drop(client);
+    const usedBytes = engine.replies.length;
+    // Most replies are short, and need no look at the limits.
+    const encoded =
+      this.encoder.encodeUpTo(reply, protocol, Math.max(Region.FlushAt - usedBytes, shortBytes)) ??
+      this.encoder.encodeUpTo(reply, protocol, this.limits.room(client) - usedBytes);
+    if (encoded === undefined) {
+      this.limits.onCut(client);
+      this.addReply(client, error(replyTooLarge), row);
+    } else if (!engine.replies.append(encoded.buffer, encoded.length))
+      this.node.clients.drop(client);
   }
 }

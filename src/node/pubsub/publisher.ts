@@ -309,7 +309,7 @@ export class Publisher {
   }
 
   private write(client: Client, bytes: Uint8Array, offset: number, length: number): void {
-    if (length === 0 || client.closed) return;
+    if (length === 0 || client.closed || client.isCutOff) return;
     const { stats } = this.node.diagnostics;
     client.pushedBytes += length;
     client.link.send(bytes, offset, length);

@@ -12,6 +12,7 @@ import {
   MainStack,
 } from "../../../assembly/lua-abi.ts";
 import { latin1, latin1Part, untilZero } from "../../base/bytes.ts";
+import { luaBytesMax } from "../../base/limits.ts";
 import { double, encodeReply, error, type ReplyValue } from "../../base/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
 import { LuaOutOfMemory, type LuaState, LuaStatus, LuaType, registryIndex } from "../../lua/api.ts";
@@ -21,8 +22,6 @@ import type { Bridge, BridgeHost } from "./bridge.ts";
 import { osLibrary, redisLibrary } from "./redis-library.ts";
 import { type ScriptHost, type ScriptRun, writtenReply } from "./script-run.ts";
 
-/** Memory that one instance of Lua may use. A script that needs more gets an error. */
-const memoryMax = 512 * 1024 * 1024;
 /** On a small machine Lua gets what the data leaves, but at least this. */
 const luaBytesMin = 32 * 1024 * 1024;
 /** An instance whose memory has grown by more than this is replaced: memory never shrinks. */
@@ -52,7 +51,7 @@ export class ScriptRuntime {
     private readonly host: ScriptHost,
     private readonly interruptLoad?: () => string | undefined,
   ) {
-    const allowed = () => Math.min(memoryMax, Math.max(luaBytesMin, host.engine.unusedBudgetBytes));
+    const allowed = () => Math.min(luaBytesMax, Math.max(luaBytesMin, host.unusedBytes));
     this.vm = new LuaVm(host.luaModule(), allowed, (state) => this.check(state), {
       engine: host.engine.scripts.imports,
       host: this.bridgeHost(),
@@ -324,7 +323,7 @@ export class ScriptRuntime {
       places.push([at, at + vm.length]);
       total += vm.length;
     }
-    if (total > memoryMax) this.fail(state, outOfMemory);
+    if (total > luaBytesMax) this.fail(state, outOfMemory);
     return places.map((place) => vm.bytes.subarray(...place));
   }
 }

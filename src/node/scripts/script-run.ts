@@ -85,6 +85,8 @@ export interface ScriptHost {
   /** True while clients are in MONITOR mode. */
   readonly isMonitored: boolean;
   readonly reportedVersion: string;
+  /** What the engine leaves of the node's share of the machine. */
+  readonly unusedBytes: number;
   /** Compiled once, when the first script comes. */
   luaModule(): WebAssembly.Module;
   /** Returns the pages of an instance of Lua to the system, without waiting for the garbage collector. */

@@ -21,6 +21,8 @@ import { type Script, type ScriptCall, type ScriptHost, ScriptRun } from "./scri
 
 /** How often others are served during a script that runs long. */
 const servePeriodMs = 1;
+/** What a new script counts as garbage beside its text. Only a collection of everything frees what has been in the cache. */
+const garbagePerScript = 4096;
 
 /** What a script needs from the execution of commands, which has started it. */
 interface ScriptCallbacks {
@@ -61,6 +63,10 @@ export class Scripts implements ScriptHost {
     return reportedVersion(this.node.configuration);
   }
 
+  get unusedBytes(): number {
+    return this.node.diagnostics.memoryWatch.budgetBytes - this.engine.usedMemory;
+  }
+
   luaModule(): WebAssembly.Module {
     this.module ??= this.node.system.luaModule();
     return this.module;
@@ -88,7 +94,7 @@ export class Scripts implements ScriptHost {
 
   /** The texts of scripts and libraries count for `maxmemory`. Lua's memory does not, as in Redis. */
   countText(bytes: number): void {
-    this.node.clients.memory.add(bytes);
+    this.node.clients.memory.addText(bytes);
   }
 
   /** Bytes that Lua uses for scripts. */
@@ -120,6 +126,8 @@ export class Scripts implements ScriptHost {
       if (isLoaded) this.cache.keep(known);
       return known;
     }
+    const garbage = garbagePerScript + 3 * text.length;
+    this.node.system.garbage?.add(garbage, garbage);
     const body = latin1(text);
     const shebang = readShebang(body);
     if (typeof shebang === "string") return error(`ERR ${shebang}`);

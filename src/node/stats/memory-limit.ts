@@ -106,6 +106,12 @@ export class MemoryWatch {
     return Math.min(this.configured || Number.POSITIVE_INFINITY, this.ceiling.bytes);
   }
 
+  /** This node's share of the machine, for data and for all that clients hold. A large `maxmemory` raises it. */
+  get budgetBytes(): number {
+    if (this.machine === undefined) return Number.POSITIVE_INFINITY;
+    return Math.max(budgetOf(this.machine), Math.floor(this.limitBytes / dataShare));
+  }
+
   /** What sets `limitBytes`, for INFO. */
   get limitSource(): string {
     return this.limitBytes === this.configured
@@ -151,7 +157,7 @@ export class MemoryWatch {
     const { engine } = this.node;
     const { bytes, bound } = this.ceiling;
     if (!this.isMachine(bound)) engine.setCeiling(0, 0);
-    else engine.setCeiling(bytes, Math.max(budgetOf(bound), Math.floor(bytes / dataShare)));
+    else engine.setCeiling(bytes, this.budgetBytes);
   }
 
   /** Call this at the start and when `maxmemory` has changed. */

@@ -44,6 +44,7 @@ export const hostCalls: readonly HostCall[] = [
   ({ engine, prng, nowMs }) => {
     const dataBytes = Math.max(1, engine.usedMemory - prng.below(300_000));
     engine.setCeiling(dataBytes, dataBytes);
+    if (engine.memoryBesideReplies <= 0) throw new Error("the engine counts no memory");
     engine.evictMore(nowMs);
     engine.setCeiling(0, 0);
     engine.inputLackedMemory;

@@ -5,6 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { buildStale, modulePath } from "../../../build/wasm.ts";
 import { memoize } from "../../../src/base/memoize.ts";
+import { ReplyGuard } from "../../../src/engine/replies.ts";
 
 /** Results of 64 bits are bigint, all others are numbers; booleans are 0 and 1. */
 type Exported = (...args: (number | bigint)[]) => number;
@@ -60,7 +61,10 @@ const moduleOf = memoize(async (name: Build["name"]) => {
 export async function loadBuilds(wallMs = () => 0): Promise<Build[]> {
   const builds: Build[] = [];
   for (const name of ["engine-release", "engine-verify"] as const) {
-    const instance = new WebAssembly.Instance(await moduleOf(name), { clock: { wallMs } });
+    const instance = new WebAssembly.Instance(await moduleOf(name), {
+      clock: { wallMs },
+      guard: new ReplyGuard().imports,
+    });
     const memory = instance.exports["memory"] as WebAssembly.Memory;
     builds.push({
       name,

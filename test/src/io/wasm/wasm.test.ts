@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineMemory } from "../../../../src/io/process/machine-memory.ts";
 import { firstOf } from "../../../support/effort.ts";
+import { MIB, machineOf, peakBytes } from "../../../support/peak-memory.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { RespClient } from "../../../support/resp-client.ts";
 import {
@@ -16,10 +17,9 @@ import {
   until,
 } from "../../../support/server.ts";
 
-const MIB = 1 << 20;
 const machine = machineMemory({ warning: console.warn });
 /** Gives a server 128 MiB, of which data may use 64. */
-const small = { ATOLL_MEMORY_SHARES: String(Math.round(machine.bytes / (128 * MIB))) };
+const small = machineOf(128);
 const value = "v".repeat(MIB / 2);
 
 const cleanUps: (() => unknown)[] = [];
@@ -74,8 +74,7 @@ describe("a machine with 128 MiB", () => {
     expect(Number(await client.call("DBSIZE"))).toBeWithin(100, 145);
     const greedy = "local t = {} for i = 1, 200 do t[i] = ARGV[1] .. i end";
     expect(String(await client.call("EVAL", greedy, "0", value))).toContain("not enough memory");
-    const status = readFileSync(`/proc/${server.pid}/status`, "latin1");
-    expect(Number(/VmHWM:\s+(\d+)/.exec(status)?.[1]) / 1024).toBeLessThan(250);
+    expect(peakBytes(server.pid) / MIB).toBeLessThan(250);
   });
 
   test("a reply in the spare region survives a change of the limit", async () => {

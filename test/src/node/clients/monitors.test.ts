@@ -1,8 +1,8 @@
 /** MONITOR compared with redis-server 7.0.15: the same commands must show the same bytes, apart from time and port. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describeWithRedis } from "../../../support/oracle.ts";
+import { peakBytes } from "../../../support/peak-memory.ts";
 import { encodeCommand, RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
 import { Shared } from "../../../support/shared-server.ts";
@@ -179,19 +179,15 @@ test("a monitor has the flag O, is a normal client, and can be killed", async ()
 });
 
 test("a large binary argument is shown without a large multiple of its memory", async () => {
-  const peakBytes = (): number => {
-    const status = readFileSync(`/proc/${shared.server.pid}/status`, "latin1");
-    return 1024 * Number(/VmHWM:\s+(\d+)/.exec(status)?.[1]);
-  };
   const watcher = await Watcher.open(shared.server.port);
   watcher.send("MONITOR");
   await watcher.shows("+OK\r\n");
-  const [before, count] = [peakBytes(), 2_000_000];
+  const [before, count] = [peakBytes(shared.server.pid), 2_000_000];
   await shared.call("EXISTS", "\x01\x02\n".repeat(count));
   await until(() => watcher.text.endsWith('"\r\n'), 20_000);
   watcher.close();
   expect(watcher.text.endsWith(`"EXISTS" "${"\\x01\\x02\\n".repeat(count)}"\r\n`)).toBe(true);
-  expect(peakBytes() - before).toBeLessThan(25 * 3 * count);
+  expect(peakBytes(shared.server.pid) - before).toBeLessThan(25 * 3 * count);
 });
 
 test("a monitor that does not read is closed at its output limit", async () => {

@@ -1,0 +1,55 @@
+/**
+ * Decides how long the replies to the current client may become while they are built, and what happens to a client whose
+ * reply is longer. Beyond its own limit it is closed, as in Redis. Beyond the node's free memory it only gets an error.
+ */
+import { ClientFlag } from "../../../assembly/abi.ts";
+import { Command } from "../../../assembly/command-ids.ts";
+import { luaBytesMax } from "../../base/limits.ts";
+import type { Client } from "../clients/client.ts";
+import type { Commons } from "../commons.ts";
+
+/** The engine reserves more than it writes, and this much is always there. Exact limits apply when replies are sent. */
+const slackBytes = 1024 * 1024;
+
+/** These reply what they remove. That frees as much memory as it takes, and a refusal would lose data. */
+const removals: ReadonlySet<Command> = new Set([
+  ...[Command.LPop, Command.RPop, Command.LMPop, Command.BLPop, Command.BRPop, Command.BLMPop],
+  ...[Command.ZPopMin, Command.ZPopMax, Command.ZMPop, Command.BZPopMin, Command.BZPopMax],
+  ...[Command.BZMPop, Command.SPop, Command.GetDel, Command.HGetDel, Command.GetSet],
+]);
+
+export class ReplyLimits {
+  constructor(private readonly node: Pick<Commons, "engine" | "clients" | "limits">) {
+    const { guard } = node.engine;
+    const { call } = node.clients;
+    guard.room = (command, isForScript) => this.room(call.client, command, isForScript);
+    guard.onCut = (command, isForScript) => {
+      if (call.client !== undefined && !isForScript) this.onCut(call.client, command);
+    };
+  }
+
+  /** Returns how long the replies in the engine's region may become. */
+  room(client: Client | undefined, command = Command.None, isForScript = false): number {
+    if (client === undefined) return Number.POSITIVE_INFINITY;
+    const flags = this.node.engine.clientFlags(client.handle);
+    // Some writes end where their reply does. Those of a primary or a file must have their whole effect.
+    if ((flags & (ClientFlag.Primary | ClientFlag.Internal)) !== 0) return Number.POSITIVE_INFINITY;
+    const freeBytes = this.freeBytes(command);
+    // Lua needs a copy.
+    if (isForScript) return Math.min(freeBytes / 2, luaBytesMax) + slackBytes;
+    const isSilent = (flags & (ClientFlag.ReplyOff | ClientFlag.ReplySkip)) !== 0;
+    return (
+      Math.min(freeBytes, isSilent ? freeBytes : this.node.limits.ownRoom(client)) + slackBytes
+    );
+  }
+
+  /** Called when an error has replaced a reply that was longer than `room`. */
+  onCut(client: Client, command = Command.None): void {
+    if (client.link.isShared || this.freeBytes(command) <= this.node.limits.ownRoom(client)) return;
+    this.node.limits.cutOff(client);
+  }
+
+  private freeBytes(command: Command): number {
+    return removals.has(command) ? Number.POSITIVE_INFINITY : this.node.limits.roomBytes;
+  }
+}

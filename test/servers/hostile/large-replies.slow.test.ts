@@ -1,0 +1,111 @@
+/** Small requests against the memory of a real process. */
+import { afterEach, expect, test } from "bun:test";
+import { settle } from "../../support/barriers.ts";
+import { largeReplies } from "../../support/large-replies.ts";
+import { MIB, machineOf, watchPeak } from "../../support/peak-memory.ts";
+import { encodeCommand, ReplyError } from "../../support/resp-client.ts";
+import { type ServerOptions, startServer, type TestServer } from "../../support/server.ts";
+
+let server: TestServer;
+afterEach(() => server.stop());
+
+async function start(options: ServerOptions = {}) {
+  server = await startServer({ ...options, args: ["--save", "", ...(options.args ?? [])] });
+  const admin = await server.connect({ binary: true });
+  await admin.must("SETRANGE", "big", 10 * MIB - 1, "x");
+  return admin;
+}
+
+async function silentClients(count: number, first: string[], ...commands: string[][]) {
+  const clients = await Promise.all(
+    Array.from({ length: count }, () => server.connect({ binary: true })),
+  );
+  for (const client of clients) {
+    await client.must(...first);
+    client.pause();
+    client.send(Buffer.concat(commands.map(encodeCommand)));
+  }
+  return clients;
+}
+
+test("every large reply ends at the output limit, and the server goes on", async () => {
+  const admin = await start({ args: ["--client-output-buffer-limit", "normal 4mb 0 0"] });
+  for (const { name, prepare, ask, isOfData } of largeReplies) {
+    const megabytes = isOfData ? 10 : 600;
+    for (const command of [["FLUSHALL"], ...prepare(megabytes)]) await admin.must(...command);
+    const growth = watchPeak(server.pid);
+    const client = await server.connect();
+    client.send(Buffer.concat(ask(megabytes).map(encodeCommand)));
+    await client.untilClosed(30_000);
+    expect(growth(), name).toBeLessThan(80);
+  }
+});
+
+test("a long reply is held once, and arrives whole", async () => {
+  const admin = await start();
+  const value = Buffer.alloc(MIB, "0123456789abc");
+  await admin.must("SET", "v", value);
+  const growth = watchPeak(server.pid);
+  await silentClients(1, ["PING"], ["MGET", ...Array(20).fill("big")]);
+  await settle(admin);
+  expect(growth()).toBeLessThan(280);
+  const values = (await admin.call("MGET", ...Array(20).fill("v"))) as Buffer[];
+  expect(values.map((each) => value.equals(each))).toEqual(Array(20).fill(true));
+});
+
+test.each([[[]], [["--maxmemory", "50mb"]]])(
+  "unread replies stay within a small machine: %j",
+  async (args) => {
+    const admin = await start({ env: machineOf(128), args });
+    const growth = watchPeak(server.pid);
+    const clients = await silentClients(40, ["PING"], ["MGET", "big", "big"]);
+    await settle(admin);
+    expect(growth()).toBeLessThan(110);
+    const outcomes = new Set();
+    for (const client of clients) {
+      client.resume();
+      const reply = await client.next();
+      outcomes.add(reply instanceof ReplyError ? reply.message.slice(0, 26) : "whole");
+    }
+    expect(outcomes).toEqual(new Set(["whole", "OOM the reply is too large"]));
+    expect(await admin.call("GET", "big")).toHaveLength(10 * MIB);
+  },
+);
+
+test("pipelines wait for their readers when memory is short, and lose nothing", async () => {
+  const admin = await start({ env: machineOf(128) });
+  const clients = await silentClients(
+    10,
+    ["PING"],
+    ...Array(250).fill(["GETRANGE", "big", "0", "99999"]),
+  );
+  for (let round = 0; round < 100; round++) await settle(admin);
+  for (const client of clients) {
+    client.resume();
+    for (let count = 0; count < 250; count++) expect(await client.next()).toHaveLength(100_000);
+  }
+});
+
+test("subscribers that do not read are closed before they fill a small machine", async () => {
+  const admin = await start({ env: machineOf(128) });
+  await silentClients(40, ["SUBSCRIBE", "news"]);
+  const growth = watchPeak(server.pid);
+  for (let count = 0; count < 2500; count++)
+    await admin.must("PUBLISH", "news", Buffer.alloc(10_000));
+  await server.untilLogged("Closing the client that holds most");
+  expect(growth()).toBeLessThan(130);
+});
+
+test("scripts that are all different leave no garbage", async () => {
+  const admin = await start();
+  const run = async (from: number, to: number) => {
+    for (let first = from; first < to; first += 1000)
+      await admin.pipeline(
+        Array.from({ length: 1000 }, (_, at) => ["EVAL", `return ${first + at}`, 0]),
+      );
+  };
+  await run(0, 30_000);
+  const growth = watchPeak(server.pid);
+  await run(30_000, 400_000);
+  expect(growth()).toBeLessThan(40);
+}, 120_000);

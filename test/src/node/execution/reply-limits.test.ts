@@ -1,0 +1,108 @@
+import { expect, test } from "bun:test";
+import { replyTooLarge, Stat } from "../../../../assembly/abi.ts";
+import { latin1 } from "../../../../src/base/bytes.ts";
+import { linkClient, wholeNode } from "../../../support/bare-node.ts";
+import { largeReplies } from "../../../support/large-replies.ts";
+import { MIB } from "../../../support/peak-memory.ts";
+import { encodeCommand } from "../../../support/resp-client.ts";
+
+const refusal = `-${replyTooLarge}\r\n`;
+const manyKeys = " big".repeat(100);
+
+/** A node with a value of 1 MB, on which 2 MB are the output limit, or all that is left for clients. */
+function start(limit: "own" | "memory" | "none") {
+  const node = wholeNode();
+  const admin = linkClient(node);
+  admin.say("SETRANGE big 999999 x");
+  if (limit === "own") admin.say('CONFIG SET client-output-buffer-limit "normal 2mb 0 0"');
+  if (limit === "memory") Object.defineProperty(node.limits, "roomBytes", { value: 2 * MIB });
+  const peak = () => node.engine.counters.stat(Stat.PeakMemory) / MIB;
+  return { node, admin, user: linkClient(node), peak };
+}
+
+test.each(["own", "memory"] as const)("no reply is built beyond the limit: %s", (limit) => {
+  const { node, admin, peak } = start(limit);
+  for (const { name, prepare, ask, isOfData } of largeReplies) {
+    if (isOfData) continue;
+    admin.say("FLUSHALL");
+    const user = linkClient(node);
+    for (const command of [...prepare(100), ...ask(100)])
+      node.execution.receive(user.client, encodeCommand(command));
+    const outcome = [name, user.client.closed, user.say().endsWith(refusal), peak() < 16];
+    expect(outcome).toEqual([name, limit === "own", limit === "memory", true]);
+    if (limit === "memory") expect(user.say("PING")).toBe("+PONG\r\n");
+  }
+});
+
+test("a client beyond its limit runs no further command, but its transaction is whole", () => {
+  const { admin, user } = start("own");
+  const lines = [
+    "MULTI",
+    "INCR n",
+    `MGET${manyKeys}`,
+    "SUBSCRIBE a",
+    "TIME",
+    "UNSUBSCRIBE",
+    "INCR n",
+    "EXEC",
+    "INCR n",
+  ];
+  expect(user.say(lines.join("\r\n"))).toBe("");
+  expect(user.client.closed).toBe(true);
+  expect(admin.say("GET n")).toBe("$1\r\n2\r\n");
+  expect(admin.say("INFO stats")).toContain("client_output_buffer_limit_disconnections:1\r");
+});
+
+test("without memory, each command of a transaction still has its own reply", () => {
+  const { user } = start("memory");
+  user.say(`MULTI\r\n${"GETRANGE big 0 999\r\n".repeat(4000)}INCR n\r\nINCR big\r\nCLIENT GETNAME`);
+  const rest = user.say("EXEC").replaceAll(`$1000\r\n${"\0".repeat(1000)}\r\n`, ".");
+  expect(rest).toContain(refusal);
+  const end = ":1\r\n-ERR value is not an integer or out of range\r\n$-1\r\n";
+  expect(rest.replaceAll(refusal, ".")).toBe(`*4003\r\n${".".repeat(4000)}${end}`);
+});
+
+test("what a command removes is replied although memory is short", () => {
+  const { user } = start("memory");
+  user.say("SETRANGE big 4999999 x");
+  expect(user.say("GET big")).toBe(refusal);
+  expect(user.say("GETDEL big").length).toBeGreaterThan(5_000_000);
+});
+
+test("a script may read more than its caller may get, but not more than memory holds", () => {
+  const script = `EVAL "return #redis.call('MGET', unpack(KEYS))" 6${" big".repeat(6)}`;
+  expect(start("own").user.say(script)).toBe(":6\r\n");
+  expect(start("memory").user.say(script)).toStartWith(`-${replyTooLarge}`);
+});
+
+test("a link's own limit applies, and the link is told", () => {
+  const { user, peak } = start("none");
+  let told = 0;
+  Object.assign(user.client.link, { replyRoom: 2 * MIB, onReplyTooLarge: () => told++ });
+  expect([user.say(`MGET${manyKeys}`), user.client.closed, told]).toEqual(["", true, 1]);
+  expect(peak()).toBeLessThan(16);
+});
+
+test("a link that many clients share gets an error, and stays", () => {
+  const { user } = start("own");
+  Object.assign(user.client.link, { isShared: true });
+  expect(user.say(`PING\r\nMGET${manyKeys}\r\nPING`)).toBe(`+PONG\r\n${refusal}+PONG\r\n`);
+});
+
+test("a client without replies is not closed for them", () => {
+  const { user } = start("own");
+  expect(user.say("CLIENT REPLY SKIP\r\nMGET big big big big big\r\nPING")).toBe("+PONG\r\n");
+});
+
+test("a woken client is closed for its own reply, not the one that woke it", () => {
+  const { node, admin, user } = start("own");
+  user.say("BLPOP jobs 0");
+  node.execution.receive(admin.client, encodeCommand(["RPUSH", "jobs", latin1("x".repeat(4e6))]));
+  expect([admin.say(), admin.client.closed, user.client.closed]).toEqual([":1\r\n", false, true]);
+});
+
+test("CLIENT LIST stops repeating a client at the limit", () => {
+  const { user } = start("memory");
+  user.say(`CLIENT SETNAME ${"n".repeat(60_000)}`);
+  expect(user.say(`CLIENT LIST ID${` ${user.client.id}`.repeat(30_000)}`)).toBe(refusal);
+});
