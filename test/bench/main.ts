@@ -15,6 +15,8 @@ import { measureClosedBus } from "./closed-bus.ts";
 import { measureFailover } from "./failover.ts";
 import { measureForwarding } from "./forwarding.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
+import { measureGrowth } from "./growth.ts";
+import { measureLargeReplies } from "./large-replies.ts";
 import { fill, KEYSPACE, runLoad } from "./load.ts";
 import { measureLongArguments } from "./long-arguments.ts";
 import { measureMigration } from "./migration.ts";
@@ -63,9 +65,9 @@ const HELP = `usage: npm run bench -- [options]
   --mode MODE        standalone, cluster or both (default both)
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
-                     and, only if named: commands (each one, beside the later servers), turns, saving, arguments, failover, stops, migration, sentinel,
+                     and, only if named: commands (each one, beside the later servers), turns, saving, arguments, replies, growth, failover, stops, migration, sentinel,
                      closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium), site (boxes with atoll up --join)
-  --only PATTERN     for cost, items and commands: the rows whose names match this regular expression;
+  --only PATTERN     for cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return" and "idle"
   --pipelines LIST   depths of the pipeline (default 1,16,100)
@@ -112,6 +114,8 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["turns", measureTurns],
   ["saving", measureSaving],
   ["arguments", measureLongArguments],
+  ["replies", measureLargeReplies],
+  ["growth", measureGrowth],
   ["failover", measureFailover],
   ["stops", measureStops],
   ["migration", measureMigration],
