@@ -41,6 +41,8 @@ export enum LuaWord {
   IsMonitored = 7,
   /** The entry of the function table for the iterators of `string.gmatch`. */
   NextMatch = 8,
+  /** 1: double-format shortest. */
+  ShortestDoubles = 9,
 }
 
 /** Places of constants in the registry. The host puts them there. */

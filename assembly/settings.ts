@@ -73,6 +73,10 @@ export enum Setting {
   ScriptsCallAll = 42,
   /** 1: each command with keys is reported for CLUSTER SLOT-STATS (cluster-slot-stats-enabled). */
   SlotStats = 43,
+  /** reported-redis-version, with one byte for each of its numbers. */
+  ReportedVersion = 44,
+  /** 1: double-format shortest. */
+  ShortestDoubles = 45,
   /** import-mode. */
   ImportMode = 51,
   /** The `Family` of DUMP payloads (file-family). */
@@ -80,6 +84,12 @@ export enum Setting {
   /** 1: a replica has connected that may lack the stream commands of Redis 8.8. */
   OlderReplicas = 61,
   Size = 64,
+}
+
+/** The versions of Redis that changed old commands, in the form of `Setting.ReportedVersion`. */
+export enum Redis {
+  V7_2 = 0x070200,
+  V7_4 = 0x070400,
 }
 
 export enum MaxMemoryPolicy {

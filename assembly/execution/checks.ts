@@ -21,6 +21,7 @@ import {
   slot,
 } from "../base/frame";
 import { canAllocate } from "../base/memory";
+import { reportsAtLeast } from "../base/reported-version";
 import { Stats } from "../base/stats";
 import { Command, CommandFlag } from "../command-ids";
 import { CommandRow } from "../command-table";
@@ -37,7 +38,7 @@ import {
 import { keySlot } from "../protocol/crc16";
 import { endError, errorText, replyError, replySimple } from "../protocol/reply";
 import { Restoring } from "../rdb/restoring";
-import { Gate, Setting } from "../settings";
+import { Gate, Redis, Setting } from "../settings";
 import { ClusterCursor } from "../types/keys/cluster-cursor";
 import { databaseOfArgument, hasOneDatabase } from "../types/keys/databases";
 import { Keys, lastKeyOf } from "./command-keys";
@@ -169,9 +170,10 @@ function checkNode(row: CommandRow, flags: u32, inMulti: bool): Verdict {
   const isBusy = isScriptBusy();
   // No key is evicted in the middle of a script.
   if ((gates & Gate.MaxMemory) != 0 && !isBusy && evict() == EvictionResult.Nothing) {
-    // Queueing needs memory too, so only commands that end the transaction may pass.
+    // Queueing needs memory too, so before Redis 7.4 only commands that end the transaction may pass.
     const queues =
       inMulti &&
+      !reportsAtLeast(Redis.V7_4) &&
       row.id != Command.Exec &&
       row.id != Command.Discard &&
       row.id != Command.Quit &&
@@ -269,12 +271,16 @@ let keysSeen: u32 = 0;
 let keysMissing: u32 = 0;
 let crossSlot: bool = false;
 /**
- * The keys are shard channels. They belong to slots as keys do, but cannot be missing in a slot. Always false inside
- * EXEC.
+ * The keys are shard channels. They belong to slots as keys do, but cannot be missing in a slot. For EXEC: all keys
+ * of the transaction are, from Redis 7.4 on.
  */
 let keysAreChannels: bool = false;
 /** The database in which the command will look for its keys; -1: not known yet. */
 let searchedDatabase: i32 = -1;
+
+function hasChannels(row: CommandRow): bool {
+  return row.firstKey > 0 && (row.flags & CommandFlag.PubSub) != 0;
+}
 
 /** Examines the keys of the current command. */
 function addKeys(row: CommandRow): void {
@@ -304,7 +310,7 @@ function addKey(index: i32): void {
   else if (compareBytes(firstKey, firstKeyLength, key, length) != 0) severalKeys = true;
   keysSeen++;
   const state = slotState(slot);
-  if ((state & (SlotState.Migrating | SlotState.Importing)) == 0 || keysAreChannels) return;
+  if ((state & (SlotState.Migrating | SlotState.Importing)) == 0) return;
   if (searchedDatabase < 0) {
     const own = ClientState.at(client);
     searchedDatabase = (clientFlags & ClientFlag.Multi) != 0 ? own.queuedDatabase : own.database;
@@ -388,16 +394,20 @@ export function slotFaultOf(row: CommandRow): SlotFault {
   severalKeys = false;
   crossSlot = false;
   searchedDatabase = -1;
-  keysAreChannels = row.firstKey > 0 && (row.flags & CommandFlag.PubSub) != 0;
+  keysAreChannels = hasChannels(row);
   if (row.id == Command.Exec) {
     if ((clientFlags & ClientFlag.Multi) == 0) return SlotFault.None;
     searchedDatabase = ClientState.at(client).database;
+    keysAreChannels = reportsAtLeast(Redis.V7_4);
     forEachQueued((queued) => {
       searchedDatabase = databaseAfter(queued, searchedDatabase);
+      const mayHaveKeys = queued.firstKey > 0 || (queued.flags & CommandFlag.MovableKeys) != 0;
+      if (mayHaveKeys && !hasChannels(queued)) keysAreChannels = false;
       addKeys(queued);
     });
   } else addKeys(row);
   if (firstSlot < 0) return SlotFault.None;
+  if (keysAreChannels) keysMissing = 0;
   const state = slotState(firstSlot);
   if ((state & SlotState.Unbound) != 0) return SlotFault.Unbound;
   if (crossSlot) return SlotFault.CrossSlot;

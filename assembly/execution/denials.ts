@@ -1,10 +1,12 @@
-/** What happens when ACL rules refuse a command: the error in the words of Redis 7.0 (for databases: Valkey 9.1), and a record for ACL LOG. */
-import { ClientFlag, Denial, DenialContext } from "../abi";
+/** What happens when ACL rules refuse a command: the error in the words of the reported version (for databases: Valkey 9.1), and a record for ACL LOG. */
+import { ClientFlag, Denial, DenialContext, Region } from "../abi";
 import { Arg, clientFlags } from "../base/frame";
+import { reportsAtLeast } from "../base/reported-version";
 import { CommandRow } from "../command-table";
 import { notifyDenied } from "../keyspace/notify";
-import { beginError, endError, errorText } from "../protocol/reply";
-import { denialOf, deniedArgument } from "./permissions";
+import { beginError, cTextLength, endError, errorBytes, errorText } from "../protocol/reply";
+import { Redis } from "../settings";
+import { denialOf, deniedArgument, userNamePtr } from "./permissions";
 import { beginRejection, noteRejected } from "./refusals";
 
 /** Checks a command that a restricted client has sent. Returns true when it is refused; the reply is written then. */
@@ -14,15 +16,14 @@ export function denyCommand(row: CommandRow): bool {
   const inMulti = (clientFlags & ClientFlag.Multi) != 0;
   record(row, denial, inMulti ? DenialContext.Multi : DenialContext.TopLevel);
   beginRejection(row);
-  const isLater = denial == Denial.Database;
-  errorText(isLater ? "NOPERM No permissions to " : "NOPERM this user has no permissions to ");
-  if (denial == Denial.Command) {
-    errorText("run the '");
-    row.writeName();
-    errorText("' command");
-  } else if (denial == Denial.Key) errorText("access one of the keys used as arguments");
-  else if (denial == Denial.Database) errorText("access database");
-  else errorText("access one of the channels used as arguments");
+  errorText("NOPERM ");
+  if (hasLaterWords(denial)) writeReason(row, denial);
+  else {
+    errorText("this user has no permissions to ");
+    if (denial == Denial.Command) writeRun(row);
+    else if (denial == Denial.Key) errorText("access one of the keys used as arguments");
+    else errorText("access one of the channels used as arguments");
+  }
   endError();
   return true;
 }
@@ -50,8 +51,9 @@ export function denyScriptCall(row: CommandRow): bool {
   record(row, denial, DenialContext.Script);
   noteRejected(row);
   beginError();
-  if (denial == Denial.Database) {
-    errorText("ERR ACL failure in script: No permissions to access database");
+  if (hasLaterWords(denial)) {
+    errorText("ERR ACL failure in script: ");
+    writeReason(row, denial);
     endError();
     return true;
   }
@@ -61,6 +63,28 @@ export function denyScriptCall(row: CommandRow): bool {
   else errorText("access at least one of the keys mentioned in the command arguments");
   endError();
   return true;
+}
+
+function hasLaterWords(denial: Denial): bool {
+  return denial == Denial.Database || reportsAtLeast(Redis.V7_2);
+}
+
+function writeReason(row: CommandRow, denial: Denial): void {
+  if (denial == Denial.Command) {
+    const name = userNamePtr();
+    errorText("User ");
+    errorBytes(name, cTextLength(name, Region.DeniedName));
+    errorText(" has no permissions to ");
+    writeRun(row);
+  } else if (denial == Denial.Key) errorText("No permissions to access a key");
+  else if (denial == Denial.Database) errorText("No permissions to access database");
+  else errorText("No permissions to access a channel");
+}
+
+function writeRun(row: CommandRow): void {
+  errorText("run the '");
+  row.writeName();
+  errorText("' command");
 }
 
 function record(row: CommandRow, denial: Denial, context: DenialContext): void {

@@ -195,7 +195,8 @@ function loop(state: ClientState): i32 {
       if (row == 0) {
         if (!endOfExec(state)) return Yield.Close;
         if (readyReported) return yieldForReady();
-        if (Tracking.isDue) return Yield.Flush;
+        // Invalidations and messages for this client have waited for the end of the reply.
+        if (Tracking.isDue || (clientFlags & ClientFlag.Subscribed) != 0) return Yield.Flush;
         if (TimeSlice.isOver(inputLeft(state) != 0)) return Yield.Slice;
         continue;
       }

@@ -1,6 +1,7 @@
 /**
  * Checks a command against the ACL rules of a user. Only clients with `ClientFlag.Restricted` come here. The host
- * compiles the rules (`src/acl/compile.ts`) into selectors that follow each other, up to one of length 0:
+ * compiles the rules (`src/acl/compile.ts`) into selectors that follow each other, up to one of length 0.
+ * The name of the user follows, for errors, and ends with a zero byte.
  *
  *   selector  │ u32 length │ u32 SelectorFlag │ one bit per command, by `row.stat` │ rule │ rule │ ...
  *   rule      │ u16 Permit │ u16 command │ u32 length │ pattern, the command's first argument, or a database │
@@ -84,6 +85,13 @@ export function clientSetPermissions(ptr: usize, permissions: usize): void {
   state.permissions = permissions;
   if (permissions != 0) state.flags |= ClientFlag.Restricted;
   else state.flags &= ~ClientFlag.Restricted;
+}
+
+/** Returns the address of the name of the current client's user. The client must be restricted. */
+export function userNamePtr(): usize {
+  let each = Selector.at(ClientState.at(client).permissions);
+  while (each.length != 0) each = Selector.at(each.end);
+  return changetype<usize>(each) + sizeof<u32>();
 }
 
 let deniedAt: i32 = 0;

@@ -2,8 +2,8 @@
  * Keys for which clients are blocked (blocked.c). The engine knows these keys, and notifies the host when one of them
  * may serve a client. The host keeps the clients, their order and their deadlines.
  *
- * A blocked command has changed nothing. It is put back into its client's input, and runs again when one of its keys is
- * ready. It then examines only that key (`mayServe`), as in Redis 7.0. When it still finds nothing, it calls `blockOn`
+ * A blocked command has changed nothing, except that XREADGROUP creates its consumer. It is put back into its client's input, and runs again when one of its keys is
+ * ready. When it still finds nothing, it calls `blockOn`
  * again and keeps its place and its deadline.
  */
 import { ClientFlag, Frame, KeyEvent, ValueType } from "../abi";
@@ -19,12 +19,14 @@ import {
   setFrameNumber,
 } from "../base/frame";
 import { alloc, canAllocate, free } from "../base/memory";
+import { reportsAtLeast } from "../base/reported-version";
 import { ParseArg } from "../protocol/arguments";
 import { keySlot } from "../protocol/crc16";
 import { parseDouble, parsedDouble } from "../protocol/double";
 import { isLongDouble } from "../protocol/long-double";
 import { parsedInt64 } from "../protocol/number";
 import { replyError, replyOutOfMemory } from "../protocol/reply";
+import { Redis } from "../settings";
 import { databaseAt, databaseExists, find } from "./database";
 import { Entry } from "./entry";
 import { KeyHash } from "./slot-table";
@@ -168,10 +170,15 @@ export function mayBlock(): bool {
 }
 
 /**
- * Returns whether the current command may use the key at argument `index`. When a blocked command runs again, only the
- * key that is ready may be used.
+ * Returns whether the current command may use the key at argument `index`. When a blocked command runs again, Redis 7.0
+ * uses only the key that is ready. Later versions keep the order of the arguments.
  */
 export function mayServe(index: u32): bool {
+  return isReadyKey(index) || reportsAtLeast(Redis.V7_2);
+}
+
+/** Returns false if a blocked command runs again because of another key than this one. */
+export function isReadyKey(index: u32): bool {
   return onlyArgument == 0 || index == onlyArgument;
 }
 

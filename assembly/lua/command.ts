@@ -1,7 +1,7 @@
 /** `redis.call` and `redis.pcall`: they run the command on the stack in the engine, and push its reply. */
 import { Frame, Region } from "../abi";
 import { CallProblem, LuaType, LuaWord } from "../lua-abi";
-import { writeDouble17 } from "../protocol/double";
+import { writeDouble, writeDouble17 } from "../protocol/double";
 import { LuaState } from "./api";
 import { scriptCall, scriptReserve } from "./engine";
 import { copyToEngine, engineByte, setEngineWord } from "./env";
@@ -79,7 +79,7 @@ function runInEngine(state: LuaState, count: i32, bytes: usize): usize {
   for (let index = 1; index <= count; index++, pair += 8) {
     const value = Value.at(state, index);
     const isString = value.type == LuaType.String;
-    const length = isString ? value.length : <usize>writeDouble17(digits, value.number);
+    const length = isString ? value.length : <usize>writeNumber(value.number);
     copyToEngine(at, isString ? value.text : digits, length);
     setEngineWord(pair, <u32>at);
     setEngineWord(pair + 4, <u32>length);
@@ -87,4 +87,11 @@ function runInEngine(state: LuaState, count: i32, bytes: usize): usize {
   }
   const reply = scriptCall(count, Shared.get(LuaWord.Protocol));
   return reply == 0 ? runHostCommand() : reply;
+}
+
+/** Writes an argument that is a number to `digits`. Returns its length. */
+function writeNumber(value: f64): i32 {
+  if (Shared.get(LuaWord.ShortestDoubles) == 0) return writeDouble17(digits, value);
+  // Later versions pass whole numbers as integers, which have no -0.
+  return writeDouble(digits, value == 0 ? 0 : value);
 }

@@ -32,6 +32,7 @@ export const ownDirectives: ReadonlySet<string> = new Set([
   "http-token",
   "rdb-load-unknown",
   "reported-redis-version",
+  "double-format",
 ]);
 
 /** Our own, and the names and aliases of later versions. */

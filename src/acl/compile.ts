@@ -1,6 +1,7 @@
 /** Turns selectors into the bytes that the engine checks commands with: see `assembly/execution/permissions.ts`. */
 import { DatabaseUse, Permit, SelectorFlag, SelectorLayout } from "../../assembly/abi.ts";
 import { CommandFlag } from "../../assembly/command-ids.ts";
+import { latin1 } from "../base/bytes.ts";
 import { memoize } from "../base/memoize.ts";
 import { type Category, findCategory } from "../commands/flags.ts";
 import type { KeySpec } from "../commands/key-specs.ts";
@@ -25,9 +26,11 @@ interface Rule {
 const ruleHeadBytes = 8;
 const endBytes = 4;
 
-export function compileSelectors(selectors: readonly Selector[]): Uint8Array {
+export function compileSelectors(selectors: readonly Selector[], userName = ""): Uint8Array {
   const parts = selectors.map(partsOf);
-  const bytes = new Uint8Array(parts.reduce((sum, { length }) => sum + length, endBytes));
+  const nameAt = parts.reduce((sum, { length }) => sum + length, endBytes);
+  const bytes = new Uint8Array(nameAt + userName.length + 1);
+  bytes.set(latin1(userName), nameAt);
   let at = 0;
   // Not with a DataView: the runtime would move each small array out of its heap for it.
   const writeWord = (value: number): void => {

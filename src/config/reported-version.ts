@@ -1,8 +1,14 @@
-import { redisVersion } from "../base/version.ts";
+import type { Redis } from "../../assembly/settings.ts";
+import { redisVersion, versionNumber } from "../base/version.ts";
 import type { Configuration } from "./configuration.ts";
 
 /** Returns the Redis version that clients see. A sentinel has the commands of Redis 7.0 only, and says so. */
 export function reportedVersion(configuration: Configuration): string {
   if (configuration.mode === "sentinel") return redisVersion;
   return configuration.get("reported-redis-version");
+}
+
+/** Old commands behave as in the reported version. The engine's twin is `assembly/base/reported-version.ts`. */
+export function reportsAtLeast(configuration: Configuration, version: Redis): boolean {
+  return versionNumber(reportedVersion(configuration)) >= version;
 }

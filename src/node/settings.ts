@@ -1,7 +1,9 @@
 /** Passes the configuration to the engine and the node, at the start and after each CONFIG SET. */
 import { Notify } from "../../assembly/abi.ts";
 import { Gate, MaxMemoryPolicy, Setting } from "../../assembly/settings.ts";
+import { versionNumber } from "../base/version.ts";
 import type { DirectiveName, ReadOf } from "../config/directives.ts";
+import { reportedVersion } from "../config/reported-version.ts";
 import type { BareNode } from "./bare-node.ts";
 import { fileFamily } from "./persistence/family.ts";
 import { refuseUnsafeSettings } from "./unsupported-settings.ts";
@@ -171,7 +173,13 @@ export function applySettings(node: BareNode): void {
     node.publisher.notifyEvents = wanted;
     engine.setSetting(Setting.NotifyEvents, wanted);
   });
+  listen(["double-format"], () => {
+    const isShortest = configuration.get("double-format") === "shortest";
+    engine.setSetting(Setting.ShortestDoubles, isShortest ? 1 : 0);
+    node.scripts.hasShortestDoubles = isShortest;
+  });
   listen(["reported-redis-version"], () => {
+    engine.setSetting(Setting.ReportedVersion, versionNumber(reportedVersion(configuration)));
     node.scripts.renewRuntime();
     node.libraries.refreshConstants();
   });

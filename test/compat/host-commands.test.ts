@@ -1,7 +1,7 @@
 /** Host commands compared with redis-server 7.0.15: the same input must give the same bytes, in RESP2 and RESP3. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { withLaterValues } from "../src/config/directives/later-versions.ts";
-import { describeWithRedis } from "../support/oracle.ts";
+import { asOracle, describeWithRedis } from "../support/oracle.ts";
 import type { RespClient } from "../support/resp-client.ts";
 import { startServer, type TestServer } from "../support/server.ts";
 import { infoFields } from "../support/shared-server.ts";
@@ -232,7 +232,10 @@ describeWithRedis("host commands as redis-server answers them", () => {
 
   beforeAll(async () => {
     const args = ["--enable-debug-command", "yes"];
-    servers.push(await startServer({ args }), await startServer({ args, real: true }));
+    servers.push(
+      await startServer({ args: [...args, ...asOracle] }),
+      await startServer({ args, real: true }),
+    );
   });
   afterAll(async () => {
     for (const server of servers) await server.stop();

@@ -1,7 +1,7 @@
 /** Replicas of Redis 7.0, Redis 8.8 and Valkey 9.1 follow the writes that only some of these servers know. */
 import { expect, test } from "bun:test";
 import { describeWithLater, laterServers } from "../support/later-servers.ts";
-import { describeWithRedis } from "../support/oracle.ts";
+import { asOracle, describeWithRedis } from "../support/oracle.ts";
 import { RespClient } from "../support/resp-client.ts";
 import { startServer, until } from "../support/server.ts";
 
@@ -40,7 +40,8 @@ function callAll(client: RespClient, lines: readonly string[]): Promise<unknown[
 }
 
 async function expectFollowed(real: true | (typeof laterServers)[number]): Promise<void> {
-  const primary = await startServer({ args: ["--repl-diskless-sync-delay", "0"] });
+  // Only the old version accepts the XSETID.
+  const primary = await startServer({ args: ["--repl-diskless-sync-delay", "0", ...asOracle] });
   const replica = await startServer({
     real,
     args: ["--replicaof", "127.0.0.1", String(primary.port)],

@@ -11,6 +11,9 @@ export type Tool = "redis-server" | "redis-cli" | "redis-benchmark" | `qemu-${st
 /** Redis's own programs must have this version, because replies are compared byte for byte. */
 export const ORACLE_VERSION = "7.0.";
 
+/** Arguments for an Atoll whose replies are compared with those of that version. */
+export const asOracle = ["--reported-redis-version", "7.0.15"] as const;
+
 /** Returns the program's path, or undefined if it is not installed. */
 export function toolPath(tool: Tool): string | undefined {
   return Bun.which(tool) ?? undefined;

@@ -1,11 +1,13 @@
 /**
  * Small sorted sets in the format of Redis, for files and payloads: a listpack of member, score, member, score ... in
  * order. Scores have the same text as in Redis 7.0 (zzlInsertAt in t_zset.c): whole numbers as integers, others with
- * 17 digits.
+ * the digits of `double-format`.
  */
 import { copyBytes } from "../../base/bytes";
+import { Settings } from "../../base/frame";
 import { alloc, free } from "../../base/memory";
-import { parseDouble, parsedDouble, writeDouble17 } from "../../protocol/double";
+import { parseDouble, parsedDouble, writeDouble, writeDouble17 } from "../../protocol/double";
+import { Setting } from "../../settings";
 import { LP_EMPTY, LP_HEADER, lpCount, lpFirst, lpNext } from "../listpack";
 import {
   backlenSize,
@@ -97,6 +99,13 @@ export function listpackOfPack(pack: usize): usize {
   return lp;
 }
 
+/** Writes the text that a listpack has for a score that is no integer. Returns its length. */
+export function writeStoredScore(out: usize, score: f64): i32 {
+  return Settings.isOn(Setting.ShortestDoubles)
+    ? writeDouble(out, score)
+    : writeDouble17(out, score);
+}
+
 /** Writes the element of a score. Returns its end. */
 function writeScore(at: usize, score: f64): usize {
   if (isIntegerScore(score)) {
@@ -104,7 +113,7 @@ function writeScore(at: usize, score: f64): usize {
     writeIntegerElement(at, bytes, <i64>score);
     return at + bytes + 1;
   }
-  const length = <u32>writeDouble17(scoreText, score);
+  const length = <u32>writeStoredScore(scoreText, score);
   store<u8>(at, <u8>(0x80 | length));
   copyBytes(at + 1, scoreText, length);
   store<u8>(at + 1 + length, <u8>(length + 1));

@@ -1,10 +1,12 @@
 /** BITCOUNT and BITPOS, for ranges of bytes or bits of a string. */
 import { Arg, argc } from "../../base/frame";
+import { reportsAtLeast } from "../../base/reported-version";
 import { Span } from "../../base/span";
 import { StringView } from "../../keyspace/string-value";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
 import { replyError, replyInt, replySyntaxError } from "../../protocol/reply";
+import { Redis } from "../../settings";
 import { SourceBits } from "./target";
 
 /** A range of bits that includes both ends. It is empty when `first` is greater than `last`. */
@@ -39,31 +41,32 @@ function parseUnit(index: u32): i32 {
   return -1;
 }
 
+/** Looks the string up. Returns false after a reply, which is `ifMissing` when the key does not exist. */
+function findSource(ifMissing: i64): bool {
+  if (!SourceBits.read()) return false;
+  if (!SourceBits.found) replyInt(ifMissing);
+  return SourceBits.found;
+}
+
 export function bitCount(): void {
-  if (!SourceBits.read()) return;
-  if (!SourceBits.found) {
-    replyInt(0);
-    return;
-  }
-  if (argc == 2) Range.set(0, -1, false);
-  else if (argc <= 5) {
-    if (!ParseArg.integer(2)) return;
-    const first = parsedInt64();
-    // Valkey accepts a start alone.
-    if (argc > 3 && !ParseArg.integer(3)) return;
-    const last = argc > 3 ? parsedInt64() : -1;
-    if (first < 0 && last < 0 && first > last) {
-      replyInt(0);
-      return;
-    }
-    const unit = argc == 5 ? parseUnit(4) : 0;
-    if (unit < 0) return;
-    Range.set(first, last, unit == 1);
-  } else {
+  const parsesFirst = reportsAtLeast(Redis.V7_4);
+  if (!parsesFirst && !findSource(0)) return;
+  if (argc > 5) {
     replySyntaxError();
     return;
   }
-  replyInt(Range.first > Range.last ? 0 : onesIn(StringView.ptr, Range.first, Range.last));
+  if (argc > 2 && !ParseArg.integer(2)) return;
+  const first: i64 = argc > 2 ? parsedInt64() : 0;
+  // Valkey accepts a start alone.
+  if (argc > 3 && !ParseArg.integer(3)) return;
+  const last: i64 = argc > 3 ? parsedInt64() : -1;
+  const isReversed = first < 0 && last < 0 && first > last;
+  const unit = argc == 5 && (parsesFirst || !isReversed) ? parseUnit(4) : 0;
+  if (unit < 0 || (parsesFirst && !findSource(0))) return;
+  Range.set(first, last, unit == 1);
+  replyInt(
+    isReversed || Range.first > Range.last ? 0 : onesIn(StringView.ptr, Range.first, Range.last),
+  );
 }
 
 /** Returns the number of ones among the bits `first` to `last`. */
@@ -84,24 +87,21 @@ export function bitPosition(): void {
     replyError("ERR The bit argument must be 1 or 0.");
     return;
   }
-  if (!SourceBits.read()) return;
-  if (!SourceBits.found) {
-    replyInt(bit == 1 ? -1 : 0);
-    return;
-  }
-  const endGiven = argc >= 5;
-  if (argc == 3) Range.set(0, -1, false);
-  else if (argc <= 6) {
-    if (!ParseArg.integer(3)) return;
-    const first = parsedInt64();
-    const unit = argc == 6 ? parseUnit(5) : 0;
-    if (unit < 0) return;
-    if (endGiven && !ParseArg.integer(4)) return;
-    Range.set(first, endGiven ? parsedInt64() : -1, unit == 1);
-  } else {
+  const parsesFirst = reportsAtLeast(Redis.V7_4);
+  const ifMissing: i64 = bit == 1 ? -1 : 0;
+  if (!parsesFirst && !findSource(ifMissing)) return;
+  if (argc > 6) {
     replySyntaxError();
     return;
   }
+  if (argc > 3 && !ParseArg.integer(3)) return;
+  const first: i64 = argc > 3 ? parsedInt64() : 0;
+  const unit = argc == 6 ? parseUnit(5) : 0;
+  const endGiven = argc >= 5;
+  if (unit < 0 || (endGiven && !ParseArg.integer(4))) return;
+  const last: i64 = endGiven ? parsedInt64() : -1;
+  if (parsesFirst && !findSource(ifMissing)) return;
+  Range.set(first, last, unit == 1);
   if (Range.first > Range.last) {
     replyInt(-1);
     return;

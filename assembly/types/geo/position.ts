@@ -1,6 +1,6 @@
 /** Parses places and units, and replies places and distances. Behaviour: Redis 7.0 geo.c. */
-import { Arg } from "../../base/frame";
-import { parseDouble, parsedDouble } from "../../protocol/double";
+import { Arg, Settings } from "../../base/frame";
+import { parseDouble, parsedDouble, writeDouble } from "../../protocol/double";
 import { writeHumanDouble } from "../../protocol/long-double";
 import { writeInt64 } from "../../protocol/number";
 import {
@@ -14,6 +14,7 @@ import {
   replyDoubleText,
   replyError,
 } from "../../protocol/reply";
+import { Setting } from "../../settings";
 import { Geo, LATITUDE_MAX, LONGITUDE_MAX } from "./geohash";
 
 const text: usize = memory.data(384, 16);
@@ -111,7 +112,9 @@ export function replyDistance(value: f64): void {
 }
 
 function replyCoordinate(value: f64): void {
-  replyDoubleText(text, <u32>writeHumanDouble(text, value));
+  const isShortest = Settings.isOn(Setting.ShortestDoubles);
+  const length = isShortest ? writeDouble(text, value) : writeHumanDouble(text, value);
+  replyDoubleText(text, <u32>length);
 }
 
 export function replyPlace(longitude: f64, latitude: f64): void {

@@ -1,6 +1,7 @@
 /** List commands that search for an element. Behaviour: Redis 7.0 t_list.c. */
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap, slot } from "../../base/frame";
+import { refusesSince } from "../../base/reported-version";
 import { Entry } from "../../keyspace/entry";
 import { Journal } from "../../keyspace/journal";
 import {
@@ -20,6 +21,7 @@ import {
   replyNull,
   replySyntaxError,
 } from "../../protocol/reply";
+import { Redis } from "../../settings";
 import {
   deleteEqualFromHere,
   equalsHere,
@@ -61,9 +63,19 @@ export function insert(): void {
   replyInt(Quicklist.at(list).count);
 }
 
+/** Parses an integer whose sign is a direction. Returns false after an error reply. */
+function parseDirected(index: u32): bool {
+  if (!ParseArg.integer(index)) return false;
+  if (parsedInt64() != i64.MIN_VALUE || !refusesSince(Redis.V7_2)) return true;
+  replyError(
+    "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807",
+  );
+  return false;
+}
+
 /** LREM key count element */
 export function remove(): void {
-  if (!ParseArg.integer(2)) return;
+  if (!parseDirected(2)) return;
   const wanted = parsedInt64();
   const database = currentDatabase();
   const key = Arg.ptr(1);
@@ -107,7 +119,7 @@ function parsePositionOptions(): bool {
   lookAt = 0;
   for (let i: u32 = 3; i < argc; i += 2) {
     if (i + 1 < argc && Arg.is(i, "rank")) {
-      if (!ParseArg.integer(i + 1)) return false;
+      if (!parseDirected(i + 1)) return false;
       rank = parsedInt64();
       if (rank == 0) {
         replyError(
@@ -126,7 +138,7 @@ function parsePositionOptions(): bool {
       return false;
     }
   }
-  // Redis cannot negate this rank, so all matches are replied, and COUNT is never reached.
+  // Redis 7.0 cannot negate this rank, so all matches are replied, and COUNT is never reached.
   if (rank == i64.MIN_VALUE && most > 0) most = 0;
   return true;
 }

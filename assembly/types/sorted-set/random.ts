@@ -11,7 +11,7 @@ import {
   replyNull,
   replyOutOfMemory,
 } from "../../protocol/reply";
-import { isIntegerScore } from "../../structures/sorted-set/redis-listpack";
+import { isIntegerScore, writeStoredScore } from "../../structures/sorted-set/redis-listpack";
 import { CurrentSortedSet, SortedSetWalk } from "../../structures/sorted-set/sorted-set";
 import { MemberRecord } from "../../structures/sorted-set/tree-node";
 import { BigSortedSet } from "../../structures/sorted-set/value";
@@ -120,8 +120,8 @@ function replyDistinct(wanted: i64, scores: bool): void {
 const scoreText: usize = memory.data(32, 16);
 
 /**
- * Replies a member and its score if the member matches. Returns the number of replies. `asStored`: formats whole
- * numbers as a listpack stores them.
+ * Replies a member and its score if the member matches. Returns the number of replies. `asStored`: formats
+ * scores as a listpack stores them.
  */
 function replyScanned(member: usize, length: u32, score: f64, asStored: bool): u32 {
   if (!ScanOptions.matches(member, length)) return 0;
@@ -131,7 +131,9 @@ function replyScanned(member: usize, length: u32, score: f64, asStored: bool): u
     replyBulkInt(<i64>score);
     return 2;
   }
-  replyBulk(scoreText, <u32>writeDouble17(scoreText, score));
+  // For a large set, later versions of Redis also reply 17 digits.
+  const written = asStored ? writeStoredScore(scoreText, score) : writeDouble17(scoreText, score);
+  replyBulk(scoreText, <u32>written);
   return 2;
 }
 

@@ -1,4 +1,4 @@
-/** XCLAIM and XAUTOCLAIM. Behaviour: Redis 7.0 t_stream.c. */
+/** XCLAIM and XAUTOCLAIM. Behaviour: Redis 7.4 t_stream.c. */
 import {
   Arg,
   argc,
@@ -44,7 +44,14 @@ import { DirtyCount } from "../dirty";
 import { signalClaimers } from "./claimable";
 import { journalAck, journalClaim, journalGroup, reserveEffect } from "./effects";
 import { ParsedId, parseId, parseStart, readId } from "./ids";
-import { consumerOf, errorArgument, findGroupOrReply, foundStream, groupOrReply } from "./lookup";
+import {
+  consumerOf,
+  errorArgument,
+  findGroupOrReply,
+  foundStream,
+  groupOrReply,
+  noteAttempt,
+} from "./lookup";
 
 let minIdle: i64 = 0;
 
@@ -133,6 +140,7 @@ export function xClaim(): void {
     journalGroup(database, Arg.ptr(1), Arg.length(1), group);
     DirtyCount.increment();
   }
+  if (count == 0) noteAttempt(database, group, 3, 1);
   closeReplyGap(gap, count);
 }
 
@@ -253,6 +261,7 @@ export function xAutoClaim(): void {
   const dropped = changetype<ByteStream>(droppedPointer);
   dropped.length = 0;
   const count = claimFrom(database, Stream.at(foundStream), Group.at(ptr), dropped);
+  if (count == 0) noteAttempt(database, Group.at(ptr), 3, 1);
   prependCursor(start, count);
   replyArray(<i64>(dropped.length >> 4));
   for (let at: usize = 0; at < dropped.length && !replyLost; at += 16) {

@@ -1,6 +1,7 @@
 /** XLEN, XRANGE, XREVRANGE, XDEL and XSETID. Behaviour: Redis 7.0 t_stream.c. */
 import { Notify, ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, openReplyGap, replyLost, slot } from "../../base/frame";
+import { refusesSince } from "../../base/reported-version";
 import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
 import { currentDatabase, lookupRead, lookupWrite, rejectType } from "../../keyspace/keyspace";
@@ -16,6 +17,7 @@ import {
   replyOk,
   replySyntaxError,
 } from "../../protocol/reply";
+import { Redis } from "../../settings";
 import { Group } from "../../structures/stream/group";
 import { idBelow } from "../../structures/stream/id";
 import { Names } from "../../structures/stream/names";
@@ -201,6 +203,10 @@ function forgetTimeOrder(stream: Stream): void {
 }
 
 function maySetId(stream: Stream, ms: u64, seq: u64): bool {
+  if (idBelow(ms, seq, stream.maxDeletedMs, stream.maxDeletedSeq) && refusesSince(Redis.V7_2)) {
+    replyError("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
+    return false;
+  }
   if (stream.length == 0) return true;
   edgeEntry(stream, false, false);
   if (idBelow(ms, seq, StreamWalk.ms, StreamWalk.seq)) {

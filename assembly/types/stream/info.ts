@@ -1,9 +1,10 @@
 /**
  * XINFO. Behaviour: Redis 7.0 t_stream.c, with the fields of 7.4. The fields of Redis 8.8 appear only for a stream that
- * has such state, because go-redis refused unknown fields until 2026.
+ * has such state, because go-redis refused unknown fields until 2026. A lower reported version hides both.
  */
 import { ValueType } from "../../abi";
 import { Arg, argc, closeReplyGap, now, openReplyGap, replyLost, slot } from "../../base/frame";
+import { reportsAtLeast } from "../../base/reported-version";
 import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
 import { ParseArg } from "../../protocol/arguments";
 import { parsedInt64 } from "../../protocol/number";
@@ -17,6 +18,7 @@ import {
   replyNull,
   replySimple,
 } from "../../protocol/reply";
+import { Redis } from "../../settings";
 import { TreeCursor, treeFirst, treeNext } from "../../structures/id-tree/id-tree";
 import { Consumer, findGroup, Group, Nack } from "../../structures/stream/group";
 import { entriesUpTo, hasNoGaps, hasTombstones } from "../../structures/stream/group-lag";
@@ -60,13 +62,14 @@ function consumers(stream: Stream): void {
   replyArray(names.count);
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const consumer = Consumer.at(names.item(i));
-    replyMap(4);
+    replyMap(reportsAtLeast(Redis.V7_2) ? 4 : 3);
     replyBulkText("name");
     replyBulk(consumer.name, consumer.nameLength);
     replyBulkText("pending");
     replyInt(consumer.pendingCount);
     replyBulkText("idle");
     replyInt(max<i64>(now - consumer.seenTime, 0));
+    if (!reportsAtLeast(Redis.V7_2)) continue;
     replyBulkText("inactive");
     replyInt(consumer.activeTime == -1 ? -1 : max<i64>(now - consumer.activeTime, 0));
   }
@@ -138,7 +141,8 @@ function streamInfo(stream: Stream): void {
       if (count < 0) count = FULL_COUNT;
     }
   }
-  replyMap((full ? 9 : 10) + (stream.producers != 0 ? 6 : 0));
+  const showsProducers = stream.producers != 0 && reportsAtLeast(Redis.V7_4);
+  replyMap((full ? 9 : 10) + (showsProducers ? 6 : 0));
   replyBulkText("length");
   replyInt(<i64>stream.length);
   replyBulkText("radix-tree-keys");
@@ -153,7 +157,7 @@ function streamInfo(stream: Stream): void {
   replyInt(<i64>stream.entriesAdded);
   replyBulkText("recorded-first-entry-id");
   replyId(stream.firstMs, stream.firstSeq);
-  if (stream.producers != 0) replyProducers(Producers.at(stream.producers));
+  if (showsProducers) replyProducers(Producers.at(stream.producers));
   if (full) {
     replyBulkText("entries");
     walkAll(stream, false);
@@ -195,13 +199,14 @@ function fullGroups(stream: Stream, count: i64): void {
   replyArray(names.count);
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const group = Group.at(names.item(i));
-    replyMap(group.releasedCount != 0 ? 8 : 7);
+    const showsReleased = group.releasedCount != 0 && reportsAtLeast(Redis.V7_4);
+    replyMap(showsReleased ? 8 : 7);
     replyBulkText("name");
     replyBulk(group.name, group.nameLength);
     replyProgress(stream, group);
     replyBulkText("pel-count");
     replyInt(group.pendingCount);
-    if (group.releasedCount != 0) {
+    if (showsReleased) {
       replyBulkText("nacked-count");
       replyInt(group.releasedCount);
     }
@@ -217,13 +222,15 @@ function fullConsumers(group: Group, count: i64): void {
   replyArray(names.count);
   for (let i: u32 = 0; i < names.count && !replyLost; i++) {
     const consumer = Consumer.at(names.item(i));
-    replyMap(5);
+    replyMap(reportsAtLeast(Redis.V7_2) ? 5 : 4);
     replyBulkText("name");
     replyBulk(consumer.name, consumer.nameLength);
     replyBulkText("seen-time");
     replyInt(consumer.seenTime);
-    replyBulkText("active-time");
-    replyInt(consumer.activeTime);
+    if (reportsAtLeast(Redis.V7_2)) {
+      replyBulkText("active-time");
+      replyInt(consumer.activeTime);
+    }
     replyBulkText("pel-count");
     replyInt(consumer.pendingCount);
     replyBulkText("pending");

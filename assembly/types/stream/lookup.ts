@@ -1,12 +1,16 @@
 /** Finds streams, groups and consumers for stream commands, and replies errors when they do not exist. */
 import { Notify, ValueType } from "../../abi";
 import { Arg, now, slot } from "../../base/frame";
+import { canAllocate } from "../../base/memory";
+import { reportsAtLeast } from "../../base/reported-version";
 import { Database } from "../../keyspace/database";
 import { Entry } from "../../keyspace/entry";
-import { currentDatabase, lookupRead, rejectType } from "../../keyspace/keyspace";
+import { currentDatabase, lookupRead, rejectType, slotOf } from "../../keyspace/keyspace";
 import { notify } from "../../keyspace/notify";
+import { beforeQuietWriteTo } from "../../keyspace/watch";
 import { parsedInt64 } from "../../protocol/number";
 import { beginError, cTextLength, endError, errorBytes, errorText } from "../../protocol/reply";
+import { Redis } from "../../settings";
 import {
   addConsumer,
   Consumer,
@@ -16,6 +20,7 @@ import {
 } from "../../structures/stream/group";
 import { Stream } from "../../structures/stream/stream";
 import { DirtyCount } from "../dirty";
+import { journalConsumer, reserveEffect } from "./effects";
 
 export function streamOf(e: usize): Stream {
   return Stream.at(Entry.pointer(e));
@@ -107,6 +112,29 @@ export function consumerOf(
   notify(Notify.Stream, "xgroup-createconsumer", database.index, key, keyLength);
   return consumer;
 }
+
+/**
+ * From Redis 7.2 on, an attempt that gets no entry also creates its consumer, and counts as a sign of life. `name` and
+ * `key` are arguments. When memory is short, a later attempt creates it.
+ */
+export function noteAttempt(database: Database, group: Group, name: u32, key: u32): void {
+  if (!reportsAtLeast(Redis.V7_2)) return;
+  const keyPtr = Arg.ptr(key);
+  const keyLength = Arg.length(key);
+  const nameLength = Arg.length(name);
+  // A snapshot may save either time of an existing consumer, so only a new one counts as a write.
+  if (findConsumer(group, Arg.ptr(name), nameLength) == 0) {
+    beforeQuietWriteTo(database, slotOf(keyPtr, keyLength), keyPtr, keyLength);
+    // The list of consumers may double.
+    const bytes = <usize>nameLength + group.consumersCount * 8 + CONSUMER_BYTES;
+    if (!reserveEffect(keyLength, group, nameLength) || !canAllocate(bytes)) return;
+  }
+  const consumer = consumerOf(database, group, name, keyPtr, keyLength);
+  if (consumerCreated) journalConsumer(database, keyPtr, keyLength, group, consumer);
+}
+
+/** Enough for a consumer without its name. */
+const CONSUMER_BYTES: usize = 256;
 
 /** Returns the group named by arguments 1 and 2, or 0 after an error reply. */
 export function findGroupOrReply(): usize {

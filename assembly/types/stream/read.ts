@@ -1,14 +1,14 @@
 /**
- * XREAD and XREADGROUP. Behaviour: Redis 7.0 t_stream.c, and blocked.c for clients that are served after blocking;
- * Redis 8.8 for `+` and CLAIM.
+ * XREAD and XREADGROUP. Behaviour: t_stream.c and blocked.c of the reported version; Redis 8.8 for `+` and CLAIM.
  */
 import { ValueType } from "../../abi";
 import { Arg, closeReplyGap, openReplyGap, replyBase, replyLost, resp3 } from "../../base/frame";
+import { reportsAtLeast } from "../../base/reported-version";
 import {
   blockedIds,
   blockOn,
+  isReadyKey,
   mayBlock,
-  mayServe,
   retryBlockedIn,
   runsAgain,
 } from "../../keyspace/blocking";
@@ -29,6 +29,7 @@ import {
   replyNullArray,
   replyOutOfMemory,
 } from "../../protocol/reply";
+import { Redis } from "../../settings";
 import { orderByTime } from "../../structures/stream/deliveries";
 import { Consumer, findGroup, Group } from "../../structures/stream/group";
 import { idBelow } from "../../structures/stream/id";
@@ -39,7 +40,7 @@ import { claimableInMs, hasClaimers } from "./claimable";
 import { deliver, replyHistory } from "./deliver";
 import { journalConsumer, reserveEffect } from "./effects";
 import { ID_MAX, isMark, ParsedId, parseId, refuse } from "./ids";
-import { consumerCreated, consumerOf, replyNoKeyOrGroup, streamOf } from "./lookup";
+import { consumerCreated, consumerOf, noteAttempt, replyNoKeyOrGroup, streamOf } from "./lookup";
 import {
   claimIdleMs,
   firstKey,
@@ -70,8 +71,13 @@ function keyAt(database: Database, index: u32): usize {
 export function xRead(): void {
   if (!parseReadOptions()) return;
   const database = currentDatabase();
-  if (runsAgain) {
+  if (runsAgain && !reportsAtLeast(Redis.V7_2)) {
     serveAgain(database);
+    return;
+  }
+  // XREAD continues to wait when its stream is deleted or replaced.
+  if (runsAgain && !ofGroup && !hasReadyStream(database)) {
+    block(database);
     return;
   }
   for (let i: u32 = 0; i < keyCount; i++) {
@@ -82,7 +88,7 @@ export function xRead(): void {
     replyNullArray();
     return;
   }
-  if (!ofGroup && !keepIds(database)) {
+  if (!ofGroup && !runsAgain && !keepIds(database)) {
     replyNullArray();
     return;
   }
@@ -156,6 +162,9 @@ function serveAll(database: Database): bool {
     const found = ofGroup
       ? chooseInGroup(stream, Group.at(groupIn(e)), index)
       : choose(stream, index);
+    // The XCLAIM of a delivery creates the consumer on replicas. Reading the history journals none.
+    if (ofGroup && (!found || history))
+      noteAttempt(database, Group.at(groupIn(e)), groupArgument + 1, index);
     if (!found) continue;
     let consumer: usize = 0;
     if (ofGroup) {
@@ -183,6 +192,10 @@ let history: bool = false;
 /** For XREAD: sets `ParsedId` to the identifier after which entries are read. Returns false when there are none. */
 function choose(stream: Stream, index: u32): bool {
   history = false;
+  if (runsAgain && !isMark(index + keyCount, PLUS)) {
+    recallId(index);
+    return hasLaterEntry(stream);
+  }
   if (isMark(index + keyCount, DOLLAR) || stream.length == 0) return false;
   if (isMark(index + keyCount, PLUS)) {
     edgeEntry(stream, false, false);
@@ -279,11 +292,26 @@ function keepIds(database: Database): bool {
   return true;
 }
 
-/** Runs after a key has become ready: replies its entries, or blocks again. */
+/** Sets `ParsedId` to what `keepIds` has stored for the key at this argument. */
+function recallId(index: u32): void {
+  const at = blockedIds(keyCount) + ((<usize>(index - firstKey)) << 4);
+  ParsedId.set(load<u64>(at), load<u64>(at, 8));
+}
+
+function hasReadyStream(database: Database): bool {
+  for (let index = firstKey; index < firstKey + keyCount; index++) {
+    if (!isReadyKey(index)) continue;
+    const e = lookupNoStats(database, slotOfKey(index), Arg.ptr(index), Arg.length(index));
+    if (e != 0 && Entry.type(e) == <u32>ValueType.Stream) return true;
+  }
+  return false;
+}
+
+/** Replies the entries of the key that has become ready, or blocks again. From Redis 7.2 on, the whole command runs instead. */
 function serveAgain(database: Database): void {
   for (let i: u32 = 0; i < keyCount; i++) {
     const index = firstKey + i;
-    if (!mayServe(index)) continue;
+    if (!isReadyKey(index)) continue;
     const e = keyAt(database, index);
     if (e == 0 || Entry.type(e) != <u32>ValueType.Stream) {
       if (!ofGroup) continue;
@@ -332,10 +360,7 @@ function serveOne(database: Database, stream: Stream, i: u32): bool {
     }
     if (claimIdleMs >= 0 && !prepareClaim(Group.at(group))) return true;
     ParsedId.set(Group.at(group).lastMs, Group.at(group).lastSeq);
-  } else {
-    const at = blockedIds(keyCount) + ((<usize>i) << 4);
-    ParsedId.set(load<u64>(at), load<u64>(at, 8));
-  }
+  } else recallId(index);
   if (!hasNews(stream, index) && !hasIdleEntry(stream, Group.at(group))) return false;
   let consumer: usize = 0;
   if (group != 0) {

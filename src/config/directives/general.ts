@@ -61,6 +61,7 @@ export const generalDirectives = {
   "reported-redis-version": text(defaultReportedVersion, {
     schema: textWhere([isVersion, "version-form"]),
   }),
+  "double-format": enumeration("17-digits", ["17-digits", "shortest"]),
 };
 
 /** Scripts, slow log, latency monitoring and related directives. */

@@ -1,4 +1,5 @@
 import { ClientFlag, Denial, DenialContext, Region } from "../../../assembly/abi.ts";
+import { Redis } from "../../../assembly/settings.ts";
 import { compileSelectors, keyPermits } from "../../acl/compile.ts";
 import type { Users } from "../../acl/files.ts";
 import { AclLog, type Denied } from "../../acl/log.ts";
@@ -7,6 +8,7 @@ import { allowsEverything } from "../../acl/selector.ts";
 import { acceptsPassword, defaultUser, isOpen, mayListen, type User } from "../../acl/user.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
+import { reportsAtLeast } from "../../config/reported-version.ts";
 import { type PermissionsHandle, unrestricted } from "../../engine/permissions.ts";
 import { nodesUser } from "../../secret/derived.ts";
 import type { Client } from "../clients/client.ts";
@@ -25,6 +27,18 @@ const garbagePerUser = 4;
 
 function userOf({ user }: Account): User {
   return typeof user === "string" ? unpackUser(user) : user;
+}
+
+/**
+ * Returns false if the user is gone or disabled, or has lost a password. Redis 7.4 keeps the clients of a user that still
+ * exists, but operators of earlier versions revoke access in these ways.
+ */
+function keepsLogins(before: Account | undefined, after: Account | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  const { isEnabled, passwords } = userOf(after);
+  if (!isEnabled || passwords === "nopass") return isEnabled;
+  const earlier = userOf(before).passwords;
+  return earlier !== "nopass" && [...earlier].every((hash) => passwords.has(hash));
 }
 
 /**
@@ -116,7 +130,7 @@ export class AccessControl {
 
   /** Adds or replaces a user. Returns false, and changes nothing, when memory is short. */
   setUser(name: string, user: User): boolean {
-    const account = this.compile(user);
+    const account = this.compile(name, user);
     if (account === undefined) return false;
     const old = this.accounts.get(name);
     this.accounts.set(name, account);
@@ -144,13 +158,14 @@ export class AccessControl {
   }
 
   /**
-   * Replaces all users; `default` must be among them. Only its clients stay connected, as in Redis 7.0, and other nodes.
+   * Replaces all users; `default` must be among them. Clients stay connected if their logins and subscriptions
+   * are still allowed. Before Redis 7.4, only those of `default` stay, and other nodes.
    * Returns false, and changes nothing, when memory is short.
    */
   replaceUsers(users: Users): boolean {
     const accounts = new Map<string, Account>();
     for (const [name, user] of users) {
-      const account = this.compile(user);
+      const account = this.compile(name, user);
       if (account === undefined) {
         this.release(accounts.values());
         return false;
@@ -159,12 +174,16 @@ export class AccessControl {
     }
     const old = this.accounts;
     this.accounts = accounts;
+    const keepsClients = reportsAtLeast(this.node.configuration, Redis.V7_4);
     for (const client of this.node.clients) {
       const { user } = client;
-      if (user !== undefined && user !== "default" && !this.isNodesUser(user))
-        this.disconnect(client);
+      if (user === undefined || this.isNodesUser(user)) continue;
+      const stays =
+        user === "default" || (keepsClients && keepsLogins(old.get(user), accounts.get(user)));
+      if (stays) this.updateClient(client, user);
+      else this.disconnect(client);
     }
-    this.updateClients("default");
+    this.changed.notify();
     this.release(old.values());
     return true;
   }
@@ -173,7 +192,7 @@ export class AccessControl {
     return this.accounts.get(name) as Account;
   }
 
-  private compile(user: User): Account | undefined {
+  private compile(name: string, user: User): Account | undefined {
     this.garbage += garbagePerUser;
     if (user.selectors.some(allowsEverything))
       return { user: packUser(user), permissions: unrestricted };
@@ -181,7 +200,7 @@ export class AccessControl {
     // Not at the start, which most servers would pay for without need.
     if (!this.hasKeyPermits) engine.permissions.setKeyPermits(keyPermits());
     this.hasKeyPermits = true;
-    const permissions = engine.permissions.add(compileSelectors(user.selectors));
+    const permissions = engine.permissions.add(compileSelectors(user.selectors, name));
     return permissions === undefined ? undefined : { user: packUser(user), permissions };
   }
 
@@ -231,13 +250,15 @@ export class AccessControl {
   }
 
   private updateClients(name: string): void {
-    for (const client of this.node.clients) {
-      if (client.user !== name) continue;
-      const user = this.user(name) as User;
-      if (this.mayKeepSubscriptions(client, user)) this.assign(client, name, client.authenticated);
-      else this.disconnect(client);
-    }
+    for (const client of this.node.clients)
+      if (client.user === name) this.updateClient(client, name);
     this.changed.notify();
+  }
+
+  private updateClient(client: Client, name: string): void {
+    const user = this.user(name) as User;
+    if (this.mayKeepSubscriptions(client, user)) this.assign(client, name, client.authenticated);
+    else this.disconnect(client);
   }
 
   private mayKeepSubscriptions(client: Client, user: User): boolean {

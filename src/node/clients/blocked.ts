@@ -184,6 +184,8 @@ export class BlockedClients {
     // The copy leaves out clients that block during this loop: they wait for the next time.
     for (const blocked of [...waiting]) {
       if (blocked.done || !serves(type, blocked)) continue;
+      // Once this key is used up, the client must not take another one's element ahead of those who wait for that.
+      if (blocked.keys.size > 1 && this.engine.readyType(database, key) !== type) return;
       if (run(blocked, blocked.keys.get(name) as number)) this.remove(blocked.client);
       // When a list or sorted set has nothing for one client, it has nothing for the following ones.
       else if (type !== ValueType.Stream && type !== undefined) return;

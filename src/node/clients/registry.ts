@@ -1,9 +1,8 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
-import { Setting } from "../../../assembly/settings.ts";
+import { Redis, Setting } from "../../../assembly/settings.ts";
 import { redacted } from "../../base/log.ts";
-import { versionNumber } from "../../base/version.ts";
-import { reportedVersion } from "../../config/reported-version.ts";
+import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { NodeModules } from "../modules.ts";
 import { BlockedClients } from "./blocked.ts";
 import { type Client, ClientState } from "./client.ts";
@@ -137,7 +136,12 @@ export class ClientRegistry {
     const multi = (flags & ClientFlag.Multi) === 0 ? -1 : word(Field.QueuedCount);
     const [channels, patterns, shardChannels] = this.callbacks.subscriptionsOf(client);
     // Some libraries fail on a field that they do not know. An older version number keeps these from them.
-    const isLater = versionNumber(reportedVersion(this.modules.configuration)) >= 0x070400;
+    const { configuration } = this.modules;
+    const isLater = reportsAtLeast(configuration, Redis.V7_4);
+    const library =
+      configuration.mode === "sentinel" || reportsAtLeast(configuration, Redis.V7_2)
+        ? ` lib-name=${client.libraryName} lib-ver=${client.libraryVersion}`
+        : "";
     const { link } = client;
     const watches = isLater ? ` watch=${word(Field.WatchCount)}` : "";
     const totals = isLater
@@ -157,8 +161,7 @@ export class ClientRegistry {
       ` omem=${link.pendingBytes + client.streamBytes} tot-mem=${this.memoryBytes(client)}` +
       ` events=${link.pendingBytes > 0 ? "rw" : "r"} cmd=${this.lastCommand(client)}` +
       ` user=${client.user ?? "(superuser)"} redir=${client.tracking?.redirect ?? -1}` +
-      ` resp=${word(Field.Protocol)} lib-name=${client.libraryName}` +
-      ` lib-ver=${client.libraryVersion}${totals}${flags & ClientFlag.Redirects ? " capa=r" : ""}`
+      ` resp=${word(Field.Protocol)}${library}${totals}${flags & ClientFlag.Redirects ? " capa=r" : ""}`
     );
   }
 

@@ -1,4 +1,6 @@
 /** The ACL command. */
+
+import { Redis } from "../../../assembly/settings.ts";
 import { aclFileLines } from "../../acl/files.ts";
 import type { AclLogEntry } from "../../acl/log.ts";
 import { makeRestToken } from "../../acl/rest-token.ts";
@@ -28,6 +30,7 @@ import {
 } from "../../base/reply.ts";
 import { categoryNames, findCategory } from "../../commands/flags.ts";
 import { arityFits, rowsInCategory, statIndex } from "../../commands/table.ts";
+import { reportsAtLeast } from "../../config/reported-version.ts";
 import { loadAclFile, saveAclFile } from "../access/stored-users.ts";
 import type { BareNode } from "../bare-node.ts";
 import {
@@ -131,7 +134,7 @@ function generatePassword(call: BareCall): ReplyValue {
 
 function log(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
-  const { access, clock } = call.node;
+  const { access, clock, configuration } = call.node;
   if (call.word(2) === "reset") {
     access.log.clear();
     return ok;
@@ -139,12 +142,12 @@ function log(call: BareCall): ReplyValue {
   const count = call.count === 3 ? call.integer(2) : 10;
   if (count === undefined) return notAnInteger;
   const entries = access.log.entries.slice(0, Math.max(0, count));
-  return array(entries.map((entry) => entryReply(entry, clock.nowMs())));
+  const isLater = configuration.mode === "sentinel" || reportsAtLeast(configuration, Redis.V7_2);
+  return array(entries.map((entry) => entryReply(entry, clock.nowMs(), isLater)));
 }
 
-/** The last three fields are those of Redis 7.2. */
-function entryReply(entry: AclLogEntry, nowMs: number): ReplyValue {
-  return bulkMap([
+function entryReply(entry: AclLogEntry, nowMs: number, hasLaterFields: boolean): ReplyValue {
+  const fields: [string, ReplyValue][] = [
     ["count", integer(entry.count)],
     ["reason", bulk(entry.reason)],
     ["context", bulk(entry.context)],
@@ -152,6 +155,10 @@ function entryReply(entry: AclLogEntry, nowMs: number): ReplyValue {
     ["username", bulk(entry.username)],
     ["age-seconds", double(Math.floor(nowMs - entry.updatedMs) / 1000)],
     ["client-info", bulk(entry.clientInfo)],
+  ];
+  if (!hasLaterFields) return bulkMap(fields);
+  return bulkMap([
+    ...fields,
     ["entry-id", integer(entry.id)],
     ["timestamp-created", integer(Math.floor(entry.createdMs))],
     ["timestamp-last-updated", integer(Math.floor(entry.updatedMs))],
@@ -174,7 +181,8 @@ function dryRun(call: BareCall): ReplyValue {
   if (reason === "database")
     return bulk(`User ${name} has no permissions to access database ${object}`);
   const verb = reason === "command" ? "run" : "access";
-  return bulk(`This user has no permissions to ${verb} the '${untilZero(object)}' ${reason}`);
+  const who = reportsAtLeast(call.node.configuration, Redis.V7_2) ? `User ${name}` : "This user";
+  return bulk(`${who} has no permissions to ${verb} the '${untilZero(object)}' ${reason}`);
 }
 
 function restToken(call: BareCall): ReplyValue {

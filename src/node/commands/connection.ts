@@ -1,5 +1,6 @@
 import { ClientFlag, Client as Field } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
+import { Redis } from "../../../assembly/settings.ts";
 import { latin1 } from "../../base/bytes.ts";
 import {
   bulk,
@@ -11,7 +12,7 @@ import {
   type ReplyValue,
   simple,
 } from "../../base/reply.ts";
-import { reportedVersion } from "../../config/reported-version.ts";
+import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
 import type { AnyNode } from "../node.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
@@ -62,22 +63,29 @@ function hello(call: HostCall<AnyNode>): ReplyValue {
       return error("ERR Protocol version is not an integer or out of range");
     if (version !== 2 && version !== 3) return error("NOPROTO unsupported protocol version");
   }
+  // Before Redis 7.2, each option has its effect at once, also if the command then fails.
+  const isAtomic = reportsAtLeast(call.node.configuration, Redis.V7_2);
+  let login: [user: string, password: string] | undefined;
+  let { name } = call.client;
   for (let at = 2; at < call.count; at++) {
     const left = call.count - 1 - at;
     const option = call.word(at);
     if (option === "auth" && left >= 2) {
-      if (!logIn(call, call.text(at + 1), call.text(at + 2))) return wrongPassword;
+      login = [call.text(at + 1), call.text(at + 2)];
+      if (!isAtomic && !logIn(call, ...login)) return wrongPassword;
       at += 2;
     } else if (option === "setname" && left >= 1) {
-      const name = call.text(at + 1);
+      name = call.text(at + 1);
       if (!isClientName(name)) return badClientName;
-      call.client.name = name;
+      if (!isAtomic) call.client.name = name;
       at += 1;
     } else {
       return error(`ERR Syntax error in HELLO option '${call.text(at)}'`);
     }
   }
+  if (isAtomic && login !== undefined && !logIn(call, ...login)) return wrongPassword;
   if (call.hasFlag(ClientFlag.NeedsAuth)) return helloNeedsAuth;
+  call.client.name = name;
   const { engine } = call.node;
   if (version !== undefined) engine.setClientWord(call.client.handle, Field.Protocol, version);
   return greeting(call);

@@ -1,5 +1,5 @@
 import { Command } from "../../../assembly/command-ids.ts";
-import { bulks, error, integer, ok, type ReplyValue } from "../../base/reply.ts";
+import { error, integer, ok } from "../../base/reply.ts";
 import {
   commandCount,
   commandDocs,
@@ -24,6 +24,7 @@ import { info } from "./info.ts";
 import { latencyHandler } from "./latency.ts";
 import { lolwut } from "./lolwut.ts";
 import { moduleHandler } from "./module.ts";
+import { timeHandler } from "./time.ts";
 
 /** COMMAND CONFIG DEBUG INFO TIME MONITOR ROLE LASTSAVE LATENCY LOLWUT SHUTDOWN SLOWLOG COMMANDLOG HOTKEYS HISTORY MODULE. */
 export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Handler>([
@@ -31,7 +32,7 @@ export const serverHandlers: ReadonlyMap<Command, Handler> = new Map<Command, Ha
   [Command.Config, configHandler],
   [Command.Debug, debug],
   [Command.Info, (call) => info(call, call.client.plain ? plainSections(call.client) : sections)],
-  [Command.Time, time],
+  [Command.Time, timeHandler()],
   [Command.Monitor, monitor],
   [Command.Role, ({ node, client }) => (client.plain ? plainRole(node) : node.replication.role())],
   [Command.LastSave, (call) => integer(Math.floor(call.node.persistence.lastSaveMs / 1000))],
@@ -55,12 +56,6 @@ export function commandHandler(): Handler<BareNode> {
     list: (call) => commandList(call.node.commands, call.textsFrom(2)),
   });
   return (call) => (call.count === 1 ? commandInfo(call.node.commands, []) : subcommands(call));
-}
-
-function time(call: HostCall): ReplyValue {
-  const microseconds = call.node.clock.nowMicroseconds();
-  const seconds = Math.floor(microseconds / 1e6);
-  return bulks([String(seconds), String(microseconds - seconds * 1e6)]);
 }
 
 function monitor(call: HostCall): HostReply {

@@ -166,6 +166,7 @@ export class Execution {
             this.replies.flushOutput(client);
             return;
           }
+          if (this.node.publisher.isReleaseDue) this.replies.flushOutput(client);
           measuredCommands = 1;
           break;
         case Yield.Slice:

@@ -136,6 +136,7 @@ export class QuickCalls {
   /** Returns true if a run of short messages takes little time, and none of it can belong in COMMANDLOG. */
   private mayRepeat(receivers: number): boolean {
     const { largeRequests, largeReplies } = this.diagnostics;
+    if (this.node.publisher.isReleaseDue) return false;
     if (receivers + this.node.publisher.patterns.size > repeatedReceiversMax) return false;
     return Math.min(largeRequests.threshold, largeReplies.threshold) > repeatedBytesMax;
   }

@@ -55,6 +55,7 @@ export class Replies {
     if (engine.journal.length > 0) this.node.journal.schedule(client);
     if (engine.eventsLength > 0) this.takeEvents(client);
     if (engine.replies.length > 0) this.sendReplies(client);
+    if (this.node.publisher.isReleaseDue) this.node.publisher.release(client);
     if (this.node.tracking.isFlushDue) this.node.tracking.afterReplies(client);
   }
 

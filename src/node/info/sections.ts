@@ -1,8 +1,9 @@
 /** The sections of INFO. Titles, names and order of the fields follow those of redis-server. */
 import { Stat } from "../../../assembly/abi.ts";
+import { Redis } from "../../../assembly/settings.ts";
 import { atollVersion, gitDirty, gitSha } from "../../base/version.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { reportedVersion } from "../../config/reported-version.ts";
+import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
 import { escapeSeparators } from "../../resp/keeper-info.ts";
 import { noNews } from "../history/keeper-news.ts";
 import type { AnyNode, Node } from "../node.ts";
@@ -106,7 +107,7 @@ function server(node: AnyNode, nowMs: number): string {
   if (shutdownMs !== undefined)
     text += fields`shutdown_in_milliseconds:${Math.floor(shutdownMs)}\n`;
   // Parsers from before Redis 7.2 fail at the colons of an IPv6 address.
-  if (Number.parseFloat(version) >= 7.2) text += listeners(configuration);
+  if (reportsAtLeast(configuration, Redis.V7_2)) text += listeners(configuration);
   if (zone !== "") text += fields`availability_zone:${zone}\n`;
   return text + fields`atoll_version:${atollVersion}\n`;
 }

@@ -56,6 +56,8 @@ export class AppendOnly implements RewrittenLog {
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
   private syncedOffset = 0;
+  /** The replication offset at which the snapshot of the last rewrite began. */
+  private baseOffset = 0;
   /** Seconds in the last annotation (`aof-timestamp-enabled`). */
   private lastTimestamp = 0;
   /** Those of the current file. Only a cluster has a use for them. */
@@ -264,6 +266,7 @@ export class AppendOnly implements RewrittenLog {
   continueIn(file: AppendFile): void {
     const { node, writer } = this;
     node.journal.take();
+    this.baseOffset = node.journal.stream.writtenOffset;
     // Each file begins with a SELECT.
     node.engine.journal.forgetDatabase();
     if (writer === undefined) {
@@ -285,6 +288,8 @@ export class AppendOnly implements RewrittenLog {
     // The new incremental file must prove itself, whatever `appendfsync` says.
     if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
     if (!this.isLost) this.directory.unmarkLost();
+    // The base file is on disk, whatever `appendfsync` says.
+    if (this.isCurrent && this.baseOffset > this.syncedOffset) this.noteSynced(this.baseOffset);
   }
 
   onFailed(): void {

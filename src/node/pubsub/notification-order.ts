@@ -1,7 +1,7 @@
 /**
  * The order of keyspace notifications and replies. In Redis 7.0 some commands send notifications before their reply,
  * others after it or on both sides. Only a client that receives notifications about its own commands can notice, which
- * requires RESP3.
+ * requires RESP3. From Redis 7.2 on, `Publisher` holds all of them until the reply has been sent.
  */
 import { Command } from "../../../assembly/command-ids.ts";
 

@@ -1,4 +1,6 @@
-import { ClientFlag, Client as Field, Notify } from "../../../assembly/abi.ts";
+import { ClientFlag, Client as Field, Frame, Notify } from "../../../assembly/abi.ts";
+import { Redis } from "../../../assembly/settings.ts";
+import { ByteSink } from "../../base/byte-sink.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
 import {
@@ -16,6 +18,7 @@ import {
   push,
   ReplyEncoder,
 } from "../../base/reply.ts";
+import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import { MessageLog } from "./message-log.ts";
@@ -32,9 +35,9 @@ interface Route {
 }
 
 /**
- * Pub/sub of this node. Each message is encoded once for all receivers. The current client gets its messages at once.
- * Others get theirs together in one write: after all sockets that are readable now have been read, or before their next
- * reply.
+ * Pub/sub of this node. Each message is encoded once for all receivers. The current client gets its messages after the
+ * reply to its command, transaction or script; before Redis 7.2, at once. Others get theirs together in one write: after
+ * all sockets that are readable now have been read, or before their next reply.
  */
 export class Publisher {
   /** `notify-keyspace-events`, as a sum of `Notify` bits. */
@@ -52,6 +55,8 @@ export class Publisher {
   private readonly sentUpTo = new Map<Client, number>();
   /** Bytes of the log, counted once per listener. */
   private copiedBytes = 0;
+  /** Messages that wait for the end of a reply. They count for the output limit of their client. */
+  private readonly held = new Map<Client, ByteSink>();
   private flushDue = false;
   private readonly batch = new Uint8Array(batchBytes);
   private readonly encoder = new ReplyEncoder();
@@ -60,6 +65,8 @@ export class Publisher {
   private lastRoute: Route = { name: new Uint8Array(0), channel: undefined, patterns: [] };
   private readonly flushNow = (): void => {
     this.flushDue = false;
+    for (const client of this.held.keys())
+      if (!this.node.clients.call.isCurrent(client)) this.release(client);
     this.flush();
   };
 
@@ -145,7 +152,7 @@ export class Publisher {
     return receivers;
   }
 
-  /** Publishes a key event (notify.c). It is sent before the reply to the command that caused it. */
+  /** Publishes a key event (notify.c). */
   notify(database: number, key: Uint8Array, event: string): void {
     if (this.channels.size + this.patterns.size === 0) return;
     const { notifyEvents } = this;
@@ -160,7 +167,7 @@ export class Publisher {
     }
   }
 
-  /** Adds a message to the log. The current client gets it at once if it is a listener. */
+  /** Adds a message to the log. */
   private add(
     topic: Topic<Client>,
     channel: Uint8Array | undefined,
@@ -173,7 +180,8 @@ export class Publisher {
     const { head, listeners } = topic;
     const own = ifListening(node.clients.call.client, listeners);
     const outer = ifListening(node.clients.call.outer, listeners);
-    if (own !== undefined && afterReplies) this.flushReplies(own);
+    if (own?.kind === "pubsub" && reportsAtLeast(node.configuration, Redis.V7_2)) this.hold(own);
+    else if (own !== undefined && afterReplies) this.flushReplies(own);
     const size = head.length + (channel === undefined ? 0 : channel.length + 32) + length + 32;
     const copied = listeners.size * size;
     if (this.copiedBytes + copied > outboxCopiedBytesMax || log.length + size > outboxBytesMax) {
@@ -187,6 +195,25 @@ export class Publisher {
     log.end();
     if (own !== undefined) this.flushTo(own);
     if (outer !== undefined) this.flushTo(outer);
+  }
+
+  private hold(client: Client): void {
+    if (this.held.has(client)) return;
+    this.flushTo(client);
+    this.held.set(client, new ByteSink());
+  }
+
+  /** True if messages are held, and no transaction or script is running. */
+  get isReleaseDue(): boolean {
+    return this.held.size > 0 && this.node.engine.frameWord(Frame.InsideExec) === 0;
+  }
+
+  /** Sends the messages that were held. The client's replies must have been sent. */
+  release(client: Client): void {
+    const sink = this.held.get(client);
+    if (sink === undefined) return;
+    this.held.delete(client);
+    this.write(client, sink.bytes(), 0, sink.length);
   }
 
   private schedule(): void {
@@ -310,6 +337,13 @@ export class Publisher {
 
   private write(client: Client, bytes: Uint8Array, offset: number, length: number): void {
     if (length === 0 || client.closed || client.isCutOff) return;
+    const sink = this.held.size === 0 ? undefined : this.held.get(client);
+    if (sink !== undefined) {
+      const { limits } = this.node;
+      if (sink.length + length > limits.replyRoom(client)) limits.closeForOutput(client);
+      else sink.append(bytes.subarray(offset, offset + length));
+      return;
+    }
     const { stats } = this.node.diagnostics;
     client.pushedBytes += length;
     client.link.send(bytes, offset, length);

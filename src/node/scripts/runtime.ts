@@ -159,6 +159,7 @@ export class ScriptRuntime {
     if (this.handle === 0) return error(outOfMemory);
     this.run = run;
     this.vm.words[LuaWord.IsMonitored] = this.host.isMonitored ? 1 : 0;
+    this.vm.words[LuaWord.ShortestDoubles] = this.host.hasShortestDoubles ? 1 : 0;
     try {
       const end = this.bridge.callScript(
         run.client.handle,

@@ -87,6 +87,8 @@ export interface ScriptHost {
   readonly reportedVersion: string;
   /** What the engine leaves of the node's share of the machine. */
   readonly unusedBytes: number;
+  /** `double-format shortest`. */
+  readonly hasShortestDoubles: boolean;
   /** Compiled once, when the first script comes. */
   luaModule(): WebAssembly.Module;
   /** Returns the pages of an instance of Lua to the system, without waiting for the garbage collector. */

@@ -33,6 +33,7 @@ interface ScriptCallbacks {
 }
 
 export class Scripts implements ScriptHost {
+  hasShortestDoubles = false;
   private runtime: ScriptRuntime | undefined;
   private readonly cache = new ScriptCache((script, isEvicted) => {
     if (isEvicted) this.node.diagnostics.stats.evictedScripts++;

@@ -6,6 +6,7 @@ import {
   type Instance,
   type Reply,
   Session,
+  setVersionBack,
   sound,
   startEngines,
 } from "../../support/engine/harness.ts";
@@ -288,5 +289,22 @@ test("keys of a slot are counted, listed and deleted", async () => {
     session.take();
     expect(session.journalText().split("$3\r\nDEL\r\n").length).toBe(504);
     expect(sound(instance)).toBe(true);
+  }
+});
+
+test("a transaction with only shard channels runs wherever SPUBLISH does", async () => {
+  for (const instance of await clusterNodes()) {
+    const exec = (state: number, ...others: string[][]): string => {
+      prepare(instance, Owned);
+      const session = new Session(instance);
+      for (const argv of [["MULTI"], ["SPUBLISH", "{s}c", "m"], ...others]) session.call(...argv);
+      prepare(instance, state);
+      return verdict(session.call("EXEC"));
+    };
+    expect(exec(OfPrimary, ["PING"])).toBe("served");
+    expect(exec(Owned | Migrating)).toBe("served");
+    expect(exec(OfPrimary, ["GET", "{s}here"])).toBe("MOVED");
+    setVersionBack(instance);
+    expect(exec(OfPrimary)).toBe("MOVED");
   }
 });

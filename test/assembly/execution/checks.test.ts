@@ -3,7 +3,14 @@ import { Client, ClientFlag, Stat, Yield } from "../../../assembly/abi.ts";
 import { Command, CommandFlag } from "../../../assembly/command-ids.ts";
 import { Gate, Setting } from "../../../assembly/settings.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
-import { encode, type Reply, Session, sound, startEngines } from "../../support/engine/harness.ts";
+import {
+  encode,
+  type Reply,
+  Session,
+  setVersionBack,
+  sound,
+  startEngines,
+} from "../../support/engine/harness.ts";
 import { message } from "../../support/engine/transcript.ts";
 import { loadBuilds } from "../../support/engine/unit-module.ts";
 
@@ -139,6 +146,9 @@ test("maxmemory refuses commands that may need memory, also when they are queued
     engine.setSetting(Setting.MaxMemory, 1000);
     engine.setSetting(Setting.Gates, Gate.MaxMemory);
     const oom = "OOM command not allowed when used memory > 'maxmemory'.";
+    expect(session.call("GET", "k")).toBe("QUEUED");
+    expect(message(session.call("SET", "k", "w"))).toBe(oom);
+    setVersionBack(instance);
     expect(message(session.call("GET", "k"))).toBe(oom);
     expect(session.call("DISCARD")).toBe(okReply);
     expect(message(session.call("SET", "k", "w"))).toBe(oom);

@@ -14,7 +14,7 @@ import { tinyEncodings, usualEncodings } from "../../compat/differential/setting
 import type { Source } from "../../compat/differential/source.ts";
 import { typeCommands } from "../../compat/differential/types.ts";
 import { Values } from "../../compat/differential/values.ts";
-import { describeWithTools } from "../../support/oracle.ts";
+import { asOracle, describeWithTools } from "../../support/oracle.ts";
 import type { Reply, RespClient } from "../../support/resp-client.ts";
 import { startServer, type TestServer } from "../../support/server.ts";
 import { within } from "../../support/time.ts";
@@ -30,7 +30,10 @@ describeWithTools(["redis-server"], "keyspace notifications", () => {
 
   beforeAll(async () => {
     const args = ["--notify-keyspace-events", "KEAmn", "--enable-debug-command", "yes"];
-    servers.push(await startServer({ args }), await startServer({ real: true, args }));
+    servers.push(
+      await startServer({ args: [...args, ...asOracle] }),
+      await startServer({ real: true, args }),
+    );
   }, 60_000);
   afterAll(async () => {
     for (const server of servers) await server.stop();

@@ -23,8 +23,6 @@ export interface Difference {
   readonly inside?: "transaction" | "script";
   /** Commands that end their pipeline. */
   readonly last?: RegExp;
-  /** Returns commands that must precede this one, so that it has the same effect in both servers. */
-  readonly before?: (args: readonly string[]) => string[][];
   /** Facts of `readContent`, and counters of INFO, that are not compared. */
   readonly fact?: RegExp;
 }
@@ -46,59 +44,21 @@ function withoutFields(names: string): (reply: string) => string {
 /** The commands that both later servers have, and Redis 7.0 has not. */
 const shared = "hp?expire(?:at|time)?|hp?ttl|hpersist|h[gs]etex|hgetdel|msetex";
 
-function createConsumers(args: readonly string[]): string[][] {
-  const words = args.map((arg) => arg.toLowerCase());
-  const create = (key = "", [group = "", consumer = ""]): string[] => [
-    "XGROUP",
-    "CREATECONSUMER",
-    key,
-    group,
-    consumer,
-  ];
-  if (words[0] === "xclaim" || words[0] === "xautoclaim") return [create(args[1], args.slice(2))];
-  if (words[0] !== "xreadgroup") return [];
-  const rest = args.slice(words.indexOf("streams") + 1);
-  return rest
-    .slice(0, rest.length / 2)
-    .map((key) => create(key, args.slice(words.indexOf("group") + 1)));
-}
-
-/** Lowers the mark of deleted entries before an XSETID. That raises the last ID, which is then lowered again. */
-function forgetDeleted([name = "", key = ""]: readonly string[]): string[][] {
-  if (name.toLowerCase() !== "xsetid") return [];
-  const highest = "18446744073709551615-18446744073709551615";
-  const rests = [[highest, "MAXDELETEDID", "0-1"], ["100000000000000"], ["300"], ["20"]];
-  return rests.map((rest) => ["XSETID", key, ...rest]);
-}
-
 const unusedFields =
   "idmp-duration|idmp-maxsize|pids-tracked|iids-(?:tracked|added|duplicates)|nacked-count";
 
 export const differences: readonly Difference[] = [
   {
     title: "HELLO reports version 7.4",
-    from: ["redis7", ...later],
+    from: later,
     on: /^hello/,
     rewrite: (reply) => reply.replace(/(version\r\n)\$\d+\r\n[\d.]+/, "$1+"),
-  },
-  {
-    title: "XINFO has `inactive` and `active-time`",
-    from: ["redis7"],
-    on: /^xinfo /,
-    rewrite: withoutFields("inactive|active-time"),
   },
   {
     title: "Scripts may call blocking commands",
     from: ["redis7"],
     inside: "script",
     unsent: /^b(?:lmove|lpop|rpop)\b/,
-  },
-  {
-    title: "CLIENT LIST has the fields that both later servers have added",
-    from: ["redis7"],
-    on: /^client (?:list|info)/,
-    rewrite: (reply) =>
-      reply.replace(/ (?:watch|lib-name|lib-ver|tot-net-in|tot-net-out|tot-cmds)=\S*/g, ""),
   },
   {
     title: "CLIENT LIST lacks the fields that only one of the later servers has",
@@ -151,7 +111,7 @@ export const differences: readonly Difference[] = [
   },
   {
     title: "ZSCAN of a small sorted set gives scores with 17 digits",
-    from: later,
+    from: valkey9,
     on: /^zscan /,
     rewrite: (reply) =>
       reply.replace(/\$\d+\r\n(-?\d[\d.e+-]*)(?=\r\n)/g, (_, text) => `+${Number(text)}`),
@@ -163,23 +123,16 @@ export const differences: readonly Difference[] = [
     rewrite: (reply) => reply.replace(/\+(?!0{40})[0-9a-f]{40}/g, "+digest"),
   },
   {
-    title: "BITCOUNT and BITPOS look for the key before they check their arguments",
-    from: later,
-    on: /^bit(?:count|pos) /,
-    replies: [[/ERR (?:syntax error|value is not an integer)/, /^:(?:0|-1)\r|WRONGTYPE/m]],
-  },
-  {
     title: "SET with a time in the past stores a key that has expired",
     from: later,
     unsent: /^set .* (?:pxat 1000|exat 1700000000)$/,
   },
   {
-    title: "ACL replies have the words of Redis 7.0",
+    title: "ACL shows `sanitize-payload` only if it was given, and names a refused database",
     from: later,
     on: /^acl (?:dryrun|list|getuser)/,
     rewrite: (reply) =>
       reply
-        .replace(/User \w+ has/, "This user has")
         .replace(/(access database) \w+/, "$1")
         .replace(/ sanitize-payload|\$16\r\nsanitize-payload\r\n/g, "")
         .replace(/(flags\r\n[*~])\d/, "$10")
@@ -290,11 +243,6 @@ export const differences: readonly Difference[] = [
     title: "A large argument is read also after a blocking command of the same pipeline",
     from: valkey9,
     last: /^(?:b[lrz]m?(?:pop|ove)|wait|xread.* block )/,
-  },
-  {
-    title: "XREADGROUP, XCLAIM and XAUTOCLAIM create their consumer only when it gets an entry",
-    from: later,
-    before: createConsumers,
   },
   {
     title: "XREADGROUP CLAIM also applies to a stream after one whose history is read",
@@ -416,32 +364,15 @@ export const differences: readonly Difference[] = [
     replies: [[/^:/, /^:/]],
   },
   {
-    title: "LREM and LPOS take the lowest integer, and LSET does not cut its index to 32 bits",
+    title: "LSET does not cut its index to 32 bits",
     from: later,
-    unsent:
-      /^(?:lrem \S* -9223372036854775808|lpos .* rank -9223372036854775808|lset \S* -?\d{10,})\b/,
+    unsent: /^lset \S* -?\d{10,}\b/,
   },
   {
     title: "COMMAND GETKEYSANDFLAGS says RW for the key of SINTERSTORE and of SET IFEQ",
     from: later,
     on: /^command getkeysandflags (?:sinterstore|set .* ifeq) /,
     rewrite: (reply) => reply.replace("+OW", "+RW"),
-  },
-  {
-    title: "XSETID takes an ID below that of a deleted entry",
-    from: later,
-    unsent: /^xsetid \S* [_+]?0+(?:-0+)?(?: |$)/,
-    before: forgetDeleted,
-  },
-  {
-    title: "Coordinates have 17 decimal places",
-    from: redis8,
-    on: /^geo/,
-    rewrite: (reply) =>
-      reply.replace(
-        /(?:\$\d+\r\n|,)(-?\d+\.\d{5,}(?:e-\d+)?)/g,
-        (_, text) => `+${Number(text).toFixed(17)}`,
-      ),
   },
   {
     title: "The byte 0xff counts like any other in an inline command and in an ACL selector",

@@ -16,7 +16,7 @@ import { type Oracle, realOf } from "./oracles.ts";
 import { segmentEnd } from "./pair.ts";
 import { ask, offset } from "./replicas.ts";
 import { throughScripts } from "./scripts.ts";
-import { clientCount, encodeStep, nameOf, type Step } from "./step.ts";
+import { clientCount, command, encodeStep, nameOf, type Step } from "./step.ts";
 import { Tolerance } from "./tolerance.ts";
 import { Wire } from "./wire.ts";
 
@@ -48,6 +48,24 @@ function isNotPassedOn(primary: Kind, args: readonly string[]): boolean {
   // Reading pending entries again counts as a delivery.
   const rest = args.slice(args.findIndex((arg) => /^streams$/i.test(arg)) + 1);
   return nameOf(args) === "xreadgroup" && rest.slice(rest.length / 2).some((id) => id !== ">");
+}
+
+/** The later servers do not pass on every consumer that has got no entry. Returns commands that create it before. */
+function createConsumers(args: readonly string[]): string[][] {
+  const words = args.map((arg) => arg.toLowerCase());
+  const create = (key = "", [group = "", consumer = ""]): string[] => [
+    "XGROUP",
+    "CREATECONSUMER",
+    key,
+    group,
+    consumer,
+  ];
+  if (words[0] === "xclaim" || words[0] === "xautoclaim") return [create(args[1], args.slice(2))];
+  if (words[0] !== "xreadgroup") return [];
+  const rest = args.slice(words.indexOf("streams") + 1);
+  return rest
+    .slice(0, rest.length / 2)
+    .map((key) => create(key, args.slice(words.indexOf("group") + 1)));
 }
 
 function start(kind: Kind, args: readonly string[], directory?: string): Promise<TestServer> {
@@ -136,12 +154,18 @@ export class Followed {
   /** Returns the steps of a seed. Scripts call many commands of every second one. */
   stepsOf(seed: number, count: number): Step[] {
     const all = generateSteps(seed, { count, protocol: 2, cluster: false, later: this.dialect });
-    const steps = all.filter(
+    const isLater = this.kinds[0] === "redis8" || this.kinds[0] === "valkey9";
+    const wanted = all.filter(
       (step) =>
         !(
           "args" in step &&
           (unwanted.test(step.args.join(" ")) || isNotPassedOn(this.kinds[0], step.args))
         ),
+    );
+    const steps = wanted.flatMap((step) =>
+      isLater && step.kind === "command"
+        ? [...createConsumers(step.args).map((args) => command(step.client, ...args)), step]
+        : [step],
     );
     return this.tolerance.comparable(seed % 2 === 0 ? steps : throughScripts(seed, steps));
   }

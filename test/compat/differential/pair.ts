@@ -6,7 +6,7 @@ import { Comparer } from "./compare.ts";
 import { type Content, contentDifference, readContent } from "./content.ts";
 import { Coverage } from "./coverage.ts";
 import { samePayload } from "./dump.ts";
-import { type Oracle, realOf } from "./oracles.ts";
+import { imitationArgs, type Oracle, realOf } from "./oracles.ts";
 import { Peers } from "./peers.ts";
 import { PlainSide, plainLayouts } from "./plain/side.ts";
 import { Replicas } from "./replicas.ts";
@@ -77,9 +77,8 @@ export class Pair {
     args.push("--enable-module-command", "yes", ...(options.args ?? []));
     const starts: [ServerOptions, ServerOptions] = [
       { real: realOf(options.oracle ?? "redis7"), args, cluster },
-      // Valkey cannot restore expiring fields in the format of Redis.
       {
-        args: options.oracle === "valkey9" ? [...args, "--file-family", "valkey"] : args,
+        args: [...args, ...imitationArgs[options.oracle ?? "redis7"]],
         cluster,
         startTimeoutMs: 30_000,
       },

@@ -7,7 +7,7 @@ import { categoryNames } from "../../../src/commands/flags.ts";
 import { aclCommand, commandRule, nameRule } from "../../compat/differential/acl.ts";
 import { generateSteps } from "../../compat/differential/generate.ts";
 import { effort } from "../../support/effort.ts";
-import { describeWithRedis } from "../../support/oracle.ts";
+import { asOracle, describeWithRedis } from "../../support/oracle.ts";
 import type { Reply, RespClient } from "../../support/resp-client.ts";
 import { Shared } from "../../support/shared-server.ts";
 
@@ -23,7 +23,7 @@ function hasSameKeys(args: readonly string[]): boolean {
 }
 
 describeWithRedis("ACL beside redis-server", () => {
-  const atoll = new Shared();
+  const atoll = new Shared({ args: asOracle });
   const real = new Shared({ real: true });
 
   async function expectSame(commands: readonly (readonly string[])[]): Promise<string[]> {

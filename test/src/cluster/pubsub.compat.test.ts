@@ -5,7 +5,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { type ClusterMember, TestCluster } from "../../support/cluster/cluster.ts";
 import { hashSlot } from "../../support/hash-slot.ts";
-import { describeWithTools } from "../../support/oracle.ts";
+import { asOracle, describeWithTools } from "../../support/oracle.ts";
 import type { Argument, Reply, RespClient } from "../../support/resp-client.ts";
 import { startServer, until } from "../../support/server.ts";
 
@@ -183,7 +183,7 @@ describeWithTools(["redis-server"], "shard channels when the cluster is down", (
   test("have the same replies as from redis-server", async () => {
     const told = await Promise.all(
       [false, true].map(async (real) => {
-        const server = await startServer({ real, cluster: true });
+        const server = await startServer({ real, cluster: true, args: real ? [] : asOracle });
         const client = await server.connect();
         const slot = hashSlot("a");
         await client.must("CLUSTER", "ADDSLOTS", slot);

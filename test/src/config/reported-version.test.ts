@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { defaultUser, newUser, withRules } from "../../../src/acl/user.ts";
 import { linkClient, wholeNode } from "../../support/bare-node.ts";
 
 const ofLua = "return redis.REDIS_VERSION .. '/' .. server.REDIS_VERSION_NUM";
@@ -33,4 +34,71 @@ test("a version has three numbers that fit into a byte", () => {
     expect(say(`CONFIG SET reported-redis-version ${version}`), version).toContain("three numbers");
   }
   expect(say("CONFIG GET reported-redis-version")).toEndWith("7.4.0\r\n");
+});
+
+test("a transaction's own messages follow its reply, and count for the output limit meanwhile", () => {
+  const { say, client } = linkClient(wholeNode());
+  say("HELLO 3\r\nSUBSCRIBE news\r\nMULTI\r\nPUBLISH news 1\r\nINCR n");
+  expect(say("EXEC")).toStartWith("*2\r\n:1\r\n:1\r\n>3\r\n");
+  say('CONFIG SET client-output-buffer-limit "pubsub 1000 0 0"');
+  const publish = (count: number) =>
+    say(`EVAL "for i = 1, ${count} do redis.call('PUBLISH', 'news', i) end" 0`);
+  for (let round = 0; round < 3; round++) expect(publish(20).match(/message/g)).toHaveLength(20);
+  expect(publish(40)).toBe("");
+  expect(client.closed).toBe(true);
+});
+
+test("each transaction and script of a pipeline has a TIME of its own", () => {
+  const node = wholeNode();
+  let ms = node.clock.monotonicMs();
+  node.clock.monotonicMs = () => (ms += 0.002);
+  const { say } = linkClient(node);
+  const script = `EVAL "return {redis.call('TIME'), redis.call('TIME')}" 0\r\n`;
+  const replies = say(script.repeat(2) + `MULTI\r\nTIME\r\n${script}EXEC\r\n`.repeat(2));
+  const times = [...replies.matchAll(/\d{10}\r\n.*\r\n\d+/g)].map(String);
+  expect(times.map((time) => times.indexOf(time))).toEqual([0, 0, 2, 2, 4, 4, 4, 7, 7, 7]);
+});
+
+test("a client that waits for two keys does not overtake those who wait for the second", () => {
+  const node = wholeNode();
+  const waiting = ["a", "b", "a b"].map((keys) => {
+    const { say } = linkClient(node);
+    say(`BLPOP ${keys} 0`);
+    return say;
+  });
+  linkClient(node).say("MULTI\r\nRPUSH a 1\r\nRPUSH b 2\r\nEXEC");
+  expect(waiting.map((say) => say().slice(-3, -2))).toEqual(["1", "2", ""]);
+});
+
+test.each([
+  ["7.4.0", "on >x +@all ~* &*", "_"],
+  ["7.4.0", "on >x >y +@all ~other &news", "-NOPERM"],
+  ["7.4.0", "on >x +@all ~* &other", "closed"],
+  ["7.4.0", "on >y +@all ~* &*", "closed"],
+  ["7.4.0", "off >x +@all ~* &*", "closed"],
+  ["7.4.0", "", "closed"],
+  ["7.0.15", "on >x +@all ~* &*", "closed"],
+])("as Redis %s, a client whose user is loaded as '%s' gets: %s", (version, rules, outcome) => {
+  const node = wholeNode();
+  const { say, client } = linkClient(node);
+  say(`CONFIG SET reported-redis-version ${version}\r\nACL SETUSER ann on >x +@all ~k &*`);
+  say("HELLO 3 AUTH ann x\r\nSUBSCRIBE news");
+  const users = new Map([["default", defaultUser("")]]);
+  const ann = withRules(newUser("resetchannels"), rules.split(" "), "resetchannels");
+  if (ann.ok && rules !== "") users.set("ann", ann.value);
+  node.access.replaceUsers(users);
+  expect(client.closed ? "closed" : say("GET k")).toStartWith(outcome);
+});
+
+test("doubles follow double-format, and not the version", () => {
+  const { say } = linkClient(wholeNode());
+  const code = "return redis.call('ECHO', 19.99)";
+  say(`FUNCTION LOAD "#!lua name=a\\nredis.register_function('f', function() ${code} end)"`);
+  const texts = () =>
+    say(`EVAL "${code}" 0\r\nFCALL f 0`)
+      .match(/19\.\d+/g)
+      ?.join();
+  expect(texts()).toBe("19.989999999999998,19.989999999999998");
+  say("CONFIG SET double-format shortest reported-redis-version 7.0.15");
+  expect(texts()).toBe("19.99,19.99");
 });

@@ -6,6 +6,7 @@
 import { Client, type ClientFlag, Frame, RedirectKind, Yield } from "../../../assembly/abi.ts";
 import { Setting } from "../../../assembly/settings.ts";
 import { latin1Text } from "../../../src/base/bytes.ts";
+import { defaultReportedVersion, redisVersion, versionNumber } from "../../../src/base/version.ts";
 import { CommandTable } from "../../../src/commands/table.ts";
 import { Engine } from "../../../src/engine/engine.ts";
 import type { EngineExports } from "../../../src/engine/exports.ts";
@@ -33,6 +34,7 @@ export function startEngine(build: Build, databases = 16, seed = 1): Instance {
   engine.setCommands(table.engineRows());
   engine.setSetting(Setting.ProtoMaxBulkLength, 512 * 1024 * 1024);
   engine.setSetting(Setting.QueryBufferLimit, 1024 * 1024 * 1024);
+  engine.setSetting(Setting.ReportedVersion, versionNumber(defaultReportedVersion));
   engine.setSetting(Setting.LfuLogFactor, 10);
   engine.setSetting(Setting.LfuDecayTime, 1);
   engine.setSetting(Setting.StreamIdmpDuration, 100);
@@ -306,4 +308,9 @@ export function decode(text: string): Reply[] {
   };
   while (at < text.length) replies.push(next());
   return replies;
+}
+
+/** Lets the engine behave as Redis 7.0. */
+export function setVersionBack({ engine }: Instance): void {
+  engine.setSetting(Setting.ReportedVersion, versionNumber(redisVersion));
 }

@@ -16,7 +16,7 @@ for (const instance of await startEngines()) {
       expect([0, 1, -2, 9].map((start) => call("BITCOUNT", "k", start))).toEqual([12, 4, 4, 0]);
       expect(call("BITCOUNT", "k", 0, -1, "bite")).toEqual(SYNTAX);
       expect(call("BITCOUNT", "k", 0, "x")).toEqual(NUMBER);
-      expect(call("BITCOUNT", "missing", "x", "y", "z", "w")).toBe(0);
+      expect(call("BITCOUNT", "missing", "x", "y", "z", "w")).toEqual(SYNTAX);
       expect(call("BITCOUNT", "k", 5, 30, "BIT")).toBe(7);
       expect(call("BITCOUNT", "k", -2, -1, "BYTE")).toBe(4);
       expect(call("BITPOS", "k", 2)).toEqual({ error: "ERR The bit argument must be 1 or 0." });

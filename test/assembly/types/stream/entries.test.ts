@@ -1,8 +1,11 @@
 /** What replicas get for XSETID. */
 import { expect } from "bun:test";
+import { ClientFlag } from "../../../../assembly/abi.ts";
+import { setVersionBack } from "../../../support/engine/harness.ts";
 import { effects, fieldsOf, run, testStream } from "../../../support/engine/streams.ts";
 
 testStream("XSETID below a deleted entry lowers the mark of other servers only", (session) => {
+  setVersionBack(session.instance);
   run(session, "XDEL s 8 9", "COPY s before");
   session.journalText();
   expect(run(session, "XSETID s 7-5")).toBe("OK");
@@ -21,3 +24,17 @@ testStream("any other XSETID is journaled as it is", (session) => {
   run(session, "XSETID s 9");
   expect(effects(session)).toEqual(["XSETID s 9"]);
 });
+
+for (const flag of [ClientFlag.Primary, ClientFlag.Internal]) {
+  testStream(
+    `a writer of the kind ${ClientFlag[flag]} may send what only Redis 7.0 accepts`,
+    (session) => {
+      run(session, "XDEL s 8 9", "RPUSH l v");
+      session.setFlag(flag, true);
+      run(session, "XSETID s 7-5", "LREM l -9223372036854775808 v");
+      session.setFlag(flag, false);
+      expect(fieldsOf(run(session, "XINFO STREAM s"))["last-generated-id"]).toBe("7-5");
+      expect(run(session, "EXISTS l")).toBe(0);
+    },
+  );
+}

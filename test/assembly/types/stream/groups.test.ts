@@ -75,7 +75,10 @@ for (const instance of await startEngines()) {
         "3-0",
       ]);
       expect(effects(session)).toEqual([
+        "MULTI",
         claim("1-0", "c", 1, "4-0"),
+        "XGROUP CREATECONSUMER s g d",
+        "EXEC",
         "MULTI",
         claim("2-0", "d", 2, "4-0"),
         claim("3-0", "d", 1, "4-0"),

@@ -1,5 +1,6 @@
 /** The times of consumers in XINFO. */
 import { expect } from "bun:test";
+import { setVersionBack } from "../../../support/engine/harness.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
 import { fieldsOf, run, testStream } from "../../../support/engine/streams.ts";
 
@@ -30,4 +31,12 @@ testStream("a consumer is active when it gets a new or claimed entry", (session)
   expect(String(run(session, "XINFO STREAM s FULL"))).toContain(
     `name,b,seen-time,${NOW + 10},active-time,${NOW + 10},pel-count,1`,
   );
+});
+
+testStream("with the version set back, XINFO has no field of Redis 8.8", (session) => {
+  run(session, "XADD s IDMP p m * f v", "XNACK s g FAIL IDS 1 1");
+  expect(String(run(session, "XINFO STREAM s FULL"))).toMatch(/pids-tracked.*nacked-count/);
+  setVersionBack(session.instance);
+  expect(run(session, "XINFO STREAM s")).toHaveLength(20);
+  expect(String(run(session, "XINFO STREAM s FULL"))).not.toMatch(/idmp|ids-|nacked|active/);
 });

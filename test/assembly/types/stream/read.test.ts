@@ -1,13 +1,14 @@
 /** XREAD and XREADGROUP that block. */
 import { describe, expect, test } from "bun:test";
 import { Yield } from "../../../../assembly/abi.ts";
-import { Session, sound, startEngines } from "../../../support/engine/harness.ts";
+import { Session, setVersionBack, sound, startEngines } from "../../../support/engine/harness.ts";
 import { NOW } from "../../../support/engine/rdb.ts";
 import { open } from "../../../support/engine/streams.ts";
 
 for (const instance of await startEngines()) {
   describe(`streams (${instance.name})`, () => {
-    test("XREAD and XREADGROUP wait for later entries", () => {
+    test("XREAD and XREADGROUP wait for later entries, with the errors of Redis 7.0", () => {
+      setVersionBack(instance);
       const session = open(instance);
       const call = session.call.bind(session);
       const writer = new Session(instance, { nowMs: NOW });

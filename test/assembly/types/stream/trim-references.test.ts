@@ -39,3 +39,13 @@ testStream("ACKED ends in the node that has the threshold", (session) => {
   run(session, "XACK s g 3 4 5 6");
   expect(run(session, "XTRIM s ACKED MAXLEN 7")).toBe(1);
 });
+
+testStream(
+  "as in Redis 8.8, only XDELEX and XACKDEL remove references to a deleted entry",
+  (session) => {
+    run(session, "XDEL s 2 5", "XTRIM s DELREF MINID 4", "XADD s DELREF MAXLEN 1 10 f v");
+    expect(numbersIn(run(session, "XPENDING s g - + 9"))).toEqual([2, 5]);
+    run(session, "XDELEX s DELREF IDS 1 2", "XACKDEL s g DELREF IDS 1 5");
+    expect(run(session, "XPENDING s g - + 9")).toEqual([]);
+  },
+);

@@ -43,7 +43,7 @@ test("a script is checked in the database that it has selected", () => {
   const { ann } = withAnn('db=0 "(db=1 ~* +select +get)"');
   const inOne = (code: string) => ann(`EVAL "redis.call('SELECT', 1) return ${code}" 0`);
   expect(inOne("redis.call('GET', 'k')")).toBe("$-1\r\n");
-  expect(inOne("redis.call('SET', 'k', 1)")).toStartWith("-ERR The user executing the script");
+  expect(inOne("redis.call('SET', 'k', 1)")).toStartWith("-ERR ACL failure in script: User ann");
   expect(inOne("redis.call('SELECT', 2)")).toContain("No permissions to access database");
   expect(inOne("redis.acl_check_cmd('SET', 'k', 1)")).toBe("$-1\r\n");
   expect(ann(`EVAL "return redis.acl_check_cmd('SET', 'k', 1)" 0`)).toBe(":1\r\n");
@@ -109,14 +109,9 @@ testWithLater(["valkey9"], "replies and ACL LOG are those of Valkey", async () =
     const [ours, theirs] = await Promise.all(
       servers.map(async (each) => converse(await each.connect())),
     );
-    // Valkey gives each user a flag, and has other words for a forbidden command.
+    // Valkey gives each user a flag.
     const asOurs = (text: string) =>
-      text
-        .replace("*2\r\n$3\r\noff\r\n$16\r\nsanitize-payload", "*1\r\n$3\r\noff")
-        .replace(
-          "$53\r\nUser u has no permissions to run",
-          "$56\r\nThis user has no permissions to run",
-        );
+      text.replace("*2\r\n$3\r\noff\r\n$16\r\nsanitize-payload", "*1\r\n$3\r\noff");
     expect(ours).toEqual(theirs!.map(asOurs));
   } finally {
     await Promise.all(servers.map((server) => server.stop()));

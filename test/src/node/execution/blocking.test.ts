@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { fileURLToPath } from "node:url";
 import { Prng } from "../../../../src/base/prng.ts";
 import { settle, untilBlocked } from "../../../support/barriers.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
+import { asOracle, describeWithTools } from "../../../support/oracle.ts";
 import { type Argument, encodeCommand, type RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
 import { infoFields } from "../../../support/shared-server.ts";
@@ -476,7 +476,10 @@ describeWithTools(
 
     beforeAll(async () => {
       const preload = fileURLToPath(new URL("../../../support/endless-slices.ts", import.meta.url));
-      [atoll, redis] = await Promise.all([startServer({ preload }), startServer({ real: true })]);
+      [atoll, redis] = await Promise.all([
+        startServer({ preload, args: asOracle }),
+        startServer({ real: true }),
+      ]);
     });
     afterAll(async () => {
       await Promise.all([atoll.stop(), redis.stop()]);

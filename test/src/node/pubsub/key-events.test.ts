@@ -1,6 +1,6 @@
 /** Keyspace notifications: the same commands must cause the same events in the same order as on redis-server. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { describeWithTools } from "../../../support/oracle.ts";
+import { asOracle, describeWithTools } from "../../../support/oracle.ts";
 import { RawConnection } from "../../../support/raw-connection.ts";
 import type { Reply, RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
@@ -230,7 +230,10 @@ describeWithTools(["redis-server"], "keyspace notifications equal redis-server's
 
   beforeAll(async () => {
     const args = ["--notify-keyspace-events", "KEAmn", "--enable-debug-command", "yes"];
-    servers.push(await startServer({ args }), await startServer({ real: true, args }));
+    servers.push(
+      await startServer({ args: [...args, ...asOracle] }),
+      await startServer({ real: true, args }),
+    );
   });
   afterAll(async () => {
     for (const server of servers) await server.stop();

@@ -1,7 +1,7 @@
 /** Publish and subscribe: the same bytes as from redis-server, in both protocols. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { Prng } from "../../../../src/base/prng.ts";
-import { describeWithTools } from "../../../support/oracle.ts";
+import { asOracle, describeWithTools } from "../../../support/oracle.ts";
 import { RawConnection } from "../../../support/raw-connection.ts";
 import { ReplyError, type RespClient } from "../../../support/resp-client.ts";
 import { startServer, type TestServer, until } from "../../../support/server.ts";
@@ -87,7 +87,7 @@ describeWithTools(["redis-server"], "pub/sub equals redis-server's", () => {
   const servers: TestServer[] = [];
 
   beforeAll(async () => {
-    servers.push(await startServer(), await startServer({ real: true }));
+    servers.push(await startServer({ args: asOracle }), await startServer({ real: true }));
   });
   afterAll(async () => {
     for (const server of servers) await server.stop();
@@ -141,7 +141,10 @@ describeWithTools(["redis-server"], "random pipelines", () => {
   const seeds = Number(process.env["PUBSUB_SEEDS"] ?? 3);
 
   test(`every client gets the same as from redis-server (PUBSUB_SEED=${firstSeed} and on)`, async () => {
-    const servers = await Promise.all([startServer(), startServer({ real: true })]);
+    const servers = await Promise.all([
+      startServer({ args: asOracle }),
+      startServer({ real: true }),
+    ]);
     try {
       for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
         const pipelines = randomPipelines(new Prng(seed));
@@ -234,7 +237,7 @@ describe("pub/sub", () => {
     const said = await client.sayAll(lines);
     const message = (text: string): string => `>3|$7|message|$3|own|$1|${text}|`;
     const end = ">3|$11|unsubscribe|$3|own|:0|";
-    expect(said.replaceAll("\r\n", "|")).toBe(`${message("1")}:1|_|${message("2")}:1|${end}:0|`);
+    expect(said.replaceAll("\r\n", "|")).toBe(`:1|${message("1")}_|:1|${message("2")}${end}:0|`);
     client.close();
   });
 

@@ -305,7 +305,7 @@ describe("rights", () => {
     expect(await client.call("MGET", "a", "c")).toEqual(errorLike(/^NOPERM/));
     for (const key of ["a", "b"]) {
       const reply = await client.call("EVAL", "return redis.call('DEL', KEYS[1])", 1, key);
-      expect(reply).toEqual(errorLike(/can't run this command/));
+      expect(reply).toEqual(errorLike(/no permissions to run the 'del'/));
     }
     expect(await scanAll(() => client)).toEqual(["a", "b"]);
     // A wrong password changes nothing.
@@ -330,7 +330,7 @@ describe("rights", () => {
     await client.must("AUTH", "old", "first");
     await everyNode("ACL", "SETUSER", "old", "resetpass", ">second");
     const reply = await client.call("EVAL", "return redis.call('DEL', KEYS[1])", 1, "a");
-    expect(reply).toEqual(errorLike(/can't run this command/));
+    expect(reply).toEqual(errorLike(/no permissions to run the 'del'/));
   });
 });
 

@@ -1,0 +1,29 @@
+/** TIME. From Redis 7.2 on, it stands still during a transaction or a script. */
+import { ClientFlag, CommandStat } from "../../../assembly/abi.ts";
+import { Command } from "../../../assembly/command-ids.ts";
+import { Redis } from "../../../assembly/settings.ts";
+import { bulks } from "../../base/reply.ts";
+import { reportsAtLeast } from "../../config/reported-version.ts";
+import type { Handler, HostCall } from "./host-call.ts";
+
+export function timeHandler(): Handler {
+  let lastUnit: string | undefined;
+  let microseconds = 0;
+  return (call) => {
+    const { clock, configuration } = call.node;
+    const standsStill = call.insideExec && reportsAtLeast(configuration, Redis.V7_2);
+    const unit = standsStill ? unitOf(call) : undefined;
+    // Not `call.nowMs`: rate limiters tell the calls of one millisecond apart by their microseconds.
+    if (unit === undefined || unit !== lastUnit) microseconds = clock.nowMicroseconds();
+    lastUnit = unit;
+    const seconds = Math.floor(microseconds / 1e6);
+    return bulks([String(seconds), String(microseconds - seconds * 1e6)]);
+  };
+}
+
+/** Returns a name for the running transaction, or else the running script, that no other one has. */
+function unitOf(call: HostCall): string {
+  const { engine, scripts } = call.node;
+  if (!call.hasFlag(ClientFlag.Executing)) return `script ${scripts.last?.startedMs}`;
+  return `transaction ${call.nowMs} ${engine.counters.commandStat(Command.Exec, CommandStat.Calls)}`;
+}
