@@ -117,6 +117,8 @@ export const modestClientBytes = 64 * 1024;
 /** All clients together may hold what the data leaves of the node's budget, but at least this share of it, and these bytes. */
 export const clientsShareMin = 1 / 4;
 export const clientsBytesMin = 16 * 1024 * 1024;
+/** A reply that the host builds is held this many times, until it is sent. */
+export const hostReplyCopies = 3;
 /** Memory that one instance of Lua may use. A script that needs more gets an error. */
 export const luaBytesMax = 512 * 1024 * 1024;
 

@@ -1,5 +1,6 @@
 /** The CLIENT command. */
 import { ClientFlag, Region, replyTooLarge } from "../../../assembly/abi.ts";
+import { hostReplyCopies } from "../../base/limits.ts";
 import {
   bulk,
   error,
@@ -49,11 +50,10 @@ const textBytesMax = 256 * 1024 * 1024;
 function list(call: BareCall): ReplyValue {
   const chosen = filterClients(call, "list");
   if (!Array.isArray(chosen)) return chosen;
-  // `ID` may name a client any number of times. The text is held three times until it is sent.
-  const bytesMax = Math.max(
-    Region.Input,
-    Math.min(call.node.limits.replyRoom(call.client), call.node.limits.roomBytes / 3, textBytesMax),
-  );
+  // `ID` may name a client any number of times.
+  const { limits } = call.node;
+  const room = Math.min(limits.ownRoom(call.client), limits.roomBytes / hostReplyCopies);
+  const bytesMax = Math.min(room + Region.Input, textBytesMax);
   let text = "";
   for (const client of chosen) {
     text += `${describe(call, client)}\n`;

@@ -4,7 +4,7 @@
  */
 import { ClientFlag } from "../../../assembly/abi.ts";
 import { Command } from "../../../assembly/command-ids.ts";
-import { luaBytesMax } from "../../base/limits.ts";
+import { hostReplyCopies, luaBytesMax } from "../../base/limits.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 
@@ -28,7 +28,7 @@ export class ReplyLimits {
     };
   }
 
-  /** Returns how long the replies in the engine's region may become. */
+  /** Returns how long the replies in the engine's region may become. Without `command`, the host builds this one. */
   room(client: Client | undefined, command = Command.None, isForScript = false): number {
     if (client === undefined) return Number.POSITIVE_INFINITY;
     const flags = this.node.engine.clientFlags(client.handle);
@@ -50,6 +50,7 @@ export class ReplyLimits {
   }
 
   private freeBytes(command: Command): number {
-    return removals.has(command) ? Number.POSITIVE_INFINITY : this.node.limits.roomBytes;
+    if (removals.has(command)) return Number.POSITIVE_INFINITY;
+    return this.node.limits.roomBytes / (command === Command.None ? hostReplyCopies : 1);
   }
 }

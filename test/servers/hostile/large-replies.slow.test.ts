@@ -72,6 +72,14 @@ test.each([[[]], [["--maxmemory", "50mb"]]])(
   },
 );
 
+test("a reply of the host stays within a small machine, with its copies", async () => {
+  const admin = await start({ env: machineOf(128) });
+  const growth = watchPeak(server.pid);
+  const reply = await admin.call("COMMAND", "DOCS", ...Array(20_000).fill("cluster"));
+  expect(String(reply)).toContain("OOM the reply is too large");
+  expect(growth()).toBeLessThan(110);
+});
+
 test("pipelines wait for their readers when memory is short, and lose nothing", async () => {
   const admin = await start({ env: machineOf(128) });
   const clients = await silentClients(
