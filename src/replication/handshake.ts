@@ -1,4 +1,5 @@
 /** The handshake of a replica with its primary. Used by `ReplicaSide`. */
+import { withoutEcho } from "../resp/echo.ts";
 import { integerOf, type ReplicationContext } from "./context.ts";
 import type { ReplicationHistory } from "./events.ts";
 import { HANDSHAKE_LINE_BYTES_MAX, OFFSET_START_MAX, REPLID_LENGTH } from "./limits.ts";
@@ -107,7 +108,7 @@ export class Handshake {
         return this.onPingReply(reply);
       case "auth":
         if (!reply.startsWith("-")) return more;
-        this.context.log("warning", `Unable to AUTH to MASTER: ${reply}`);
+        this.context.log("warning", `Unable to AUTH to MASTER: ${withoutEcho(reply)}`);
         return failed;
       case "node-id":
         return this.onNodeId(reply);

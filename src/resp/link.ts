@@ -1,7 +1,9 @@
 /** A connection to another server, as its client. It is given its clock, its timer and its socket. */
+
 import { linkRequestsMax, linkUnsentBytesMax } from "../base/limits.ts";
 import type { Text } from "../base/reply.ts";
 import { encodeCommand } from "./command.ts";
+import { withoutEcho } from "./echo.ts";
 import { type ReadFault, type ReplyLimits, ReplyReader } from "./reader.ts";
 import type { Reply } from "./reply.ts";
 
@@ -52,6 +54,8 @@ export interface LinkOptions extends ReplyLimits {
   readonly requestsMax?: number;
   /** Of earlier writes, so that one command may have any size. */
   readonly unsentBytesMax?: number;
+  /** Errors stay whole, for a person who has typed the commands. See `withoutEcho`. */
+  readonly keepsEcho?: boolean;
   readonly onOpen?: () => void;
   /** Gets pushes, messages of subscriptions, and replies that no request waits for. Without it, the last end the link. */
   readonly onMessage?: (reply: Reply) => void;
@@ -159,10 +163,15 @@ export class Link {
     if (this.loss !== undefined) return;
     this.activeMs = this.modules.clock.monotonicMs();
     if (this.onBytes !== undefined) this.onBytes(bytes);
-    else for (const reply of this.reader.read(bytes)) this.onReply(reply);
+    else for (const reply of this.reader.read(bytes)) this.onReply(this.cleaned(reply));
     const { fault } = this.reader;
     if (fault !== undefined) this.end(fault.code, fault.text);
     this.watch();
+  }
+
+  private cleaned(reply: Reply): Reply {
+    if (reply.type !== "error" || this.options.keepsEcho) return reply;
+    return { ...reply, text: withoutEcho(reply.text) };
   }
 
   private onReply(reply: Reply): void {

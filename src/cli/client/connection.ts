@@ -10,6 +10,8 @@ export interface Target extends LinkTarget {
   readonly family?: 4 | 6 | undefined;
   /** For connecting. 0: no limit. */
   readonly timeoutMs?: number;
+  /** As in `LinkOptions`. */
+  readonly keepsEcho?: boolean;
 }
 
 export class ServerConnection {
@@ -31,6 +33,7 @@ export class ServerConnection {
       { ...target, host: await preferredAddress(target) },
       {
         connectMsMax: target.timeoutMs || Infinity,
+        keepsEcho: target.keepsEcho === true,
         onMessage: (reply) => {
           replies.push(reply);
           wake(waiting);

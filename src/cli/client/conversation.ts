@@ -63,7 +63,7 @@ export class Conversation {
     this.disconnect();
     const { options } = this;
     try {
-      this.connection = await ServerConnection.open(this.target());
+      this.connection = await ServerConnection.open({ ...this.target(), keepsEcho: true });
     } catch (error) {
       const where = this.socketPath ?? `${this.host}:${this.port}`;
       const reason = messageOf(error);

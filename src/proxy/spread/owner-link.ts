@@ -5,6 +5,7 @@ import { forwardedBatchBytes } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
 import type { NodeModules } from "../../node/modules.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import { withoutEcho } from "../../resp/echo.ts";
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
 import { type Call, crossSlotText, refusalIn, type ScriptText } from "./call.ts";
@@ -239,7 +240,7 @@ export class OwnerLink {
         ? latin1Part(bytes, start + 1, Math.min(end - 2, start + refusalBytesMax))
         : "";
     if (!this.isReady) {
-      this.onGreeting(error);
+      this.onGreeting(withoutEcho(error));
       return;
     }
     const { first: entry, leadingError } = this;

@@ -12,6 +12,7 @@ import type { Login } from "../../node/clients/plain-client.ts";
 import { peerCredentials } from "../../node/migration/peer.ts";
 import type { PrimarySocket } from "../../node/replication/primary-stream.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import { withoutEcho } from "../../resp/echo.ts";
 import type { Connect, LinkSocket } from "../../resp/link.ts";
 import type { Owner } from "../layout.ts";
 import { turningAway } from "../turning-away.ts";
@@ -139,7 +140,9 @@ export class Tunnel extends Wire<EntryLane> {
   private onReply(line: string): void {
     const isLogin = this.awaitsLogin;
     this.awaitsLogin = false;
-    const text = line.slice(1, 200).replace(/[^ -~]/g, "?");
+    const text = withoutEcho(line)
+      .slice(1, 200)
+      .replace(/[^ -~]/g, "?");
     if (passingRefusal.test(line)) this.end(text);
     else if (line !== "+OK") {
       this.end();

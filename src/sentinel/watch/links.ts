@@ -1,6 +1,8 @@
 /** Keeps the links open, pings through them, and decides that an instance is down in our own opinion (SDOWN). */
+
 import { isIpAddress } from "../../base/address.ts";
 import { sentinelPendingMax } from "../../base/limits.ts";
+import { withoutEcho } from "../../resp/echo.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Context, LinkOwner } from "../context.ts";
 import { closeWatchMs, tickMs, urgentMs } from "../periods.ts";
@@ -136,8 +138,7 @@ export function noteRefusal(
   const label = context.label(instance.address);
   const directives =
     instance.kind === "server" ? "auth-pass and auth-user" : "sentinel-pass and sentinel-user";
-  // The error for an unknown command repeats its arguments, which may be the password.
-  const shown = reason.slice(0, 200).replace(/, with args .*/s, ".");
+  const shown = withoutEcho(reason).slice(0, 200).replace(/'$/, "'.");
   const text = `${label} of '${group.name}' refuses this sentinel: ${shown} Check ${directives}.`;
   context.warnOnce(group, `refusal ${label}`, text);
 }
