@@ -191,6 +191,8 @@ export const sharedLinkIdleMs = 60_000;
 /** Shared links of one user to one node. More than one is needed only for WAIT, which asks for this long at a time. */
 export const sharedLinksMax = 16;
 export const waitRoundMs = 100;
+/** A new cluster with a plain port has as many databases as the single server that it imitates. */
+export const plainDatabases = 16;
 /** Ranges of slots that one call of SCAN visits. */
 export const scanRangesMax = 64;
 

@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import { unreachable } from "../base/assert.ts";
 import { messageOf } from "../base/attempt.ts";
+import { plainDatabases } from "../base/limits.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { failureOf } from "../io/files/disk.ts";
 import { availableMemory, memoryBound } from "../io/process/machine-memory.ts";
@@ -81,7 +82,12 @@ export class Box {
   ) {
     const { options, directory, record, secrets } = start;
     this.keeper = new Keeper(
-      { ...options, hasOwnPassword: hasOwnPassword(options), release: RELEASE },
+      {
+        ...options,
+        databases: options.plainPort === undefined ? 1 : plainDatabases,
+        hasOwnPassword: hasOwnPassword(options),
+        release: RELEASE,
+      },
       this.runId,
       record,
     );

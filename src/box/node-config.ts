@@ -66,8 +66,12 @@ export function writeNodeConfig(
   const old = attempt(() => readConfig(place));
   const isDamaged = old !== undefined && (!hasEnd(old) || old.some(hasZeros));
   const given = givenDirectives(join(place.directory, ".."), options);
+  const kept = keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS));
+  // It stands among the kept lines, so that it stays when an earlier release runs the box.
+  if (site.databases !== undefined && !kept.map(directiveOf).includes("cluster-databases"))
+    kept.push(`cluster-databases ${site.databases}`);
   const lines = [
-    ...keptLines(isDamaged ? mended(old) : (old ?? DEFAULTS)),
+    ...kept,
     OWN_MARK,
     [GIVEN_MARK, ...given].join(" "),
     directoryLine(place),

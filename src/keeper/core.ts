@@ -143,6 +143,7 @@ export class Keeper {
       isWitness,
       list,
       shape,
+      databases: this.settings.databases,
       proposal: stage instanceof Founding ? stage.proposal : undefined,
       site: record?.site,
       nodes,

@@ -137,7 +137,15 @@ function foundSite(own: BoxReport, answers: readonly Answer[]): Search {
     seats.push({ name, isWitness });
   }
   const empty = { members: [], wasWhole: false, abandoned: [] };
-  return { kind: "found", site: { id: proposal, shape: own.shape, seats, ...empty }, isNew: true };
+  const site = { id: proposal, shape: own.shape, ...databasesOf(founders), seats, ...empty };
+  return { kind: "found", site, isNew: true };
+}
+
+/** A founder of an earlier release would give its nodes one database, whatever the others choose. */
+function databasesOf(founders: readonly BoxReport[]): Pick<Site, "databases"> {
+  const wishes = founders.flatMap(({ databases }) => databases ?? []);
+  const databases = Math.max(...wishes);
+  return wishes.length === founders.length && databases > 1 ? { databases } : {};
 }
 
 function reportsIn(own: BoxReport, answers: readonly Answer[]): Shown[] {

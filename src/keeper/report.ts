@@ -19,6 +19,8 @@ export interface BoxSettings {
   readonly port: number;
   readonly isWitness: boolean;
   readonly shape: Shape;
+  /** How many databases it wants in a site that it founds. */
+  readonly databases?: number | undefined;
   /** All waiting times of the keeper are multiples of it. */
   readonly nodeTimeoutMs: number;
   /** The clients' password does not follow from the secret. */
@@ -115,6 +117,8 @@ export interface BoxReport {
   readonly isWitness: boolean;
   readonly list: readonly string[];
   readonly shape: Shape;
+  /** As in its settings. Earlier releases do not send it. */
+  readonly databases?: number | undefined;
   /** The ID of the site that a box without one is ready to found. */
   readonly proposal?: string | undefined;
   readonly site?: Site | undefined;

@@ -37,6 +37,8 @@ export interface Site {
   /** 32 hexadecimal digits. Nodes with different ones refuse each other. */
   readonly id: string;
   readonly shape: Shape;
+  /** `cluster-databases`, if the founders have chosen more than one. Earlier releases drop this field. */
+  readonly databases?: number | undefined;
   readonly seats: readonly Seat[];
   /** Sorted by ID. */
   readonly members: readonly Member[];
@@ -58,7 +60,9 @@ export interface BoxRecord {
 
 /** Each part only grows or advances, so an old copy undoes nothing. Returns `own` itself if the other has no news. */
 export function mergeSites(own: Site, other: Site): Site {
-  const site = other.members.reduce(withMember, own);
+  const { databases = 1 } = other;
+  const base = databases > (own.databases ?? 1) ? { ...own, databases } : own;
+  const site = other.members.reduce(withMember, base);
   const wasWhole = own.wasWhole || other.wasWhole;
   const added = other.abandoned.filter((id) => !own.abandoned.includes(id));
   if (wasWhole === own.wasWhole && added.length === 0) return site;

@@ -46,6 +46,7 @@ export class PlainPort {
   open(): boolean {
     const clash = findClash(this.node.configuration);
     if (clash !== undefined) this.node.log.warning(`${clash}, aborting.`);
+    this.noteDatabases();
     return clash === undefined && this.listener.openPorts();
   }
 
@@ -60,10 +61,21 @@ export class PlainPort {
       this.server.tls.load() ? undefined : "Unable to update TLS configuration. Check server logs.",
     );
     configuration.onChange([plainPorts.TCP, plainPorts.TLS, "bind"], () => {
+      this.noteDatabases();
       const clash = findClash(configuration);
       if (clash !== undefined || this.listener.reopenTcp()) return clash;
       return "Unable to listen on this port. Check server logs.";
     });
+  }
+
+  /** Some libraries ignore the error of SELECT, and then flush database 0. */
+  private noteDatabases(): void {
+    const { configuration, cluster, log } = this.node;
+    if (cluster === undefined || configuration.get("cluster-databases") > 1) return;
+    if (Object.values(plainPorts).every((name) => configuration.get(name) === 0)) return;
+    log.notice(
+      "The plain port has only database 0, so SELECT 1 fails. If an application needs more, set cluster-databases on all nodes.",
+    );
   }
 
   private host(others: OtherConnections): ClientHost<Visitor> {

@@ -65,6 +65,13 @@ export function databaseOfArgument(argument: u32): i32 {
   return index >= 0 && index < usableDatabases() ? <i32>index : -1;
 }
 
+/** A plain client expects 16 databases, and `databases` is not the directive that gives them. */
+function replyOutOfRange(): void {
+  if ((clientFlags & ClientFlag.Plain) != 0 && usableDatabases() == 1)
+    replyError("ERR DB index is out of range: cluster-databases is 1");
+  else replyError("ERR DB index is out of range");
+}
+
 /** Parses a database index. Returns -1 after an error reply. */
 export function parseDatabase(argument: u32): i32 {
   if (!ParseArg.integer(argument)) return -1;
@@ -74,7 +81,7 @@ export function parseDatabase(argument: u32): i32 {
     return -1;
   }
   if (index < 0 || index >= usableDatabases()) {
-    replyError("ERR DB index is out of range");
+    replyOutOfRange();
     return -1;
   }
   if (!databaseExists(<u32>index) && !canAllocate(databaseBytes())) {
@@ -155,7 +162,7 @@ export function swapDb(): void {
   const second = parsedInt64();
   const count = usableDatabases();
   if (first < 0 || second < 0 || first >= count || second >= count) {
-    replyError("ERR DB index is out of range");
+    replyOutOfRange();
     return;
   }
   if (!canAllocate(databaseBytes() * 2)) {

@@ -60,6 +60,7 @@ const member = fields<Member>({
 export const siteSchema: z.ZodMiniType<Site> = fields<Site>({
   id: word,
   shape,
+  databases: z.optional(count),
   seats: listOf(fields<Seat>({ name: word, isWitness: flag })),
   members: listOf(member),
   wasWhole: flag,
@@ -113,6 +114,7 @@ export const reportSchema: z.ZodMiniType<BoxReport> = fields<BoxReport>({
   isWitness: flag,
   list: listOf(word),
   shape,
+  databases: z.optional(count),
   proposal: z.optional(word),
   site: z.optional(siteSchema),
   nodes: listOf(node),

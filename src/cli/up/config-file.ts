@@ -1,6 +1,7 @@
 /** What `atoll up` writes into the configuration files of its nodes. Lines have one character per byte. */
 
 import { isLoopback } from "../../base/ip.ts";
+import { plainDatabases } from "../../base/limits.ts";
 import { splitArguments } from "../../config/quoting.ts";
 import { directoryLine, readConfig, writeConfig } from "../../supervisor/config-file.ts";
 import type { NodePlace } from "../../supervisor/node.ts";
@@ -18,6 +19,7 @@ export function configText(place: NodePlace, shape: Shape, nodeTimeoutMs: number
     `# atoll ${kind ?? "server"} <this file>`,
     ...(place.tls === undefined ? [`port ${port}`] : tlsDirectives(port, kind === undefined)),
     ...plainPortLines(place),
+    ...(place.plainPort === undefined ? [] : [`cluster-databases ${plainDatabases}`]),
     `bind ${host}`,
     // Nodes learn each other's address from their connections, which on this network would all come from 127.0.0.1.
     ...(host.startsWith("127.") && host !== "127.0.0.1" ? [`bind-source-addr ${host}`] : []),

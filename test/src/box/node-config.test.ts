@@ -129,3 +129,14 @@ test("a node that may have run without its append-only file is named, and not sw
   expect(warning).toContain("Send CONFIG SET appendonly yes");
   expect(now).not.toContain("appendonly yes");
 });
+
+test("the site decides on the databases, and site.conf has the last word", () => {
+  const directory = newFolder();
+  expect(write(directory, "--plain-port", "6379").join()).not.toContain("cluster-databases");
+  const options = boxOptions();
+  const site = { ...boxRecord(options.shape).site, databases: 16 };
+  for (let start = 0; start < 2; start++)
+    writeNodeConfig(placesOf(directory, options, 2)[1]!, options, site);
+  const lines = write(directory).filter((line) => /^(?:include|cluster-databases)/.test(line));
+  expect(lines).toEqual(["cluster-databases 16", "include ../site.conf"]);
+});

@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { Founding, searchSite } from "../../../src/keeper/founding.ts";
 import { boxesMax, membersMax } from "../../../src/keeper/limits.ts";
 import type { BoxReport } from "../../../src/keeper/report.ts";
+import { mergeSites } from "../../../src/keeper/site.ts";
 import { answer, emptyReport, member, siteOf, usual } from "./sites.ts";
 
 /** The IDs are hexadecimal: a ^ b ^ c is d. */
@@ -116,4 +117,16 @@ test.each([
 ] as const)("a site with %d entries of the state %s is full", (length, state, text) => {
   const members = Array.from({ length }, (_, i) => member(`m${i}`, { state }));
   expect(search({ c: { site: siteOf(usual, { members }) } })).toEqual({ kind: "wait", text });
+});
+
+test("a site gets more databases if a founder wants them, and none is of an earlier release", () => {
+  const siteWith = (...wishes: (number | undefined)[]) => {
+    const [a, b, c] = wishes.map((databases) => ({ databases }));
+    return search({ a, b, c }).site;
+  };
+  const sites = [siteWith(1, 16, 16), siteWith(16, 16, undefined), siteWith(1, 1, 1)];
+  expect(sites.map(({ databases }) => databases)).toEqual([16, undefined, undefined]);
+  // A box of an earlier release passes the site on without the number.
+  const [whole, dropped] = sites;
+  expect([mergeSites(whole, dropped), mergeSites(dropped, whole)]).toEqual([whole, whole]);
 });

@@ -35,7 +35,7 @@ test("a direct client gets the replies of a single server for keys of any slots"
 test("with one database it is a single server with `databases 1`", () => {
   const direct = new FrontRig().open();
   for (const line of ["SELECT 1", "MOVE k 1", "COPY k j DB 1", "SWAPDB 0 1"])
-    expect(direct.say(line)).toBe("-ERR DB index is out of range\r\n");
+    expect(direct.say(line)).toBe("-ERR DB index is out of range: cluster-databases is 1\r\n");
   expect(direct.say("SELECT 0", "SWAPDB 0 0")).toBe("+OK\r\n+OK\r\n");
   expect(direct.say("CONFIG GET databases")).toEndWith("$1\r\n1\r\n");
 });

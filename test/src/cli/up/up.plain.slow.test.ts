@@ -23,6 +23,7 @@ test("one shard with plain ports: they are checked, shown, moved, and survive th
     expect(output).toContain("1 primary and 2 replicas...\nThe single shard fails over by itself.");
     expect(output).toContain(` cli -p ${plain}\nor any client    redis://127.0.0.1:${plain}\n`);
     expect((await run("cli", "-p", plain + 1, "mset", "a", 1, "b", 2)).output).toBe("OK\n");
+    expect((await run("cli", "-p", plain + 1, "select", 15)).output).toBe("OK\n");
     expect((await run("cli", "-p", port, "wait", 2, 0)).output).toBe("2\n");
 
     expect(await up("--plain-port", moved)).toMatchObject({ code: 0, errors: "" });
