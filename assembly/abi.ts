@@ -205,6 +205,8 @@ export enum ClientFlag {
   TracksReads = 33554432,
   /** Set by CLIENT CACHING, for the next command or transaction: reverses `TracksReads`. */
   Caching = 67108864,
+  /** A link with the commands of plain clients, who take this shard for the whole server. */
+  Forwarded = 536870912,
 }
 
 /** What a script declares in its first line, and how it was called. */

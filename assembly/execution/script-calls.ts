@@ -8,6 +8,7 @@
  * The reply of each command takes the place of the one before, at `replyMark`. Earlier replies to the caller lie before
  * that mark, until the host sends them.
  */
+
 import {
   ClientFlag,
   EvictionResult,
@@ -87,6 +88,7 @@ import { clientSetPermissions } from "./permissions";
 import { noteRejected, writeRefusal } from "./refusals";
 import { run } from "./run";
 import { isCached, trackKeys } from "./used-keys";
+import { missesOtherShards } from "./whole-keyspace";
 
 /** Bytes after the arguments, because readers look ahead. */
 const SLACK: usize = 64;
@@ -169,6 +171,7 @@ export function scriptBegin(callerPtr: usize, clientPtr: usize, flags: u32, nowM
     ClientFlag.Internal |
     ClientFlag.Plain |
     ClientFlag.AnySlots |
+    ClientFlag.Forwarded |
     ClientFlag.ImportSource;
   const tracking = from.flags & (ClientFlag.Tracking | ClientFlag.TracksReads | ClientFlag.Caching);
   hasUntrackedKeys = tracking != 0;
@@ -271,6 +274,12 @@ function checkAndCall(): i32 {
   const isReadOnly = (options & (ScriptFlag.NoWrites | ScriptFlag.ReadOnlyCommand)) != 0;
   if (isReadOnly && (flags & writes) != 0) {
     return refuseCall(row, "ERR Write commands are not allowed from read-only scripts.");
+  }
+  if ((clientFlags & ClientFlag.Forwarded) != 0 && missesOtherShards(row)) {
+    return refuseCall(
+      row,
+      "ERR A script sees only one of several shards, but this command needs all. Send it outside of the script",
+    );
   }
   if (gates != 0 && !checkGates(row)) return Yield.Idle;
   const first = row.firstKey;

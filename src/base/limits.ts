@@ -191,10 +191,14 @@ export const sharedLinkIdleMs = 60_000;
 /** Shared links of one user to one node. More than one is needed only for WAIT, which asks for this long at a time. */
 export const sharedLinksMax = 16;
 export const waitRoundMs = 100;
+/** Subscriptions of one client that a cron compares with the owners of their slots, on average. */
+export const feedNamesPerCron = 1000;
 /** A new cluster with a plain port has as many databases as the single server that it imitates. */
 export const plainDatabases = 16;
 /** Ranges of slots that one call of SCAN visits. */
 export const scanRangesMax = 64;
+/** Steps that one call of SCAN takes to reach a cursor below 2^53. */
+export const scanStepsMax = 1024;
 
 /** The dashboard's search for keys: COUNT of one SCAN, the nodes that are asked at once, and the pause after that. */
 export const keySearchCountMax = 2000;

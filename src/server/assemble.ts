@@ -19,6 +19,7 @@ import { proxyOptions } from "../proxy/commands.ts";
 import { PlainFront } from "../proxy/front.ts";
 import { layoutOf } from "../proxy/layout.ts";
 import { remoteWays } from "../proxy/remote-ways.ts";
+import { releaseSilentForwarders } from "../proxy/silent-forwarders.ts";
 import type { DataServices } from "./data-services.ts";
 
 /** Puts the proxy in front of a node with data, and gives the node the functions of all host commands. */
@@ -30,6 +31,11 @@ export function assembleNode(
   const ways = cluster && remoteWays(cluster, data.forward);
   const front = new PlainFront(data.node, cluster && layoutOf(cluster), ways);
   const node = createNode(data.node, cluster, front, ending);
+  if (cluster !== undefined) {
+    const release = (): void => releaseSilentForwarders(cluster);
+    node.cron.add({ cron: release });
+    cluster.configChanged.add(() => node.system.soon(release));
+  }
   const { connect } = data;
   const { clock, system, diagnostics } = node;
   const onCount = (count: number): void => {

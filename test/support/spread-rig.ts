@@ -105,7 +105,7 @@ export class SpreadRig {
     const { node } = this;
     node.configuration.overwrite("cluster-enabled", true);
     node.engine.setSetting(Setting.ClusterEnabled, 1);
-    node.clock.steadyMs = () => this.nowMs;
+    node.clock.steadyMs = node.clock.monotonicMs = () => this.nowMs;
     Object.assign(node.system, {
       after: (ms: number, action: () => void) =>
         this.timers.push({ dueMs: this.nowMs + ms, action }),

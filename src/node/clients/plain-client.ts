@@ -25,3 +25,9 @@ export interface Login {
   readonly user: string;
   readonly password?: string | undefined;
 }
+
+/**
+ * A link with forwarded commands has this name, followed by the ID of its node. `HELLO ... SETNAME` needs no right, and every
+ * server accepts it. The name only restricts the link, so nobody gains by forging it.
+ */
+export const forwarderPrefix = "atoll-plain-";

@@ -13,6 +13,7 @@ import {
   simple,
 } from "../../base/reply.ts";
 import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
+import { forwarderPrefix } from "../clients/plain-client.ts";
 import type { AnyNode } from "../node.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
@@ -88,6 +89,8 @@ function hello(call: HostCall<AnyNode>): ReplyValue {
   call.client.name = name;
   const { engine } = call.node;
   if (version !== undefined) engine.setClientWord(call.client.handle, Field.Protocol, version);
+  if (name.startsWith(forwarderPrefix))
+    engine.setClientFlag(call.client.handle, ClientFlag.Forwarded, true);
   return greeting(call);
 }
 

@@ -1,3 +1,4 @@
+import { latin1 } from "../../base/bytes.ts";
 import type { Text } from "../../base/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Client } from "../../node/clients/client.ts";
@@ -15,6 +16,8 @@ export interface SpreadParts {
   readonly shards: Shards;
   readonly links: Links;
   readonly rules: Rules;
+  /** By client ID: those whose command may wait for ever. */
+  readonly blocked: Map<number, Asker>;
   readonly counts: { forwarded: number; unknownFates: number };
 }
 
@@ -23,6 +26,9 @@ export interface SpreadParts {
  * ones wait. When the client is closed, the open promises are never resolved.
  */
 export class Asker {
+  /** Set while the client is in WAIT or WAITAOF. CLIENT UNBLOCK says how that ends. */
+  wait: { ending?: "timeout" | "error" } | undefined;
+
   constructor(
     readonly parts: SpreadParts,
     readonly client: Client,
@@ -33,6 +39,15 @@ export class Asker {
   /** The link of the last call. */
   get lastLink(): OwnerLink | undefined {
     return this.pipeline.lastLink;
+  }
+
+  /** Returns true if this node has the command, and allows it to the client's user. */
+  mayRun(words: readonly string[]): boolean {
+    const { commands, access } = this.parts.node;
+    const argv = words.map(latin1);
+    const row = commands.lookupLine(argv);
+    if (row === undefined) return false;
+    return access.dryRun(this.client.user, row, argv, this.links.profile.database) === undefined;
   }
 
   /** Sends the call to the owner of its slot, wherever that is. */

@@ -1,7 +1,9 @@
 /** Commands that wait for a key. */
+
 import { latin1 } from "../../base/bytes.ts";
 import type { Clock } from "../../node/clock.ts";
 import { encodeCommand } from "../../resp/command.ts";
+import type { Asker } from "./asker.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
@@ -41,4 +43,19 @@ export function renewalOf(
     const leftMs = Math.max(2, Math.ceil(startedMs + timeoutMs - clock.steadyMs()));
     return encodeCommand(isLimited ? words.with(at, latin1(String(leftMs / unitMs))) : words);
   };
+}
+
+/** Runs CLIENT UNBLOCK for a client that waits at an owner. Returns undefined if this node has the reply. */
+export function unblock(asker: Asker, request: Request): Promise<Uint8Array> | undefined {
+  const ending = request.count === 3 ? "timeout" : request.text(3).toLowerCase();
+  if (request.count > 4 || (ending !== "timeout" && ending !== "error")) return undefined;
+  const target = asker.parts.blocked.get(Number(request.text(2)));
+  if (target === undefined || String(target.client.id) !== request.text(2)) return undefined;
+  if (target.wait !== undefined) {
+    target.wait.ending = ending;
+    return Promise.resolve(latin1(":1\r\n"));
+  }
+  const link = target.lastLink;
+  if (link?.remoteId === undefined || link.loss !== undefined) return undefined;
+  return asker.askNode(link.ownerId, request.words().with(2, latin1(link.remoteId)));
 }

@@ -32,6 +32,10 @@ export class Call {
   leadingReplies = 0;
   /** Scripts that the owner must know. */
   scripts: readonly ScriptText[] | undefined;
+  /** Of a script: what is sent with it to tell its errors from the owner's refusals. See `scripts.ts`. */
+  guard: { inTransaction: boolean; probe(): Uint8Array } | undefined;
+  /** A read that no pause of writes holds, and that gives the same on any link. */
+  mayBypass: boolean;
   /** Gets the reply instead of the client, in the order of the calls. */
   collect: ((reply: Uint8Array) => void) | undefined;
   /** A bound on its reply in place of the client's, and whether the reply has exceeded it. */
@@ -57,7 +61,9 @@ export class Call {
     readonly slot: number,
     /** It must not run twice. */
     readonly writes: boolean,
-  ) {}
+  ) {
+    this.mayBypass = !writes;
+  }
 
   /** Returns true if the two may use the same key. */
   overlaps(other: Call): boolean {
@@ -122,10 +128,7 @@ export function decode(bytes: Uint8Array): Reply {
 
 export const crossSlotText = "CROSSSLOT Keys in request don't hash to the same slot";
 
-/**
- * The errors after which a command has surely not run. They are matched whole, because a script that has written may
- * return any error that it likes.
- */
+/** The errors after which a command has surely not run. A script can return the same texts: see `scripts.ts`. */
 const refusal = new RegExp(
   "^(?:EXECABORT Transaction discarded because of: )?(?:" +
     [

@@ -3,6 +3,8 @@ import type { OwnerLink } from "./owner-link.ts";
 
 /** The links that one client uses, and on which of them it has written. */
 export class ClientLinks {
+  /** `Clock.monotonicMs` of the client's login. */
+  loginMs: number;
   private lanes: Lanes;
   private readonly own = new Map<string, OwnerLink>();
   /** Only on the link of a write does WAIT know its offset. The value is true once a WAIT has succeeded there. */
@@ -17,6 +19,7 @@ export class ClientLinks {
     private readonly links: Links,
     profile: Profile,
   ) {
+    this.loginMs = links.nowMs;
     this.lanes = links.lanesOf(profile);
     this.lanes.users++;
   }
@@ -29,6 +32,8 @@ export class ClientLinks {
   changeProfile(profile: Profile): boolean {
     const fields = ["user", "password", "protocol", "database", "noTouch"] as const;
     if (fields.every((field) => profile[field] === this.profile[field])) return false;
+    if (profile.user !== this.profile.user || profile.password !== this.profile.password)
+      this.loginMs = this.links.nowMs;
     this.lanes.users--;
     this.lanes = this.links.lanesOf(profile);
     this.lanes.users++;

@@ -4,14 +4,14 @@ import { latin1, latin1Text } from "../../base/bytes.ts";
 import { sharedCommandBytesMax } from "../../base/limits.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import type { Asker } from "./asker.ts";
-import { mayBlock, renewalOf } from "./blocking.ts";
+import { mayBlock, renewalOf, unblock } from "./blocking.ts";
 import { Call, crossSlotText, errorBytes } from "./call.ts";
 import { type Feeds, needsFeed } from "./feeds.ts";
 import type { Home } from "./home.ts";
 import type { Pipeline } from "./pipeline.ts";
 import type { Request } from "./request.ts";
 import { crossesUnnoticed, firstKeyOf, Place, type Rule } from "./rules.ts";
-import { scriptOf } from "./scripts.ts";
+import { guardOf, scriptOf } from "./scripts.ts";
 import { span, spansByArguments } from "./spanning.ts";
 import { type Joining, needsSplit, split } from "./split.ts";
 import { runsAtHome, Transaction } from "./transaction.ts";
@@ -68,7 +68,8 @@ export class Dispatch {
     const { parts, links } = this.asker;
     const { row, place } = rule;
     if ((flags & ClientFlag.NeedsAuth) !== 0) return true;
-    if (place === Place.Home && !spansByArguments(rule, request)) return false;
+    const mayLeave = place !== Place.Home || row.fullName === "client|unblock";
+    if (!mayLeave && !spansByArguments(rule, request)) return false;
     if (parts.node.clients.call.suspended !== undefined) {
       // Nothing is forwarded while a script runs here. KILL is no error, of course, but is meant for that script.
       if ((row.flags & CommandFlag.AllowBusy) === 0 || row.group === "scripting") return true;
@@ -109,6 +110,7 @@ export class Dispatch {
     const slot = key === 0 ? shards.anySlot : request.slotOf(key);
     const call = new Call(request.bytes, request.start, request.end, slot, rule.writes);
     call.isPrivate = isPrivate;
+    if ((rule.row.flags & CommandFlag.MayReplicate) !== 0) call.mayBypass = false;
     if (isPrivate && rule.place === Place.Blocking && mayBlock(rule, request))
       call.renew = renewalOf(rule, request, node.clock);
     const { first, last, movable } = rule.row.range;
@@ -119,6 +121,7 @@ export class Dispatch {
     if (rule.place === Place.Script) {
       if (!pipeline.hasOnlyCallsTo(shards.ownerOf(slot))) return false;
       call.scripts = scriptOf(node, rule, request);
+      call.guard = guardOf(this.asker, request);
     }
     counts.forwarded++;
     pipeline.add(call);
@@ -137,7 +140,9 @@ export class Dispatch {
     else if (row.name === "watch") turns.await(transaction.watchKeys(request), false);
     else if (runsAtHome(rule)) {
       if (row.name === "unwatch" || row.name === "reset") transaction.unwatch();
-      home.run(rule, request);
+      const elsewhere = row.fullName === "client|unblock" ? unblock(asker, request) : undefined;
+      if (elsewhere === undefined) home.run(rule, request);
+      else turns.await(elsewhere, false);
     } else {
       const isLong = request.end - request.start > sharedCommandBytesMax;
       const blocks = place === Place.Blocking && mayBlock(rule, request);

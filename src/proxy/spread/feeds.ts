@@ -1,7 +1,7 @@
 import { SlotState } from "../../../assembly/abi.ts";
 import { concat } from "../../base/bytes.ts";
 import { keyHashSlot } from "../../base/hash-slot.ts";
-import { feedRefusedMs } from "../../base/limits.ts";
+import { feedNamesPerCron, feedRefusedMs } from "../../base/limits.ts";
 import { bulk, encodeReply, push } from "../../base/reply.ts";
 import type { TopicKind } from "../../node/pubsub/topics.ts";
 import { encodeCommand } from "../../resp/command.ts";
@@ -46,6 +46,9 @@ export class Feeds {
   private readonly interrupted = new Set<string>();
   /** When each node has last refused the login. */
   private readonly refusedMs = new Map<string, number>();
+  /** The shards at the last comparison of all names, and how many names may be compared now. */
+  private comparedShards = "";
+  private credit = 0;
 
   constructor(
     private readonly asker: Asker,
@@ -61,12 +64,14 @@ export class Feeds {
   /** Subscribes where it is needed. Resolves when the nodes have answered, so that no later event is missed. */
   add(kind: TopicKind, names: readonly string[]): Promise<unknown> {
     for (const name of names) this.wanted[kind].add(name);
-    return Promise.all(this.subscribeAll(this.asker.parts.shards.all()));
+    const all = kind === "shardChannel" ? [] : this.asker.parts.shards.all();
+    return Promise.all(this.subscribeAll(kind, names, all));
   }
 
   /** Follows the client's subscriptions and the cluster. Returns false if nothing is left to follow. */
   follow(all: readonly Shard[], forgets: boolean): boolean {
     const { shards } = this.asker.parts;
+    if (!this.isComparisonDue(all)) return true;
     for (const kind of kinds)
       for (const name of this.wanted[kind])
         if (forgets && !this.listens(kind, name)) this.wanted[kind].delete(name);
@@ -84,13 +89,27 @@ export class Feeds {
     }
     for (const id of this.interrupted)
       if (!all.some((shard) => shard.id === id)) this.interrupted.delete(id);
-    this.subscribeAll(all);
+    for (const kind of kinds) this.subscribeAll(kind, this.wanted[kind], all);
     return kinds.some((kind) => this.wanted[kind].size > 0);
   }
 
   close(): void {
     for (const { link } of this.feeds.values()) link.close();
     this.output.filter = undefined;
+  }
+
+  /** Many names are compared less often, so that the work of a cron does not grow with them. Signs of a change count at once. */
+  private isComparisonDue(all: readonly Shard[]): boolean {
+    const shards = all.map(({ id, slot }) => `${id} ${slot}`).join();
+    const hasLoss = [...this.feeds.values()].some(
+      ({ link, isConfirmed }) => isConfirmed && link.loss !== undefined,
+    );
+    const count = kinds.reduce((sum, kind) => sum + this.wanted[kind].size, 0);
+    this.credit += feedNamesPerCron;
+    if (this.credit < count && !hasLoss && shards === this.comparedShards) return false;
+    this.comparedShards = shards;
+    this.credit = 0;
+    return true;
   }
 
   private listens(kind: TopicKind, name: string): boolean {
@@ -110,16 +129,18 @@ export class Feeds {
     return owner === null || (state & (SlotState.Owned | SlotState.OfPrimary)) !== 0 ? [] : [owner];
   }
 
-  private subscribeAll(all: readonly Shard[]): Promise<unknown>[] {
+  private subscribeAll(
+    kind: TopicKind,
+    names: Iterable<string>,
+    all: readonly Shard[],
+  ): Promise<unknown>[] {
     const answers: Promise<unknown>[] = [];
-    for (const kind of kinds) {
-      for (const name of this.wanted[kind]) {
-        for (const id of this.sourcesOf(kind, name, all)) {
-          const feed = this.feeds.get(id) ?? this.open(id);
-          if (feed === undefined || feed.names[kind].has(name)) continue;
-          feed.names[kind].add(name);
-          answers.push(this.subscribe(id, feed, kind, name));
-        }
+    for (const name of names) {
+      for (const id of this.sourcesOf(kind, name, all)) {
+        const feed = this.feeds.get(id) ?? this.open(id);
+        if (feed === undefined || feed.names[kind].has(name)) continue;
+        feed.names[kind].add(name);
+        answers.push(this.subscribe(id, feed, kind, name));
       }
     }
     return answers;
@@ -173,7 +194,7 @@ export class Feeds {
     const texts = items.map(({ text }) => text);
     const [word = "", name = ""] = texts;
     // The owner ends the subscription when the slot leaves.
-    if (word === "sunsubscribe") names.shardChannel.delete(name);
+    if (word === "sunsubscribe" && names.shardChannel.delete(name)) this.comparedShards = "";
     const kind = kindOfMessage[word];
     if (kind === undefined || !this.listens(kind, name)) return;
     if (kind === "pattern" && !notification.test(texts[2] ?? "")) return;

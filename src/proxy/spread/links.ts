@@ -6,11 +6,15 @@ import {
 } from "../../base/limits.ts";
 import type { Protocol } from "../../base/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
+import { forwarderPrefix } from "../../node/clients/plain-client.ts";
 import type { Connect, SocketEvents } from "../../resp/link.ts";
 import { connectLocally } from "./local-socket.ts";
-import { greetingOf, type Identity } from "./login.ts";
+import { greetingOf, type Identity, reloginOf } from "./login.ts";
 import { OwnerLink, type OwnerSocket } from "./owner-link.ts";
 import type { Shards } from "./shards.ts";
+import { SharedLink, type Sharing } from "./shared-link.ts";
+
+type Dial = (events: SocketEvents) => OwnerSocket;
 
 /** The state of a connection that its commands depend on. */
 export interface Profile extends Identity {
@@ -34,6 +38,8 @@ export class Links {
   private readonly lanes = new Map<string, Lanes>();
   /** Since when each link has not been used; undefined for a private one, which its client closes. */
   private readonly idleSinceMs = new Map<OwnerLink, number | undefined>();
+  /** By owner: a link that only tries logins. */
+  private readonly checkers = new Map<string, OwnerLink>();
   private keptAliveMs = 0;
 
   constructor(
@@ -44,6 +50,10 @@ export class Links {
 
   get count(): number {
     return this.idleSinceMs.size;
+  }
+
+  get nowMs(): number {
+    return this.node.clock.monotonicMs();
   }
 
   /** The caller must count itself in `users` before the next cron. */
@@ -66,7 +76,7 @@ export class Links {
     const isFull = alive.length >= sharedLinksMax;
     const link =
       alive.find(({ waiters }) => waiters === 0) ??
-      (isFull ? alive[0] : this.open(lanes.profile, id, this.node.clock.steadyMs()));
+      (isFull ? alive[0] : this.openShared(lanes.profile, id));
     if (link === undefined || link === current) return link;
     lanes.links.set(id, [link, ...alive.filter((each) => each !== link)]);
     if (current !== undefined) this.shards.version++;
@@ -75,21 +85,60 @@ export class Links {
 
   /** Opens a link for one client. Returns undefined if the owner cannot be reached. */
   open(profile: Profile, id: string, idleSinceMs?: number): OwnerLink | undefined {
+    const dial = this.dialOf(profile, id);
+    return (
+      dial && this.add(new OwnerLink(this.node, id, this.greeting(profile, id), dial), idleSinceMs)
+    );
+  }
+
+  private openShared(profile: Profile, id: string): OwnerLink | undefined {
     const { node, shards } = this;
-    const isSelf = id === shards.queries.myId;
-    const address = shards.addressOf(id);
-    let open = (events: SocketEvents): OwnerSocket => connectLocally(node, profile.user, events);
-    if (!isSelf) {
-      if (address === undefined || shards.isSilent(id)) return undefined;
-      open = (events) => this.connect(address.host, address.port, events);
-    }
-    const greeting = isSelf ? [] : greetingOf(node, profile);
-    greeting.push(["HELLO", String(profile.protocol)]);
-    if (profile.database !== 0) greeting.push(["SELECT", String(profile.database)]);
-    if (profile.noTouch) greeting.push(["CLIENT", "NO-TOUCH", "ON"]);
-    const link = new OwnerLink(node, id, greeting, open);
+    const { clock } = node;
+    const dial = this.dialOf(profile, id);
+    if (dial === undefined) return undefined;
+    const sharing: Sharing = {
+      clock,
+      login:
+        id === shards.queries.myId
+          ? undefined
+          : () => ({ commands: reloginOf(node, profile), link: this.checker(id, dial) }),
+      openBypass: () => this.open(profile, id, clock.steadyMs()),
+      onWayChanged: () => shards.version++,
+    };
+    return this.add(
+      new SharedLink(sharing, node, id, this.greeting(profile, id), dial),
+      clock.steadyMs(),
+    );
+  }
+
+  private checker(id: string, dial: Dial): OwnerLink {
+    const known = this.checkers.get(id);
+    if (known !== undefined && known.loss === undefined) return known;
+    const link = new OwnerLink(this.node, id, [], dial);
+    this.checkers.set(id, link);
+    return this.add(link, this.node.clock.steadyMs());
+  }
+
+  private add(link: OwnerLink, idleSinceMs: number | undefined): OwnerLink {
     this.idleSinceMs.set(link, idleSinceMs);
     return link;
+  }
+
+  private dialOf({ user }: Profile, id: string): Dial | undefined {
+    const { node, shards } = this;
+    if (id === shards.queries.myId) return (events) => connectLocally(node, user, events);
+    const address = shards.addressOf(id);
+    if (address === undefined || shards.isSilent(id)) return undefined;
+    return (events) => this.connect(address.host, address.port, events);
+  }
+
+  private greeting(profile: Profile, id: string): string[][] {
+    const { myId } = this.shards.queries;
+    const greeting = id === myId ? [] : greetingOf(this.node, profile);
+    greeting.push(["HELLO", String(profile.protocol), "SETNAME", forwarderPrefix + myId]);
+    if (profile.database !== 0) greeting.push(["SELECT", String(profile.database)]);
+    if (profile.noTouch) greeting.push(["CLIENT", "NO-TOUCH", "ON"]);
+    return greeting;
   }
 
   cron(nowMs: number): void {
@@ -98,6 +147,7 @@ export class Links {
     const keepsAlive = nowMs - this.keptAliveMs > Math.min(timeoutMs / 3, linkKeepAliveMs);
     if (keepsAlive) this.keptAliveMs = nowMs;
     for (const [link, sinceMs] of idleSinceMs) {
+      if (link instanceof SharedLink) link.cron();
       const ageMs = nowMs - link.openedMs;
       if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
       else if (shards.isSilent(link.ownerId)) link.close("the node does not answer");
@@ -110,6 +160,7 @@ export class Links {
       if (link.loss !== undefined) idleSinceMs.delete(link);
       else if (keepsAlive) link.keepAlive();
     }
+    for (const [id, { loss }] of this.checkers) if (loss !== undefined) this.checkers.delete(id);
     for (const [key, lanes] of this.lanes) {
       for (const [id, links] of lanes.links)
         if (links.every(({ loss }) => loss !== undefined)) lanes.links.delete(id);

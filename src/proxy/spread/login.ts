@@ -28,6 +28,12 @@ export function greetingOf(node: BareNode, identity: Identity): string[][] {
   return [...(own === undefined ? [] : [[...own]]), ["REPLCONF", userOption, name]];
 }
 
+/** Does the same for a connection that may be logged in as any user. */
+export function reloginOf(node: BareNode, identity: Identity): string[][] {
+  const commands = greetingOf(node, identity);
+  return commands[0]?.[0] === "AUTH" ? commands : [["AUTH", "default", ""], ...commands];
+}
+
 /** Returns the node's own user. It asks only what no client gets to see. */
 export function nodeIdentity(node: BareNode): Identity {
   const { user, password } = peerLogin(node);

@@ -8,7 +8,7 @@ import { encodeCommand } from "../../resp/command.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
-import { type Call, crossSlotText, refusalIn, type ScriptText } from "./call.ts";
+import { type Call, crossSlotText, decode, refusalIn, type ScriptText } from "./call.ts";
 
 export interface OwnerSocket extends LinkSocket {
   /** Like `write`, but the memory may change after the call. */
@@ -18,6 +18,10 @@ export interface OwnerSocket extends LinkSocket {
 /** The client that a call belongs to. It hears of each call exactly once, and then gets `settle`. */
 export interface Caller {
   readonly isClosed: boolean;
+  /** `Clock.monotonicMs` of its login. */
+  readonly loginMs: number;
+  /** Returns true if its calls may go over another link. Its later writes then wait for them. */
+  allowsBypass(): boolean;
   /** Returns false if the client has no room for so many bytes of this call's reply. `onSkipped` follows then. */
   admits(call: Call, bytes: number): boolean;
   onSkipped(call: Call, bytes: number): void;
@@ -25,14 +29,33 @@ export interface Caller {
   onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void;
   /** The command has not run, for this reason. */
   onRefused(call: Call, link: OwnerLink, text: string): void;
+  /** The command was not sent, because the owner has refused the login with this error. */
+  onDenied(call: Call, link: OwnerLink, text: string): void;
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void;
   /** Called when the link has no more news for now. */
   settle(): void;
 }
 
-interface Entry {
+const ignore = (): undefined => undefined;
+/** The caller of a command whose reply is not needed. */
+export const nobody: Caller = {
+  isClosed: true,
+  loginMs: Number.NEGATIVE_INFINITY,
+  allowsBypass: () => false,
+  admits: () => false,
+  onSkipped: ignore,
+  onReply: ignore,
+  onRefused: ignore,
+  onDenied: ignore,
+  onLost: ignore,
+  settle: ignore,
+};
+
+export interface Entry {
   readonly call: Call;
-  readonly caller: Caller;
+  caller: Caller;
+  /** What was sent with a script. */
+  guard: "transaction" | "probe" | undefined;
   /** Replies to ASKING and SCRIPT LOAD that are still to come, and then those within a transaction. */
   prefixReplies: number;
   leadingReplies: number;
@@ -44,8 +67,10 @@ const bytesPerCall = 250;
 /** Longer errors are no refusals. */
 const refusalBytesMax = 512;
 /** Approximate bytes that a call needs besides its command. */
-const callRecordBytes = 256;
+export const callRecordBytes = 256;
 const asking = encodeCommand(["ASKING"]);
+export const multi: Uint8Array = encodeCommand(["MULTI"]);
+export const exec: Uint8Array = encodeCommand(["EXEC"]);
 
 /**
  * A connection to one owner, as one user. It copies commands to the owner and replies back, and finds only where the
@@ -64,10 +89,12 @@ export class OwnerLink {
   waiters = 0;
   /** Set by each call, and cleared by whoever looks for idle links. */
   wasUsed = true;
+  /** The owner's client ID for this link. */
+  remoteId: string | undefined;
   readonly openedMs: number;
   private readonly socket: OwnerSocket;
   private greetingReplies: number;
-  private first: Entry | undefined;
+  protected first: Entry | undefined;
   private last: Entry | undefined;
   private hasNews = true;
   private readonly unsent = new ByteSink();
@@ -76,9 +103,10 @@ export class OwnerLink {
   /** The beginning of a reply that is not complete, unless the caller has no room for it; and its length. */
   private pieces: Uint8Array[] | undefined = [];
   private piecesBytes = 0;
-  /** The first error within the current transaction that decides its reply. */
+  /** The first error within the current transaction that decides its reply, or that of a probe. */
   private leadingError: string | undefined;
-  private isMultiRefused = false;
+  /** Undefined until the first of the leading replies. */
+  private isMultiRefused: boolean | undefined;
   /** This node's records of the scripts that were loaded here. After SCRIPT FLUSH a script gets a new record. */
   private scripts = new WeakSet<ScriptText>();
   private readonly flush = (): void => {
@@ -102,7 +130,7 @@ export class OwnerLink {
       onData: (bytes) => this.onData(bytes),
       onClose: (reason) => this.close(reason),
     });
-    this.socket.write(concat(greeting.map(encodeCommand)));
+    if (greeting.length > 0) this.socket.write(concat(greeting.map(encodeCommand)));
   }
 
   get isReady(): boolean {
@@ -116,7 +144,8 @@ export class OwnerLink {
   /** The link must not have ended. */
   send(call: Call, caller: Caller): void {
     const { leadingReplies } = call;
-    const entry: Entry = { call, caller, prefixReplies: 0, leadingReplies, next: undefined };
+    const guard = call.guard && (call.guard.inTransaction ? "transaction" : "probe");
+    const entry: Entry = { call, caller, guard, prefixReplies: 0, leadingReplies, next: undefined };
     if (this.last === undefined) this.first = entry;
     else this.last.next = entry;
     this.last = entry;
@@ -151,7 +180,8 @@ export class OwnerLink {
     const callers = new Set<Caller>();
     for (let entry = this.first; entry !== undefined; entry = entry.next) {
       // Before the login has succeeded, no command has left.
-      entry.caller.onLost(entry.call, this, this.isReady);
+      if (this.denial === undefined) entry.caller.onLost(entry.call, this, this.isReady);
+      else entry.caller.onDenied(entry.call, this, this.denial);
       callers.add(entry.caller);
     }
     this.first = this.last = this.pieces = undefined;
@@ -167,12 +197,19 @@ export class OwnerLink {
       unsent.append(asking);
       entry.prefixReplies++;
     }
+    if (entry.guard === "transaction") {
+      unsent.append(multi);
+      entry.leadingReplies = 2;
+    } else if (call.guard !== undefined) {
+      unsent.append(call.guard.probe());
+      if (call.redirect?.asks) unsent.append(asking);
+      entry.leadingReplies = call.redirect?.asks ? 2 : 1;
+    }
     if (call.end - call.start > forwardedBatchBytes) {
       this.flush();
       this.socket.write(call.bytes.subarray(call.start, call.end));
-      return;
-    }
-    unsent.appendPart(call.bytes, call.start, call.end);
+    } else unsent.appendPart(call.bytes, call.start, call.end);
+    if (entry.guard === "transaction") unsent.append(exec);
     if (unsent.length > forwardedBatchBytes) this.flush();
     else if (!this.isFlushDue) {
       this.isFlushDue = true;
@@ -235,32 +272,33 @@ export class OwnerLink {
   }
 
   private onReply(bytes: Uint8Array, start: number, end: number): void {
-    const error =
-      bytes[start] === ReplyMark.Error
-        ? latin1Part(bytes, start + 1, Math.min(end - 2, start + refusalBytesMax))
-        : "";
+    const error = errorIn(bytes, start, end);
     if (!this.isReady) {
+      const fields = decode(bytes.subarray(start, end)).items;
+      this.remoteId ??= fields.find((_, at) => fields[at - 1]?.text === "id")?.text;
       this.onGreeting(withoutEcho(error));
       return;
     }
-    const { first: entry, leadingError } = this;
+    const { first: entry, leadingError, isMultiRefused } = this;
     assert(entry !== undefined, "an unexpected reply has ended the link");
     if (!this.isLast(entry, error)) return;
-    const { call, caller } = entry;
+    const { call, caller, guard } = entry;
     if (error !== "") {
       // Without MULTI the commands have run one by one, and the error of EXEC would deny that.
-      if (call.leadingReplies > 0 && this.isMultiRefused) {
+      if (isMultiRefused && guard !== "probe") {
         caller.onLost(call, this, true);
         return;
       }
-      if (error.startsWith("NOSCRIPT")) this.scripts = new WeakSet();
-      const text = (error.startsWith("EXECABORT") ? leadingError : undefined) ?? error;
-      if (text !== error || refusalIn(text) !== undefined) {
-        caller.onRefused(call, this, text);
+      const refusal = refusalOf(entry, error, leadingError);
+      if (refusal !== undefined) {
+        caller.onRefused(call, this, refusal);
         return;
       }
     }
-    caller.onReply(call, this, bytes, start, end);
+    const from = guard === "transaction" ? start + oneResult.length : start;
+    if (guard !== undefined && errorIn(bytes, from, end).startsWith("NOSCRIPT"))
+      this.scripts = new WeakSet();
+    caller.onReply(call, this, bytes, from, end);
   }
 
   /** Counts a reply. Returns true if it is the call's own, which then leaves the link. */
@@ -270,11 +308,13 @@ export class OwnerLink {
       return false;
     }
     if (entry.leadingReplies > 0) {
-      if (entry.leadingReplies-- === entry.call.leadingReplies) this.isMultiRefused = error !== "";
-      if (error === crossSlotText || refusalIn(error) !== undefined) this.leadingError ??= error;
+      entry.leadingReplies--;
+      this.isMultiRefused ??= error !== "";
+      const decides = entry.guard === "transaction" || error === crossSlotText;
+      if (error !== "" && (decides || refusalIn(error) !== undefined)) this.leadingError ??= error;
       return false;
     }
-    this.leadingError = undefined;
+    this.leadingError = this.isMultiRefused = undefined;
     this.first = entry.next;
     if (this.first === undefined) this.last = undefined;
     return true;
@@ -288,4 +328,24 @@ export class OwnerLink {
       for (let entry = this.first; entry !== undefined; entry = entry.next) this.write(entry);
     }
   }
+}
+
+const oneResult = "*1\r\n";
+
+/** Returns the beginning of an error; "" for any other reply. */
+function errorIn(bytes: Uint8Array, start: number, end: number): string {
+  if (bytes[start] !== ReplyMark.Error) return "";
+  return latin1Part(bytes, start + 1, Math.min(end - 2, start + refusalBytesMax));
+}
+
+/** Returns why the command has not run, if its error and that of a leading reply prove it. */
+function refusalOf(
+  { guard }: Entry,
+  error: string,
+  leading: string | undefined,
+): string | undefined {
+  if (guard === "transaction") return leading ?? error.replace(/^EXECABORT .*? because of: /, "");
+  if (guard === "probe" && leading !== error) return undefined;
+  if (leading !== undefined && error.startsWith("EXECABORT")) return leading;
+  return refusalIn(error) === undefined ? undefined : error;
 }

@@ -61,6 +61,9 @@ export class Pipeline implements Caller {
   private isSleeping = false;
   private ownPatience: Patience | undefined;
   private lastWrite: Call | undefined;
+  /** Calls on their way that no read may overtake, and whether a read on its way has taken a bypass. */
+  private fixedCount = 0;
+  private hasBypassed = false;
 
   constructor(
     private readonly node: Pick<NodeModules, "clock" | "system">,
@@ -71,6 +74,10 @@ export class Pipeline implements Caller {
 
   get isEmpty(): boolean {
     return this.head === this.calls.length;
+  }
+
+  get loginMs(): number {
+    return this.links.loginMs;
   }
 
   get hasRoom(): boolean {
@@ -99,7 +106,8 @@ export class Pipeline implements Caller {
     const link = this.isRecovering ? undefined : this.route(call);
     const { version } = this.shards;
     // Only one link keeps the order. After a change of the ways, this call could overtake those on the old link.
-    if (link !== undefined && (this.sentCount === 0 || version === this.version)) {
+    const keepsOrder = version === this.version && (call.mayBypass || !this.hasBypassed);
+    if (link !== undefined && (this.sentCount === 0 || keepsOrder)) {
       this.version = version;
       this.send(call, link);
     } else this.recoverSoon();
@@ -144,15 +152,23 @@ export class Pipeline implements Caller {
     this.lastLink = link;
     call.state = CallState.Sent;
     this.sentCount++;
+    if (!call.mayBypass) this.fixedCount++;
     link.send(call, this);
   }
 
   private takeBack(call: Call): void {
     assert(call.state === CallState.Sent && this.sentCount > 0, "a link reports each call once");
-    this.sentCount--;
+    if (--this.sentCount === 0) this.hasBypassed = false;
+    if (!call.mayBypass) this.fixedCount--;
   }
 
   // What the links report.
+
+  allowsBypass(): boolean {
+    if (this.isClosed || this.fixedCount > 0) return false;
+    this.hasBypassed = true;
+    return true;
+  }
 
   admits(call: Call, bytes: number): boolean {
     if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
@@ -200,6 +216,12 @@ export class Pipeline implements Caller {
 
   onRefused(call: Call, link: OwnerLink, text: string): void {
     this.takeBack(call);
+    // Outside of a transaction a script may run, and free memory.
+    if (call.guard?.inTransaction && text.startsWith("OOM ")) {
+      call.guard.inTransaction = false;
+      this.repeat(call);
+      return;
+    }
     const refusal = refusalIn(text);
     if (call.slot < 0 || refusal === undefined) {
       this.fail(call, text);
@@ -215,17 +237,20 @@ export class Pipeline implements Caller {
     );
   }
 
+  onDenied(call: Call, link: OwnerLink, text: string): void {
+    this.takeBack(call);
+    const address = this.shards.addressOf(link.ownerId);
+    const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
+    this.fail(call, `ERR The node ${name} refuses this client: ${text}`);
+  }
+
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
     this.takeBack(call);
     call.redirect = undefined;
     if (wasSent && call.renew === undefined) call.losses++;
     // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
-    else if (link.denial !== undefined) {
-      const address = this.shards.addressOf(link.ownerId);
-      const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
-      this.fail(call, `ERR The node ${name} refuses this client: ${link.denial}`);
-    } else if (call.slot < 0) this.fail(call, `ERR The node is gone: ${link.loss}`);
+    else if (call.slot < 0) this.fail(call, `ERR The node is gone: ${link.loss}`);
     else this.retry(call, link, link.loss ?? "");
   }
 

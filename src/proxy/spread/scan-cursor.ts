@@ -17,7 +17,22 @@ export function cursorAt(slot: number, isAtTarget = false): Cursor {
   return { slot, isAtTarget, fingerprint: 0, position: 0n };
 }
 
-/** The position is in the highest bits. With up to four million buckets, the number is below 2^53, as some clients need. */
+/** With a position of this size, the cursor is below 2^53. Some clients keep it in a double. */
+const shortBits = 22;
+
+/**
+ * Positions count from their highest bit, so dropping the high bits goes back a little, and a key may come twice. Returns
+ * undefined if that would undo the step that began at `from`: the walk must take another one first.
+ */
+export function shortened(next: Cursor, from: Cursor): Cursor | undefined {
+  const position = BigInt.asUintN(shortBits, next.position);
+  if (position === next.position) return next;
+  const standsStill =
+    next.slot === from.slot && position === BigInt.asUintN(shortBits, from.position);
+  return standsStill ? undefined : { ...next, position };
+}
+
+/** The position is in the highest bits. */
 export function cursorText({ slot, isAtTarget, fingerprint, position }: Cursor): string {
   if (slot >= SLOT_COUNT) return "0";
   const low = slot | (isAtTarget ? 1 << 14 : 0) | (fingerprint << 15);
@@ -42,20 +57,13 @@ export function parseCursor(text: string): Cursor | undefined {
 /** How a kind of server that walks its slots in ascending order puts slot and position into its cursor. */
 export interface CursorForm {
   encode(slot: number, position: bigint): bigint;
-  /** `from` is the cursor of the call that has returned `cursor`. */
-  decode(cursor: bigint, from: bigint): { readonly slot: number; readonly position: bigint };
+  decode(cursor: bigint): { readonly slot: number; readonly position: bigint };
 }
 
-/**
- * The position is a hash. It is rounded down to 22 bits, at the price of a key that comes twice now and then, unless the walk
- * would then stand still.
- */
+/** The position is a hash. */
 const atollForm: CursorForm = {
   encode: (slot, position) => (BigInt(slot) << 32n) | reversed(position),
-  decode: (cursor, from) => {
-    const rounded = (cursor >> 10n) << 10n;
-    return { slot: Number(cursor >> 32n), position: reversed(rounded > from ? rounded : cursor) };
-  },
+  decode: (cursor) => ({ slot: Number(cursor >> 32n), position: reversed(cursor) }),
 };
 
 const laterForm: CursorForm = {

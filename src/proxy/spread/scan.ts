@@ -3,9 +3,9 @@
  * were wholly there count as walked. So no key is missed while slots move.
  */
 
-import { latin1, latin1Text } from "../../base/bytes.ts";
+import { latin1Text } from "../../base/bytes.ts";
 import { keyHashSlot, SLOT_COUNT } from "../../base/hash-slot.ts";
-import { forwardRetryMsMax, scanRangesMax } from "../../base/limits.ts";
+import { forwardRetryMsMax, scanRangesMax, scanStepsMax } from "../../base/limits.ts";
 import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
@@ -21,6 +21,7 @@ import {
   cursorFormOf,
   cursorText,
   parseCursor,
+  shortened,
 } from "./scan-cursor.ts";
 
 /** The slots from a first one up to `end` that a node has, and where the first one is being moved to. */
@@ -35,7 +36,10 @@ interface Server {
 }
 
 /** A step gives keys and the next cursor, an error for the client, or the reason to try again. */
-type Step = { readonly keys: string[]; readonly next: Cursor } | Uint8Array | string;
+type Step =
+  | { readonly keys: string[]; readonly next: Cursor; readonly isKnownKind?: boolean }
+  | Uint8Array
+  | string;
 
 /** A link ends with its process. */
 const servers = new WeakMap<OwnerLink, Server>();
@@ -49,7 +53,7 @@ export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<
   const count = countAt < 0 ? 10 : Number(texts[countAt + 1]);
   const dueMs = node.clock.steadyMs() + shards.patienceMs;
   let keys: string[] = [];
-  for (let ranges = 0; ranges < scanRangesMax; ) {
+  for (let steps = 0; steps < scanStepsMax; ) {
     const step: Step = await walk(asker, cursor, texts);
     if (step instanceof Uint8Array) return step;
     if (typeof step === "string") {
@@ -58,9 +62,12 @@ export async function scan(asker: Asker, words: readonly Uint8Array[]): Promise<
       await asker.sleep(forwardRetryMsMax / 5);
       continue;
     }
-    ranges++;
+    steps++;
     keys = keys.concat(step.keys);
-    cursor = step.next;
+    const short: Cursor | undefined = step.isKnownKind ? shortened(step.next, cursor) : step.next;
+    cursor = short ?? step.next;
+    if (short === undefined) continue;
+    if (steps >= scanRangesMax) break;
     // A node that has stopped by itself has done the work that COUNT asks for.
     if (cursor.slot >= SLOT_COUNT || cursor.fingerprint !== 0 || keys.length >= count) break;
   }
@@ -94,7 +101,7 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const start = String(form?.encode(slot, position) ?? position);
   const scanned = asker.askOn(link, callOf([texts[0] ?? "", start, ...texts.slice(2)], -1));
   // On the same link the question follows in order.
-  if (link.ownerId !== owner || !mayRun(asker, clusterNodes)) await scanned;
+  if (link.ownerId !== owner || !asker.mayRun(clusterNodes)) await scanned;
   const [bytes, holding] = await Promise.all([scanned, ask()]);
   const reply = decode(bytes);
   if (reply.type === "error") return isPassing(link, reply) ? reply.text : bytes;
@@ -105,11 +112,11 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
     .map(({ text }) => text)
     .filter((key) => keyHashSlot(key) >= slot && keyHashSlot(key) < end);
   const reached = BigInt(reply.items[0]?.text ?? 0);
-  const next = form?.decode(reached, BigInt(start)) ?? { slot, position: reached };
+  const next = form?.decode(reached) ?? { slot, position: reached };
   const isAtTarget = link.ownerId !== owner;
   if (next.position >= 2n ** 33n) return unknownCursor;
   if (reached !== 0n && next.slot < end)
-    return { keys, next: { ...next, isAtTarget, fingerprint } };
+    return { keys, next: { ...next, isAtTarget, fingerprint }, isKnownKind: runId !== "" };
   return { keys, next: target === undefined || isAtTarget ? cursorAt(end) : cursorAt(slot, true) };
 }
 
@@ -162,17 +169,10 @@ async function inquire(
 ): Promise<{ readonly link: OwnerLink | undefined; readonly reply: Reply }> {
   const { links, node } = asker.parts;
   const profile = { ...nodeIdentity(node), protocol: 2, database: 0, noTouch: false } as const;
-  const link = mayRun(asker, words)
+  const link = asker.mayRun(words)
     ? asker.links.to(id, false)
     : links.shared(links.lanesOf(profile), id);
   return { link, reply: decode(await asker.askOn(link, callOf(words, -1))) };
-}
-
-function mayRun({ parts: { node }, client, links }: Asker, words: readonly string[]): boolean {
-  const argv = words.map(latin1);
-  const row = node.commands.lookupLine(argv);
-  if (row === undefined) return false;
-  return node.access.dryRun(client.user, row, argv, links.profile.database) === undefined;
 }
 
 /** Returns true if the error may be gone at the next attempt. */

@@ -1,5 +1,8 @@
+import { latin1 } from "../../base/bytes.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import type { ScriptText } from "./call.ts";
+import { encodeCommand } from "../../resp/command.ts";
+import type { Asker } from "./asker.ts";
+import type { Call, ScriptText } from "./call.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
@@ -15,4 +18,27 @@ export function scriptOf(
   if (row.name === "eval" || row.name === "eval_ro") scripts.define(request.text(1));
   const script = row.name.startsWith("evalsha") ? scripts.find(request.text(1)) : undefined;
   return script === undefined ? undefined : [script];
+}
+
+/**
+ * A script can return any error, also `MOVED` after a write. So it is sent in a transaction: the owner refuses it when it is
+ * queued or at EXEC, and whatever the script says is inside of an array.
+ *
+ * Some users may not begin a transaction, and an owner without free memory queues nothing. Then a probe goes ahead: the same
+ * command and keys without a script. An error counts as a refusal only if the probe has got it, too.
+ */
+export function guardOf(asker: Asker, request: Request): Call["guard"] {
+  const kept = request.kept();
+  return {
+    inTransaction: asker.mayRun(["MULTI"]) && asker.mayRun(["EXEC"]),
+    probe: () => {
+      const keyCount = Math.max(0, Number(kept.text(2)) || 0);
+      return encodeCommand(
+        kept
+          .words()
+          .slice(0, 3 + keyCount)
+          .with(1, latin1("")),
+      );
+    },
+  };
 }

@@ -49,6 +49,8 @@ export function span(asker: Asker, { row, writes }: Rule, request: Request): Pro
       return joined(asker, words, (replies) => keyspace(replies, asker.links.profile.protocol));
     case "script|exists":
       return joined(asker, words, (replies) => knownScripts(asker, replies, words));
+    case "config|set":
+      return setEvents(asker, words);
     case "script|kill":
     case "function|kill":
       return kill(asker, words);
@@ -67,8 +69,24 @@ export function spansByArguments({ row }: Rule, request: Request): boolean {
   if (row.fullName === "pubsub|numsub")
     return !request.words().some((word) => notification.test(latin1Text(word)));
   if (row.name === "info") return request.count === 2 && /^keyspace$/i.test(request.text(1));
-  if (row.fullName !== "config|set" || request.count !== 4) return false;
-  return request.text(2).toLowerCase() === "notify-keyspace-events";
+  return row.fullName === "config|set" && eventsAt(request.words()) > 0;
+}
+
+/** Returns the index of that directive in CONFIG SET, or -1. */
+function eventsAt(words: Words): number {
+  return words.findIndex(
+    (word, at) => at % 2 === 0 && /^notify-keyspace-events$/i.test(latin1Text(word)),
+  );
+}
+
+/** Other directives of the command concern only this node, which accepts all or none. */
+async function setEvents(asker: Asker, words: Words): Promise<Uint8Array> {
+  if (words.length !== 4) {
+    const own = await asker.askNode(asker.parts.shards.queries.myId, words);
+    if (isErrorBytes(own)) return own;
+  }
+  const at = eventsAt(words);
+  return everywhere(asker, [...words.slice(0, 2), ...words.slice(at, at + 2)], false);
 }
 
 /** A cluster without slots is asked for the first one, which fails with the reason. */

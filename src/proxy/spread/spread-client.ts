@@ -1,4 +1,5 @@
 import { ClientFlag } from "../../../assembly/abi.ts";
+import { messageOf } from "../../base/attempt.ts";
 import {
   forwardedBatchBytes,
   forwardedCallsMax,
@@ -122,6 +123,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.links.close();
     this.ownFeeds?.close();
     this.shared.clients.delete(this);
+    this.shared.blocked.delete(this.home.client.id);
     this.shared.listeners.delete(this);
     this.shared.node.clients.memory.add(-this.countedBytes);
   }
@@ -187,11 +189,23 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   await(reply: Promise<Uint8Array | undefined>, blocks: boolean): void {
     this.isAwaiting = true;
     this.isBlocked = blocks;
-    reply.then((bytes) => {
-      this.isAwaiting = false;
-      if (bytes !== undefined) this.output(bytes, 0, bytes.length);
-      this.proceed();
-    });
+    if (blocks && !this.isClosed) this.shared.blocked.set(this.home.client.id, this.asker);
+    reply.then(
+      (bytes) => {
+        this.isAwaiting = false;
+        if (bytes !== undefined) this.output(bytes, 0, bytes.length);
+        this.proceed();
+      },
+      (fault) => this.onFault(fault),
+    );
+  }
+
+  /** A fault in forwarding ends only this client. After one within a command of the node, the data cannot be trusted. */
+  private onFault(fault: unknown): void {
+    const { clients, log } = this.shared.node;
+    if (fault instanceof WebAssembly.RuntimeError || clients.call.client !== undefined) throw fault;
+    log.warning(`Closing a plain client after an internal error: ${messageOf(fault)}`);
+    this.giveUp("its command has failed");
   }
 
   // The flow of commands.
@@ -200,7 +214,12 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (this.isProceeding || this.isClosed) return;
     const { out } = this;
     this.isProceeding = out.gathers = true;
-    const needsInput = this.startCommands();
+    let needsInput = false;
+    try {
+      needsInput = this.startCommands();
+    } catch (fault) {
+      this.onFault(fault);
+    }
     out.flush();
     this.isProceeding = out.gathers = false;
     if (!this.isClosed) this.checkBounds(needsInput);
@@ -241,6 +260,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   private endAlone(): boolean {
     const { home, links } = this;
     if (this.isAwaiting || home.isBusy || !this.pipeline.isEmpty) return false;
+    if (this.isBlocked) this.shared.blocked.delete(home.client.id);
     this.isAlone = this.isBlocked = false;
     // CLIENT REPLY SKIP holds for one command, which may not have run at home.
     if ((this.silence & ClientFlag.ReplySkip) !== 0 && !home.hasRun)

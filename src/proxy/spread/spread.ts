@@ -29,6 +29,7 @@ export class Spread {
       links: new Links(node, shards, connect),
       rules: new Rules(node.commands),
       counts: { forwarded: 0, unknownFates: 0 },
+      blocked: new Map(),
       clients: new Set(),
       listeners: new Set(),
     };

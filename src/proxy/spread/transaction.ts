@@ -1,8 +1,8 @@
+import { CommandFlag } from "../../../assembly/command-ids.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { sharedCommandBytesMax } from "../../base/limits.ts";
 import { encodeReply, nullArray } from "../../base/reply.ts";
-import { encodeCommand } from "../../resp/command.ts";
 import type { Asker } from "./asker.ts";
 import {
   Call,
@@ -13,13 +13,12 @@ import {
   isErrorBytes,
   type ScriptText,
 } from "./call.ts";
-import type { OwnerLink } from "./owner-link.ts";
+import { exec, multi, nobody, type OwnerLink } from "./owner-link.ts";
 import type { Request } from "./request.ts";
 import { keysOf, Place, type Rule } from "./rules.ts";
 import { scriptOf } from "./scripts.ts";
+import { spansByArguments } from "./spanning.ts";
 
-const multi = encodeCommand(["MULTI"]);
-const exec = encodeCommand(["EXEC"]);
 /** Commands without keys that do the same on any node, and leave nothing on a link. */
 const portable = new Set(["ping", "echo", "time", "info", "publish", "unwatch"]);
 
@@ -45,6 +44,7 @@ export class Transaction {
   private slots = new Set<number>();
   private needsOwner = false;
   private writes = false;
+  private mayReplicate = false;
   /** The name of a command that only this node can run. */
   private homeCommand: string | undefined;
   private watch: Watch | undefined;
@@ -63,7 +63,8 @@ export class Transaction {
   /** Queues a command. Returns an error if it cannot be part of a transaction. */
   add(rule: Rule, request: Request): string | undefined {
     const { row, place } = rule;
-    if (place === Place.Spanning && row.name !== "wait" && row.name !== "waitaof")
+    const setsEvents = row.fullName === "config|set" && spansByArguments(rule, request);
+    if ((place === Place.Spanning || setsEvents) && row.name !== "wait" && row.name !== "waitaof")
       return `CROSSSLOT '${row.fullName}' runs on all shards, so it cannot be in a transaction`;
     // This node would ask for the slot of the channel.
     if (row.name === "ssubscribe" || row.name === "sunsubscribe")
@@ -79,6 +80,7 @@ export class Transaction {
       this.needsOwner = true;
     }
     this.writes ||= rule.writes;
+    this.mayReplicate ||= (row.flags & CommandFlag.MayReplicate) !== 0;
     this.begun().appendPart(request.bytes, request.start, request.end);
     this.count++;
     return undefined;
@@ -101,6 +103,7 @@ export class Transaction {
     const call = new Call(bytes, 0, bytes.length, watch === undefined ? slot : -1, writes);
     call.leadingReplies = count + 1;
     call.scripts = [...scripts];
+    call.mayBypass &&= !this.mayReplicate;
     call.isPrivate = bytes.length > sharedCommandBytesMax;
     this.forgetCommands();
     const aborted = encodeReply(nullArray, asker.links.profile.protocol);
@@ -155,7 +158,7 @@ export class Transaction {
     this.scripts = new Set();
     this.slots = new Set();
     this.count = 0;
-    this.needsOwner = this.writes = false;
+    this.needsOwner = this.writes = this.mayReplicate = false;
     this.homeCommand = undefined;
   }
 }
@@ -168,14 +171,3 @@ export function runsAtHome({ place }: Rule): boolean {
 function unwatchOn(link: OwnerLink | undefined): void {
   if (link !== undefined && link.loss === undefined) link.send(callOf(["UNWATCH"], -1), nobody);
 }
-
-const ignore = (): undefined => undefined;
-const nobody = {
-  isClosed: true,
-  admits: (): boolean => false,
-  onSkipped: ignore,
-  onReply: ignore,
-  onRefused: ignore,
-  onLost: ignore,
-  settle: ignore,
-};

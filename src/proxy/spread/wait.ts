@@ -3,7 +3,7 @@ import { latin1, latin1Text } from "../../base/bytes.ts";
 import { waitRoundMs } from "../../base/limits.ts";
 import { array, encodeReply, integer } from "../../base/reply.ts";
 import type { Asker } from "./asker.ts";
-import { callOf, decode, isErrorBytes } from "./call.ts";
+import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
 import type { OwnerLink } from "./owner-link.ts";
 
 export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<Uint8Array> {
@@ -27,10 +27,14 @@ export async function wait(asker: Asker, words: readonly Uint8Array[]): Promise<
       ? [...links.written.keys()]
       : parts.shards.all().map(({ id }) => links.to(id, false));
   links.waitOn(asked.filter((link) => link !== undefined));
+  asker.wait = {};
   const results = await Promise.all(
     asked.map((link) => confirmedOn(asker, link, words, { wanted, dueMs })),
   );
   links.waitOn([]);
+  const { ending } = asker.wait;
+  asker.wait = undefined;
+  if (ending === "error") return errorBytes("UNBLOCKED client unblocked via CLIENT UNBLOCK");
   const failure = results.find((result) => result instanceof Uint8Array);
   if (failure !== undefined) return failure;
   links.prune();
@@ -55,6 +59,7 @@ async function confirmedOn(
   for (;;) {
     const roundMs = Math.max(1, Math.ceil(Math.min(waitRoundMs, dueMs - clock.steadyMs())));
     const call = callOf([...words.slice(0, -1), latin1(String(roundMs))], -1);
+    call.mayBypass = false;
     const reply = await asker.askOn(link, call);
     if (link === undefined || link.loss !== undefined) return [];
     const { text, items } = decode(reply);
@@ -63,6 +68,6 @@ async function confirmedOn(
     const counts = items.length === 0 ? [Number(text)] : items.map((item) => Number(item.text));
     const isReached = wanted.every((count, at) => (counts[at] ?? 0) >= count);
     if (isReached && written.has(link)) written.set(link, true);
-    if (isReached || clock.steadyMs() >= dueMs) return counts;
+    if (isReached || clock.steadyMs() >= dueMs || asker.wait?.ending) return counts;
   }
 }

@@ -22,7 +22,9 @@ test("all passwords of a user without one share a link", async () => {
     await rig.say(rig.open(), `AUTH open p${count}`, "GET a");
     await rig.say(rig.open({ user: "open", password: `q${count}` }), "GET a");
   }
-  expect(rig.ends.map(({ greeting }) => greeting)).toEqual([["AUTH open ", "HELLO 2"]]);
+  expect(rig.ends.map(({ greeting }) => greeting)).toEqual([
+    ["AUTH open ", "HELLO 2 SETNAME atoll-plain-me"],
+  ]);
 });
 
 test("an idle link is kept from the owner's timeout", async () => {

@@ -23,15 +23,18 @@ async function greetingAfter(link: SlowLink, ...lines: string[]) {
 }
 
 test("the links follow AUTH, HELLO, a transaction and RESET", async () => {
-  const asApp = ["AUTH app secret", "HELLO 2"];
-  const asDefault = ["AUTH default ", "HELLO 2"];
+  const asApp = ["AUTH app secret", "HELLO 2 SETNAME atoll-plain-me"];
+  const asDefault = ["AUTH default ", "HELLO 2 SETNAME atoll-plain-me"];
   expect(await greetingAfter(client, "AUTH app wrong")).toEqual(asDefault);
   expect(await greetingAfter(client, "MULTI", "AUTH app secret", "DISCARD")).toEqual(asDefault);
   expect(await greetingAfter(client, "MULTI", "AUTH app secret", "EXEC")).toEqual(asApp);
   expect(await greetingAfter(client, "AUTH default")).toEqual(asApp);
   expect(await greetingAfter(client, "RESET")).toEqual(asDefault);
   const hello = "HELLO 3 SETNAME auth AUTH app secret";
-  expect(await greetingAfter(client, hello)).toEqual(["AUTH app secret", "HELLO 3"]);
+  expect(await greetingAfter(client, hello)).toEqual([
+    "AUTH app secret",
+    "HELLO 3 SETNAME atoll-plain-me",
+  ]);
 });
 
 test.each(["CONFIG SET requirepass pass", "ACL SETUSER default off"])(
@@ -46,7 +49,10 @@ test.each(["CONFIG SET requirepass pass", "ACL SETUSER default off"])(
 
 test("requirepass is passed on", async () => {
   rig.admin("CONFIG SET requirepass pass");
-  expect(await greetingAfter(rig.open(), "AUTH pass")).toEqual(["AUTH default pass", "HELLO 2"]);
+  expect(await greetingAfter(rig.open(), "AUTH pass")).toEqual([
+    "AUTH default pass",
+    "HELLO 2 SETNAME atoll-plain-me",
+  ]);
 });
 
 test("a login by certificate or token sends no command while the link is the node's", async () => {
@@ -55,7 +61,11 @@ test("a login by certificate or token sends no command while the link is the nod
   await rig.say(vouched, "FLUSHALL");
   for (const id of ["A", "B", "C"]) {
     const greeting = await rig.answer(id, "+OK\r\n-NOPERM no\r\n+OK\r\n");
-    expect(greeting).toEqual(["AUTH node nodes", "REPLCONF atoll-user app", "HELLO 2"]);
+    expect(greeting).toEqual([
+      "AUTH node nodes",
+      "REPLCONF atoll-user app",
+      "HELLO 2 SETNAME atoll-plain-me",
+    ]);
     expect([rig.end(id).take(), rig.end(id).isClosed]).toEqual([[], true]);
   }
   expect(vouched.say()).toMatch(/refuses this client: NOPERM/);

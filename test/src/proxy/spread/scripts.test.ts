@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
-import { type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
+import { redirection, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
 let rig: SpreadRig;
@@ -12,19 +12,20 @@ beforeEach(() => {
 const name = new Bun.CryptoHasher("sha1").update("return").digest("hex");
 const call = `EVALSHA ${name} 1 a`;
 
+const ran = (reply: string) => `+OK\r\n+QUEUED\r\n*1\r\n${reply}`;
+
 async function evaluate() {
   await rig.say(client, "EVAL return 1 b");
-  await rig.answer("B", ":1\r\n");
+  await rig.answer("B", ran(":1\r\n"));
 }
 
 test("a script is loaded once on a link, and again after SCRIPT FLUSH", async () => {
   for (let round = 0; round < 2; round++) {
     await evaluate();
     await rig.say(client, call, call);
-    expect(await rig.answer("A", "+OK\r\n:1\r\n:1\r\n")).toEqual([
+    expect(await rig.answer("A", `+OK\r\n${ran(":1\r\n").repeat(2)}`)).toEqual([
       "SCRIPT LOAD return",
-      call,
-      call,
+      ...["MULTI", call, "EXEC", "MULTI", call, "EXEC"],
     ]);
     rig.admin("SCRIPT FLUSH");
   }
@@ -34,4 +35,33 @@ test("a transaction loads it once, too", async () => {
   await evaluate();
   await rig.say(client, "MULTI", call, call, "EXEC");
   expect(rig.end("A").take()).toEqual(["SCRIPT LOAD return", "MULTI", call, call, "EXEC"]);
+});
+
+const moved = redirection("MOVED", "a", "B");
+const aborted = "-EXECABORT Transaction discarded because of previous errors.\r\n";
+
+test.each([`+OK\r\n${moved}${aborted}`, `+OK\r\n+QUEUED\r\n${moved}`])(
+  "the owner's refusal %j is followed",
+  async (replies) => {
+    await rig.say(client, "FCALL f 1 a");
+    await rig.answer("A", replies);
+    await rig.answer("B", ran(moved));
+    expect(client.say()).toBe(moved);
+  },
+);
+
+test("other errors of the owner do not show the transaction", async () => {
+  await rig.say(client, call, call);
+  const late = "-EXECABORT Transaction discarded because of: BUSY two\r\n";
+  await rig.answer("A", `+OK\r\n-BUSY one\r\n${aborted}+OK\r\n+QUEUED\r\n${late}`);
+  expect(client.say()).toBe("-BUSY one\r\n-BUSY two\r\n");
+});
+
+test("without a transaction, a refusal counts only if the probe has got it", async () => {
+  rig.admin("ACL SETUSER default -multi");
+  await rig.say(client, "EVAL text 1 a argument");
+  await rig.answer("A", redirection("ASK", "a", "B").repeat(2));
+  const sent = await rig.answer("B", `+OK\r\n$-1\r\n+OK\r\n${moved}`);
+  expect(sent).toEqual(["ASKING", "EVAL  1 a", "ASKING", "EVAL text 1 a argument"]);
+  expect(client.say()).toBe(moved);
 });

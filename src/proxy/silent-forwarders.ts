@@ -1,0 +1,26 @@
+/** The owner's side of forwarded commands that wait for a key. What it gave to a node that has failed would be lost. */
+import { error } from "../base/reply.ts";
+import { forwarderPrefix } from "../node/clients/plain-client.ts";
+import type { ClusterRuntime } from "../node/cluster/cluster.ts";
+
+/** Nodes of all releases take this for a refusal. So one that is still alive sends the command again. */
+const refusal = error(
+  "UNBLOCKED force unblock from blocking operation, instance state changed (the forwarding node does not answer)",
+);
+
+/** Ends the waits of the nodes that do not answer on the bus. */
+export function releaseSilentForwarders({ node, core: { queries } }: ClusterRuntime): void {
+  const { blocked, call } = node.clients;
+  if (blocked.size === 0 || call.suspended !== undefined) return;
+  const silent = queries.dataNodeIds().filter((id) => {
+    const other = queries.node(id);
+    return other?.isFailed || other?.isSuspected;
+  });
+  if (silent.length === 0) return;
+  const names = new Set(silent.map((id) => forwarderPrefix + id));
+  // A node that has returned counts as failed for a while. A recent command shows that it is alive.
+  const recentMs = node.clock.monotonicMs() - node.configuration.get("cluster-node-timeout") / 2;
+  for (const { client } of [...blocked])
+    if (names.has(client.name) && client.lastActiveMs < recentMs)
+      node.execution.unblockByCommand(client, refusal);
+}

@@ -1,0 +1,122 @@
+import type { Clock } from "../../node/clock.ts";
+import { withoutEcho } from "../../resp/echo.ts";
+import { type Call, callOf, decode, refusalIn } from "./call.ts";
+import { type Caller, callRecordBytes, type Entry, nobody, OwnerLink } from "./owner-link.ts";
+
+export interface Sharing {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** Returns the commands that log in, and a link to try them on. Undefined if the owner is this node, which knows the clients. */
+  readonly login: (() => { commands: string[][]; link: OwnerLink }) | undefined;
+  /** Opens another link with the same login. */
+  openBypass(): OwnerLink | undefined;
+  /** Called when reads return from that link to this one. */
+  onWayChanged(): void;
+}
+
+/**
+ * A link of many clients, which gives each what it would have on a connection of its own.
+ *
+ * The owner judges each client's login. A connection stays logged in when its user is disabled or gets another password. So a
+ * client that is newer than the last check waits for the next one. That runs on another link: a failed login would not stop
+ * the commands after it, and half of one would leave the rights of this node.
+ *
+ * A paused write holds no reads of others. While a write stands still at the front, reads take a bypass.
+ */
+export class SharedLink extends OwnerLink {
+  /** When the last login was sent that the owner has accepted. */
+  private checkedMs: number;
+  /** Calls that wait for the check that is running. The windows of their clients bound them, and `orphanBytes`. */
+  private unchecked: Pick<Entry, "call" | "caller">[] = [];
+  /** The first entry at the last cron, and the last one that was found standing still. */
+  private seen: Entry | undefined;
+  private held: Entry | undefined;
+  private bypass: OwnerLink | undefined;
+
+  constructor(
+    private readonly sharing: Sharing,
+    ...link: ConstructorParameters<typeof OwnerLink>
+  ) {
+    super(...link);
+    this.checkedMs = sharing.clock.monotonicMs();
+  }
+
+  override send(call: Call, caller: Caller): void {
+    const { login } = this.sharing;
+    if (caller.loginMs > this.checkedMs && login !== undefined) {
+      if (this.unchecked.push({ call, caller }) === 1) this.check(login());
+    } else if (this.held === undefined || !this.sendAround(call, caller)) super.send(call, caller);
+  }
+
+  override orphanBytes(): number {
+    let bytes = super.orphanBytes();
+    for (const { call, caller } of this.unchecked)
+      if (caller.isClosed) bytes += call.end - call.start + callRecordBytes;
+    return bytes;
+  }
+
+  override close(reason: string): void {
+    super.close(reason);
+    this.release((call, caller) => caller.onLost(call, this, false));
+  }
+
+  cron(): void {
+    const { first, seen } = this;
+    this.seen = this.isReady ? first : undefined;
+    if (this.held !== undefined && this.held !== first) {
+      this.held = undefined;
+      this.sharing.onWayChanged();
+    }
+    if (first === undefined || first !== seen || first.call.mayBypass) return;
+    this.held = first;
+    // These reads will run twice, and only the reply on the bypass counts.
+    for (let entry = first.next; entry !== undefined; entry = entry.next)
+      if (this.sendAround(entry.call, entry.caller)) entry.caller = nobody;
+  }
+
+  /** Returns false if the call must use this link. */
+  private sendAround(call: Call, caller: Caller): boolean {
+    if (this.bypass?.denial !== undefined || !caller.allowsBypass()) return false;
+    if (this.bypass === undefined || this.bypass.loss !== undefined)
+      this.bypass = this.sharing.openBypass();
+    this.bypass?.send(call, caller);
+    return this.bypass !== undefined;
+  }
+
+  private check({ commands, link }: { commands: string[][]; link: OwnerLink }): void {
+    const sentMs = this.sharing.clock.monotonicMs();
+    let left = commands.length;
+    let error: string | undefined;
+    const count = (failure?: string): void => {
+      error ??= failure;
+      if (--left === 0) this.onChecked(link, sentMs, error);
+    };
+    const checker: Caller = {
+      ...nobody,
+      onReply: (_call, _link, bytes, start, end) => {
+        const { type, text } = decode(bytes.subarray(start, end));
+        count(type === "error" ? withoutEcho(text) : undefined);
+      },
+      onSkipped: () => count("the reply to the login is too long"),
+      onRefused: (_call, _link, text) => count(text),
+      onLost: () => count(),
+    };
+    for (const words of commands) link.send(callOf(words, -1), checker);
+  }
+
+  private onChecked(link: OwnerLink, sentMs: number, error: string | undefined): void {
+    if (error === undefined && link.loss === undefined) this.checkedMs = sentMs;
+    this.release((call, caller) => {
+      if (error !== undefined && refusalIn(error) === undefined) caller.onDenied(call, this, error);
+      else if (error !== undefined) caller.onRefused(call, this, error);
+      else if (link.loss !== undefined) caller.onLost(call, link, false);
+      else this.send(call, caller);
+    });
+  }
+
+  private release(action: (call: Call, caller: Caller) => void): void {
+    const { unchecked } = this;
+    this.unchecked = [];
+    for (const { call, caller } of unchecked) action(call, caller);
+    for (const caller of new Set(unchecked.map((each) => each.caller))) caller.settle();
+  }
+}
