@@ -6,6 +6,7 @@
 import { addressText } from "../../base/address.ts";
 import { messageOf } from "../../base/attempt.ts";
 import { isPlainText } from "../../commands/plain-text.ts";
+import { withoutEcho } from "../../resp/echo.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ServerConnection, type Target } from "./connection.ts";
 import { Exit } from "./exit.ts";
@@ -151,7 +152,7 @@ export class Conversation {
     try {
       const reply = await this.connection!.call(...args);
       if (reply.type !== "error") return true;
-      this.output.printError(`${name} failed: ${reply.text}\n`);
+      this.output.printError(`${name} failed: ${withoutEcho(reply.text)}\n`);
     } catch {
       this.output.printError("\nI/O error\n");
     }

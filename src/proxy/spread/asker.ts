@@ -26,6 +26,8 @@ export interface SpreadParts {
  * ones wait. When the client is closed, the open promises are never resolved.
  */
 export class Asker {
+  /** Bytes of replies that the command keeps until it has all. */
+  keptBytes = 0;
   /** Set while the client is in WAIT or WAITAOF. CLIENT UNBLOCK says how that ends. */
   wait: { ending?: "timeout" | "error" } | undefined;
 

@@ -41,6 +41,8 @@ export class Call {
   /** A bound on its reply in place of the client's, and whether the reply has exceeded it. */
   replyBytesMax: number | undefined;
   isTooLong = false;
+  /** Bytes of a long reply that its link has kept so far. */
+  arrivedBytes = 0;
   /** The reply, while earlier calls have none. */
   reply: Uint8Array | undefined;
   /** The node that the last refusal has named, and whether by ASK. */

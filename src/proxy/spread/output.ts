@@ -44,6 +44,15 @@ export class Output implements ClientLink {
     return this.link.pendingCount;
   }
 
+  get replyRoom(): number {
+    const { replyRoom = Number.POSITIVE_INFINITY } = this.link;
+    return Math.max(0, replyRoom - this.gathered.length - this.events.heldBytes());
+  }
+
+  onReplyTooLarge(): void {
+    this.link.onReplyTooLarge?.();
+  }
+
   add(bytes: Uint8Array, start: number, end: number): void {
     if (this.gathered.length + end - start > forwardedBatchBytes) this.flush();
     if (end - start > forwardedBatchBytes) this.link.send(bytes, start, end - start);

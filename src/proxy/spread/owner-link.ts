@@ -241,8 +241,8 @@ export class OwnerLink {
       else if (end < 0) this.keep(bytes.subarray(at));
       else if (this.piecesBytes === 0) this.onReply(bytes, at, end);
       else this.onLastPiece(bytes.subarray(at, end));
-      if (end < 0) break;
       if (caller !== undefined && caller !== callers[callers.length - 1]) callers.push(caller);
+      if (end < 0) break;
       at = end;
     }
     const bufferBytes = bytes.length > forwardedBatchBytes ? 2 * bytes.length : 0;

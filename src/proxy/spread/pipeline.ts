@@ -22,6 +22,8 @@ export interface PipelineClient {
   readonly unreadBytes: number;
   /** The longest reply that it may get. */
   readonly replyBytesMax: number;
+  /** Returns false, and closes the client, if its limits or the node's memory allow no such further bytes. */
+  reserve(bytes: number): boolean;
   output(bytes: Uint8Array, start: number, end: number): void;
   /** Called after replies, when there may be room for more calls. */
   proceed(): void;
@@ -44,6 +46,8 @@ export interface PipelineClient {
 export class Pipeline implements Caller {
   /** Bytes of replies that wait for earlier ones. */
   heldBytes = 0;
+  /** Bytes of long replies that are not complete. */
+  arrivingBytes = 0;
   /** The link of the last call, and whether all open calls took it. */
   lastLink: OwnerLink | undefined;
   private isOnOneLink = true;
@@ -128,7 +132,7 @@ export class Pipeline implements Caller {
   close(): void {
     this.isClosed = true;
     this.calls = [];
-    this.head = this.heldBytes = 0;
+    this.head = this.heldBytes = this.arrivingBytes = 0;
   }
 
   private append(call: Call): void {
@@ -158,6 +162,7 @@ export class Pipeline implements Caller {
 
   private takeBack(call: Call): void {
     assert(call.state === CallState.Sent && this.sentCount > 0, "a link reports each call once");
+    this.noteArrived(call, 0);
     if (--this.sentCount === 0) this.hasBypassed = false;
     if (!call.mayBypass) this.fixedCount--;
   }
@@ -171,6 +176,19 @@ export class Pipeline implements Caller {
   }
 
   admits(call: Call, bytes: number): boolean {
+    const isLong = bytes > forwardedBatchBytes;
+    const isKept =
+      this.wants(call, bytes) && (!isLong || this.client.reserve(bytes - call.arrivedBytes));
+    if (isLong) this.noteArrived(call, isKept ? bytes : 0);
+    return isKept;
+  }
+
+  private noteArrived(call: Call, bytes: number): void {
+    if (!this.isClosed) this.arrivingBytes += bytes - call.arrivedBytes;
+    call.arrivedBytes = bytes;
+  }
+
+  private wants(call: Call, bytes: number): boolean {
     if (this.isClosed || bytes > (call.replyBytesMax ?? this.client.replyBytesMax)) return false;
     // The window bounds these.
     if (bytes <= forwardedBatchBytes) return true;
@@ -227,6 +245,8 @@ export class Pipeline implements Caller {
       this.fail(call, text);
       return;
     }
+    // Redis 7.0 closes the connection after this error. A write that followed on it would have an unknown fate.
+    if (call.isPrivate && text.startsWith("UNBLOCKED")) link.close(text);
     const { kind, address } = refusal;
     const id = address === undefined ? undefined : this.shards.find(address, link.ownerId);
     call.redirect = id === undefined ? undefined : { id, asks: kind === "ASK" };

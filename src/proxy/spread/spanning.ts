@@ -143,6 +143,7 @@ async function keys(asker: Asker, words: Words): Promise<Uint8Array> {
     const listAt = reply.indexOf(0x0a) + 1;
     count += Number(latin1Part(reply, 1, listAt - 2));
     lists.push(reply.subarray(listAt));
+    asker.keptBytes += reply.length;
     bytesLeft -= reply.length - listAt;
   }
   return concat([latin1(`*${count}\r\n`), ...lists]);

@@ -151,7 +151,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
 
   /** Bytes of replies that cannot be sent yet. */
   private get heldBytes(): number {
-    return this.pipeline.heldBytes + this.joinedBytes;
+    const { heldBytes, arrivingBytes } = this.pipeline;
+    return heldBytes + arrivingBytes + this.joinedBytes + this.asker.keptBytes;
   }
 
   get feeds(): Feeds {
@@ -164,6 +165,14 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (this.silence !== 0 || this.isClosed) return;
     this.home.client.replyBytes += end - start;
     this.out.add(bytes, start, end);
+  }
+
+  reserve(bytes: number): boolean {
+    const { limits } = this.shared.node;
+    const { client } = this.home;
+    if (bytes <= limits.replyRoom(client)) return true;
+    limits.closeForOutput(client);
+    return false;
   }
 
   giveUp(reason: string): void {
@@ -193,6 +202,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     reply.then(
       (bytes) => {
         this.isAwaiting = false;
+        this.asker.keptBytes = 0;
         if (bytes !== undefined) this.output(bytes, 0, bytes.length);
         this.proceed();
       },
@@ -301,7 +311,9 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
       return;
     }
     client.forwardedInputBytes = inputBytes;
-    if (this.out.pendingBytes > 0) node.limits.checkOutput(client);
+    if (this.heldBytes > 0 && this.heldBytes > (link.replyRoom ?? bytes))
+      node.limits.closeForOutput(client);
+    else if (this.out.pendingBytes > 0) node.limits.checkOutput(client);
     else node.limits.checkMemory(client);
     const pauses = !needsInput && this.reader.length > readAheadBytesMax && link.pendingBytes === 0;
     if (pauses === this.isPaused || this.isClosed) return;

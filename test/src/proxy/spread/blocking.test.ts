@@ -47,3 +47,15 @@ test("XREAD shares a link unless it blocks", async () => {
   );
   expect(rig.end("A").take().length).toBe(3);
 });
+
+test("after UNBLOCKED it takes a new link, because the owner may close the old one", async () => {
+  await rig.say(client, "BLPOP a 0");
+  const old = rig.end("A");
+  await rig.answer(
+    "A",
+    "-UNBLOCKED force unblock from blocking operation, instance state changed (x)\r\n",
+  );
+  old.cut();
+  await rig.settle();
+  expect([client.isClosed, rig.end("A").take()]).toEqual([false, ["BLPOP a 0"]]);
+});

@@ -97,3 +97,22 @@ test("a subscriber that does not read is closed at its limit", async () => {
   await rig.answer("A", message);
   expect([client.isClosed, rig.end("B").isClosed]).toEqual([true, true]);
 });
+
+test("neither a new subscription nor each cron looks at all earlier ones", async () => {
+  const names = Array.from({ length: 3000 }, (_, at) => `{a}${at}`);
+  const confirmation = (name: string) =>
+    `*3\r\n$10\r\nssubscribe\r\n$${name.length}\r\n${name}\r\n:1\r\n`;
+  await rig.say(client, `SSUBSCRIBE ${names.join(" ")}`);
+  await rig.answer("A", names.map(confirmation).join(""));
+  await rig.pass(100);
+  const { slots } = rig.node.engine;
+  const states = slots.statesView();
+  let looks = 0;
+  slots.statesView = () => {
+    looks++;
+    return states;
+  };
+  await rig.say(client, "SSUBSCRIBE a");
+  await rig.pass(100);
+  expect([rig.end("A").take(), looks]).toEqual([["ssubscribe a"], 1]);
+});

@@ -63,3 +63,51 @@ test("a client that waits for an owner is not idle", async () => {
   await rig.pass(1000);
   expect([...rig.node.clients].map(({ lastActiveMs }) => lastActiveMs)).toEqual([1e9]);
 });
+
+test.each([
+  ["GET a", [["A", `$900000\r\n${"v".repeat(150_000)}`]]],
+  [
+    "MGET b a",
+    [
+      ["B", `*1\r\n${bulkOf(value)}`],
+      ["A", `*1\r\n$900000\r\n${value}${value}`],
+    ],
+  ],
+  [
+    "KEYS *",
+    [
+      ["B", `*1\r\n${bulkOf(value)}`],
+      ["C", `*1\r\n$900000\r\n${value}${value}`],
+    ],
+  ],
+  [`MGET ${"a ".repeat(20)}b`, [["A", `*1\r\n${bulkOf("v".repeat(9000))}`.repeat(20)]]],
+])(
+  "the reply to %s is dropped at the link's limit, before it is complete",
+  async (line, replies) => {
+    let reports = 0;
+    Object.assign(client, { replyRoom: 140_000, onReplyTooLarge: () => reports++ });
+    await rig.say(client, line);
+    for (const [id, text] of replies) await rig.answer(id, text);
+    expect([reports, client.isClosed, rig.node.clients.memory.bytes]).toEqual([1, true, 0]);
+    expect(rig.ends.filter(({ isClosed }) => isClosed)).toEqual([]);
+  },
+);
+
+test("half of a reply counts as the client's output", async () => {
+  await rig.say(client, "GET a");
+  await rig.answer("A", `$900000\r\n${value}`);
+  const [{ link }] = rig.node.clients;
+  expect([link.pendingBytes, rig.node.clients.memory.bytes]).toEqual([
+    value.length + 9,
+    value.length + 9,
+  ]);
+});
+
+test.each(["GET a", "DBSIZE"])("a fault in forwarding %s ends only its client", async (line) => {
+  const other = rig.open();
+  rig.owners.get = () => {
+    throw new Error("a bug");
+  };
+  await rig.say(client, line);
+  expect([client.isClosed, await rig.say(other, "PING")]).toEqual([true, "+PONG\r\n"]);
+});

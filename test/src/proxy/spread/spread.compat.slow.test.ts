@@ -92,6 +92,58 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
       await client.must("FLUSHALL");
     });
 
+    test("a script that imitates a refusal runs once, also without free memory", async () => {
+      const script = "redis.call('LPOP', KEYS[1]) return {err = ARGV[1]}";
+      const texts = [
+        "READONLY You can't write against a read only replica.",
+        `MOVED ${keyHashSlot("b")} ${first.address}`,
+      ];
+      await client.must("RPUSH", "b", 1, 2, 3, 4, 5);
+      for (const limit of [1, 0]) {
+        await first.must("CONFIG", "SET", "maxmemory", limit);
+        for (const message of texts)
+          expect(await client.call("EVAL", script, 1, "b", message)).toMatchObject({ message });
+      }
+      expect(await client.call("LLEN", "b")).toBe(1);
+    });
+
+    test("CLIENT UNBLOCK reaches a forwarded command", async () => {
+      const worker = await plain.connect(3);
+      const id = Number(await worker.must("CLIENT", "ID"));
+      const popped = worker.call("BLPOP", "b", 0);
+      await blockedOn(first);
+      expect([await client.call("CLIENT", "UNBLOCK", id), await popped]).toEqual([1, null]);
+      const waited = worker.call("WAIT", 9, 0);
+      await until(async () => (await client.call("CLIENT", "UNBLOCK", id, "ERROR")) === 1);
+      expect(String(await waited)).toContain("UNBLOCKED");
+      expect(await client.call("CLIENT", "UNBLOCK", id)).toBe(0);
+    });
+
+    test("a paused write holds no read of another client", async () => {
+      await first.must("CLIENT", "PAUSE", 100_000, "WRITE");
+      const written = client.call("SET", "b", 1);
+      await blockedOn(first);
+      expect(await (await plain.connect(3)).call("GET", "b")).toBe(null);
+      await first.must("CLIENT", "UNPAUSE");
+      expect(await written).toBe("OK");
+    });
+
+    test.each(["off", "resetpass"])(
+      "after %s at the owner, a new client is refused",
+      async (rule) => {
+        for (const member of plain.cluster.runningMembers)
+          await member.must("ACL", "SETUSER", "revoked", "on", ">p", "~*", "+@all");
+        const commands = [
+          ["AUTH", "revoked", "p"],
+          ["INCR", "b"],
+        ];
+        expect(await client.pipeline(commands)).toEqual(["OK", 1]);
+        await first.must("ACL", "SETUSER", "revoked", rule);
+        expect(String(await (await plain.connect(3)).pipeline(commands))).toContain("WRONGPASS");
+        expect(await client.call("INCR", "b")).toBe(2);
+      },
+    );
+
     test("commands that span, transactions and scripts", async () => {
       await fill();
       expect(await scanAll(client)).toEqual(all);

@@ -1,0 +1,89 @@
+/** Where several shards could show through. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { PlainCluster } from "../../../support/plain.ts";
+import type { RespClient } from "../../../support/resp-client.ts";
+import { until } from "../../../support/server.ts";
+
+// The keys b and a are on the first and second primary. The third node has no slots.
+let plain: PlainCluster;
+let client: RespClient;
+beforeAll(async () => {
+  plain = await PlainCluster.start({
+    shards: 2,
+    empty: 1,
+    args: ["--cluster-node-timeout", "3000"],
+  });
+  client = await plain.connect(0);
+});
+afterAll(() => plain.stop());
+
+test.each(["a", "b"])("a script at the key %s gets the whole answer, or an error", async (key) => {
+  const run = (line: string) =>
+    client.call("EVAL", "return redis.call(unpack(ARGV))", 1, key, ...line.split(" "));
+  await client.must("SET", `{${key}}1`, 1);
+  const other = key === "a" ? "b" : "a";
+  for (const line of [
+    "KEYS page:*",
+    `KEYS {${other}}*`,
+    "SCAN 0",
+    "DBSIZE",
+    "RANDOMKEY",
+    "FLUSHDB",
+    "FLUSHALL",
+  ])
+    expect(String(await run(line))).toContain("only one of several shards");
+  expect(await run(`KEYS {${key}}*`)).toEqual([`{${key}}1`]);
+  expect(await run(`SCAN 0 MATCH {${key}}*`)).toBeArray();
+  expect(await plain.member(0).call("EVAL", "return redis.call('DBSIZE')", 0)).toBeNumber();
+});
+
+test("notify-keyspace-events reaches all nodes beside other directives", async () => {
+  const name = "notify-keyspace-events";
+  await client.must("CONFIG", "SET", "hz", 11, name, "Eg");
+  expect(String(await client.call("CONFIG", "SET", name, "KA", "hz", "x"))).toContain("ERR");
+  expect(
+    String(await client.pipeline([["MULTI"], ["CONFIG", "SET", name, "KA"], ["EXEC"]])),
+  ).toContain("all shards");
+  const values = (directive: string) =>
+    Promise.all(
+      [0, 1, 2].map(async (at) => (await plain.member(at).must("CONFIG", "GET", directive))[1]),
+    );
+  expect([await values(name), await values("hz")]).toEqual([
+    ["gE", "gE", "gE"],
+    ["11", "10", "10"],
+  ]);
+});
+
+test("cursors in a crowded slot fit into a double", async () => {
+  await client.must("FLUSHALL");
+  await client.must("EVAL", "for i = 1, 40000 do redis.call('SET', '{b}' .. i, 1) end", 1, "b");
+  const found = new Set<string>();
+  let cursor = 0;
+  for (let step = 0; step < 2000; step++) {
+    const [next, keys] = await client.must("SCAN", cursor, "COUNT", step < 1900 ? 1 : 5000);
+    for (const key of keys) found.add(key);
+    cursor = Number(next);
+    expect(Number.isSafeInteger(cursor)).toBe(true);
+    if (cursor === 0) break;
+  }
+  expect([cursor, found.size]).toEqual([0, 40_000]);
+});
+
+test("a failed node gets no job, and its worker waits on when it returns", async () => {
+  const [owner, frozen] = [plain.member(0), plain.member(2)];
+  const blocked = (count: string) =>
+    until(async () => (await owner.fields("clients")).get("blocked_clients") === count, 30_000);
+  const first = (await plain.connect(2)).call("BLPOP", "b", 0);
+  await blocked("1");
+  const living = client.call("BLPOP", "b", 0);
+  await blocked("2");
+  frozen.pause();
+  try {
+    await blocked("1");
+    await owner.must("RPUSH", "b", "job", "next");
+    expect(await living).toEqual(["b", "job"]);
+  } finally {
+    frozen.resume();
+  }
+  expect(await first).toEqual(["b", "next"]);
+});

@@ -1,0 +1,40 @@
+import { expect, test } from "bun:test";
+import { PlainCluster } from "../../support/plain.ts";
+import { until } from "../../support/server.ts";
+
+test("a primary without AUTH gets no password into a reply or a log", async () => {
+  const ownArgs = [
+    ["--rename-command", "AUTH", "LOGIN"],
+    ["--masterauth", "hidden"],
+  ];
+  const plain = await PlainCluster.start({ shards: 1, empty: 1, ownArgs });
+  try {
+    const [primary, other] = [plain.member(0), plain.member(1)];
+    await other.must("ACL", "SETUSER", "app", "on", ">hidden", "~*", "+@all");
+    const client = await plain.connect(1);
+    const [, forwarded] = await client.pipeline([
+      ["AUTH", "app", "hidden"],
+      ["GET", "a"],
+    ]);
+    await primary.must("SET", "a", 1);
+    const migrated = await primary.call(
+      "MIGRATE",
+      primary.host,
+      primary.port,
+      "a",
+      0,
+      20_000,
+      "COPY",
+      "AUTH",
+      "hidden",
+    );
+    for (const reply of [forwarded, migrated])
+      expect(String(reply)).toEndWith("unknown command 'AUTH'");
+    await until(() => other.log.includes("has refused a tunnel"));
+    await other.must("CLUSTER", "REPLICATE", String(await primary.must("CLUSTER", "MYID")));
+    await until(() => other.log.includes("Unable to AUTH"));
+    expect(other.log).not.toContain("hidden");
+  } finally {
+    await plain.stop();
+  }
+});
