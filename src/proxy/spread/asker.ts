@@ -2,7 +2,7 @@ import { latin1 } from "../../base/bytes.ts";
 import type { Text } from "../../base/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { Client } from "../../node/clients/client.ts";
-import { type Call, callOf } from "./call.ts";
+import { type Call, callOf, withoutBypass } from "./call.ts";
 import type { ClientLinks } from "./client-links.ts";
 import type { Links } from "./links.ts";
 import type { OwnerLink } from "./owner-link.ts";
@@ -71,6 +71,11 @@ export class Asker {
   /** Sends a command once to a node. The client stays open whatever becomes of it. */
   askNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
     return this.askOn(this.links.to(id, false), callOf(words, -1));
+  }
+
+  /** Does the same with a command that changes something. */
+  tellNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
+    return this.askOn(this.links.to(id, false), withoutBypass(callOf(words, -1)));
   }
 
   sleep(milliseconds: number): Promise<void> {

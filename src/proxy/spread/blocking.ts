@@ -57,5 +57,5 @@ export function unblock(asker: Asker, request: Request): Promise<Uint8Array> | u
   }
   const link = target.lastLink;
   if (link?.remoteId === undefined || link.loss !== undefined) return undefined;
-  return asker.askNode(link.ownerId, request.words().with(2, latin1(link.remoteId)));
+  return asker.tellNode(link.ownerId, request.words().with(2, latin1(link.remoteId)));
 }

@@ -109,6 +109,12 @@ export function callOf(words: readonly Text[], slot: number, writes = false): Ca
   return new Call(bytes, 0, bytes.length, slot, writes);
 }
 
+/** For a command that changes a setting or a client. A bypass would run it a second time, much later. */
+export function withoutBypass(call: Call): Call {
+  call.mayBypass = false;
+  return call;
+}
+
 export function errorBytes(text: string): Uint8Array {
   return latin1(`-${text}\r\n`);
 }

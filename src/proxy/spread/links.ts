@@ -7,14 +7,12 @@ import {
 import type { Protocol } from "../../base/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { forwarderPrefix } from "../../node/clients/plain-client.ts";
-import type { Connect, SocketEvents } from "../../resp/link.ts";
+import type { Connect } from "../../resp/link.ts";
 import { connectLocally } from "./local-socket.ts";
 import { greetingOf, type Identity, reloginOf } from "./login.ts";
-import { OwnerLink, type OwnerSocket } from "./owner-link.ts";
+import { type Dial, OwnerLink, type OwnerSocket } from "./owner-link.ts";
 import type { Shards } from "./shards.ts";
 import { SharedLink, type Sharing } from "./shared-link.ts";
-
-type Dial = (events: SocketEvents) => OwnerSocket;
 
 /** The state of a connection that its commands depend on. */
 export interface Profile extends Identity {
@@ -126,7 +124,8 @@ export class Links {
 
   private dialOf({ user }: Profile, id: string): Dial | undefined {
     const { node, shards } = this;
-    if (id === shards.queries.myId) return (events) => connectLocally(node, user, events);
+    if (id === shards.queries.myId)
+      return (events, room) => connectLocally(node, user, events, room);
     const address = shards.addressOf(id);
     if (address === undefined || shards.isSilent(id)) return undefined;
     return (events) => this.connect(address.host, address.port, events);

@@ -7,9 +7,14 @@ import { errorBytes } from "./call.ts";
 import type { OwnerSocket } from "./owner-link.ts";
 
 /** Connects to this node itself, as an ordinary client with the rights of `user`. */
-export function connectLocally(node: BareNode, user: string, events: SocketEvents): OwnerSocket {
+export function connectLocally(
+  node: BareNode,
+  user: string,
+  events: SocketEvents,
+  room: () => number,
+): OwnerSocket {
   const { lifecycle, execution, access, system } = node;
-  const link = new LocalLink(node, events, () => client && lifecycle.onDrained(client));
+  const link = new LocalLink(node, events, room, () => client && lifecycle.onDrained(client));
   const client = lifecycle.open(link);
   if (client === undefined) link.destroy();
   else if (access.logInWithoutPassword(client, user))
@@ -43,6 +48,7 @@ class LocalLink extends SocketlessLink {
   constructor(
     private readonly node: BareNode,
     private readonly events: SocketEvents,
+    private readonly room: () => number,
     private readonly onDrained: () => void,
   ) {
     super({ remoteAddress: "plain:0", localAddress: "" });
@@ -50,6 +56,10 @@ class LocalLink extends SocketlessLink {
 
   override get pendingBytes(): number {
     return this.replies.length;
+  }
+
+  get replyRoom(): number {
+    return this.room();
   }
 
   send(memory: Uint8Array, offset: number, length: number): void {

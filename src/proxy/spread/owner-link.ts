@@ -1,3 +1,4 @@
+import { replyTooLarge } from "../../../assembly/abi.ts";
 import { assert } from "../../base/assert.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
 import { concat, latin1Part } from "../../base/bytes.ts";
@@ -15,15 +16,22 @@ export interface OwnerSocket extends LinkSocket {
   send(memory: Uint8Array, offset: number, length: number): void;
 }
 
+/** `room` returns the longest reply that any waiting client would take. */
+export type Dial = (events: SocketEvents, room: () => number) => OwnerSocket;
+
 /** The client that a call belongs to. It hears of each call exactly once, and then gets `settle`. */
 export interface Caller {
   readonly isClosed: boolean;
   /** `Clock.monotonicMs` of its login. */
   readonly loginMs: number;
+  /** `ClientLink.replyRoom`; Infinity if there is no such limit. */
+  readonly replyRoom: number;
   /** Returns true if its calls may go over another link. Its later writes then wait for them. */
   allowsBypass(): boolean;
   /** Returns false if the client has no room for so many bytes of this call's reply. `onSkipped` follows then. */
   admits(call: Call, bytes: number): boolean;
+  /** The owner has cut a reply. Its error follows. */
+  onTooLarge(): void;
   onSkipped(call: Call, bytes: number): void;
   /** The bytes are valid only during the call. */
   onReply(call: Call, link: OwnerLink, bytes: Uint8Array, start: number, end: number): void;
@@ -41,8 +49,10 @@ const ignore = (): undefined => undefined;
 export const nobody: Caller = {
   isClosed: true,
   loginMs: Number.NEGATIVE_INFINITY,
+  replyRoom: 0,
   allowsBypass: () => false,
   admits: () => false,
+  onTooLarge: ignore,
   onSkipped: ignore,
   onReply: ignore,
   onRefused: ignore,
@@ -121,15 +131,18 @@ export class OwnerLink {
     private readonly node: Pick<NodeModules, "system" | "clock">,
     readonly ownerId: string,
     greeting: readonly (readonly Text[])[],
-    open: (events: SocketEvents) => OwnerSocket,
+    open: Dial,
   ) {
     this.openedMs = node.clock.steadyMs();
     this.greetingReplies = greeting.length;
-    this.socket = open({
-      onOpen: () => undefined,
-      onData: (bytes) => this.onData(bytes),
-      onClose: (reason) => this.close(reason),
-    });
+    this.socket = open(
+      {
+        onOpen: () => undefined,
+        onData: (bytes) => this.onData(bytes),
+        onClose: (reason) => this.close(reason),
+      },
+      () => this.replyRoom(),
+    );
     if (greeting.length > 0) this.socket.write(concat(greeting.map(encodeCommand)));
   }
 
@@ -186,6 +199,14 @@ export class OwnerLink {
     }
     this.first = this.last = this.pieces = undefined;
     for (const caller of callers) caller.settle();
+  }
+
+  private replyRoom(): number {
+    // Commands of a link that has ended still run, and must have their whole effect.
+    let room = this.loss === undefined ? 0 : Number.POSITIVE_INFINITY;
+    for (let entry = this.first; entry !== undefined && Number.isFinite(room); entry = entry.next)
+      room = Math.max(room, entry.caller.replyRoom);
+    return room;
   }
 
   private write(entry: Entry): void {
@@ -295,7 +316,8 @@ export class OwnerLink {
         return;
       }
     }
-    const from = guard === "transaction" ? start + oneResult.length : start;
+    if (error === replyTooLarge && guard !== "probe") caller.onTooLarge();
+    const from = guard === "transaction" && error === "" ? start + oneResult.length : start;
     if (guard !== undefined && errorIn(bytes, from, end).startsWith("NOSCRIPT"))
       this.scripts = new WeakSet();
     caller.onReply(call, this, bytes, from, end);
@@ -344,7 +366,8 @@ function refusalOf(
   error: string,
   leading: string | undefined,
 ): string | undefined {
-  if (guard === "transaction") return leading ?? error.replace(/^EXECABORT .*? because of: /, "");
+  if (guard === "transaction" && error.startsWith("EXECABORT"))
+    return leading ?? error.replace(/^EXECABORT .*? because of: /, "");
   if (guard === "probe" && leading !== error) return undefined;
   if (leading !== undefined && error.startsWith("EXECABORT")) return leading;
   return refusalIn(error) === undefined ? undefined : error;

@@ -20,6 +20,8 @@ import type { Shards } from "./shards.ts";
 export interface PipelineClient {
   /** Bytes of replies that it has not read yet. */
   readonly unreadBytes: number;
+  /** As in `Caller`. */
+  readonly replyRoom: number;
   /** The longest reply that it may get. */
   readonly replyBytesMax: number;
   /** Returns false, and closes the client, if its limits or the node's memory allow no such further bytes. */
@@ -82,6 +84,10 @@ export class Pipeline implements Caller {
 
   get loginMs(): number {
     return this.links.loginMs;
+  }
+
+  get replyRoom(): number {
+    return this.isClosed && this.fixedCount === 0 ? 0 : this.client.replyRoom;
   }
 
   get hasRoom(): boolean {
@@ -200,6 +206,11 @@ export class Pipeline implements Caller {
     // No write may start while the rest of this reply is skipped.
     this.isRecovering = true;
     return false;
+  }
+
+  /** A link with a limit of its own has its own way to report that. */
+  onTooLarge(): void {
+    if (Number.isFinite(this.client.replyRoom)) this.client.reserve(Number.POSITIVE_INFINITY);
   }
 
   onSkipped(call: Call, bytes: number): void {

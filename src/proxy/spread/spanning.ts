@@ -13,7 +13,7 @@ import {
 } from "../../base/reply.ts";
 import { infoDatabases } from "../../resp/info-fields.ts";
 import type { Asker } from "./asker.ts";
-import { callOf, decode, errorBytes, isErrorBytes } from "./call.ts";
+import { type Call, callOf, decode, errorBytes, isErrorBytes, withoutBypass } from "./call.ts";
 import { notification } from "./feeds.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
@@ -82,7 +82,7 @@ function eventsAt(words: Words): number {
 /** Other directives of the command concern only this node, which accepts all or none. */
 async function setEvents(asker: Asker, words: Words): Promise<Uint8Array> {
   if (words.length !== 4) {
-    const own = await asker.askNode(asker.parts.shards.queries.myId, words);
+    const own = await asker.tellNode(asker.parts.shards.queries.myId, words);
     if (isErrorBytes(own)) return own;
   }
   const at = eventsAt(words);
@@ -100,9 +100,9 @@ async function joined(
   asker: Asker,
   words: Words,
   join: (replies: Uint8Array[]) => Uint8Array,
-  writes = false,
+  callFor: (slot: number) => Call = (slot) => callOf(words, slot),
 ): Promise<Uint8Array> {
-  const asked = slotsOfShards(asker).map((slot) => asker.ask(callOf(words, slot, writes)));
+  const asked = slotsOfShards(asker).map((slot) => asker.ask(callFor(slot)));
   const replies = await Promise.all(asked);
   return replies.find(isErrorBytes) ?? join(replies);
 }
@@ -114,14 +114,15 @@ async function joined(
 async function everywhere(asker: Asker, words: Words, writes: boolean): Promise<Uint8Array> {
   const { shards } = asker.parts;
   const owners = new Set(shards.all().map(({ id }) => id));
-  const reply = await joined(asker, words, ([first]) => first as Uint8Array, writes);
+  const callFor = (slot: number): Call => withoutBypass(callOf(words, slot, writes));
+  const reply = await joined(asker, words, ([first]) => first as Uint8Array, callFor);
   if (isErrorBytes(reply)) return reply;
   for (const { id } of shards.all()) if (writes) owners.add(id);
   const others = shards.queries
     .dataNodeIds()
     .filter((id) => !owners.has(id) && !shards.isSilent(id))
     .filter((id) => !writes || shards.queries.node(id)?.isPrimary);
-  await Promise.all(others.map((id) => asker.askNode(id, words)));
+  await Promise.all(others.map((id) => asker.tellNode(id, words)));
   return reply;
 }
 

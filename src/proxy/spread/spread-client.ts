@@ -145,6 +145,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
 
   // For the commands.
 
+  get replyRoom(): number {
+    return this.link.replyRoom ?? Number.POSITIVE_INFINITY;
+  }
+
   get unreadBytes(): number {
     return this.link.pendingBytes;
   }
@@ -311,8 +315,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
       return;
     }
     client.forwardedInputBytes = inputBytes;
-    if (this.heldBytes > 0 && this.heldBytes > (link.replyRoom ?? bytes))
-      node.limits.closeForOutput(client);
+    if (this.heldBytes > 0 && this.heldBytes > this.replyRoom) node.limits.closeForOutput(client);
     else if (this.out.pendingBytes > 0) node.limits.checkOutput(client);
     else node.limits.checkMemory(client);
     const pauses = !needsInput && this.reader.length > readAheadBytesMax && link.pendingBytes === 0;

@@ -8,6 +8,7 @@ test("a primary without AUTH gets no password into a reply or a log", async () =
     ["--masterauth", "hidden"],
   ];
   const plain = await PlainCluster.start({ shards: 1, empty: 1, ownArgs });
+  const single = await PlainCluster.start({ shards: 1 });
   try {
     const [primary, other] = [plain.member(0), plain.member(1)];
     await other.must("ACL", "SETUSER", "app", "on", ">hidden", "~*", "+@all");
@@ -16,18 +17,10 @@ test("a primary without AUTH gets no password into a reply or a log", async () =
       ["AUTH", "app", "hidden"],
       ["GET", "a"],
     ]);
-    await primary.must("SET", "a", 1);
-    const migrated = await primary.call(
-      "MIGRATE",
-      primary.host,
-      primary.port,
-      "a",
-      0,
-      20_000,
-      "COPY",
-      "AUTH",
-      "hidden",
-    );
+    await single.member(0).must("SET", "a", 1);
+    const migrated = await single
+      .member(0)
+      .call("MIGRATE", primary.host, primary.port, "a", 0, 20_000, "COPY", "AUTH", "hidden");
     for (const reply of [forwarded, migrated])
       expect(String(reply)).toEndWith("unknown command 'AUTH'");
     await until(() => other.log.includes("has refused a tunnel"));
@@ -35,6 +28,6 @@ test("a primary without AUTH gets no password into a reply or a log", async () =
     await until(() => other.log.includes("Unable to AUTH"));
     expect(other.log).not.toContain("hidden");
   } finally {
-    await plain.stop();
+    await Promise.all([plain.stop(), single.stop()]);
   }
 });

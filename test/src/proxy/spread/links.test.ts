@@ -120,3 +120,14 @@ test("clients that give up on a paused owner do not pile up their commands", asy
   }
   expect([paused.isClosed, client.isClosed, rig.end("A").take()]).toEqual([true, false, ["GET a"]]);
 });
+
+test("this node builds no reply that none of the waiting clients would take", async () => {
+  ownKey();
+  await rig.say(client, "SETRANGE a 1000000 v");
+  let reports = 0;
+  const limited = Object.assign(rig.open(), { replyRoom: 1000, onReplyTooLarge: () => reports++ });
+  await rig.say(limited, `MGET${" a".repeat(20)}`);
+  const shared = [...rig.node.clients].find(({ link }) => link.isShared);
+  expect([reports, limited.isClosed, shared.replyBytes < 1000]).toEqual([1, true, true]);
+  expect((await rig.say(client, "MGET a a a")).length).toBeGreaterThan(3_000_000);
+});

@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from "bun:test";
+import { replyTooLarge } from "../../../../assembly/abi.ts";
 import { redirection, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
@@ -64,4 +65,10 @@ test("without a transaction, a refusal counts only if the probe has got it", asy
   const sent = await rig.answer("B", `+OK\r\n$-1\r\n+OK\r\n${moved}`);
   expect(sent).toEqual(["ASKING", "EVAL  1 a", "ASKING", "EVAL text 1 a argument"]);
   expect(client.say()).toBe(moved);
+});
+
+test("a script whose reply the owner has cut is not sent again", async () => {
+  await rig.say(client, call);
+  await rig.answer("A", `+OK\r\n+QUEUED\r\n-${replyTooLarge}\r\n`);
+  expect([client.say(), rig.end("A").take()]).toEqual([`-${replyTooLarge}\r\n`, []]);
 });

@@ -50,3 +50,13 @@ test("reads pass a write that stands still, but each client keeps its order", as
   expect([client.say(), reader.say()]).toEqual([":3\r\n:4\r\n", ":6\r\n"]);
   await rig.expectNothingLeft();
 });
+
+test.each(["CONFIG SET notify-keyspace-events KA", "SCRIPT FLUSH", "PFCOUNT a", "WAIT 1 0"])(
+  "%s takes no bypass",
+  async (line) => {
+    await rig.say(client, "INCR a");
+    await rig.say(rig.open(), line);
+    await rig.pass(200, 100);
+    expect(rig.end("A") === shared).toBe(true);
+  },
+);
