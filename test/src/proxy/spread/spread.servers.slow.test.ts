@@ -59,7 +59,7 @@ test("over tls-cluster, a certificate's user has its rights on the owner, with d
     expect(replies).toEqual(["OK", [value, null], ["0", ["a"]]]);
     expect(await listener.next()).toEqual(["message", "__keyevent@0__:set", "a"]);
     const removal = await client.call("EVAL", "return redis.call('DEL', KEYS[1])", 1, "a");
-    expect(String(removal)).toContain("can't run this command");
+    expect(String(removal)).toContain("no permissions to run the 'del'");
     await cluster.member(1).must("ACL", "DELUSER", "app");
     expect(String(await client.call("GET", "a"))).toContain("refuses this client: WRONGPASS");
   } finally {
