@@ -31,15 +31,30 @@ export function parseAclFile(
       errors.push(`WARNING: Duplicate user '${read.value.name}' found on line ${index + 1}`);
     } else {
       users.set(read.value.name, read.value.user);
-      const slip = read.value.hasTab ? tabSlip : typingSlip(unquoted);
+      const slip = read.value.hasTab
+        ? tabSlip
+        : (typingSlip(unquoted) ?? listSlip(line.split(/[ \t]+/).slice(2)));
       if (slip !== undefined) warn(`WARNING: line ${index + 1} of ${path} ${slip}`);
     }
   }
+  if (errors.length + users.size === 0)
+    warn(
+      `WARNING: ${path} has no users. Only 'default' exists, with all rights, and with no password unless 'requirepass' is set.`,
+    );
   if (errors.length === 0) return { ok: true, value: users };
   errors.push(
     "WARNING: ACL errors detected, no change to the previously active ACL rules was performed",
   );
   return { ok: false, error: errors.join(". ") };
+}
+
+/** Finds patterns that are written as a list, such as `~a:*,~b:*` or `~a:*, ~b:*`. Returns the end of a sentence. */
+export function listSlip(rules: readonly string[]): string | undefined {
+  const isList = (rule: string): boolean =>
+    /^\(?[~%&]/.test(rule) &&
+    /[,;|](?:[~&]|%[rw]+~|[+-]@|$)|\*[,;]/i.test(rule.replace(/\\./g, "_"));
+  if (!rules.some(isList)) return undefined;
+  return "has a comma or a similar sign that is read as part of a pattern. Only spaces separate patterns: ~a:* ~b:*";
 }
 
 const tabSlip = "has a tab that is read as part of a password, because what follows it is no rule.";

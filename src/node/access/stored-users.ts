@@ -1,6 +1,7 @@
 /** Loads and saves the users of a node: in the ACL file, or in the `user` lines of its configuration. */
 import {
   aclFileLines,
+  listSlip,
   parseAclFile,
   parseUserLine,
   type Users,
@@ -61,6 +62,8 @@ function loadUserLines(node: UsersParts): string | undefined {
     }
     if (users.has(name)) log.warning(`The user '${name}' replaces the one of an included file.`);
     users.set(name, user.value);
+    const slip = listSlip(words.slice(1));
+    if (slip !== undefined) log.warning(`WARNING: the user '${name}' ${slip}`);
     if (user.value.isEnabled) continue;
     log.notice(
       `The user '${name}' is disabled (there is no 'on' modifier in the user description). ` +

@@ -55,3 +55,18 @@ test("rules of later servers are kept, and change nothing else", () => {
   const compiled = ({ users }: typeof theirs) => compileSelectors(users.get("ann")!.selectors);
   expect(compiled(theirs)).toEqual(compiled(read(line(""))));
 });
+
+test("a file without users loads, with a warning", () => {
+  for (const text of ["", "\r\n", "# user ann on\n"])
+    expect(read(text)).toMatchObject({
+      error: "",
+      warnings: [expect.stringContaining("no users")],
+    });
+});
+
+test("patterns that are written as a list get a warning", () => {
+  const warnings = (rules: string) => read(`user ann on ${rules}\n`).warnings.join();
+  for (const rules of ["~a:*,~b:*", "~a:*,b:*", "~a, ~b", "&a;&b", "(%R~a,%W~b +get)", "~*,+@all"])
+    expect(warnings(rules)).toMatch(/line 1 .*Only spaces separate/);
+  for (const rules of ["~cn=a,dc=b", "~a*\\,b", ">a*,~b"]) expect(warnings(rules)).toBe("");
+});
