@@ -113,3 +113,6 @@ export interface Job {
   /** The last lines of the tool's output. */
   readonly lines: readonly string[];
 }
+
+/** Of the dashboard's connections, in CLIENT LIST and SLOWLOG. */
+export const clientName = "atoll-dashboard";

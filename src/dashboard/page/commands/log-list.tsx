@@ -20,6 +20,7 @@ import {
   sorted,
   thresholdNames,
   thresholdText,
+  withoutOwn,
 } from "./logs.ts";
 
 const rowsPerPage = 50;
@@ -44,10 +45,10 @@ interface LogListProps {
 
 export function LogList({ logs, settings, kind, order, onChange }: LogListProps): JSX.Element {
   const [rowCount, setRowCount] = useState(rowsPerPage);
-  const entries = sorted(
-    logs.entries.filter((entry) => kind === "all" || entry.kind === kind),
-    order,
-  );
+  const [showsOwn, setShowsOwn] = useState(false);
+  const all = logs.entries.filter((entry) => kind === "all" || entry.kind === kind);
+  const others = withoutOwn(all);
+  const entries = sorted(showsOwn ? all : others, order);
   const tools = (
     <>
       <Choice
@@ -82,6 +83,14 @@ export function LogList({ logs, settings, kind, order, onChange }: LogListProps)
             Show more
           </button>
           {countText(rowCount)} of {countText(entries.length)}
+        </div>
+      )}
+      {all.length > others.length && (
+        <div class="foot">
+          <button type="button" class="quiet" onClick={() => setShowsOwn(!showsOwn)}>
+            {showsOwn ? "Hide" : "Show"} the dashboard's own
+          </button>
+          {counted(all.length - others.length, "entry", "entries")}
         </div>
       )}
       <Remarks cutAt={logs.cutAt} onlySlow={kind === "slow" ? [] : logs.onlySlow} />

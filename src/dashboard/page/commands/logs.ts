@@ -2,7 +2,7 @@
 import type { Reply } from "../../../resp/reply.ts";
 import type { FleetNode } from "../../fleet.ts";
 import { bytesText, microsecondsText } from "../../format.ts";
-import type { Words } from "../../protocol.ts";
+import { clientName, type Words } from "../../protocol.ts";
 import { type Gap, type Gaps, type Inquiry, isGap, type Outcome } from "../data/inquiry.ts";
 import type { Settings } from "../data/setting.ts";
 
@@ -118,6 +118,11 @@ export class LogReader {
     };
     return this.inquiry.ask(logs.map((log) => [log[0], [wordsOf(log)]]));
   }
+}
+
+/** On a slow machine, the dashboard's regular questions would crowd out the commands of applications. */
+export function withoutOwn(entries: readonly Entry[]): Entry[] {
+  return entries.filter((entry) => entry.clientName !== clientName);
 }
 
 export const orders = ["time", "duration", "size"] as const;

@@ -4,6 +4,7 @@ import {
   LogReader,
   sorted,
   thresholdText,
+  withoutOwn,
 } from "../../../../../src/dashboard/page/commands/logs.ts";
 import { pretendedInquiry, pretendedNode } from "../../../../support/pretended-nodes.ts";
 
@@ -91,4 +92,13 @@ test("durations, sizes and thresholds as text", () => {
     "from 10 ms",
     "off or from 500 µs, depending on the node",
   ]);
+});
+
+test("the dashboard's own commands can be left out", async () => {
+  const { inquiry } = pretendedInquiry(() => [
+    entry(1, 5, 1).with(5, "atoll-dashboard"),
+    entry(0, 4, 1),
+  ]);
+  const { entries } = await new LogReader(inquiry).read([pretendedNode(1, "Redis 7.0.15")]);
+  expect(withoutOwn(entries).map(({ serial }) => serial)).toEqual([0]);
 });
