@@ -18,14 +18,37 @@ export interface HttpRequest {
   bytes(): Promise<Uint8Array>;
 }
 
+/** A text is sent as UTF-8. A list has at least one part. */
+export type Content = string | Uint8Array | readonly Uint8Array[];
+
+export function lengthOf(content: Content): number {
+  if (typeof content === "string") return Buffer.byteLength(content);
+  if (content instanceof Uint8Array) return content.length;
+  return content.reduce((sum, part) => sum + part.length, 0);
+}
+
+/** Returns the headers that let the sender's page read the response; undefined if `http-rest-origins` does not allow that. */
+export function corsHeaders(
+  headers: HttpRequest["headers"],
+  origins: string,
+): Record<string, string> | undefined {
+  const origin = headers.get("origin");
+  if (!origin || !origins.split(" ").some((it) => it === "*" || it === origin)) return undefined;
+  return {
+    "Access-Control-Allow-Origin": origin,
+    "Access-Control-Expose-Headers": "Upstash-Sync-Token",
+    Vary: "Origin",
+  };
+}
+
 /** A route may return this instead of a `Response`. */
 export class WholeResponse {
   constructor(
     readonly status: number,
     /** With the type, but without the length. */
     readonly headers: Readonly<Record<string, string | string[]>>,
-    /** A text is sent as UTF-8. Not named `body`, which hono would take for a stream. */
-    readonly content: string | Uint8Array,
+    /** Not named `body`, which hono would take for a stream. */
+    readonly content: Content,
   ) {}
 
   /** For the types of hono, which passes the object on as it is. */

@@ -397,6 +397,8 @@ export const httpBodyBytesMax = 4096;
 export const httpEagerBodyBytesMax = 16 * 1024;
 /** While the bodies and the unsent responses of other connections take this much, long bodies are refused. */
 export const httpHeldBytesMax = 128 * 1024 * 1024;
+/** The port may hold twice that in all, or less on a small machine. But other clients cannot take this much from it. */
+export const httpHeldBytesMin = 4 * 1024 * 1024;
 /** Input is parsed in slices of this length. It bounds the pipelined requests that wait as objects. */
 export const httpParseBytesMax = 4096;
 /** Connections above `http-max-connections` that are kept until their request is known. */
@@ -414,6 +416,11 @@ export const restReplyBytesMax = 64 * 1024 * 1024;
 export const restEventBytesMax = 8 * 1024 * 1024;
 /** A request whose commands are not answered in this time fails. */
 export const restWaitSecondsMax = 60;
+/** How often commands that have not run are sent again, and how long the nodes get to agree on a primary before that. */
+export const restResendsMax = 5;
+export const restResendMs = 100;
+/** How long a tunnel to a former primary stays open, so that its requests learn whether they have run. */
+export const restFateWaitMs = 2000;
 /** Clients that are kept for later requests, each for two seconds at most. */
 export const restIdleClientsMax = 512;
 /** Checked credentials that are remembered. */

@@ -8,7 +8,11 @@ export interface MessagePackLimits {
 type Fault = "tooDeep" | "tooMany" | "hasObject";
 
 /** The decoder reserves memory for each array that is announced, so depth and size are checked before. Throws if the body ends early. */
-export function checkMessagePack(body: Uint8Array, limits: MessagePackLimits): Fault | undefined {
+export function checkMessagePack(
+  body: Uint8Array,
+  limits: MessagePackLimits,
+  onList?: (length: number, depth: number) => void,
+): Fault | undefined {
   const bytes = Buffer.from(body.buffer, body.byteOffset, body.length);
   let at = 0;
   let count = 0;
@@ -32,6 +36,7 @@ export function checkMessagePack(body: Uint8Array, limits: MessagePackLimits): F
     if (depth === limits.depthMax) return "tooDeep";
     const length = (type < 0xa0 ? type % 16 : read(2 << (type % 2))) * (isMap ? 2 : 1);
     count += length;
+    onList?.(length, depth);
     if (count > limits.elementsMax) return "tooMany";
     for (let index = 0; index < length; index++) {
       const fault = visit(depth + 1);

@@ -75,7 +75,7 @@ function isDashboard(request: Request): boolean {
 function isReserved(request: Request): boolean {
   const path = getPath(request);
   if (path === "/") return request.method === "GET" || request.method === "HEAD";
-  return path === "/metrics" || path === "/healthz" || path === "/readyz";
+  return /^\/(?:metrics|healthz|readyz)\/?$/.test(path);
 }
 
 function notFound(context: Context<HttpEnv>): Response {

@@ -1,7 +1,9 @@
 import type { HttpPeer } from "../base/http-peer.ts";
 import type { PlainClient } from "../node/clients/plain-client.ts";
 import { SocketlessLink } from "../node/clients/socketless-link.ts";
+import type { Way } from "../node/front.ts";
 import type { AnyNode } from "../node/node.ts";
+import { FrontClient } from "../proxy/front-client.ts";
 import { turningAway } from "../proxy/turning-away.ts";
 
 /**
@@ -21,6 +23,11 @@ export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<Htt
 
   get usesTls(): boolean {
     return this.peer.usesTls;
+  }
+
+  /** Undefined unless the client has come through the front. */
+  get way(): Way | undefined {
+    return this.client instanceof FrontClient ? this.client.way : undefined;
   }
 
   /** Returns the error if the node has no place for another client. */

@@ -89,16 +89,18 @@ export class DirectClient implements PlainClient {
 
 /** Closes all direct clients, and the tunnels that bring some. They get the replies of the commands that have run, and run no more. */
 export function dismissDirectClients(node: BareNode): void {
-  const direct = [...node.clients].filter((client) => client.plain === "any slots");
-  for (const client of direct) {
-    node.engine.setClientFlag(client.handle, ClientFlag.Dismissed, true);
-    // It must neither take an element nor be redirected.
-    node.clients.blocked.remove(client);
-  }
+  for (const client of [...node.clients]) if (client.plain === "any slots") dismiss(node, client);
   node.execution.onTurnEnd(() => {
-    for (const client of direct) closeAfterReplies(node, client);
     for (const { diversion } of node.clients) diversion?.retire();
   });
+}
+
+/** Does the same with one direct client. */
+export function dismiss(node: BareNode, client: Client): void {
+  node.engine.setClientFlag(client.handle, ClientFlag.Dismissed, true);
+  // It must neither take an element nor be redirected.
+  node.clients.blocked.remove(client);
+  node.execution.onTurnEnd(() => closeAfterReplies(node, client));
 }
 
 /** The client ends now, so that nothing wakes it. Its link has a limited time to send what is pending. */

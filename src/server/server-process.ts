@@ -1,4 +1,5 @@
 /** What the process of a data server and that of a sentinel share: log, engine, event loop, ports and cron. */
+
 import { Stat } from "../../assembly/abi.ts";
 import { assert } from "../base/assert.ts";
 import { toByteText } from "../base/bytes.ts";
@@ -26,6 +27,7 @@ import { compilerWarning, startEngine } from "../io/wasm/start-engine.ts";
 import { loadUsersAtStart } from "../node/access/stored-users.ts";
 import { type BareNode, createBareNode } from "../node/bare-node.ts";
 import type { Client } from "../node/clients/client.ts";
+import { httpMemoryOf } from "../node/clients/http-memory.ts";
 import { applySettings } from "../node/settings.ts";
 import { logBanner, logStart } from "./banner.ts";
 import { nodeClients, type OtherConnections } from "./node-clients.ts";
@@ -156,7 +158,7 @@ export class ServerProcess {
     const openSession = this.tls.forHttp;
     const { garbage } = this.node.system;
     const modules = { configuration, log, loop, polledLoop, garbage, openSession, loadRoutes };
-    this.http = new HttpPort(modules);
+    this.http = new HttpPort({ ...modules, memory: httpMemoryOf(this.node) });
     if (!this.http.open()) return false;
     this.http.openForDashboard();
     return true;

@@ -49,6 +49,7 @@ import {
   verdict,
 } from "./report.ts";
 import { measureRest } from "./rest.ts";
+import { measureRestMemory } from "./rest-memory.ts";
 import { measureSaving } from "./saving.ts";
 import { measureSentinel } from "./sentinel.ts";
 import { BenchServer, type Mode } from "./server.ts";
@@ -66,7 +67,7 @@ const HELP = `usage: npm run bench -- [options]
   --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
                      beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
                      and, only if named: commands (each one, beside the later servers), turns, saving, arguments, replies, growth, failover, stops, migration, sentinel,
-                     closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium), site (boxes with atoll up --join)
+                     rest-memory, closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium), site (boxes with atoll up --join)
   --only PATTERN     for cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return" and "idle"
@@ -111,6 +112,7 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["items", measureItems],
   ["commands", measureEveryCommand],
   ["rest", measureRest],
+  ["rest-memory", measureRestMemory],
   ["turns", measureTurns],
   ["saving", measureSaving],
   ["arguments", measureLongArguments],

@@ -8,6 +8,7 @@ import type { Failure, Words } from "../../dashboard/protocol.ts";
 import { encodeCommands } from "../../resp/command.ts";
 import type { SocketEvents } from "../../resp/link.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
+import { Allowance } from "../allowance.ts";
 
 /** A socket, or a client of this node. */
 export interface Transport {
@@ -25,29 +26,6 @@ export interface Replies {
   readonly error: string | undefined;
 }
 
-/** How many bytes of replies may be held. */
-export class Allowance {
-  private takenBytes = 0;
-
-  constructor(
-    private readonly bytesMax: number,
-    private readonly whole?: Allowance,
-  ) {}
-
-  take(bytes: number): boolean {
-    if (this.takenBytes + bytes > this.bytesMax || this.whole?.take(bytes) === false) return false;
-    this.takenBytes += bytes;
-    return true;
-  }
-
-  /** Returns what was taken to the whole. */
-  release(bytes = this.takenBytes): void {
-    const returned = Math.min(bytes, this.takenBytes);
-    this.takenBytes -= returned;
-    this.whole?.release(returned);
-  }
-}
-
 interface Exchange {
   missingCount: number;
   readonly chunks: Uint8Array[];
@@ -61,6 +39,11 @@ interface Exchange {
 const tooLong: Failure = {
   code: "too-long",
   text: `The replies are too long for the dashboard, which shows ${megabytes(dashboardBatchBytesMax, "rounded up")} at most.`,
+};
+
+const noRoom: Failure = {
+  code: "too-long",
+  text: "The node has no memory for such long replies now.",
 };
 
 export function silent(text: string): Failure {
@@ -129,12 +112,20 @@ export class Channel {
     return loss === undefined ? outcome : silent(loss);
   }
 
+  get replyRoom(): number {
+    return this.current?.allowance.roomBytes ?? dashboardBatchBytesMax;
+  }
+
+  onReplyTooLarge(): void {
+    this.close(this.current?.allowance.isShortOfMemory ? noRoom : tooLong);
+  }
+
   private onData(bytes: Uint8Array): void {
     const { current, ends } = this;
     if (this.failure !== undefined) return;
     this.quietMs = 0;
     if (current?.allowance.take(bytes.length) === false) {
-      this.close(tooLong);
+      this.onReplyTooLarge();
       return;
     }
     let at = 0;

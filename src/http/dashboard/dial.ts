@@ -3,7 +3,7 @@
 import { splitAddress } from "../../base/address.ts";
 import { isLoopback } from "../../base/ip.ts";
 import { dashboardLoginMsMax } from "../../base/limits.ts";
-import { type Failure, type Words, wholeFleet } from "../../dashboard/protocol.ts";
+import { clientName, type Failure, type Words, wholeFleet } from "../../dashboard/protocol.ts";
 import type { AnyNode } from "../../node/node.ts";
 import { DirectClient } from "../../proxy/local-client.ts";
 import type { SocketEvents } from "../../resp/link.ts";
@@ -23,9 +23,6 @@ export interface Route {
 
 export const ownNode = "";
 
-/** In CLIENT LIST and SLOWLOG. */
-const clientName = "atoll-dashboard";
-
 export function needsSocket({ target }: Route): boolean {
   return target !== ownNode && target !== wholeFleet;
 }
@@ -40,7 +37,7 @@ export function dial({ node, connect }: DashboardModules, route: Route): Channel
     link = new OwnLink(node, route, events);
     return link.transport;
   });
-  const error = link?.open();
+  const error = link?.open(channel);
   if (error !== undefined) channel.close(answered(error));
   return channel;
 }
@@ -48,10 +45,7 @@ export function dial({ node, connect }: DashboardModules, route: Route): Channel
 /** No command may be sent before this has succeeded: it would run as the default user. */
 export async function logIn(channel: Channel, route: Route): Promise<Failure | undefined> {
   const { user, password } = route.session;
-  const say = async (words: Words): Promise<Failure | string | undefined> => {
-    const outcome = await channel.exchange([words], dashboardLoginMsMax);
-    return "code" in outcome ? outcome : outcome.error;
-  };
+  const say = (words: Words): Promise<Answer> => answerTo(channel, words);
   if (needsSocket(route) && !route.source.isLocal) {
     const failure = await channel.untilOpen(dashboardLoginMsMax);
     if (failure !== undefined) return failure;
@@ -67,6 +61,35 @@ export async function logIn(channel: Channel, route: Route): Promise<Failure | u
   // Unlike CLIENT SETNAME, this needs no right.
   let answer = await say(["HELLO", "2", ...login, "SETNAME", clientName]);
   if (isUnknown(answer)) answer = needsLogin ? await say(login) : undefined;
+  return failureOfLogin(answer);
+}
+
+/** A node keeps a connection logged in when its user is disabled, or its password removed. So each batch asks again. */
+export async function logInAgain(
+  channel: Channel,
+  { session }: Route,
+  msMax: number,
+): Promise<Failure | undefined> {
+  const login = ["AUTH", session.user, session.password];
+  let answer = await answerTo(channel, login, msMax);
+  if (isUnknown(answer)) answer = await answerTo(channel, ["HELLO", "2", ...login], msMax);
+  // Without both commands, the connection has never logged in.
+  return isUnknown(answer) ? undefined : failureOfLogin(answer);
+}
+
+/** The text of an error, or undefined for any other reply. */
+type Answer = Failure | string | undefined;
+
+async function answerTo(
+  channel: Channel,
+  words: Words,
+  msMax = dashboardLoginMsMax,
+): Promise<Answer> {
+  const outcome = await channel.exchange([words], msMax);
+  return "code" in outcome ? outcome : outcome.error;
+}
+
+function failureOfLogin(answer: Answer): Failure | undefined {
   if (typeof answer !== "string") return answer;
   // That error would quote the password.
   if (isUnknown(answer)) return denied("The node has neither HELLO nor AUTH.");
@@ -92,6 +115,7 @@ class OwnLink extends HttpLink<AnyNode> {
   /** The addresses and ports in its replies must be those that the dashboard connects to. */
   readonly isInternal = true;
   private hasLostWrites = false;
+  private channel: Channel | undefined;
 
   readonly transport: Transport = {
     localIp: "",
@@ -112,7 +136,16 @@ class OwnLink extends HttpLink<AnyNode> {
     return this.node.configuration.get("tls-cluster");
   }
 
-  open(): string | undefined {
+  get replyRoom(): number {
+    return this.channel?.replyRoom ?? 0;
+  }
+
+  onReplyTooLarge(): void {
+    this.channel?.onReplyTooLarge();
+  }
+
+  open(channel: Channel): string | undefined {
+    this.channel = channel;
     const { user, password } = this.route.session;
     return this.admit(() =>
       this.route.target === ownNode

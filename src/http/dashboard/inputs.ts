@@ -16,29 +16,38 @@ const name = z.string().check(z.maxLength(300));
 /** One check for all words: a batch may have thousands. */
 const words = z.custom<Words>((it) => Array.isArray(it) && it.length > 0 && it.every(isByteText));
 
+/** Checks the elements up to the first fault. `z.array` would describe each of a hundred thousand. */
+function listOf<Value>(element: Schema<Value>, lengthMax = dashboardElementsMax): Schema<Value[]> {
+  const untilFault = (list: unknown[]): unknown[] => {
+    const at = list.findIndex((it) => !z.safeParse(element, it).success);
+    return at < 0 ? list : list.slice(0, at + 1);
+  };
+  const list = z.custom<unknown[]>((it) => Array.isArray(it) && it.length <= lengthMax);
+  return z.pipe(z.pipe(list, z.transform(untilFault)), z.array(element));
+}
+
 export const nothing = z.null();
 export const credentials = z.object({ user: byteText, password: byteText });
 export const jobId = z.number();
-export const commands = z.array(words);
+export const commands = listOf(words);
 
 /** MessagePack has no `undefined`, so the page sends null for it. */
-export const batches: Schema<Batch[]> = z
-  .array(
-    z.pipe(
-      z.object({
-        target: name,
-        database: z.nullish(z.int().check(z.minimum(0))),
-        line: z.nullish(name),
-        commands,
-      }),
-      z.transform(({ database, line, ...rest }) => ({
-        ...rest,
-        database: database ?? 0,
-        ...(typeof line === "string" && { line }),
-      })),
-    ),
-  )
-  .check(z.maxLength(dashboardBatchesMax));
+export const batches: Schema<Batch[]> = listOf(
+  z.pipe(
+    z.object({
+      target: name,
+      database: z.nullish(z.int().check(z.minimum(0))),
+      line: z.nullish(name),
+      commands,
+    }),
+    z.transform(({ database, line, ...rest }) => ({
+      ...rest,
+      database: database ?? 0,
+      ...(typeof line === "string" && { line }),
+    })),
+  ),
+  dashboardBatchesMax,
+);
 
 export const action: Schema<Action> = z.discriminatedUnion("kind", [
   z.object({
@@ -52,7 +61,7 @@ export const action: Schema<Action> = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("rebalance") }),
   z.object({
     kind: z.literal("save"),
-    nodes: z.array(name).check(z.maxLength(dashboardBatchesMax)),
+    nodes: listOf(name, dashboardBatchesMax),
   }),
 ]);
 

@@ -1,4 +1,5 @@
 /** Runs batches on the nodes, and remembers for a moment which nodes have failed. */
+
 import { concat } from "../../base/bytes.ts";
 import {
   dashboardBatchBytesMax,
@@ -15,9 +16,11 @@ import {
   type Failure,
   wholeFleet,
 } from "../../dashboard/protocol.ts";
+import { httpMemoryOf } from "../../node/clients/http-memory.ts";
+import { Allowance, holdForTurn } from "../allowance.ts";
 import type { DashboardModules } from "../context.ts";
-import { Allowance, type Channel, silent, timedOut } from "./channel.ts";
-import { dial, logIn, needsSocket, ownNode, type Route } from "./dial.ts";
+import { type Channel, silent, timedOut } from "./channel.ts";
+import { dial, logIn, logInAgain, needsSocket, ownNode, type Route } from "./dial.ts";
 import { type Lane, Lanes } from "./lanes.ts";
 import { type Plan, Policy, refused } from "./policy.ts";
 import type { Session } from "./sessions.ts";
@@ -52,13 +55,14 @@ const loggedOut: Failure = { code: "denied", text: "The session has ended." };
 export class Runner {
   private readonly lanes: Lanes;
   private readonly policy: Policy;
-  private readonly held = new Allowance(dashboardHeldBytesMax);
+  private readonly held: Allowance;
   /** When nodes were last silent, by their address. */
   private readonly silentMs = new Map<string, number>();
   /** Each attempt would add to the node's ACL LOG. */
   private readonly denials = new WeakMap<Session, Map<string, Failure>>();
 
   constructor(private readonly modules: DashboardModules) {
+    this.held = new Allowance(dashboardHeldBytesMax, httpMemoryOf(modules.node));
     this.lanes = new Lanes(modules.node);
     this.policy = new Policy(modules.node.commands);
   }
@@ -69,6 +73,7 @@ export class Runner {
     try {
       return await work(allowance);
     } finally {
+      holdForTurn(this.modules.node, allowance.takenBytes);
       allowance.release();
     }
   }
@@ -130,7 +135,7 @@ export class Runner {
     const isLate = !lane.isLine && (this.silentMs.get(target) ?? 0) > task.queuedMs;
     if (isDropped() || isLate) return timedOut;
     if (session.hasEnded) return loggedOut;
-    let outcome: Channel | Uint8Array | Failure = await this.channelOf(lane);
+    let outcome: Channel | Uint8Array | Failure = await this.channelOf(lane, task);
     if (!("code" in outcome)) {
       this.silentMs.delete(target);
       if (isDropped() || session.hasEnded) return timedOut;
@@ -148,9 +153,13 @@ export class Runner {
     return outcome;
   }
 
-  private async channelOf(lane: Lane): Promise<Channel | Failure> {
+  private async channelOf(lane: Lane, task: Task): Promise<Channel | Failure> {
     const { route, channel: last } = lane;
-    if (last !== undefined && lane.isOpen) return last;
+    if (last !== undefined && lane.isOpen) {
+      const failure = await this.checkLogin(lane, last, task);
+      if (failure?.code === "denied") last.close();
+      return failure ?? last;
+    }
     if (lane.hasState) {
       lane.hasState = false;
       return lostLine;
@@ -169,12 +178,18 @@ export class Runner {
     return failure;
   }
 
+  private async checkLogin(lane: Lane, channel: Channel, task: Task): Promise<Failure | undefined> {
+    const { route } = lane;
+    if (!needsSocket(route)) return undefined;
+    if (!lane.hasState) return logInAgain(channel, route, silentMsMaxOf(lane.isLine, task));
+    // A transaction may be open, so another connection asks.
+    const result = await this.run(route, { commands: [] }, { allowance: task.allowance });
+    return "failure" in result ? result.failure : undefined;
+  }
+
   private async send(channel: Channel, isLine: boolean, task: Task): Promise<Uint8Array | Failure> {
     const { plan, database } = task;
-    const silentMsMax = Math.max(
-      isLine ? dashboardLineReplyMsMax : dashboardReplyMsMax,
-      task.withinMs ?? 0,
-    );
+    const silentMsMax = silentMsMaxOf(isLine, task);
     if (!isLine && database !== channel.database) {
       const selected = await channel.exchange([["SELECT", String(database)]], silentMsMax);
       if ("code" in selected) return selected;
@@ -209,4 +224,8 @@ export class Runner {
     this.silentMs.set(target, nowMs);
     this.lanes.closeIdle(target);
   }
+}
+
+function silentMsMaxOf(isLine: boolean, { withinMs = 0 }: Task): number {
+  return Math.max(isLine ? dashboardLineReplyMsMax : dashboardReplyMsMax, withinMs);
 }

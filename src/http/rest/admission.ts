@@ -1,4 +1,5 @@
 /** Who sends a REST request, and whether it may run commands at all. */
+
 import { nameInRestToken, passwordInRestToken } from "../../acl/rest-token.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
@@ -13,6 +14,7 @@ import {
   logWrongPassword,
   passwordCheck,
 } from "../access.ts";
+import { attemptsOf, networkOf, tooManyAttemptsText } from "../attempts.ts";
 import { refusalOfBasic, refusalWithoutSecret } from "./browsers.ts";
 import { Refusal } from "./refusal.ts";
 
@@ -27,11 +29,15 @@ export interface Caller {
   isCurrent?(): boolean;
 }
 
+export const revoked = new Refusal(401, "WRONGPASS the credentials are no longer valid.");
+
 type TokenName = "http-rest-token" | "http-rest-read-only-token";
 
 export class Admission {
   /** By the `Authorization` header. A lookup compares hashes, so its time does not show where two texts differ. */
   private readonly callers = new Map<string, Caller>();
+  /** Networks, each with credentials that were judged for it. To repeat them is no further guess. */
+  private readonly judged = new Set<string>();
   private changeCount = -1;
 
   constructor(private readonly node: BareNode) {}
@@ -40,7 +46,7 @@ export class Admission {
   admit(headers: Headers, token: string | undefined, peer: HttpPeer): Caller | Refusal {
     const header = headers.get("authorization");
     const shown = token === undefined ? (header ?? "") : `Bearer ${token}`;
-    const caller = this.remembered(shown) ?? this.check(shown, peer);
+    const caller = this.judge(shown, peer);
     if (caller instanceof Refusal || caller.proof === "token") return caller;
     if (isProtected(this.node) && !isLoopback(peer.remoteIp)) {
       const advice = "Set a password for the default user, or use http-rest-token.";
@@ -49,6 +55,27 @@ export class Admission {
     const refusal = /^basic /i.test(shown) ? refusalOfBasic(headers) : undefined;
     if (refusal !== undefined || caller.proof !== "none") return refusal ?? caller;
     return refusalWithoutSecret(headers, /^bearer\b/i.test(header ?? "")) ?? caller;
+  }
+
+  /** Guesses of passwords have the limit of the other routes. Anyone can make a user's token from a guess, so those count. */
+  private judge(shown: string, peer: HttpPeer): Caller | Refusal {
+    const { node, judged } = this;
+    const known = this.remembered(shown);
+    if (known !== undefined && known.proof !== "password") return known;
+    const { remoteIp } = peer;
+    const guess = `${networkOf(remoteIp)} ${shown}`;
+    if (judged.has(guess) || !hasPassword(shown)) return known ?? this.check(shown, peer);
+    const attempts = attemptsOf(node);
+    const nowMs = node.clock.steadyMs();
+    const isFamiliar = attempts.isProven(remoteIp);
+    const seconds = Math.ceil(attempts.waitMs(remoteIp, isFamiliar, nowMs) / 1000);
+    if (seconds > 0) return new Refusal(429, `ERR ${tooManyAttemptsText(seconds)}`);
+    const caller = known ?? this.check(shown, peer);
+    if (caller instanceof Refusal) attempts.addFailure(remoteIp, isFamiliar, nowMs);
+    else if (caller.proof === "password") attempts.addSuccess(remoteIp);
+    if (judged.size >= restCallersMax) judged.clear();
+    judged.add(guess);
+    return caller;
   }
 
   private remembered(shown: string): Caller | undefined {
@@ -124,4 +151,8 @@ export class Admission {
     // With a password, other nodes judge for themselves. Without one they would take this node's word.
     return { login: { user: name, password: "" }, proof: "none", isReadOnly: false, holds };
   }
+}
+
+function hasPassword(shown: string): boolean {
+  return /^basic /i.test(shown) || nameInRestToken(shown.replace(/^\w+ +/, "")) !== undefined;
 }

@@ -1,6 +1,5 @@
 /** Commands in the body of a request, as JSON or MessagePack. */
 import { decode } from "@msgpack/msgpack";
-import { array, type core, custom, minLength, safeParse } from "zod/mini";
 import { restArgumentsMax } from "../../base/limits.ts";
 import { checkMessagePack } from "../../base/message-pack.ts";
 import { badRequest, Refusal } from "./refusal.ts";
@@ -8,35 +7,78 @@ import { type Words, wordOf } from "./words.ts";
 
 type Argument = Parameters<typeof wordOf>[0];
 
-const argument = custom<Argument>(
-  (value) => (typeof value !== "object" && value !== undefined) || value instanceof Uint8Array,
-  { error: "an argument must be a string, a number or a boolean, and not null" },
-);
-const command = array(argument, {
-  error: 'a command must be an array such as ["GET","key"]',
-}).check(minLength(1, { error: "a command must not be empty" }));
-const batch = array(command, { error: "the body must be an array of commands" }).check(
-  minLength(1, { error: "the body has no command" }),
-);
+export interface BodyLimits {
+  readonly commandsMax: number;
+  readonly freeBytes: number;
+}
+
+/** What a body has, as counted before it is decoded. */
+interface Counts {
+  commands: number;
+  elements: number;
+}
+
+/** About this much memory is in use while the commands of a body wait. */
+export function decodedBytes(bodyBytes: number, elementCount: number): number {
+  return bodyBytes + 48 * elementCount;
+}
+
+/** On their way to the engine, commands are decoded, encoded and copied. */
+const passingCopies = 3;
+
+export function refusalOfSize(
+  body: Uint8Array,
+  { commands, elements }: Counts,
+  { commandsMax, freeBytes }: BodyLimits,
+): Refusal | undefined {
+  if (commands > commandsMax) {
+    const cause = `the request has ${commands} commands, and http-rest-max-commands is ${commandsMax}`;
+    return new Refusal(413, `ERR ${cause}`);
+  }
+  if (passingCopies * decodedBytes(body.length, elements) <= freeBytes) return undefined;
+  return new Refusal(503, "OOM the node has no memory for such a long request now");
+}
 
 /** Returns the one command of the body or, with `isBatch`, the commands of a pipeline. */
 export function commandsInBody(
   body: Uint8Array,
   isMessagePack: boolean,
   isBatch: boolean,
+  limits: BodyLimits,
 ): Words[] | Refusal {
   if (body.length === 0) return badRequest("the body is empty");
-  const depthMax = isBatch ? 2 : 1;
-  const value = isMessagePack ? fromMessagePack(body, depthMax) : fromJson(body, depthMax);
+  const value =
+    refusalOfSize(body, { commands: 1, elements: 1 }, limits) ??
+    (isMessagePack ? fromMessagePack : fromJson)(body, isBatch ? 2 : 1, limits);
   if (value instanceof Refusal) return value;
-  const parsed = safeParse(batch, isBatch ? value : [value]);
-  if (parsed.success) return parsed.data.map((words) => words.map(wordOf));
-  const { message, path } = parsed.error.issues[0] as core.$ZodIssue;
-  const place = path
-    .slice(isBatch ? 0 : 1)
-    .map((index) => `[${String(index)}]`)
-    .join("");
-  return badRequest(place === "" ? message : `${message}: see ${place} of the body`);
+  const commands: unknown = isBatch ? value : [value];
+  return (
+    refusalOfShape(commands, isBatch) ?? (commands as Argument[][]).map((it) => it.map(wordOf))
+  );
+}
+
+/** Stops at the first fault. A schema would describe each of a million. */
+function refusalOfShape(commands: unknown, isBatch: boolean): Refusal | undefined {
+  if (!Array.isArray(commands)) return badRequest("the body must be an array of commands");
+  if (commands.length === 0) return badRequest("the body has no command");
+  const refuse = (cause: string, ...path: number[]): Refusal => {
+    const place = path.slice(isBatch ? 0 : 1).join("][");
+    return badRequest(place === "" ? cause : `${cause}: see [${place}] of the body`);
+  };
+  for (const [at, words] of commands.entries()) {
+    if (!Array.isArray(words))
+      return refuse('a command must be an array such as ["GET","key"]', at);
+    if (words.length === 0) return refuse("a command must not be empty", at);
+    // Objects and deeper arrays were refused before the body was decoded.
+    const nullAt = words.indexOf(null);
+    if (nullAt >= 0)
+      return refuse(
+        "an argument must be a string, a number or a boolean, and not null",
+        at,
+        nullAt,
+      );
+  }
+  return undefined;
 }
 
 const tooDeep = badRequest(
@@ -48,17 +90,20 @@ const tooMany = new Refusal(413, `ERR a request can have ${restArgumentsMax} arg
 /** It also skips a byte-order mark. */
 const strictUtf8 = new TextDecoder("utf-8", { fatal: true });
 
-function fromJson(body: Uint8Array, depthMax: number): unknown {
+function fromJson(body: Uint8Array, depthMax: number, limits: BodyLimits): unknown {
   let text: string;
   try {
     text = strictUtf8.decode(body);
   } catch {
     return badRequest("the body is not UTF-8: send binary values as application/msgpack");
   }
-  const hasOddNumbers = checkJson(text, depthMax);
-  if (hasOddNumbers instanceof Refusal) return hasOddNumbers;
+  const found = checkJson(text, depthMax);
+  if (found instanceof Refusal) return found;
   try {
-    return JSON.parse(text, hasOddNumbers ? keepDigits : undefined);
+    return (
+      refusalOfSize(body, found, limits) ??
+      JSON.parse(text, found.hasOddNumbers ? keepDigits : undefined)
+    );
   } catch {
     // The parser's message can quote a password.
     return badRequest("the body is not valid JSON");
@@ -70,10 +115,14 @@ function keepDigits(_key: string, value: unknown, context?: { source?: string })
 }
 
 /**
- * Checks depth and size before anything is built. Returns true if there are numbers that a double may not give back as
+ * Checks depth and size before anything is built. Odd numbers are those that a double may not give back as
  * they were written.
  */
-function checkJson(text: string, depthMax: number): boolean | Refusal {
+function checkJson(
+  text: string,
+  depthMax: number,
+): (Counts & { hasOddNumbers: boolean }) | Refusal {
+  let commands = 0;
   let depth = 0;
   let commas = 0;
   let digits = 0;
@@ -84,6 +133,7 @@ function checkJson(text: string, depthMax: number): boolean | Refusal {
       hasOddNumbers ||= ++digits > 15 || (sign === "0" && text[at - 1] === "-");
       continue;
     }
+    if (sign === "[" && depth === depthMax - 1) commands++;
     if (sign === '"') at = closingQuote(text, at);
     else if (sign === "[" && ++depth > depthMax) return tooDeep;
     else if (sign === "]") depth--;
@@ -92,7 +142,7 @@ function checkJson(text: string, depthMax: number): boolean | Refusal {
     else if (digits > 0 && ".eE".includes(sign)) hasOddNumbers = true;
     digits = 0;
   }
-  return hasOddNumbers;
+  return { commands, elements: commas + 1, hasOddNumbers };
 }
 
 function closingQuote(text: string, opening: number): number {
@@ -104,11 +154,18 @@ function closingQuote(text: string, opening: number): number {
   return text.length;
 }
 
-function fromMessagePack(body: Uint8Array, depthMax: number): unknown {
+function fromMessagePack(body: Uint8Array, depthMax: number, limits: BodyLimits): unknown {
   try {
-    const fault = checkMessagePack(body, { depthMax, elementsMax: restArgumentsMax });
+    const counts = { commands: 0, elements: 0 };
+    const count = (length: number, depth: number): void => {
+      if (depth === depthMax - 1) counts.commands++;
+      counts.elements += length;
+    };
+    const fault = checkMessagePack(body, { depthMax, elementsMax: restArgumentsMax }, count);
     if (fault !== undefined) return { tooDeep, tooMany, hasObject }[fault];
-    return decode(body, { rawStrings: true, useBigInt64: true });
+    return (
+      refusalOfSize(body, counts, limits) ?? decode(body, { rawStrings: true, useBigInt64: true })
+    );
   } catch {
     return badRequest("the body is not valid MessagePack");
   }

@@ -2,6 +2,7 @@
  * What web pages may do. A page can make the browser send requests to any address, and the browser adds the Basic
  * credentials that it has cached. So only a secret token proves that the sender has the rights.
  */
+import { corsHeaders } from "../../base/http-messages.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { hostOf, isNobodysName } from "../access.ts";
 import { Refusal } from "./refusal.ts";
@@ -34,25 +35,9 @@ export function refusalWithoutSecret(headers: Headers, hasBearer: boolean): Refu
   return new Refusal(403, `DENIED A web page must not use a node without a password. ${useToken}`);
 }
 
-/** Returns the headers that let the sender's page read the response; undefined if it must not. */
-export function corsHeaders(
-  headers: Headers,
-  configuration: Configuration,
-): Record<string, string> | undefined {
-  const origin = headers.get("origin");
-  if (!origin) return undefined;
-  const origins = configuration.get("http-rest-origins").split(" ");
-  if (!origins.includes("*") && !origins.includes(origin)) return undefined;
-  return {
-    "Access-Control-Allow-Origin": origin,
-    "Access-Control-Expose-Headers": "Upstash-Sync-Token",
-    Vary: "Origin",
-  };
-}
-
 /** Answers a browser's question whether a page may send a request. Cached credentials are never allowed. */
 export function preflight(headers: Headers, configuration: Configuration): Response | Refusal {
-  const cors = corsHeaders(headers, configuration);
+  const cors = corsHeaders(headers, configuration.get("http-rest-origins"));
   if (cors === undefined)
     return new Refusal(403, "DENIED This origin is not in http-rest-origins.");
   const allowed = {

@@ -7,20 +7,28 @@ import {
   restResubscribeMs,
   restWaitSecondsMax,
 } from "../../base/limits.ts";
+import { SendQueue } from "../../base/send-queue.ts";
 import type { Node } from "../../node/node.ts";
 import { ReplyReader } from "../../resp/reader.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Caller } from "./admission.ts";
-import { unicode } from "./formats.ts";
+import type { Backlogs } from "./backlogs.ts";
 import { notServed, RestLink } from "./link.ts";
 import { Refusal } from "./refusal.ts";
-import type { Words } from "./words.ts";
+import { unicode, type Words } from "./words.ts";
 
 type Start = ReadableStream<Uint8Array> | Refusal;
+
+/** The connection gets events in portions of about this size. What it has cannot be taken back when memory is short. */
+const portionBytesMax = 64 * 1024;
+/** An event is decoded, joined and encoded. */
+const copiesOfEvent = 4;
 
 /** The client of a stream. */
 class Listener extends RestLink {
   private readonly reader = new ReplyReader({ bytesMax: restEventBytesMax });
+  /** About this much of an incomplete message is in the reader. */
+  private begunBytes = 0;
 
   constructor(
     node: Node,
@@ -40,12 +48,28 @@ class Listener extends RestLink {
     return this.stream.pendingBytes;
   }
 
+  get replyRoom(): number {
+    return Math.max(0, restEventBytesMax - this.pendingBytes);
+  }
+
+  onReplyTooLarge(): void {
+    this.stream.end();
+  }
+
   send(memory: Uint8Array, offset: number, length: number): void {
     const { reader, stream } = this;
-    for (const reply of reader.read(memory.subarray(offset, offset + length)))
-      if (!this.isClosed) stream.onReply(reply);
-    if (!this.isClosed && (reader.fault !== undefined || stream.pendingBytes > restEventBytesMax))
-      stream.onOverflow();
+    if (this.isClosed || !stream.backlogs.take(stream, length)) return;
+    this.begunBytes += length;
+    this.node.system.garbage?.add(copiesOfEvent * length, length);
+    const replies = reader.read(memory.subarray(offset, offset + length));
+    if (replies.length > 0) this.releaseBegun();
+    for (const reply of replies) if (!this.isClosed) stream.onReply(reply);
+    if (!this.isClosed && reader.fault !== undefined) stream.onOverflow();
+  }
+
+  private releaseBegun(): void {
+    this.stream.backlogs.release(this.stream, this.begunBytes);
+    this.begunBytes = 0;
   }
 
   onDrained(): void {
@@ -53,14 +77,13 @@ class Listener extends RestLink {
   }
 
   protected onClosed(): void {
+    this.releaseBegun();
     this.stream.onListenerLost();
   }
 }
 
 export class EventStream {
-  /** Bytes of the events that the peer has not taken. */
-  pendingBytes = 0;
-  private events: Uint8Array[] = [];
+  private readonly events = new SendQueue();
   private listener: Listener | undefined;
   /** Set until the first reply, which decides the status of the response. */
   private onStart: ((start: Start) => void) | undefined;
@@ -74,7 +97,13 @@ export class EventStream {
     private readonly peer: HttpPeer,
     private readonly caller: Caller,
     private readonly command: Words,
+    readonly backlogs: Backlogs,
   ) {}
+
+  /** Bytes of the events that the peer has not taken. */
+  get pendingBytes(): number {
+    return this.events.bytes;
+  }
 
   /** Sends the command. Returns the body of the response, or the command's error. */
   start(): Promise<Start> {
@@ -95,7 +124,7 @@ export class EventStream {
   onReply(reply: Reply): void {
     if (!this.isAllowed) this.end();
     else if (reply.type === "error")
-      this.onRefused(notServed(reply) ?? new Refusal(400, reply.text));
+      this.onRefused(notServed(reply.text) ?? new Refusal(400, reply.text));
     else {
       this.add(`data: ${eventText(reply)}\n\n`);
       if (this.onStart !== undefined) this.begin(this.body());
@@ -107,8 +136,7 @@ export class EventStream {
     else this.end(refusal);
   }
 
-  onOverflow(): void {
-    const reason = `more than ${restEventBytesMax} bytes wait for it`;
+  onOverflow(reason = `more than ${restEventBytesMax} bytes wait for it`): void {
     this.node.log.warning(`Closing the event stream of ${this.peer.remoteAddress}: ${reason}`);
     this.node.diagnostics.stats.clientsClosedForOutput++;
     this.end();
@@ -134,15 +162,18 @@ export class EventStream {
   }
 
   private add(text: string): void {
-    const bytes = utf8(text);
-    this.events.push(bytes);
-    this.pendingBytes += bytes.length;
+    const length = Buffer.byteLength(text);
+    if (this.pendingBytes + length > restEventBytesMax) this.onOverflow();
+    if (this.hasEnded || !this.backlogs.take(this, length)) return;
+    // Short events that pile up share blocks, because each buffer has a cost of its own.
+    if (this.events.blockCount > 16 && length < 1024) this.events.addCopy(utf8(text), 0, length);
+    else this.events.send(undefined, utf8(text));
     this.wake?.();
   }
 
   private body(): ReadableStream<Uint8Array> {
     const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
-      if (this.events.length === 0 && !this.hasEnded) {
+      if (this.pendingBytes === 0 && !this.hasEnded) {
         await new Promise<void>((resolve) => {
           this.wake = resolve;
         });
@@ -152,9 +183,8 @@ export class EventStream {
       if (this.hasEnded) return controller.close();
       // A message can tell of a write.
       this.node.journal.barrier.pass();
-      controller.enqueue(concat(this.events));
-      this.discardEvents();
-      this.listener?.onDrained();
+      controller.enqueue(this.takePortion());
+      if (this.pendingBytes === 0) this.listener?.onDrained();
     };
     const cancel = (): void => {
       this.isCancelled = true;
@@ -163,9 +193,19 @@ export class EventStream {
     return new ReadableStream({ pull, cancel }, { highWaterMark: 0 });
   }
 
-  private discardEvents(): void {
-    this.events = [];
-    this.pendingBytes = 0;
+  /** An event is never split, so that a stream does not end in the middle of one. */
+  private takePortion(): Uint8Array {
+    const parts: Uint8Array[] = [];
+    let takenBytes = 0;
+    const write = (bytes: Uint8Array, offset: number, length: number): number => {
+      if (takenBytes >= portionBytesMax) return 0;
+      parts.push(bytes.subarray(offset, offset + length));
+      takenBytes += length;
+      return length;
+    };
+    this.events.flush({ write });
+    this.backlogs.release(this, takenBytes);
+    return parts.length === 1 ? (parts[0] as Uint8Array) : concat(parts);
   }
 
   private keepAlive(seconds: number): void {
@@ -175,16 +215,17 @@ export class EventStream {
       this.end();
       return;
     }
-    if (!isWaiting && this.events.length === 0) this.add(": keep-alive\n\n");
+    if (!isWaiting && this.pendingBytes === 0) this.add(": keep-alive\n\n");
     const next = seconds + restKeepAliveSeconds;
     this.node.system.after(restKeepAliveSeconds * 1000, () => this.keepAlive(next));
   }
 
-  private end(cause = new Refusal(503, "ERR the client was closed before the stream began")): void {
+  end(cause = new Refusal(503, "ERR the client was closed before the stream began")): void {
     this.hasEnded = true;
     this.begin(cause);
     this.listener?.destroy();
-    this.discardEvents();
+    this.events.clear();
+    this.backlogs.release(this);
     this.wake?.();
   }
 }

@@ -1,7 +1,6 @@
 import type { Node } from "../../node/node.ts";
 import { type TurningAway, whyTurnedAway } from "../../proxy/turning-away.ts";
 import { encodeCommands } from "../../resp/command.ts";
-import type { Reply } from "../../resp/reply.ts";
 import { HttpLink } from "../http-link.ts";
 import type { Caller } from "./admission.ts";
 import { Refusal } from "./refusal.ts";
@@ -29,9 +28,8 @@ const statuses: Readonly<Record<TurningAway, Refusal["status"]>> = {
   tooManyClients: 503,
 };
 
-/** `reply` is the first one of a client that was closed. Returns undefined if its commands may have run. */
-export function notServed(reply: Reply | undefined): Refusal | undefined {
-  if (reply?.type !== "error") return undefined;
-  const cause = whyTurnedAway(reply.text);
-  return cause && new Refusal(statuses[cause], reply.text);
+/** `error` is the first reply of a client that was closed. Returns undefined if its commands may have run. */
+export function notServed(error = ""): Refusal | undefined {
+  const cause = whyTurnedAway(error);
+  return cause && new Refusal(statuses[cause], error);
 }

@@ -9,6 +9,8 @@ export interface Verdict {
   readonly error?: string;
   /** The command may change its client, which must then serve no other request. */
   readonly mayLeaveState?: boolean;
+  /** It may have an effect before it waits for its reply. So it is never sent again. */
+  readonly mayWait?: boolean;
 }
 
 const needsConnection = "each request is on its own, and this command needs a connection";
@@ -28,6 +30,8 @@ const causes: ReadonlyMap<string, string> = new Map(
   }).flatMap(([cause, names]) => names.split(/\s+/).map((name) => [name, cause] as const)),
 );
 
+const waiting: ReadonlySet<string> = new Set(["migrate", "flushall", "flushdb"]);
+
 const harmless: ReadonlySet<string> = new Set(["ping", "echo", "time"]);
 
 /**
@@ -44,7 +48,7 @@ export function judge(commands: CommandTable, words: Words, isReadOnly: boolean)
   if (row === undefined && looksLikeHttp(words))
     return { error: `ERR unknown command '${words[0]}'` };
   // Another node may know the command.
-  if (row === undefined && !isReadOnly) return { mayLeaveState: true };
+  if (row === undefined && !isReadOnly) return { mayLeaveState: true, mayWait: true };
   if (row === undefined) return { error: readOnlyError("this") };
   const { fullName, flags } = row;
   const cause = causes.get(fullName) ?? (mayBlock(row, words) ? blocks : undefined);
@@ -53,7 +57,7 @@ export function judge(commands: CommandTable, words: Words, isReadOnly: boolean)
   if (isReadOnly && (!reads || tooMighty.has(fullName)))
     return { error: readOnlyError(`the '${fullName}'`) };
   const mayLeaveState = (flags & CommandFlag.Admin) !== 0 || fullName.startsWith("client|");
-  return { mayLeaveState };
+  return { mayLeaveState, mayWait: mayLeaveState || waiting.has(fullName) };
 }
 
 export function readOnlyError(command: string): string {

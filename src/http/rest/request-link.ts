@@ -1,40 +1,61 @@
+import { latin1Part } from "../../base/bytes.ts";
 import { restReplyBytesMax, restWaitSecondsMax } from "../../base/limits.ts";
-import { ReplyReader } from "../../resp/reader.ts";
-import type { Reply } from "../../resp/reply.ts";
+import { ReplyEnds } from "../../resp/reply-ends.ts";
+import { Allowance } from "../allowance.ts";
 import { passBarrier } from "../http-link.ts";
 import { notServed, RestLink } from "./link.ts";
+import { errorIn, errorReply, type RawReply } from "./raw-reply.ts";
 import { Refusal } from "./refusal.ts";
 import type { Words } from "./words.ts";
 
-export type Answer = Reply[] | Refusal;
+export type Answer = RawReply[] | Refusal;
 
 /** The SDK repeats a request only if it gets no response, whatever the status. Proxies often repeat after 502 to 504. */
 function unknownFate(cause: string): Refusal {
   return new Refusal(500, `ERR ${cause}. It is unknown whether the commands have run.`);
 }
 
-const lost = unknownFate("the client was closed before the reply");
+export const lost = unknownFate("the client was closed before the reply");
 const late = unknownFate(`no reply in ${restWaitSecondsMax} seconds`);
 const tooLong = new Refusal(
   413,
   `ERR the replies are longer than ${restReplyBytesMax} bytes. Commands of the request have run.`,
 );
 
+export const noRoom = new Refusal(
+  413,
+  "ERR the node has no memory for such long replies now. Commands of the request have run.",
+);
+
+/** Returns the answer to `count` commands, of which the first are `done`. Its status must not say that nothing has run. */
+export function afterRefusal(done: readonly RawReply[], refusal: Refusal, count: number): Answer {
+  if (done.length === 0 || refusal.status === 413 || refusal.status === 500) return refusal;
+  return Array.from({ length: count }, (_, at) => done[at] ?? errorReply(refusal.text));
+}
+
 /** A client that runs the commands of one request after the other. */
 export class RequestLink extends RestLink {
   /** How often the pool has found it in its present state, busy or idle. */
   seconds = 0;
-  private readonly reader = new ReplyReader({ bytesMax: restReplyBytesMax });
-  private replies: Reply[] = [];
-  private replyBytes = 0;
+  /** That of the current request. */
+  allowance = new Allowance(restReplyBytesMax);
+  readonly awaitsFate = true;
+  private readonly ends = new ReplyEnds();
+  private replies: RawReply[] = [];
+  /** What has arrived of the next reply. */
+  private begun = "";
+  /** The node that runs the commands has closed the client after the replies of all that have run. */
+  private isDismissed = false;
   private expectedCount = 0;
   private failure: Refusal | undefined;
   private wake: (() => void) | undefined;
 
-  /** Returns one reply for each command, when what they have written is as safe as `appendfsync` demands. */
+  /**
+   * Returns the replies when what the commands have written is as safe as `appendfsync` demands. If there are fewer replies
+   * than commands, the client was dismissed, as in a planned failover.
+   */
   run(commands: readonly Words[]): Answer | Promise<Answer> {
     this.replies = [];
-    this.replyBytes = 0;
     this.expectedCount = commands.length;
     if (!this.isClosed) this.writeCommands(commands);
     const { barrier } = this.node.journal;
@@ -60,24 +81,48 @@ export class RequestLink extends RestLink {
     this.replies = [];
     this.expectedCount = 0;
     this.wake = undefined;
-    const failure = this.failure ?? (this.isClosed ? notServed(replies[0]) : undefined);
-    return failure ?? (replies.length === expectedCount ? replies : lost);
+    if (this.failure !== undefined || !this.isClosed) return this.failure ?? replies;
+    const refusal = notServed(errorIn(replies[0]));
+    if (refusal !== undefined) return refusal;
+    return this.isDismissed || replies.length === expectedCount ? replies : lost;
+  }
+
+  get replyRoom(): number {
+    return this.allowance.roomBytes;
+  }
+
+  onReplyTooLarge(): void {
+    this.fail(this.allowance.isShortOfMemory ? noRoom : tooLong);
   }
 
   send(memory: Uint8Array, offset: number, length: number): void {
-    if (this.isClosed) return;
-    this.replyBytes += length;
-    if (this.replyBytes > restReplyBytesMax) {
-      this.fail(tooLong);
-      return;
-    }
-    const { reader, replies } = this;
-    for (const reply of reader.read(memory.subarray(offset, offset + length))) replies.push(reply);
-    if (reader.fault?.code === "tooLong") this.fail(tooLong);
-    else if (reader.fault !== undefined) this.fail(unknownFate(reader.fault.text));
+    if (this.isClosed || length === 0) return;
     // The next request must not get a reply that nobody has asked for.
+    if (this.isDone) this.fail(lost);
+    else if (this.allowance.take(length)) this.read(memory, offset, offset + length);
+    else this.onReplyTooLarge();
+  }
+
+  private read(memory: Uint8Array, start: number, end: number): void {
+    const { ends, replies } = this;
+    for (let at = start; at < end; ) {
+      const next = ends.find(memory, at, end);
+      this.begun += latin1Part(memory, at, next < 0 ? end : next);
+      if (next < 0) break;
+      replies.push(this.begun);
+      this.begun = "";
+      at = next;
+    }
+    if (ends.isInvalid) this.fail(unknownFate("a reply is not RESP"));
     else if (replies.length > this.expectedCount) this.fail(lost);
     else if (this.isDone) this.wake?.();
+  }
+
+  /** The spread closes its clients in this way also when it does not know what has run. */
+  override closeAfterSending(): void {
+    if (this.isClosed) return;
+    this.isDismissed = this.begun === "" && (this.way === "direct" || this.way === "tunnel");
+    this.destroy();
   }
 
   discardReplies(): void {
@@ -90,6 +135,8 @@ export class RequestLink extends RestLink {
 
   private fail(failure: Refusal): void {
     this.failure ??= failure;
+    this.replies = [];
+    this.begun = "";
     this.destroy();
   }
 

@@ -2,25 +2,29 @@
 import type { Context } from "hono";
 import { Hono } from "hono/tiny";
 import { latin1Text } from "../../base/bytes.ts";
-import { type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
-import type { HttpPeer } from "../../base/http-peer.ts";
-import type { Node } from "../../node/node.ts";
-import type { Reply } from "../../resp/reply.ts";
-import type { HttpEnv } from "../context.ts";
-import { Admission, type Caller } from "./admission.ts";
-import { commandsInBody } from "./bodies.ts";
-import { corsHeaders, preflight } from "./browsers.ts";
-import { EventStream } from "./events.ts";
 import {
-  bodyOf,
-  contentTypes,
-  errorReply,
-  type Format,
-  formatOf,
-  isMessagePack,
-} from "./formats.ts";
+  corsHeaders,
+  type HttpRequest,
+  lengthOf,
+  WholeResponse,
+} from "../../base/http-messages.ts";
+import type { HttpPeer } from "../../base/http-peer.ts";
+import { modestClientBytes, restReplyBytesMax } from "../../base/limits.ts";
+import { type HttpMemory, httpMemoryOf } from "../../node/clients/http-memory.ts";
+import type { Node } from "../../node/node.ts";
+import { Allowance, holdForTurn } from "../allowance.ts";
+import type { HttpEnv } from "../context.ts";
+import { Admission, type Caller, revoked } from "./admission.ts";
+import { Backlogs } from "./backlogs.ts";
+import { commandsInBody, decodedBytes, refusalOfSize } from "./bodies.ts";
+import { preflight } from "./browsers.ts";
+import { contentOf } from "./content.ts";
+import { EventStream } from "./events.ts";
+import { contentTypes, type Format, formatOf, isMessagePack } from "./formats.ts";
 import { readOnlyError } from "./policy.ts";
+import { errorIn, errorReply, type RawReply } from "./raw-reply.ts";
 import { badRequest, Refusal } from "./refusal.ts";
+import { type Answer, noRoom } from "./request-link.ts";
 import { Runner } from "./runner.ts";
 import { type Target, targetOf, type Words, wordsInUrl } from "./words.ts";
 
@@ -61,17 +65,22 @@ interface Call {
   readonly peer: HttpPeer;
   readonly target: Target;
   readonly caller: Caller;
+  readonly format: Format;
 }
 
 class Rest {
   private readonly admission: Admission;
   private readonly runner: Runner;
+  private readonly memory: HttpMemory;
+  private readonly backlogs: Backlogs;
   private readonly runId: string;
   private resultCount = 0;
 
   constructor(private readonly node: Node) {
     this.admission = new Admission(node);
     this.runner = new Runner(node);
+    this.memory = httpMemoryOf(node);
+    this.backlogs = new Backlogs(this.memory);
     this.runId = node.system.randomHex(8);
   }
 
@@ -87,15 +96,11 @@ class Rest {
     const target = targetOf(request.url);
     const caller = this.admission.admit(headers, target.token, peer);
     if (caller instanceof Refusal) return respond(caller);
-    const call = { request, peer, target, caller };
+    const call = { request, peer, target, caller, format };
     if (route === "stream") return this.stream(call).then(respond);
     if (route === "transaction" && format === "resp2")
       return this.respond(request, "json", badRequest("/multi-exec does not answer in resp2"));
-    const run = (body: Uint8Array): Response | Promise<Response> => {
-      const outcome = this.run(route, call, body);
-      return outcome instanceof Promise ? outcome.then(respond) : respond(outcome);
-    };
-    if (method === "GET" || method === "HEAD") return run(noBody);
+    const run = (body: Uint8Array): Response | Promise<Response> => this.run(route, call, body);
     const { arrivedBody }: HttpRequest = request;
     if (arrivedBody !== undefined) return run(arrivedBody);
     return request
@@ -103,20 +108,45 @@ class Rest {
       .then(run, () => respond(badRequest("the body has not arrived completely")));
   }
 
-  private run(route: Route, call: Call, body: Uint8Array): Outcome | Promise<Outcome> {
-    const { caller, peer } = call;
+  private run(route: Route, call: Call, body: Uint8Array): Response | Promise<Response> {
+    const { request, format, caller, peer } = call;
+    const { memory } = this;
     // The upload may have taken long.
-    if (!caller.holds()) return new Refusal(401, "WRONGPASS the credentials are no longer valid.");
-    const commands = commandsOf(route, call, body);
-    if (commands instanceof Refusal) return commands;
-    const countMax = this.node.configuration.get("http-rest-max-commands");
-    if (commands.length > countMax) {
-      const cause = `the request has ${commands.length} commands, and http-rest-max-commands is ${countMax}`;
-      return new Refusal(413, `ERR ${cause}`);
+    const commands = caller.holds() ? this.commandsOf(route, call, body) : revoked;
+    if (commands instanceof Refusal) return this.respond(request, format, commands);
+    const isAtomic = route === "transaction";
+    const allowance = new Allowance(restReplyBytesMax, memory);
+    const answer = this.runner.run(commands, { caller, peer, isAtomic, allowance });
+    const finish = (replies: Answer): Response => {
+      const replyBytes = allowance.takenBytes;
+      allowance.release();
+      if (replyBytes > modestClientBytes) this.node.system.garbage?.add(replyBytes, replyBytes);
+      const outcome = isAtomic || route === "pipeline" ? replies : onlyReply(replies);
+      return this.respond(request, format, outcome, replyBytes);
+    };
+    if (!(answer instanceof Promise)) return finish(answer);
+    const commandBytes = decodedBytes(
+      body.length,
+      commands.reduce((sum, { length }) => sum + length, 0),
+    );
+    memory.heldBytes += commandBytes;
+    return answer.then((replies) => {
+      memory.heldBytes -= commandBytes;
+      return finish(replies);
+    });
+  }
+
+  private commandsOf(route: Route, { request, target }: Call, body: Uint8Array): Words[] | Refusal {
+    const commandsMax = this.node.configuration.get("http-rest-max-commands");
+    const limits = { commandsMax, freeBytes: Math.max(this.memory.freeBytes, modestClientBytes) };
+    if (route !== "url") {
+      const isPacked = isMessagePack(request.headers.get("content-type"));
+      return commandsInBody(body, isPacked, route !== "body", limits);
     }
-    const answer = this.runner.run(commands, route === "transaction", caller, peer);
-    if (route === "pipeline" || route === "transaction") return answer;
-    return answer instanceof Promise ? answer.then(onlyReply) : onlyReply(answer);
+    const words =
+      refusalOfSize(body, { commands: 1, elements: 1 }, limits) ??
+      wordsInUrl(target, latin1Text(body));
+    return words instanceof Refusal ? words : [words];
   }
 
   private async stream({ request, peer, target, caller }: Call): Promise<Outcome> {
@@ -125,51 +155,48 @@ class Rest {
     if (request.method === "HEAD") return badRequest("an event stream needs GET or POST");
     if (caller.isReadOnly && words[0]?.toLowerCase() === "monitor")
       return new Refusal(400, readOnlyError("the 'monitor'"));
-    const events = await new EventStream(this.node, peer, caller, words).start();
+    const events = await new EventStream(this.node, peer, caller, words, this.backlogs).start();
     if (events instanceof Refusal) return events;
     const headers = this.headersFor(request, "text/event-stream");
     // nginx would collect the events.
     return new Response(events, { headers: { ...headers, "X-Accel-Buffering": "no" } });
   }
 
-  private respond(request: Request, format: Format, outcome: Outcome): Response {
+  /** `replyBytes` is the memory that the outcome itself takes. */
+  private respond(request: Request, format: Format, outcome: Outcome, replyBytes = 0): Response {
     if (outcome instanceof Response) return outcome;
-    const headers = this.headersFor(request, contentTypes[format]);
-    if (!(outcome instanceof Refusal)) {
-      // The SDK sends it back to read its own writes. It needs no check, because commands go to the primary.
-      headers["Upstash-Sync-Token"] = `${this.runId}-${++this.resultCount}`;
-      return new WholeResponse(200, headers, bodyOf(format, outcome)).asResponse();
+    const { memory } = this;
+    const isRefusal = outcome instanceof Refusal;
+    const bytesMax =
+      replyBytes > modestClientBytes
+        ? Math.min(memory.roomBytes, memory.freeBytes - replyBytes)
+        : Number.POSITIVE_INFINITY;
+    const content = contentOf(format, isRefusal ? errorReply(outcome.text) : outcome, bytesMax);
+    if (content === undefined) {
+      this.node.system.garbage?.add(bytesMax, bytesMax);
+      return this.respond(request, format, noRoom);
     }
-    const { status, text } = outcome;
+    if (typeof content !== "string") holdForTurn(this.node, lengthOf(content));
+    const headers = this.headersFor(request, contentTypes[format]);
+    const status = isRefusal ? outcome.status : 200;
+    // The SDK sends it back to read its own writes. It needs no check, because commands go to the primary.
+    if (!isRefusal) headers["Upstash-Sync-Token"] = `${this.runId}-${++this.resultCount}`;
     // Not Basic: a browser would ask the operator for the password, on behalf of any page.
     if (status === 401) headers["WWW-Authenticate"] = 'Bearer realm="atoll"';
     if (status === 405) headers["Allow"] = methods.join(", ");
-    return new WholeResponse(status, headers, bodyOf(format, errorReply(text))).asResponse();
+    return new WholeResponse(status, headers, content).asResponse();
   }
 
   private headersFor({ headers }: Request, type: string): Record<string, string> {
-    const cors = corsHeaders(headers, this.node.configuration);
+    const cors = corsHeaders(headers, this.node.configuration.get("http-rest-origins"));
     return { "Content-Type": type, "Cache-Control": "no-store", ...cors };
   }
 }
 
-type Outcome = Reply | Reply[] | Refusal | Response;
+type Outcome = RawReply | Answer | Response;
 
-const noBody = new Uint8Array(0);
-
-function commandsOf(route: Route, { request, target }: Call, body: Uint8Array): Words[] | Refusal {
-  if (route !== "url")
-    return commandsInBody(
-      body,
-      isMessagePack(request.headers.get("content-type")),
-      route !== "body",
-    );
-  const words = wordsInUrl(target, latin1Text(body));
-  return words instanceof Refusal ? words : [words];
-}
-
-function onlyReply(answer: Reply[] | Refusal): Outcome {
+function onlyReply(answer: Answer): Outcome {
   if (answer instanceof Refusal) return answer;
-  const reply = answer[0] as Reply;
-  return reply.type === "error" ? new Refusal(400, reply.text) : reply;
+  const error = errorIn(answer[0]);
+  return error === undefined ? (answer[0] as RawReply) : new Refusal(400, error);
 }

@@ -1,13 +1,30 @@
 import type { HttpPeer } from "../../base/http-peer.ts";
+import { restResendMs, restResendsMax } from "../../base/limits.ts";
 import type { Node } from "../../node/node.ts";
-import type { Reply } from "../../resp/reply.ts";
-import type { Caller } from "./admission.ts";
-import { errorReply } from "./formats.ts";
+import { ReplyMark } from "../../resp/reply-ends.ts";
+import type { Allowance } from "../allowance.ts";
+import { type Caller, revoked } from "./admission.ts";
 import { judge } from "./policy.ts";
 import { LinkPool } from "./pool.ts";
-import { Refusal } from "./refusal.ts";
-import type { Answer, RequestLink } from "./request-link.ts";
+import { errorIn, errorReply, type RawReply, ReplyCursor } from "./raw-reply.ts";
+import { badRequest, Refusal } from "./refusal.ts";
+import { type Answer, afterRefusal, lost, type RequestLink } from "./request-link.ts";
+import { isTypedScan, runWithTypedScans } from "./typed-scan.ts";
 import type { Words } from "./words.ts";
+
+/** How the commands of one request run. */
+export interface Terms {
+  readonly caller: Caller;
+  readonly peer: HttpPeer;
+  /** They run in a transaction or not at all. */
+  readonly isAtomic: boolean;
+  readonly allowance: Allowance;
+}
+
+const dismissed = new Refusal(
+  503,
+  "ERR the primary keeps closing the client before the command runs",
+);
 
 /** Runs the commands of requests. */
 export class Runner {
@@ -17,44 +34,83 @@ export class Runner {
     this.pool = new LinkPool(node);
   }
 
-  /** Returns one reply for each command. With `isAtomic`, they run in a transaction or not at all. */
-  run(
+  /** Returns one reply for each command. */
+  run(commands: readonly Words[], terms: Terms): Answer | Promise<Answer> {
+    if (!commands.some(isTypedScan)) return this.judgeAndSend(commands, terms);
+    if (terms.isAtomic) return badRequest("SCAN with WITHTYPE cannot be part of a transaction");
+    return runWithTypedScans(commands, (some) => this.judgeAndSend(some, terms));
+  }
+
+  private judgeAndSend(
     commands: readonly Words[],
-    isAtomic: boolean,
-    caller: Caller,
-    peer: HttpPeer,
+    terms: Terms,
+    resendCount = 0,
   ): Answer | Promise<Answer> {
+    const { caller, peer, isAtomic } = terms;
     const verdicts = commands.map((words) => judge(this.node.commands, words, caller.isReadOnly));
     const error = verdicts.find((verdict) => verdict.error !== undefined)?.error;
     if (isAtomic && error !== undefined) return new Refusal(400, error);
     const admitted = commands.filter((_, at) => verdicts[at]?.error === undefined);
-    const withErrors = (replies: Reply[]): Reply[] => {
+    const complete = (replies: RawReply[]): Answer | Promise<Answer> => {
+      if (replies.length === commands.length) return replies;
       let next = 0;
-      return verdicts.map((it) => (it.error ? errorReply(it.error) : (replies[next++] as Reply)));
+      const done: RawReply[] = [];
+      for (const verdict of verdicts) {
+        const reply = verdict.error ? errorReply(verdict.error) : replies[next++];
+        if (reply === undefined)
+          return verdict.mayWait ? lost : this.resend(commands, done, terms, resendCount);
+        done.push(reply);
+      }
+      return done;
     };
-    if (admitted.length === 0) return withErrors([]);
+    if (admitted.length === 0) return complete([]);
     const link = this.pool.take(caller, peer);
     if (link instanceof Refusal) return link;
-    const finish = (answer: Answer): Answer => {
+    link.allowance = terms.allowance;
+    const finish = (answer: Answer): Answer | Promise<Answer> => {
       const hasFailed = answer instanceof Refusal;
       this.pool.release(link, caller, !hasFailed && !verdicts.some((it) => it.mayLeaveState));
-      return hasFailed || error === undefined ? answer : withErrors(answer);
+      return hasFailed ? answer : complete(answer);
     };
     const answer = isAtomic ? transact(link, admitted) : link.run(admitted);
     return answer instanceof Promise ? answer.then(finish) : finish(answer);
   }
+
+  /** Gives the commands after those that are `done` to a new client. None of them has run. */
+  private async resend(
+    commands: readonly Words[],
+    done: readonly RawReply[],
+    terms: Terms,
+    count: number,
+  ): Promise<Answer> {
+    await new Promise<void>((resolve) => this.node.system.after(restResendMs, resolve));
+    let answer: Answer = dismissed;
+    if (!terms.caller.holds()) answer = revoked;
+    else if (count < restResendsMax)
+      answer = await this.judgeAndSend(commands.slice(done.length), terms, count + 1);
+    return answer instanceof Refusal
+      ? afterRefusal(done, answer, commands.length)
+      : [...done, ...answer];
+  }
 }
 
+/** Returns no replies if the client was dismissed before EXEC. */
 async function transact(link: RequestLink, commands: readonly Words[]): Promise<Answer> {
   // If MULTI is refused, commands that were sent with it would run one by one.
   const begun = await link.run([["MULTI"]]);
   if (begun instanceof Refusal) return begun;
-  if (begun[0]?.type === "error") return new Refusal(400, begun[0].text);
+  const error = errorIn(begun[0]);
+  if (error !== undefined) return new Refusal(400, error);
   const replies = await link.run([...commands, ["EXEC"]]);
   if (replies instanceof Refusal) return replies;
-  const results = replies.at(-1) as Reply;
-  if (results.type === "array") return [...results.items];
+  const results = replies[commands.length];
+  if (results !== undefined) {
+    const cursor = new ReplyCursor(results);
+    if (cursor.next() === ReplyMark.Array)
+      return cursor.count === commands.length ? commands.map(() => cursor.take()) : lost;
+  }
   // The first error is the cause of EXECABORT.
-  const cause = replies.find(({ type }) => type === "error");
-  return new Refusal(400, cause?.text ?? "EXECABORT Transaction discarded");
+  const cause = errorIn(replies.find(errorIn));
+  if (cause === undefined && results === undefined) return [];
+  return new Refusal(400, cause ?? "EXECABORT Transaction discarded");
 }

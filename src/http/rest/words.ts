@@ -7,8 +7,13 @@ export type Words = readonly string[];
 
 const beyondAscii = /[^\0-\x7f]/;
 
-export function isAscii(text: string): boolean {
+function isAscii(text: string): boolean {
   return !beyondAscii.test(text);
+}
+
+/** Bytes that are not UTF-8 become U+FFFD. A byte-order mark stays. */
+export function unicode(word: string): string {
+  return isAscii(word) ? word : Buffer.from(word, "latin1").toString();
 }
 
 export function wordOf(value: string | number | bigint | boolean | Uint8Array): string {

@@ -1,4 +1,4 @@
-import type { WholeResponse } from "../../base/http-messages.ts";
+import { lengthOf, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
 import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";
@@ -14,6 +14,8 @@ export interface ConnectionHost {
   readonly date: string;
   /** Returns the limit that the request exceeds. Called again whenever its body has grown. */
   admit(connection: HttpConnection, request: IncomingRequest): Refusal | undefined;
+  /** Returns the headers that let a web page read why its request is refused. */
+  refusalHeaders(request: IncomingRequest): Record<string, string> | undefined;
   /** The host must soon pass `takeRequest` to the routes, or call `answerBusy`. */
   onReady(connection: HttpConnection): void;
   /** Called when `heldBytes` has changed. */
@@ -155,7 +157,7 @@ export class HttpConnection implements ClientSocketEvents {
   answerBusy(): void {
     const request = this.input.current;
     if (this.phase === "ready" && request !== undefined)
-      this.send(busyResponse(request.method, request.target), false);
+      this.sendOwn(busyResponse(request.method, request.target));
   }
 
   /** Called if the routes or their stream have failed. A refusal that has caused this stays as it is. */
@@ -165,7 +167,14 @@ export class HttpConnection implements ClientSocketEvents {
   }
 
   private refuse(refusal: Refusal): void {
-    this.send(refusalResponse(refusal, this.input.current?.target ?? ""), false);
+    this.sendOwn(refusalResponse(refusal, this.input.current?.target ?? ""));
+  }
+
+  /** Sends an answer that does not come from the routes. */
+  private sendOwn({ status, headers, content }: WholeResponse): void {
+    const request = this.input.current;
+    const more = request && this.host.refusalHeaders(request);
+    this.send(new WholeResponse(status, { ...headers, ...more }, content), false);
   }
 
   private send(response: WholeResponse, mayStay: boolean): void {
@@ -174,10 +183,12 @@ export class HttpConnection implements ClientSocketEvents {
     if (!hasBody(status) || this.input.current?.method === "HEAD")
       this.output.write(this.beginResponse(headLines(response), mayStay));
     else {
-      const length = typeof content === "string" ? Buffer.byteLength(content) : content.length;
+      const length = lengthOf(content);
       const lines = `${headLines(response)}Content-Length: ${length}\r\n`;
       const head = this.beginResponse(lines, mayStay);
-      if (typeof content !== "string") this.output.write(head, content);
+      if (content instanceof Uint8Array) this.output.write(head, content);
+      else if (typeof content !== "string")
+        for (const [at, part] of content.entries()) this.output.write(at === 0 ? head : "", part);
       else if (length === content.length) this.output.write(head + content);
       else this.output.write(head, Buffer.from(content));
     }

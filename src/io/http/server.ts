@@ -2,17 +2,24 @@
  * HTTP/1.1 over the same sockets as the client ports: keeps the connections within their limits, and passes their
  * requests to the routes. The runtime's own server can neither count connections nor answer during a script.
  */
-import { apiPath, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
+
+import {
+  apiPath,
+  corsHeaders,
+  type HttpRequest,
+  lengthOf,
+  WholeResponse,
+} from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import {
   httpBodyBytesMax,
   httpEagerBodyBytesMax,
-  httpHeldBytesMax,
   httpSpareConnectionsMax,
   inputSliceMs,
 } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import type { HttpMemory } from "../../node/clients/http-memory.ts";
 import type { NodeSystem } from "../../node/system.ts";
 import type { EventLoop } from "../event-loop.ts";
 import type { ClientSocket } from "../net/client-socket.ts";
@@ -36,6 +43,7 @@ export interface Routes {
 export interface HttpServerModules {
   readonly configuration: Configuration;
   readonly log: Logger;
+  readonly memory: HttpMemory;
   readonly loop: Pick<EventLoop, "soon" | "gather">;
   readonly garbage?: NodeSystem["garbage"];
   loadRoutes(): Promise<Routes>;
@@ -52,7 +60,6 @@ export class HttpServer implements ConnectionHost {
   private readonly spares = new Map<HttpConnection, () => void>();
   private readonly ready = new Set<HttpConnection>();
   private routes: Routes | undefined;
-  private heldBytes = 0;
   private isInScript = false;
   private isServingDue = false;
   private nextFullWarningMs = 0;
@@ -152,16 +159,25 @@ export class HttpServer implements ConnectionHost {
     }
     // Its own bytes do not count, so that a body of any allowed size can pass. Short requests go on until the
     // responses that nobody reads have filled as much again.
-    const heldBytesMax = (bodyBytes > httpEagerBodyBytesMax ? 1 : 2) * httpHeldBytesMax;
-    const isFull = this.heldBytes - connection.heldBytes >= heldBytesMax;
+    const { memory } = this.modules;
+    const othersBytes = memory.heldBytes - connection.heldBytes;
+    const share = bodyBytes > httpEagerBodyBytesMax ? 1 / 2 : 1;
+    const isFull = othersBytes > 0 && othersBytes >= share * memory.bytesMax;
     if ((!connection.isSpare && !isFull) || (bodyBytes === 0 && isMonitoring(request.target)))
       return undefined;
     if (connection.isSpare) return this.tooMany();
     return { status: 503, cause: "Too many large bodies are in transit. Try again later." };
   }
 
+  refusalHeaders({ headers, target }: IncomingRequest): Record<string, string> | undefined {
+    const { configuration } = this.modules;
+    if (!configuration.get("http-rest") || isMonitoring(target) || target.startsWith(apiPath))
+      return undefined;
+    return corsHeaders(headers, configuration.get("http-rest-origins"));
+  }
+
   onHeld(change: number): void {
-    this.heldBytes += change;
+    this.modules.memory.heldBytes += change;
     if (change > 0) this.modules.garbage?.add(copiesOfBody * change, change);
   }
 
@@ -206,7 +222,7 @@ export class HttpServer implements ConnectionHost {
         if (request.target.startsWith("/metrics")) this.garbage += metricsGarbage;
         response = withContent(response, await response.bytes());
       }
-      this.modules.garbage?.add(youngBytesPerRequest + copiesOfBody * response.content.length);
+      this.modules.garbage?.add(youngBytesPerRequest + copiesOfBody * lengthOf(response.content));
       connection.respond(response);
     } catch (reason) {
       this.modules.log.verbose(

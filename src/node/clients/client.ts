@@ -25,6 +25,8 @@ export interface ClientLink {
   readonly pendingCount: number;
   /** The link's own limit: the most bytes of further replies that it takes now. No longer reply is built. */
   readonly replyRoom?: number;
+  /** When the primary changes, the link waits a moment to learn from the former one which commands have run. */
+  readonly awaitsFate?: boolean;
   /** Called when a reply has exceeded a limit, before the client is closed. Its command has run. */
   onReplyTooLarge?(): void;
   /** Sends `length` bytes at `offset` of `memory`. Bytes that cannot be sent at once are copied. */

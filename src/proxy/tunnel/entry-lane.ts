@@ -15,6 +15,7 @@ export class EntryLane extends Lane implements PlainClient {
   private isGone = false;
   /** The tunnel has forgotten this lane. */
   private isRemoved = false;
+  private isRetired = false;
 
   constructor(
     id: number,
@@ -27,7 +28,7 @@ export class EntryLane extends Lane implements PlainClient {
   // Events of the client's connection.
 
   receive(chunk: Uint8Array): void {
-    if (!this.isInputOver) this.put(chunk, 0, chunk.length);
+    if (!this.isInputOver && !this.isRetired) this.put(chunk, 0, chunk.length);
   }
 
   onDrained(): void {
@@ -84,6 +85,18 @@ export class EntryLane extends Lane implements PlainClient {
   onGone(): void {
     this.remove();
     if (!this.isGone) this.link.destroy();
+  }
+
+  /** Sends no further commands. Closes the client now, unless it waits for the primary to dismiss it. */
+  retire(): void {
+    this.isRetired = true;
+    if (this.link.awaitsFate) return;
+    this.close();
+    this.link.destroy();
+  }
+
+  get awaitsFate(): boolean {
+    return this.link.awaitsFate === true;
   }
 
   onLost(): void {

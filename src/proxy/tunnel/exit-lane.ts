@@ -44,7 +44,7 @@ export class ExitLane extends Lane implements ClientLink {
   constructor(
     id: number,
     protected override readonly wire: ExitWire,
-    opening: Opening,
+    readonly opening: Opening,
   ) {
     super(id, wire);
     this.remoteAddress = opening.remoteAddress;

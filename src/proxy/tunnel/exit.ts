@@ -1,13 +1,13 @@
 /** The primary's end of a tunnel. It turns the connection of another node into one ordinary client for each lane. */
 
-import { isOpen } from "../../acl/user.ts";
+import { acceptsPassword, isOpen } from "../../acl/user.ts";
 import { latin1 } from "../../base/bytes.ts";
 import { tunnelRetireMsMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import { type Client, type ClientLink, ClientState } from "../../node/clients/client.ts";
 import type { ClientMemory } from "../../node/clients/memory.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
-import type { DirectClient } from "../local-client.ts";
+import { type DirectClient, dismiss } from "../local-client.ts";
 import { turningAway } from "../turning-away.ts";
 import { mayVouch } from "../vouching.ts";
 import { ExitLane, type ExitWire } from "./exit-lane.ts";
@@ -45,6 +45,7 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
       retire: () => this.retire(),
     };
     carrier.onClosed = () => this.end("the connection was closed");
+    node.access.changed.add(this.dismissRevoked);
     this.begin();
     this.watch();
     carrier.link.send(accepted, 0, accepted.length);
@@ -56,6 +57,25 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
     this.schedule();
     this.node.system.after(tunnelRetireMsMax, () => this.carrier.link.destroy());
   }
+
+  /**
+   * A client of REST or the dashboard serves many requests, so it must end with its login. Only these come with a password,
+   * or as `default` by a token. Other clients stay logged in, as in Redis.
+   */
+  private readonly dismissRevoked = (): void => {
+    for (const {
+      opening: { login },
+      direct,
+    } of this.lanes.values()) {
+      if (login === undefined || direct === undefined || direct.client.closed) continue;
+      const user = this.node.access.user(login.user);
+      const holds =
+        login.password === undefined
+          ? login.user !== "default" || user?.isEnabled
+          : acceptsPassword(user, login.password);
+      if (!holds) dismiss(this.node, direct.client);
+    }
+  };
 
   /** Commands run after the read, so that the socket can be read again during a long script. */
   private onInput(chunk: Uint8Array): void {
@@ -150,7 +170,8 @@ export class TunnelExit extends Wire<ExitLane> implements ExitWire {
   }
 
   protected onClosed(reason: string | undefined): void {
-    const { log, clients } = this.node;
+    const { log, clients, access } = this.node;
+    access.changed.remove(this.dismissRevoked);
     const text = `Lost the tunnel for plain clients from ${this.carrier.link.remoteAddress}: ${reason}`;
     if (this.carrier.closed) log.verbose(text);
     else {

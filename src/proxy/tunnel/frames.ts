@@ -82,12 +82,13 @@ export class FrameWriter extends FrameBuffer {
     this.end += length;
   }
 
-  /** Removes the Data of one client. */
+  /** Removes the Data of one client. Its End becomes Gone, because End says that no reply is missing. */
   removeData(id: number): void {
     const { bytes, end } = this;
     this.end = 0;
     for (let at = 0; at < end; ) {
       const next = at + frameBytes(bytes, at);
+      if (bytes[at] === FrameType.End && wordAt(bytes, at + 4) === id) bytes[at] = FrameType.Gone;
       if (bytes[at] !== FrameType.Data || wordAt(bytes, at + 4) !== id) {
         bytes.copyWithin(this.end, at, next);
         this.end += next - at;

@@ -5,7 +5,7 @@
 
 import { isOpen } from "../../acl/user.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
-import { tunnelGreetingBytesMax } from "../../base/limits.ts";
+import { restFateWaitMs, tunnelGreetingBytesMax } from "../../base/limits.ts";
 import type { BareNode } from "../../node/bare-node.ts";
 import type { ClientLink } from "../../node/clients/client.ts";
 import type { Login } from "../../node/clients/plain-client.ts";
@@ -48,6 +48,7 @@ export class Tunnel extends Wire<EntryLane> {
   /** The replies to the handshake that have not been handled. */
   private greeting = "";
   private awaitsLogin: boolean;
+  private isRetired = false;
   private lastId = noId;
 
   constructor(
@@ -106,9 +107,16 @@ export class Tunnel extends Wire<EntryLane> {
     return lane;
   }
 
-  /** Closes the connection and all its clients. */
+  /** Closes the connection and all its clients. Those that await their fate get a moment for that. */
   close(): void {
-    this.end();
+    const lanes = [...this.lanes.values()];
+    if (this.isClosed || !lanes.some((lane) => lane.awaitsFate)) {
+      this.end();
+      return;
+    }
+    this.isRetired = true;
+    for (const lane of lanes) lane.retire();
+    this.node.system.after(restFateWaitMs, () => this.end());
   }
 
   private onData(chunk: Uint8Array): void {
@@ -174,7 +182,7 @@ export class Tunnel extends Wire<EntryLane> {
     const { isReady, owner } = this;
     this.isReady = false;
     this.socket.close();
-    if (reason === undefined) return;
+    if (reason === undefined || this.isRetired) return;
     const text = `Lost the tunnel for plain clients to ${owner.host}:${owner.port}: ${reason}`;
     if (isReady) this.node.log.notice(text);
     else this.node.log.verbose(text);

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
-import { Allowance, Channel } from "../../../../src/http/dashboard/channel.ts";
+import { Allowance } from "../../../../src/http/allowance.ts";
+import { Channel } from "../../../../src/http/dashboard/channel.ts";
 
 function open() {
   let receive = (_text: string): void => undefined;

@@ -252,3 +252,23 @@ test("the own node keeps to maxclients, and replies only when the write is safe"
   barrier.noteWriter(rig.clients[0]!);
   expect(await run(own, "INCR n")).toBe("silent: The node cannot write its append-only file.");
 });
+
+test.each(["off", "resetpass"])(
+  "after %s at another node, open connections run nothing there",
+  async (rule) => {
+    const rig = new Rig();
+    for (const node of [rig, rig.neighbour]) node.must("ACL SETUSER ann on >pass ~* +@all");
+    const { runAll } = rig.visitor("ann", "pass");
+    const target = "127.0.0.1:7000";
+    const batches = (...commands: string[][]) => [
+      { target, commands: [["INCR", "n"]] },
+      { target, line: "a", commands: [["INCR", "n"]] },
+      { target, line: "b", commands },
+    ];
+    await runAll(batches(["MULTI"], ["INCR", "n"]));
+    rig.neighbour.must(`ACL SETUSER ann ${rule}`);
+    for (const result of await runAll(batches(["EXEC"])))
+      expect(result).toContain("does not accept");
+    expect(rig.neighbour.must("INCR n")).toBe(":3\r\n");
+  },
+);

@@ -172,3 +172,19 @@ test("two tokens with the same value stop the start", () => {
     configuration.overwrite(other, "");
   }
 });
+
+test("guesses of passwords are limited, and programs that are logged in go on", async () => {
+  const rest = new RestNode("http-rest-token all requirepass secret");
+  rest.node.clock.steadyMs = () => 1e9;
+  rest.must("ACL SETUSER app on >pass +ping");
+  const token = rest.must("ACL RESTTOKEN app pass").split("\r\n")[1]!;
+  const status = (headers, from = "192.0.2.1") => rest.status("/ping", headers, from);
+  expect(await status(basic("app:pass"), "192.0.2.2")).toBe(200);
+  for (let count = 0; count < 20; count++) expect(await status(basic("app:old"))).toBe(401);
+  expect(await status(basic("default:secret"))).toBe(200);
+  for (let count = 0; count < 9; count++) expect(await status(basic(`app:${count}`))).toBe(401);
+  for (const guess of [basic("app:x"), basic("app:pass"), bearer(token)])
+    expect(await status(guess)).toBe(429);
+  for (const known of [basic("default:secret"), bearer("all")])
+    expect(await status(known)).toBe(200);
+});

@@ -6,7 +6,10 @@ import { commandsInBody } from "../../../../src/http/rest/bodies.ts";
 import { Refusal } from "../../../../src/http/rest/refusal.ts";
 
 function read(body: Uint8Array, isMessagePack: boolean, isBatch: boolean) {
-  const commands = commandsInBody(body, isMessagePack, isBatch);
+  const commands = commandsInBody(body, isMessagePack, isBatch, {
+    commandsMax: 100,
+    freeBytes: 1e7,
+  });
   return commands instanceof Refusal ? `${commands.status} ${commands.text}` : commands;
 }
 const json = (text: string, isBatch = false) => read(utf8(text), false, isBatch);
@@ -84,4 +87,12 @@ test("damaged MessagePack and other types are refused", () => {
   expect(packed(latin1("\x91\x01\x01"))).toMatch(/not valid MessagePack/);
   for (const value of [{ a: 1 }, new Date(0)]) expect(packed(encode([value]))).toMatch(/object/);
   expect(packed(encode([null]))).toMatch(/not null/);
+});
+
+test("commands and their memory are counted before the body is parsed", () => {
+  // No parser would accept these.
+  expect(json(`[${'["PING"],'.repeat(101)}`, true)).toMatch(/^413 .*has 101 commands/);
+  expect(packed(latin1(`\xdc\0\x65${"\x91\xc1".repeat(101)}`), true)).toMatch(/^413 .*has 101 /);
+  expect(json(`[${"1,".repeat(1e5)}`)).toStartWith("503 OOM");
+  expect(json("x".repeat(4e6))).toStartWith("503 OOM");
 });

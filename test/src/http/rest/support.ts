@@ -62,7 +62,7 @@ export class RestNode {
     };
     const response: unknown = await this.app.fetch(request, peer);
     if (!(response instanceof WholeResponse)) return response as Response;
-    return new Response(response.content, response as ResponseInit);
+    return new Response(new Blob([response.content].flat()), response as ResponseInit);
   }
 
   /** Returns the status, a space, and the body. */

@@ -1,9 +1,11 @@
 /** An HTTP server without a network: its sockets are objects, and its seconds pass when a test says so. */
+
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { Logger } from "../../../../src/base/log.ts";
 import { runtimeLoop } from "../../../../src/io/event-loop.ts";
 import { HttpServer, type Routes } from "../../../../src/io/http/server.ts";
 import { loadLogSystem } from "../../../../src/io/process/log-system.ts";
+import { HttpMemory } from "../../../../src/node/clients/http-memory.ts";
 import { newConfiguration } from "../../config/fake-environment.ts";
 
 /** Answers with the method, the URL and the body. `/denied` does not read the body. */
@@ -18,6 +20,7 @@ export async function turns(): Promise<void> {
 }
 
 export class TestHttp {
+  readonly limits = { roomBytes: Number.POSITIVE_INFINITY, addHolder() {} };
   readonly configuration = newConfiguration();
   readonly server: HttpServer;
 
@@ -28,6 +31,7 @@ export class TestHttp {
       configuration: this.configuration,
       log: new Logger({ pid: 1 }, { nowMs: () => 0, localTime, write: () => undefined }),
       loop: runtimeLoop,
+      memory: new HttpMemory(this.limits),
       loadRoutes: async () => ({ fetch }),
     });
   }

@@ -1,0 +1,42 @@
+import { modestClientBytes } from "../../base/limits.ts";
+import type { HttpMemory } from "../../node/clients/http-memory.ts";
+
+interface Stream {
+  /** Must end the stream, and give back all that it has taken. */
+  onOverflow(reason: string): void;
+}
+
+/** The memory of all events that wait for their peers. They leave half of the port's memory to requests. */
+export class Backlogs {
+  private readonly bytesOf = new Map<Stream, number>();
+  private totalBytes = 0;
+
+  constructor(private readonly memory: HttpMemory) {}
+
+  /** Ends the streams that are furthest behind until the bytes fit. Returns false if this stream is among them. */
+  take(stream: Stream, bytes: number): boolean {
+    const { memory, bytesOf } = this;
+    const ownBytes = (bytesOf.get(stream) ?? 0) + bytes;
+    const fits = (): boolean => this.totalBytes + 2 * bytes <= memory.roomBytes;
+    while (ownBytes > modestClientBytes && !fits()) {
+      let [largest, largestBytes] = [stream, ownBytes];
+      for (const entry of bytesOf) if (entry[1] > largestBytes) [largest, largestBytes] = entry;
+      largest.onOverflow("memory is short, and it has the most unread events");
+      if (largest === stream) return false;
+    }
+    this.add(stream, bytes);
+    return true;
+  }
+
+  release(stream: Stream, bytes = Number.POSITIVE_INFINITY): void {
+    this.add(stream, -Math.min(bytes, this.bytesOf.get(stream) ?? 0));
+  }
+
+  private add(stream: Stream, change: number): void {
+    const bytes = (this.bytesOf.get(stream) ?? 0) + change;
+    if (bytes > 0) this.bytesOf.set(stream, bytes);
+    else this.bytesOf.delete(stream);
+    this.totalBytes += change;
+    this.memory.heldBytes += change;
+  }
+}
