@@ -397,8 +397,8 @@ export const httpBodyBytesMax = 4096;
 export const httpEagerBodyBytesMax = 16 * 1024;
 /** While the bodies and the unsent responses of other connections take this much, long bodies are refused. */
 export const httpHeldBytesMax = 128 * 1024 * 1024;
-/** The port may hold twice that in all, or less on a small machine. But other clients cannot take this much from it. */
-export const httpHeldBytesMin = 4 * 1024 * 1024;
+/** The port may hold twice that in all, or less on a small machine. It counts on this much room, whatever other clients hold. */
+export const httpHeldBytesMin = 8 * 1024 * 1024;
 /** Input is parsed in slices of this length. It bounds the pipelined requests that wait as objects. */
 export const httpParseBytesMax = 4096;
 /** Connections above `http-max-connections` that are kept until their request is known. */

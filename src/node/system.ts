@@ -7,6 +7,8 @@ export interface NodeSystem {
     add(bytes: number, bufferBytes?: number): void;
     /** For the end of such work: an idle node would keep the garbage. It takes some milliseconds. */
     collectAll(): void;
+    /** For work that leaves much garbage within one turn. */
+    collectIfDue(): void;
   };
   readonly pid: number;
   readonly executable: string;

@@ -1,7 +1,9 @@
 /** Writes replies as the body of a response. That can be six times as long, so it is written in parts, up to a limit. */
+
 import { encode } from "@msgpack/msgpack";
 import { latin1Text } from "../../base/bytes.ts";
 import type { Content } from "../../base/http-messages.ts";
+import type { NodeSystem } from "../../node/system.ts";
 import { ReplyMark } from "../../resp/reply-ends.ts";
 import type { Format } from "./formats.ts";
 import { type RawReply, ReplyCursor } from "./raw-reply.ts";
@@ -9,16 +11,20 @@ import { unicode } from "./words.ts";
 
 /** A multiple of three, so that base64 needs no padding between two parts. */
 const partLength = 48 * 1024;
+/** The garbage of writing. Left until the end of the turn, it would be twenty times the body. */
+const copiesOfText = 2;
+const bytesPerText = 64;
 
 /** Returns the body for one reply, or for the replies of a pipeline. Returns undefined if it needs more than `bytesMax`. */
 export function contentOf(
   format: Format,
   replies: RawReply | readonly RawReply[],
   bytesMax: number,
+  garbage?: NodeSystem["garbage"],
 ): Content | undefined {
   const isJson = format === "json" || format === "base64";
   const isBatch = typeof replies !== "string";
-  const out = new Parts(isJson ? "utf8" : "latin1", bytesMax);
+  const out = new Parts(isJson ? "utf8" : "latin1", bytesMax, garbage);
   if (isBatch && format !== "resp2") out.add(isJson ? "[" : arrayHead(replies.length));
   let count = 0;
   for (const reply of isBatch ? replies : [replies]) {
@@ -34,10 +40,12 @@ export function contentOf(
 class Parts {
   private readonly parts: Uint8Array[] = [];
   private text = "";
+  private textCount = 0;
 
   constructor(
     private readonly encoding: "utf8" | "latin1",
     private roomBytes: number,
+    private readonly garbage: NodeSystem["garbage"],
   ) {}
 
   get isFull(): boolean {
@@ -46,6 +54,7 @@ class Parts {
 
   add(text: string): void {
     this.text += text;
+    this.textCount++;
     if (this.text.length >= partLength) this.flush();
   }
 
@@ -59,6 +68,9 @@ class Parts {
     this.text = "";
     this.roomBytes -= part.length;
     this.parts.push(part);
+    this.garbage?.add(copiesOfText * part.length + bytesPerText * this.textCount);
+    this.textCount = 0;
+    if (this.parts.length > 1) this.garbage?.collectIfDue();
   }
 
   finish(): Content | undefined {
@@ -92,7 +104,7 @@ function writeJson(out: Parts, reply: RawReply, wantsBase64: boolean): void {
       writeString(out, cursor.text, false);
       out.add("}");
     } else writeString(out, cursor.text, isBase64);
-    for (; missing.at(-1) === 1; missing.pop()) out.add("]");
+    for (; missing[missing.length - 1] === 1; missing.pop()) out.add("]");
     if (missing.length === 0) break;
     missing.push((missing.pop() as number) - 1);
     out.add(",");

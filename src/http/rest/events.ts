@@ -61,6 +61,8 @@ class Listener extends RestLink {
     if (this.isClosed || !stream.backlogs.take(stream, length)) return;
     this.begunBytes += length;
     this.node.system.garbage?.add(copiesOfEvent * length, length);
+    // One message goes to all its streams in one turn.
+    this.node.system.garbage?.collectIfDue();
     const replies = reader.read(memory.subarray(offset, offset + length));
     if (replies.length > 0) this.releaseBegun();
     for (const reply of replies) if (!this.isClosed) stream.onReply(reply);

@@ -30,7 +30,7 @@ const causes: ReadonlyMap<string, string> = new Map(
   }).flatMap(([cause, names]) => names.split(/\s+/).map((name) => [name, cause] as const)),
 );
 
-const waiting: ReadonlySet<string> = new Set(["migrate", "flushall", "flushdb"]);
+const waiting: ReadonlySet<string> = new Set(["migrate", "cluster|flushslot"]);
 
 const harmless: ReadonlySet<string> = new Set(["ping", "echo", "time"]);
 

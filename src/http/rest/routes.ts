@@ -171,7 +171,12 @@ class Rest {
       replyBytes > modestClientBytes
         ? Math.min(memory.roomBytes, memory.freeBytes - replyBytes)
         : Number.POSITIVE_INFINITY;
-    const content = contentOf(format, isRefusal ? errorReply(outcome.text) : outcome, bytesMax);
+    const content = contentOf(
+      format,
+      isRefusal ? errorReply(outcome.text) : outcome,
+      bytesMax,
+      this.node.system.garbage,
+    );
     if (content === undefined) {
       this.node.system.garbage?.add(bytesMax, bytesMax);
       return this.respond(request, format, noRoom);

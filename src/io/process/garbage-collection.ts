@@ -45,10 +45,11 @@ export class TrafficGarbage {
     const wasDue = this.youngBytes >= youngBytesMax;
     this.youngBytes += bytes;
     this.bufferBytes += bufferBytes;
-    if (!wasDue && this.youngBytes >= youngBytesMax) this.soon(() => this.collect());
+    if (!wasDue && this.youngBytes >= youngBytesMax) this.soon(() => this.collectIfDue());
   }
 
-  private collect(): void {
+  collectIfDue(): void {
+    if (this.youngBytes < youngBytesMax) return;
     this.youngBytes = 0;
     if (this.bufferBytes < bufferBytesMax) this.collectYoung();
     else this.collectAll();

@@ -16,8 +16,9 @@ export class HttpMemory {
     return Math.max(this.limits.roomBytes, httpHeldBytesMin - this.heldBytes);
   }
 
+  /** Half of the machine's room, because the runtime frees old buffers late. */
   get bytesMax(): number {
-    return Math.min(2 * httpHeldBytesMax, this.heldBytes + this.freeBytes);
+    return Math.min(2 * httpHeldBytesMax, (this.heldBytes + this.freeBytes) / 2);
   }
 
   /** What may still be held. */

@@ -1,11 +1,11 @@
-/** REST and the dashboard on a machine that has 8 MB for its clients. */
+/** REST and the dashboard on a machine that has 16 MB for its clients. */
 import { expect, test } from "bun:test";
 import { httpMemoryOf } from "../../../src/node/clients/http-memory.ts";
 import { own, Rig, turns } from "./dashboard/support.ts";
 import { RestNode } from "./rest/support.ts";
 
 function small<Host extends RestNode | Rig>(host: Host): Host {
-  Object.defineProperty(host.node.limits, "shareBytes", { value: 8e6 });
+  Object.defineProperty(host.node.limits, "shareBytes", { value: 16e6 });
   host.must("SETRANGE k 999999 x");
   return host;
 }
@@ -49,7 +49,7 @@ test("streams that are not read end, and make room for one that is", async () =>
 test("the dashboard refuses a reply that does not fit", async () => {
   const rig = small(new Rig());
   const { run } = rig.visitor();
-  for (const count of [4, 300])
+  for (const count of [5, 300])
     expect(await run(own, `MGET${" k".repeat(count)}`)).toContain("no memory");
   expect((await run(own, "GET k")).length).toBeGreaterThan(999_999);
   await expectNothingHeld(rig);

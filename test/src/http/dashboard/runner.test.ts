@@ -218,6 +218,9 @@ test("the garbage of replies is reported, because the runtime would let it grow"
   const reported: number[] = [];
   rig.node.system.garbage!.add = (bytes) => void reported.push(bytes);
   const { visit } = rig.visitor();
+  // The login leaves garbage of its own.
+  await visit.ask(own, []);
+  reported.length = 0;
   await visit.ask(own, [["PING"]]);
   await visit.ask(own, [["ECHO", "x".repeat(100_000)]]);
   await visit.ask(own, Array(200).fill(["PING"]));

@@ -82,3 +82,11 @@ test("responses that are asked for together stay within the bound of the port", 
   close();
   expect([...new Set(statuses)].sort()).toEqual([200, 413]);
 });
+
+test("a reply of millions of short elements takes only a few times its length", async () => {
+  const node = await start();
+  await node.client.must("SADD", "k", "a");
+  const growth = watchPeak(node.server.pid);
+  expect((await node.get("/srandmember/k/-3000000")).length).toBeGreaterThan(12e6);
+  expect(growth()).toBeLessThan(180);
+});
