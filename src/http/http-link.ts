@@ -45,6 +45,7 @@ export abstract class HttpLink<Parts extends AnyNode> extends SocketlessLink<Htt
 
   write(bytes: Uint8Array): void {
     try {
+      this.client?.renewLogin?.();
       this.client?.receive(bytes);
     } catch (fault) {
       // The node has stopped in the middle of a command. That must end the process, but the router would catch it.

@@ -67,6 +67,10 @@ export class FrontClient implements PlainClient {
     }
   }
 
+  renewLogin(): void {
+    this.served?.renewLogin?.();
+  }
+
   onDrained(): void {
     this.served?.onDrained();
   }

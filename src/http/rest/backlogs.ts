@@ -1,3 +1,4 @@
+import { utf8 } from "../../base/bytes.ts";
 import { modestClientBytes } from "../../base/limits.ts";
 import type { HttpMemory } from "../../node/clients/http-memory.ts";
 
@@ -10,6 +11,7 @@ interface Stream {
 export class Backlogs {
   private readonly bytesOf = new Map<Stream, number>();
   private totalBytes = 0;
+  private lastEvent: { text: string; bytes: Uint8Array } | undefined;
 
   constructor(private readonly memory: HttpMemory) {}
 
@@ -28,6 +30,12 @@ export class Backlogs {
     return true;
   }
 
+  /** The streams of one channel share the bytes of an event. Each still counts them. */
+  encode(text: string): Uint8Array {
+    if (this.lastEvent?.text !== text) this.lastEvent = { text, bytes: utf8(text) };
+    return this.lastEvent.bytes;
+  }
+
   release(stream: Stream, bytes = Number.POSITIVE_INFINITY): void {
     this.add(stream, -Math.min(bytes, this.bytesOf.get(stream) ?? 0));
   }
@@ -37,6 +45,7 @@ export class Backlogs {
     if (bytes > 0) this.bytesOf.set(stream, bytes);
     else this.bytesOf.delete(stream);
     this.totalBytes += change;
+    if (this.totalBytes === 0) this.lastEvent = undefined;
     this.memory.heldBytes += change;
   }
 }

@@ -1,5 +1,5 @@
 /** Subscriptions and MONITOR as server-sent events. */
-import { concat, utf8 } from "../../base/bytes.ts";
+import { concat } from "../../base/bytes.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import {
   restEventBytesMax,
@@ -167,9 +167,10 @@ export class EventStream {
     const length = Buffer.byteLength(text);
     if (this.pendingBytes + length > restEventBytesMax) this.onOverflow();
     if (this.hasEnded || !this.backlogs.take(this, length)) return;
+    const bytes = this.backlogs.encode(text);
     // Short events that pile up share blocks, because each buffer has a cost of its own.
-    if (this.events.blockCount > 16 && length < 1024) this.events.addCopy(utf8(text), 0, length);
-    else this.events.send(undefined, utf8(text));
+    if (this.events.blockCount > 16 && length < 1024) this.events.addCopy(bytes, 0, length);
+    else this.events.send(undefined, bytes);
     this.wake?.();
   }
 
@@ -226,6 +227,7 @@ export class EventStream {
     this.hasEnded = true;
     this.begin(cause);
     this.listener?.destroy();
+    this.node.system.garbage?.add(this.pendingBytes, this.pendingBytes);
     this.events.clear();
     this.backlogs.release(this);
     this.wake?.();

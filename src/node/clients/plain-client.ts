@@ -4,6 +4,8 @@
 export interface PlainClient {
   /** The chunk is valid only during the call. */
   receive(chunk: Uint8Array): void;
+  /** Has the owners judge the login again before the next commands. No command may be on its way. */
+  renewLogin?(): void;
   /** Called when the link has sent all pending bytes. */
   onDrained(): void;
   /** Called while reading is paused: the peer has stopped sending. */

@@ -37,6 +37,17 @@ export class ClientLinks {
     this.lanes.users--;
     this.lanes = this.links.lanesOf(profile);
     this.lanes.users++;
+    this.retireOwn();
+    return true;
+  }
+
+  /** A shared link checks the login again. A private one is replaced, unless WATCH needs it. */
+  renewLogin(isWatching: boolean): void {
+    this.loginMs = this.links.nowMs;
+    if (this.own.size > 0 && !isWatching) this.retireOwn();
+  }
+
+  private retireOwn(): void {
     const links = [...this.former, ...this.own.values()];
     this.own.clear();
     // One is kept for each owner, so that changing the database back and forth opens no more and more.
@@ -44,7 +55,6 @@ export class ClientLinks {
     for (const link of links) if (this.written.has(link)) kept.set(link.ownerId, link);
     this.former = [...kept.values()];
     for (const link of links) if (!this.former.includes(link)) this.release(link);
-    return true;
   }
 
   /** Returns undefined if the owner cannot be reached. */

@@ -97,6 +97,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.proceed();
   }
 
+  renewLogin(): void {
+    if (!this.isClosed) this.links.renewLogin(this.dispatch.transaction.isWatching);
+  }
+
   onDrained(): void {
     this.shared.node.lifecycle.onDrained(this.home.client);
     this.pipeline.settle();

@@ -143,6 +143,10 @@ export class Transaction {
     return latin1("+OK\r\n");
   }
 
+  get isWatching(): boolean {
+    return this.watch !== undefined;
+  }
+
   unwatch(): void {
     unwatchOn(this.watch?.link);
     this.watch = undefined;

@@ -1,6 +1,8 @@
 /** REST and the dashboard in a cluster whose primary or users change. */
+
 import { afterEach, expect, test } from "bun:test";
 import { Redis } from "@upstash/redis";
+import { sharedCommandBytesMax } from "../../../src/base/limits.ts";
 import { wholeFleet } from "../../../src/dashboard/protocol.ts";
 import { DashboardClient, dashboardArgs } from "../../support/dashboard.ts";
 import { PlainCluster } from "../../support/plain.ts";
@@ -76,9 +78,12 @@ test.each([
     const stream = shards === 1 ? await post(1, "/subscribe/c") : undefined;
     await useDashboard(["MULTI"], incr);
     expect(await (await post(1, "/", incr)).json()).toEqual({ result: 5 });
+    const large = ["SET", "{b}", "x".repeat(sharedCommandBytesMax)];
+    expect((await post(1, "/", large)).status).toBe(200);
     await owner.must("ACL", "SETUSER", "app", "off", "resetpass");
     await owner.must("PUBLISH", "c", "secret");
-    expect(await (await post(1, "/", incr)).text()).toContain("WRONGPASS");
+    for (const words of [large, incr])
+      expect(await (await post(1, "/", words)).text()).toContain("WRONGPASS");
     await useDashboard(["EXEC"]);
     expect(await owner.call("GET", "b")).toBe("5");
     expect((await stream?.text()) ?? "").not.toContain("secret");
