@@ -67,10 +67,8 @@ function userRefusal(
     .toString("latin1")
     .split(":");
   const name = given || "default";
-  // Some programs send a token in the place of the name.
-  const loggedName = access.user(name) === undefined ? "(unknown)" : name;
   const log = (denied: Pick<Denied, "reason" | "object">): void =>
-    logDenied(node, loggedName, `addr=${remoteIp}`, denied);
+    logDenied(node, name, `addr=${remoteIp}`, denied);
   const isKnown =
     encoded === undefined ? needsNoLogin : acceptsPassword(access.user(name), rest.join(":"));
   if (!isKnown) {
@@ -146,7 +144,8 @@ function logDenied(
   addresses: string,
   denied: Pick<Denied, "reason" | "object">,
 ): void {
-  const username = name.slice(0, Region.DeniedName);
+  // Some programs send a token in the place of the name, and people type their password there.
+  const username = access.user(name) === undefined ? "(unknown)" : name.slice(0, Region.DeniedName);
   access.addToLog({
     ...denied,
     context: "toplevel",

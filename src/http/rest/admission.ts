@@ -106,9 +106,7 @@ export class Admission {
     const [, scheme = "", value = ""] = /^(\w+) +(.*)$/s.exec(shown) ?? [];
     if (scheme.toLowerCase() === "basic") {
       const [given, ...rest] = latin1Text(Buffer.from(value, "base64")).split(":");
-      // Some programs send a token in the place of the name, and names appear in ACL LOG.
       const name = given || "default";
-      if (access.user(name) === undefined) return { name: "(unknown)", caller: undefined };
       const isAnyone = access.user(name)?.passwords === "nopass";
       return { name, caller: isAnyone ? this.anyone(name) : this.byPassword(name, rest.join(":")) };
     }

@@ -42,7 +42,9 @@ test("an unknown user, a disabled one and a wrong password get one answer, and a
   rig.must("ACL SETUSER gone off >x");
   for (const user of ["nobody", "gone", "ann"]) {
     expect(await tryLogin(rig, user, "x", stranger)).toBe("401 The user or the password is wrong.");
-    expect(rig.must("ACL LOG 1")).toMatch(new RegExp(`auth.*\n${user}\r.*addr=${stranger}`, "s"));
+    // An unknown name may be a secret in the wrong field.
+    const logged = user === "nobody" ? "\\(unknown\\)" : user;
+    expect(rig.must("ACL LOG 1")).toMatch(new RegExp(`auth.*\n${logged}\r.*addr=${stranger}`, "s"));
   }
 });
 

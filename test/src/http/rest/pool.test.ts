@@ -1,7 +1,13 @@
 /** Requests as clients: reuse, limits, and ends without a reply. */
+
 import { expect, test } from "bun:test";
-import { restReplyBytesMax, restWaitSecondsMax } from "../../../../src/base/limits.ts";
+import {
+  restReplyBytesMax,
+  restResendsMax,
+  restWaitSecondsMax,
+} from "../../../../src/base/limits.ts";
 import { cannotOpen } from "../../../../src/proxy/front.ts";
+import { dismiss } from "../../../../src/proxy/local-client.ts";
 import { basic, nextTurn, RestNode } from "./support.ts";
 
 /** Starts requests that wait until CLIENT UNPAUSE. */
@@ -105,4 +111,25 @@ test("a request that the front does not serve gets 503: nothing has run", async 
     rest.ask("/subscribe/c"),
   ];
   for (const answer of answers) expect(await answer).toMatch(/^503 .*cannot open a session/);
+});
+
+test("commands of a dismissed client are sent again a few times, unless they may have begun", async () => {
+  const rest = new RestNode();
+  const { node } = rest;
+  await waiting(rest, 0);
+  const answers = [
+    rest.ask("/incr/n"),
+    rest.post("/pipeline", [["PING"], ["INCR", "n"]]),
+    rest.ask("/migrate/127.0.0.1/1/none/0/1"),
+  ];
+  for (let count = 0; count <= restResendsMax; count++) {
+    await nextTurn();
+    for (const client of [...node.clients].slice(1))
+      node.execution.asTurn(() => dismiss(node, client));
+    await nextTurn();
+    rest.runTimers();
+  }
+  expect(await answers[0]).toMatch(/^503 .*keeps closing/);
+  expect(await answers[1]).toMatch(/^200 .*PONG.*keeps closing/);
+  expect(await answers[2]).toMatch(/^500 .*unknown/);
 });

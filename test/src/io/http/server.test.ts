@@ -158,3 +158,10 @@ test("during a script, connections from before are answered, too", async () => {
     '503 {"error":"ERR busy running a script"}',
   ]);
 });
+
+test("on a small machine, fewer unread responses stop further requests", async () => {
+  const http = new TestHttp(() => new Response(new Uint8Array(5e6)));
+  http.limits.roomBytes = 0;
+  await Object.assign(http.connect(), { room: 0 }).say(head("GET /"));
+  expect(statusOf(await http.connect().say(head("GET /")))).toEqual(["503"]);
+});

@@ -98,3 +98,10 @@ test.each([
   '["a","b\\n"]',
   '["","","","",""]',
 ])("%s is no opening", (text) => expect(decodeOpening(utf8(text))).toBeUndefined());
+
+test("a client whose replies are taken back does not end in good order", () => {
+  const writer = new FrameWriter();
+  for (const id of [1, 2]) writer.add(FrameType.End, id);
+  writer.removeData(1);
+  expect([writer.bytes[0], writer.bytes[8]]).toEqual([FrameType.Gone, FrameType.End]);
+});
