@@ -33,7 +33,7 @@ export class Call {
   /** Scripts that the owner must know. */
   scripts: readonly ScriptText[] | undefined;
   /** Of a script: what is sent with it to tell its errors from the owner's refusals. See `scripts.ts`. */
-  guard: { inTransaction: boolean; probe(): Uint8Array } | undefined;
+  guard: "transaction" | "probe" | undefined;
   /** A read that no pause of writes holds, and that gives the same on any link. */
   mayBypass: boolean;
   /** Gets the reply instead of the client, in the order of the calls. */
@@ -113,6 +113,13 @@ export function callOf(words: readonly Text[], slot: number, writes = false): Ca
 export function withoutBypass(call: Call): Call {
   call.mayBypass = false;
   return call;
+}
+
+/** Returns the command and keys of a script's call, without the script. */
+export function probeOf({ bytes, start, end }: Call): Uint8Array {
+  const words = decode(bytes.subarray(start, end)).items.map(({ text }) => text);
+  const keyCount = Math.max(0, Number(words[2]) || 0);
+  return encodeCommand(words.slice(0, 3 + keyCount).with(1, ""));
 }
 
 export function errorBytes(text: string): Uint8Array {

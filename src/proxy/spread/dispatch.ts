@@ -121,7 +121,7 @@ export class Dispatch {
     if (rule.place === Place.Script) {
       if (!pipeline.hasOnlyCallsTo(shards.ownerOf(slot))) return false;
       call.scripts = scriptOf(node, rule, request);
-      call.guard = guardOf(this.asker, request);
+      call.guard = guardOf(this.asker, (this.home.flags & ClientFlag.Restricted) !== 0);
     }
     counts.forwarded++;
     pipeline.add(call);

@@ -9,7 +9,7 @@ import { encodeCommand } from "../../resp/command.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
-import { type Call, crossSlotText, decode, refusalIn, type ScriptText } from "./call.ts";
+import { type Call, crossSlotText, decode, probeOf, refusalIn, type ScriptText } from "./call.ts";
 
 export interface OwnerSocket extends LinkSocket {
   /** Like `write`, but the memory may change after the call. */
@@ -65,7 +65,7 @@ export interface Entry {
   readonly call: Call;
   caller: Caller;
   /** What was sent with a script. */
-  guard: "transaction" | "probe" | undefined;
+  readonly guard: Call["guard"];
   /** Replies to ASKING and SCRIPT LOAD that are still to come, and then those within a transaction. */
   prefixReplies: number;
   leadingReplies: number;
@@ -156,8 +156,7 @@ export class OwnerLink {
 
   /** The link must not have ended. */
   send(call: Call, caller: Caller): void {
-    const { leadingReplies } = call;
-    const guard = call.guard && (call.guard.inTransaction ? "transaction" : "probe");
+    const { leadingReplies, guard } = call;
     const entry: Entry = { call, caller, guard, prefixReplies: 0, leadingReplies, next: undefined };
     if (this.last === undefined) this.first = entry;
     else this.last.next = entry;
@@ -221,8 +220,8 @@ export class OwnerLink {
     if (entry.guard === "transaction") {
       unsent.append(multi);
       entry.leadingReplies = 2;
-    } else if (call.guard !== undefined) {
-      unsent.append(call.guard.probe());
+    } else if (entry.guard === "probe") {
+      unsent.append(probeOf(call));
       if (call.redirect?.asks) unsent.append(asking);
       entry.leadingReplies = call.redirect?.asks ? 2 : 1;
     }

@@ -246,8 +246,8 @@ export class Pipeline implements Caller {
   onRefused(call: Call, link: OwnerLink, text: string): void {
     this.takeBack(call);
     // Outside of a transaction a script may run, and free memory.
-    if (call.guard?.inTransaction && text.startsWith("OOM ")) {
-      call.guard.inTransaction = false;
+    if (call.guard === "transaction" && text.startsWith("OOM ")) {
+      call.guard = "probe";
       this.repeat(call);
       return;
     }

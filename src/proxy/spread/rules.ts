@@ -1,5 +1,7 @@
 /** Where each command of a plain client runs when there are several shards. */
+
 import { CommandFlag } from "../../../assembly/command-ids.ts";
+import { latin1 } from "../../base/bytes.ts";
 import { findKeys } from "../../commands/key-specs.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import { arityFits, type CommandTable } from "../../commands/table.ts";
@@ -61,11 +63,17 @@ function ruleOf(row: CommandRow): Rule {
 const spellingsMax = 1024;
 
 export class Rules {
+  /** False if MULTI or EXEC is renamed. */
+  readonly hasTransactions: boolean;
   private readonly byRow = new Map<CommandRow, Rule>();
   /** By a hash of the name as it was sent, so that a known name needs no string. */
   private readonly bySpelling = new Map<number, { name: Uint8Array; rule: Rule }>();
 
-  constructor(private readonly commands: CommandTable) {}
+  constructor(private readonly commands: CommandTable) {
+    this.hasTransactions = ["multi", "exec"].every(
+      (name) => commands.lookupLine([latin1(name)])?.name === name,
+    );
+  }
 
   /** Returns undefined for an unknown command, or a wrong number of arguments. */
   of(request: Request): Rule | undefined {

@@ -1,6 +1,4 @@
-import { latin1 } from "../../base/bytes.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { encodeCommand } from "../../resp/command.ts";
 import type { Asker } from "./asker.ts";
 import type { Call, ScriptText } from "./call.ts";
 import type { Request } from "./request.ts";
@@ -27,18 +25,9 @@ export function scriptOf(
  * Some users may not begin a transaction, and an owner without free memory queues nothing. Then a probe goes ahead: the same
  * command and keys without a script. An error counts as a refusal only if the probe has got it, too.
  */
-export function guardOf(asker: Asker, request: Request): Call["guard"] {
-  const kept = request.kept();
-  return {
-    inTransaction: asker.mayRun(["MULTI"]) && asker.mayRun(["EXEC"]),
-    probe: () => {
-      const keyCount = Math.max(0, Number(kept.text(2)) || 0);
-      return encodeCommand(
-        kept
-          .words()
-          .slice(0, 3 + keyCount)
-          .with(1, latin1("")),
-      );
-    },
-  };
+export function guardOf(asker: Asker, isRestricted: boolean): Call["guard"] {
+  const mayBegin = isRestricted
+    ? asker.mayRun(["MULTI"]) && asker.mayRun(["EXEC"])
+    : asker.parts.rules.hasTransactions;
+  return mayBegin ? "transaction" : "probe";
 }

@@ -35,8 +35,10 @@ test(
       return await client.pipeline(commands).finally(() => client.close());
     };
     expect(await ask(["MSET", "a", "1", "b", "2"], ["WAIT", 2, 0])).toEqual(["OK", 2]);
+    expect(await ask(["SELECT", 15], ["INCR", "a"], ["WAIT", 2, 0])).toEqual(["OK", 1, 2]);
     await primary.node.box.kill();
     await site.untilServed();
+    expect(await ask(["SELECT", 15], ["INCR", "a"])).toEqual(["OK", 2]);
     expect(await ask(["MGET", "a", "b"])).toEqual([["1", "2"]]);
   },
   SITE_TIMEOUT_MS,
