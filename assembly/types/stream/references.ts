@@ -30,7 +30,7 @@ export function referencesAt(index: u32): References {
   return Arg.is(index, "acked") ? References.Acked : References.NotGiven;
 }
 
-function groupAt(stream: Stream, index: u32): Group {
+export function groupAt(stream: Stream, index: u32): Group {
   return Group.at(Names.at(stream.names).item(index));
 }
 

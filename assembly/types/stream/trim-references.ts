@@ -5,19 +5,28 @@
  * With DELREF and ACKED, `~` only allows LIMIT. Trimming ends in the first node that is not wholly beyond the
  * threshold, even if ACKED has kept entries there.
  */
+import { ClientFlag } from "../../abi";
+import { clientFlags } from "../../base/frame";
 import { Database } from "../../keyspace/database";
 import { Journal } from "../../keyspace/journal";
-import { TreeCursor, treeSeekBack } from "../../structures/id-tree/id-tree";
+import { TreeCursor, treeFirst, treeSeekBack } from "../../structures/id-tree/id-tree";
 import { idBelow } from "../../structures/stream/id";
 import { entriesOf } from "../../structures/stream/node";
 import { Stream } from "../../structures/stream/stream";
 import { removeCurrentEntry, TrimOptions, trimStream } from "../../structures/stream/trim";
-import { StreamWalk } from "../../structures/stream/walk";
+import { edgeEntry, StreamWalk } from "../../structures/stream/walk";
 import { references } from "./add-options";
 import { beginEffect, journalDelete, journalId, removalBytes, reserveRemovals } from "./effects";
 import { walkAll } from "./entries";
 import { ID_MAX } from "./ids";
-import { deleteReferences, isPending, isUnread, References, referencesBytes } from "./references";
+import {
+  deleteReferences,
+  groupAt,
+  isPending,
+  isUnread,
+  References,
+  referencesBytes,
+} from "./references";
 
 /** Entries at the front that are chosen, but not deleted yet. */
 let front: u64 = 0;
@@ -29,6 +38,8 @@ export function trimInSteps(database: Database, stream: Stream): i64 {
   // Each step reserves space for the commands at the end, too.
   if (!reserveRemovals(removalBytes(0))) return 0;
   holes = 0;
+  const byLength = TrimOptions.byLength;
+  const isEmptied = byLength && TrimOptions.lengthMax == 0;
   if (references == References.Delete || references == References.Acked) {
     chooseEntries(database, stream);
     if (holes > 0) journalDeletedMark(database, stream);
@@ -42,7 +53,27 @@ export function trimInSteps(database: Database, stream: Stream): i64 {
     Journal.word("MAXLEN");
     Journal.int(<i64>stream.length);
   }
+  // A primary of Atoll has journaled these, and one of Redis 8.8 keeps them.
+  const follows = (clientFlags & (ClientFlag.Primary | ClientFlag.Internal)) != 0;
+  if (references == References.Delete && !follows && (!byLength || isEmptied || trimmed > 0))
+    forgetDeleted(database, stream, byLength);
   return trimmed + <i64>holes;
+}
+
+/** Removes the references to entries that XDEL had deleted, in the range that has been trimmed. */
+function forgetDeleted(database: Database, stream: Stream, byLength: bool): void {
+  const hasEntries = edgeEntry(stream, true, false);
+  for (let i: u32 = 0; i < stream.groupsCount; i++) {
+    while (treeFirst(groupAt(stream, i).pending)) {
+      const ms = TreeCursor.high;
+      const seq = TreeCursor.low;
+      if (idBelow(stream.maxDeletedMs, stream.maxDeletedSeq, ms, seq)) break;
+      if (hasEntries && !idBelow(ms, seq, StreamWalk.ms, StreamWalk.seq)) break;
+      if (!byLength && !idBelow(ms, seq, TrimOptions.ms, TrimOptions.seq)) break;
+      if (!reserveRemovals(referencesBytes(stream, ms, seq))) return;
+      deleteReferences(database, stream, ms, seq);
+    }
+  }
 }
 
 /** Counts the entries at the front that must go, and deletes the others that must. */

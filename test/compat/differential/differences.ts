@@ -23,6 +23,8 @@ export interface Difference {
   readonly inside?: "transaction" | "script";
   /** Commands that end their pipeline. */
   readonly last?: RegExp;
+  /** Returns commands that must precede this one, so that it has the same effect in both servers. */
+  readonly before?: (args: readonly string[]) => string[][];
   /** Facts of `readContent`, and counters of INFO, that are not compared. */
   readonly fact?: RegExp;
 }
@@ -46,6 +48,14 @@ const shared = "hp?expire(?:at|time)?|hp?ttl|hpersist|h[gs]etex|hgetdel|msetex";
 
 const unusedFields =
   "idmp-duration|idmp-maxsize|pids-tracked|iids-(?:tracked|added|duplicates)|nacked-count";
+
+const acknowledgeDeleted = `local key = KEYS[1]
+if redis.call('TYPE', key).ok ~= 'stream' then return end
+for _, group in ipairs(redis.call('XINFO', 'GROUPS', key)) do
+  for _, each in ipairs(redis.call('XPENDING', key, group[2], '-', '+', 100000)) do
+    if #redis.call('XRANGE', key, each[1], each[1]) == 0 then redis.call('XACK', key, group[2], each[1]) end
+  end
+end`;
 
 export const differences: readonly Difference[] = [
   {
@@ -243,6 +253,14 @@ export const differences: readonly Difference[] = [
     title: "A large argument is read also after a blocking command of the same pipeline",
     from: valkey9,
     last: /^(?:b[lrz]m?(?:pop|ove)|wait|xread.* block )/,
+  },
+  {
+    title: "A trim with DELREF also ends references to entries that were deleted before",
+    from: redis8,
+    before: (args) =>
+      /^x(?:add|trim) .* delref\b/is.test(args.join(" "))
+        ? [["EVAL", acknowledgeDeleted, "1", args[1]!]]
+        : [],
   },
   {
     title: "XREADGROUP CLAIM also applies to a stream after one whose history is read",

@@ -2,7 +2,7 @@
 import { type Difference, differences } from "./differences.ts";
 import type { Oracle } from "./oracles.ts";
 import { calledBy } from "./scripts.ts";
-import type { Step } from "./step.ts";
+import { command, type Step } from "./step.ts";
 
 type Same = (args: readonly string[], real: Buffer, atoll: Buffer) => boolean;
 
@@ -38,8 +38,9 @@ export class Tolerance {
     return sent.flatMap((step): Step[] => {
       if (step.kind !== "command") return [step];
       const isLast = this.anyEntry(({ last }) => last?.test(lineOf(step.args)));
+      const before = this.entries.flatMap((entry) => entry.before?.(calledBy(step.args)) ?? []);
       const pause: Step[] = isLast ? [{ kind: "sleep", ms: 0 }] : [];
-      return [step, ...pause];
+      return [...before.map((args) => command(step.client, ...args)), step, ...pause];
     });
   }
 

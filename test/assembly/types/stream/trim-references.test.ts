@@ -40,12 +40,17 @@ testStream("ACKED ends in the node that has the threshold", (session) => {
   expect(run(session, "XTRIM s ACKED MAXLEN 7")).toBe(1);
 });
 
-testStream(
-  "as in Redis 8.8, only XDELEX and XACKDEL remove references to a deleted entry",
-  (session) => {
-    run(session, "XDEL s 2 5", "XTRIM s DELREF MINID 4", "XADD s DELREF MAXLEN 1 10 f v");
-    expect(numbersIn(run(session, "XPENDING s g - + 9"))).toEqual([2, 5]);
-    run(session, "XDELEX s DELREF IDS 1 2", "XACKDEL s g DELREF IDS 1 5");
-    expect(run(session, "XPENDING s g - + 9")).toEqual([]);
-  },
-);
+testStream("DELREF also ends the references to deleted entries, as far as it trims", (session) => {
+  const pending = () => numbersIn(run(session, "XPENDING s g - + 9"));
+  run(session, "XDEL s 1 2 5", "XTRIM s DELREF MAXLEN 100");
+  expect(pending()).toEqual([1, 2, 3, 4, 5, 6]);
+  session.journalText();
+  expect(run(session, "XTRIM s DELREF MINID 2")).toBe(0);
+  expect(effects(session)).toEqual(["XACK s g 1-0"]);
+  run(session, "XTRIM s DELREF MINID 4");
+  expect(pending()).toEqual([4, 5, 6]);
+  run(session, "XADD s DELREF MAXLEN 1 10 f v");
+  expect(pending()).toEqual([]);
+  run(session, "XREADGROUP GROUP g c STREAMS s >", "XDEL s 10", "XTRIM s DELREF MAXLEN 0");
+  expect(pending()).toEqual([]);
+});
