@@ -200,11 +200,17 @@ export class EventStream {
   private takePortion(): Uint8Array {
     const parts: Uint8Array[] = [];
     let takenBytes = 0;
+    let isComplete = false;
     const write = (bytes: Uint8Array, offset: number, length: number): number => {
-      if (takenBytes >= portionBytesMax) return 0;
-      parts.push(bytes.subarray(offset, offset + length));
-      takenBytes += length;
-      return length;
+      if (isComplete) return 0;
+      const offered = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length);
+      const endAt = offered.indexOf("\n\n", Math.max(0, portionBytesMax - takenBytes));
+      isComplete = endAt >= 0;
+      const part = isComplete ? offered.subarray(0, endAt + 2) : offered;
+      // The queue frees the blocks that short events share. A long event has a buffer of its own.
+      parts.push(bytes.length > portionBytesMax ? part : new Uint8Array(part));
+      takenBytes += part.length;
+      return part.length;
     };
     this.events.flush({ write });
     this.backlogs.release(this, takenBytes);

@@ -33,6 +33,22 @@ test("subscriptions are events until the peer leaves", async () => {
   expect(rest.say("PUBLISH a/b x")).toBe(":0\r\n");
 });
 
+test("short events that have piled up arrive whole, in portions that end with an event", async () => {
+  const rest = new RestNode();
+  const { next } = await open(rest, "/subscribe/c");
+  const texts = Array.from({ length: 1000 }, (_, at) => String(at).padEnd(200, "x"));
+  for (const text of texts) rest.must(`PUBLISH c ${text}`);
+  const expected = texts.map((text) => `data: message,c,${text}\n\n`).join("");
+  let received = "";
+  while (received.length < expected.length) {
+    const portion = await next();
+    expect(portion).toEndWith("\n\n");
+    expect(portion.length).toBeLessThan(100_000);
+    received += portion;
+  }
+  expect(received).toBe(expected);
+});
+
 test("line breaks cannot forge an event", async () => {
   const rest = new RestNode();
   const { next } = await open(rest, "/psubscribe/*");
