@@ -46,6 +46,9 @@ export class RequestLink extends RestLink {
   private begun = "";
   /** The node that runs the commands has closed the client after the replies of all that have run. */
   private isDismissed = false;
+  /** The client has had a reply, so it was not turned away. */
+  private isServed = false;
+  private hasGreeting = false;
   private expectedCount = 0;
   private failure: Refusal | undefined;
   private wake: (() => void) | undefined;
@@ -56,8 +59,11 @@ export class RequestLink extends RestLink {
    */
   run(commands: readonly Words[]): Answer | Promise<Answer> {
     this.replies = [];
-    this.expectedCount = commands.length;
-    if (!this.isClosed) this.writeCommands(commands);
+    // A script can return the very error that turns a client away. So it never gives a client's first reply.
+    this.hasGreeting = !this.isServed && /^(?:eval|fcall)/i.test(commands[0]?.[0] ?? "");
+    const sent = this.hasGreeting ? [["HELLO"], ...commands] : commands;
+    this.expectedCount = sent.length;
+    if (!this.isClosed) this.writeCommands(sent);
     const { barrier } = this.node.journal;
     return this.isDone && !barrier.isActive ? this.answer() : this.answerLater();
   }
@@ -81,10 +87,12 @@ export class RequestLink extends RestLink {
     this.replies = [];
     this.expectedCount = 0;
     this.wake = undefined;
-    if (this.failure !== undefined || !this.isClosed) return this.failure ?? replies;
-    const refusal = notServed(errorIn(replies[0]));
+    const mayBeTurnedAway = this.isClosed && !this.isServed;
+    const refusal = this.failure ?? (mayBeTurnedAway ? notServed(errorIn(replies[0])) : undefined);
     if (refusal !== undefined) return refusal;
-    return this.isDismissed || replies.length === expectedCount ? replies : lost;
+    this.isServed = true;
+    if (!this.isDismissed && replies.length < expectedCount) return lost;
+    return this.hasGreeting ? replies.slice(1) : replies;
   }
 
   get replyRoom(): number {

@@ -133,3 +133,20 @@ test("commands of a dismissed client are sent again a few times, unless they may
   expect(await answers[1]).toMatch(/^200 .*PONG.*keeps closing/);
   expect(await answers[2]).toMatch(/^500 .*unknown/);
 });
+
+test.each([false, true])(
+  "a script's error never says that nothing has run; used client: %p",
+  async (isUsed) => {
+    const rest = new RestNode();
+    if (isUsed) await rest.ask("/ping");
+    rest.must("CLIENT PAUSE 1000000 WRITE");
+    const script = "return {err = 'ERR max number of clients reached'}";
+    const answer = rest.post("/pipeline", [
+      ["EVAL_RO", script, 0],
+      ["INCR", "n"],
+    ]);
+    await nextTurn();
+    rest.must("CLIENT KILL TYPE normal");
+    expect(await answer).toMatch(/^500 .*It is unknown whether/);
+  },
+);
