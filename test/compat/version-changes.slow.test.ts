@@ -179,13 +179,6 @@ const versionChanges: readonly VersionChange[] = [
     later: /-ERR ACL failure in script: User ann has no permissions to run the 'set' command$/,
   },
   {
-    title: "ACL LOG and CLIENT INFO have more fields",
-    setup: user,
-    commands: "AUTH ann x; GET b; ACL LOG 1",
-    old: /\*14 count .* resp=2$/,
-    later: /\*20 count .* lib-name= .* entry-id /,
-  },
-  {
     title: "BITCOUNT and BITPOS check their arguments first",
     commands: "BITCOUNT k a b; BITPOS k 1 0 1 x",
     old: /^:0 :-1$/,

@@ -136,12 +136,8 @@ export class ClientRegistry {
     const multi = (flags & ClientFlag.Multi) === 0 ? -1 : word(Field.QueuedCount);
     const [channels, patterns, shardChannels] = this.callbacks.subscriptionsOf(client);
     // Some libraries fail on a field that they do not know. An older version number keeps these from them.
-    const { configuration } = this.modules;
-    const isLater = reportsAtLeast(configuration, Redis.V7_4);
-    const library =
-      configuration.mode === "sentinel" || reportsAtLeast(configuration, Redis.V7_2)
-        ? ` lib-name=${client.libraryName} lib-ver=${client.libraryVersion}`
-        : "";
+    const isLater = reportsAtLeast(this.modules.configuration, Redis.V7_4);
+    const library = ` lib-name=${client.libraryName} lib-ver=${client.libraryVersion}`;
     const { link } = client;
     const watches = isLater ? ` watch=${word(Field.WatchCount)}` : "";
     const totals = isLater

@@ -134,7 +134,7 @@ function generatePassword(call: BareCall): ReplyValue {
 
 function log(call: BareCall): ReplyValue {
   if (call.count > 3) return subcommandSyntaxError(call);
-  const { access, clock, configuration } = call.node;
+  const { access, clock } = call.node;
   if (call.word(2) === "reset") {
     access.log.clear();
     return ok;
@@ -142,12 +142,12 @@ function log(call: BareCall): ReplyValue {
   const count = call.count === 3 ? call.integer(2) : 10;
   if (count === undefined) return notAnInteger;
   const entries = access.log.entries.slice(0, Math.max(0, count));
-  const isLater = configuration.mode === "sentinel" || reportsAtLeast(configuration, Redis.V7_2);
-  return array(entries.map((entry) => entryReply(entry, clock.nowMs(), isLater)));
+  return array(entries.map((entry) => entryReply(entry, clock.nowMs())));
 }
 
-function entryReply(entry: AclLogEntry, nowMs: number, hasLaterFields: boolean): ReplyValue {
-  const fields: [string, ReplyValue][] = [
+/** The last three fields are those of Redis 7.2. */
+function entryReply(entry: AclLogEntry, nowMs: number): ReplyValue {
+  return bulkMap([
     ["count", integer(entry.count)],
     ["reason", bulk(entry.reason)],
     ["context", bulk(entry.context)],
@@ -155,10 +155,6 @@ function entryReply(entry: AclLogEntry, nowMs: number, hasLaterFields: boolean):
     ["username", bulk(entry.username)],
     ["age-seconds", double(Math.floor(nowMs - entry.updatedMs) / 1000)],
     ["client-info", bulk(entry.clientInfo)],
-  ];
-  if (!hasLaterFields) return bulkMap(fields);
-  return bulkMap([
-    ...fields,
     ["entry-id", integer(entry.id)],
     ["timestamp-created", integer(Math.floor(entry.createdMs))],
     ["timestamp-last-updated", integer(Math.floor(entry.updatedMs))],

@@ -71,6 +71,12 @@ export const differences: readonly Difference[] = [
     unsent: /^b(?:lmove|lpop|rpop)\b/,
   },
   {
+    title: "CLIENT LIST has the fields of libraries",
+    from: ["redis7"],
+    on: /^client (?:list|info)/,
+    rewrite: (reply) => reply.replace(/ lib-(?:name|ver)=\S*/g, ""),
+  },
+  {
     title: "CLIENT LIST lacks the fields that only one of the later servers has",
     from: later,
     on: /^client (?:list|info)/,

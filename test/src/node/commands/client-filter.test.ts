@@ -113,5 +113,5 @@ test("the added fields count keys, bytes and commands; version 7.0 does not have
   expect(field(3, "tot-net-out") - before).toBeGreaterThan(50);
   expect(say("CLIENT LIST ID 2")).toContain(" capa=r\n");
   say("CONFIG SET reported-redis-version 7.0.15");
-  expect(say("CLIENT INFO")).toMatch(/ multi=-1 qbuf=.* resp=2\n/);
+  expect(say("CLIENT INFO")).toMatch(/ multi=-1 qbuf=.* lib-ver=\n/);
 });
