@@ -74,3 +74,10 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
 export function equal(left: Uint8Array, right: Uint8Array): boolean {
   return Buffer.compare(left, right) === 0;
 }
+
+/** Returns the bytes of a text in UTF-8, or of all parts. */
+export function lengthOf(content: string | Uint8Array | readonly Uint8Array[]): number {
+  if (typeof content === "string") return Buffer.byteLength(content);
+  if (content instanceof Uint8Array) return content.length;
+  return content.reduce((sum, part) => sum + part.length, 0);
+}

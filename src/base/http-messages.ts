@@ -21,12 +21,6 @@ export interface HttpRequest {
 /** A text is sent as UTF-8. A list has at least one part. */
 export type Content = string | Uint8Array | readonly Uint8Array[];
 
-export function lengthOf(content: Content): number {
-  if (typeof content === "string") return Buffer.byteLength(content);
-  if (content instanceof Uint8Array) return content.length;
-  return content.reduce((sum, part) => sum + part.length, 0);
-}
-
 /** Returns the headers that let the sender's page read the response; undefined if `http-rest-origins` does not allow that. */
 export function corsHeaders(
   headers: HttpRequest["headers"],

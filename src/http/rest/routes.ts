@@ -1,13 +1,8 @@
 /** The routes of `http-rest`, as the SDK `@upstash/redis` and Upstash's documentation use them. */
 import type { Context } from "hono";
 import { Hono } from "hono/tiny";
-import { latin1Text } from "../../base/bytes.ts";
-import {
-  corsHeaders,
-  type HttpRequest,
-  lengthOf,
-  WholeResponse,
-} from "../../base/http-messages.ts";
+import { latin1Text, lengthOf } from "../../base/bytes.ts";
+import { corsHeaders, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { modestClientBytes, restReplyBytesMax } from "../../base/limits.ts";
 import { type HttpMemory, httpMemoryOf } from "../../node/clients/http-memory.ts";

@@ -1,4 +1,5 @@
-import { lengthOf, WholeResponse } from "../../base/http-messages.ts";
+import { lengthOf } from "../../base/bytes.ts";
+import { WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import { httpEagerBodyBytesMax, httpLingerSeconds } from "../../base/limits.ts";
 import type { ClientSocket, ClientSocketEvents } from "../net/client-socket.ts";

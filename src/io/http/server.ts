@@ -3,13 +3,8 @@
  * requests to the routes. The runtime's own server can neither count connections nor answer during a script.
  */
 
-import {
-  apiPath,
-  corsHeaders,
-  type HttpRequest,
-  lengthOf,
-  WholeResponse,
-} from "../../base/http-messages.ts";
+import { lengthOf } from "../../base/bytes.ts";
+import { apiPath, corsHeaders, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
 import {
   httpBodyBytesMax,

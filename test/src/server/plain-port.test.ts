@@ -100,3 +100,13 @@ test("a port that is taken, or that the bus has, stops the start with the cause"
   }
   other.stop(true);
 });
+
+test("with one database, the log of a cluster node names the directive for more", async () => {
+  const args = ["--cluster-enabled", "yes", "--cluster-plain-port", String(freePort())];
+  const server = await startServer({ args, cluster: true });
+  try {
+    await server.untilLogged(/SELECT 1 fails.* set cluster-databases/);
+  } finally {
+    await server.stop();
+  }
+});
