@@ -121,7 +121,9 @@ export class Dispatch {
     if (rule.place === Place.Script) {
       if (!pipeline.hasOnlyCallsTo(shards.ownerOf(slot))) return false;
       call.scripts = scriptOf(node, rule, request);
-      call.guard = guardOf(this.asker, (this.home.flags & ClientFlag.Restricted) !== 0);
+      // On the client's own link, EXEC would end its WATCH.
+      if (isPrivate && this.transaction.isWatching) call.guard = "probe";
+      else call.guard = guardOf(this.asker, (this.home.flags & ClientFlag.Restricted) !== 0);
     }
     counts.forwarded++;
     pipeline.add(call);

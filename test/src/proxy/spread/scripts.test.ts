@@ -1,5 +1,7 @@
 import { beforeEach, expect, test } from "bun:test";
 import { replyTooLarge } from "../../../../assembly/abi.ts";
+import { sharedCommandBytesMax } from "../../../../src/base/limits.ts";
+import { encodeCommand } from "../../../support/resp-client.ts";
 import { redirection, type SlowLink, SpreadRig } from "../../../support/spread-rig.ts";
 
 // The keys a, b and c are at the owners A, B and C.
@@ -71,4 +73,16 @@ test("a script whose reply the owner has cut is not sent again", async () => {
   await rig.say(client, call);
   await rig.answer("A", `+OK\r\n+QUEUED\r\n-${replyTooLarge}\r\n`);
   expect([client.say(), rig.end("A").take()]).toEqual([`-${replyTooLarge}\r\n`, []]);
+});
+
+test("a long script does not end WATCH, whose link it uses", async () => {
+  await rig.say(client, "WATCH a");
+  await rig.answer("A", "+OK\r\n");
+  client.client?.receive(
+    encodeCommand(["EVAL", "text", "1", "a", "x".repeat(sharedCommandBytesMax)]),
+  );
+  await rig.settle();
+  const sent = await rig.answer("A", "$-1\r\n:1\r\n");
+  expect(sent.map((line) => line.split(" ")[0])).toEqual(["EVAL", "EVAL"]);
+  expect(client.say()).toBe("+OK\r\n:1\r\n");
 });
