@@ -246,6 +246,12 @@ export function replyRoom(): usize {
   return <usize>max<f64>(0, min<f64>(left, <f64>STREAM_MAX));
 }
 
+/** Returns true if the host would not let the current reply grow by another quarter. */
+export function isReplyNearLimit(): bool {
+  const quarter = (replyAt - replyMark) >> 2;
+  return <u64>replyAt + quarter > <u64>replyEnd && replyRoom() < quarter;
+}
+
 function growReply(bytes: usize): bool {
   if (replyLost) return loseReply(isReplyCut);
   const isShort = <u64>(replyAt - replyMark) + bytes <= (commandFailed ? SHORT_ERROR : SHORT_REPLY);

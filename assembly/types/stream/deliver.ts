@@ -2,6 +2,7 @@
 import {
   Arg,
   closeReplyGap,
+  isReplyNearLimit,
   now,
   openReplyGap,
   replyAt,
@@ -82,6 +83,7 @@ export function deliver(
   StreamWalk.begin(stream, ParsedId.ms, ParsedId.seq, ID_MAX, ID_MAX, false);
   while (any && (count == 0 || <i64>done < count) && !replyLost && StreamWalk.step()) {
     // When memory is short, the remaining entries are delivered by a later command.
+    if (done > 0 && isReplyNearLimit()) break;
     if (!reserveEffect(length, group, consumer.nameLength) || !canAllocate(DELIVERY_BYTES)) break;
     const ms = StreamWalk.ms;
     const seq = StreamWalk.seq;

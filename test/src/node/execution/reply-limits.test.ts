@@ -106,3 +106,11 @@ test("CLIENT LIST stops repeating a client at the limit", () => {
   user.say(`CLIENT SETNAME ${"n".repeat(60_000)}`);
   expect(user.say(`CLIENT LIST ID${` ${user.client.id}`.repeat(30_000)}`)).toBe(refusal);
 });
+
+test("XREADGROUP leaves the entries that do not fit for the next call", () => {
+  const { user } = start("memory");
+  user.say("XGROUP CREATE s g 0 MKSTREAM");
+  for (let count = 0; count < 80; count++) user.say(`XADD s * field ${"x".repeat(50_000)}`);
+  const read = () => user.say("XREADGROUP GROUP g c NOACK STREAMS s >").split("field").length - 1;
+  expect(read() + read()).toBe(80);
+});
