@@ -222,7 +222,8 @@ function loop(state: ClientState): i32 {
       replyAt - replyBase > <usize>Region.FlushAt ||
       Streams.journal.length > <usize>Region.FlushAt
     ) {
-      return Yield.Flush;
+      // The host may stop the client after a flush, which must not happen once EXEC has begun.
+      if (!isExecuting(state)) return Yield.Flush;
     }
     if (receivesOwnEvents()) return Yield.Flush;
     if (!TimeSlice.countArguments(argc) || isExecuting(state)) continue;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { replyTooLarge, Stat } from "../../../../assembly/abi.ts";
+import { Region, replyTooLarge, Stat } from "../../../../assembly/abi.ts";
 import { latin1 } from "../../../../src/base/bytes.ts";
 import { linkClient, wholeNode } from "../../../support/bare-node.ts";
 import { largeReplies } from "../../../support/large-replies.ts";
@@ -113,4 +113,12 @@ test("XREADGROUP leaves the entries that do not fit for the next call", () => {
   for (let count = 0; count < 80; count++) user.say(`XADD s * field ${"x".repeat(50_000)}`);
   const read = () => user.say("XREADGROUP GROUP g c NOACK STREAMS s >").split("field").length - 1;
   expect(read() + read()).toBe(80);
+});
+
+test("a client does not wait between EXEC and its commands, wherever the region is full", () => {
+  const { admin, user } = start("none");
+  Object.assign(user.client.link, { pendingBytes: 32 * MIB });
+  const length = Region.FlushAt - `$${Region.FlushAt}\r\n\r\n+OK\r\n+QUEUED\r\n`.length;
+  const replies = user.say(`GETRANGE big 1 ${length}\r\nMULTI\r\nINCR n\r\nEXEC`);
+  expect([replies.slice(Region.FlushAt), admin.say("INCR n")]).toEqual(["*1\r\n:1\r\n", ":2\r\n"]);
 });
