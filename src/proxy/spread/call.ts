@@ -34,6 +34,8 @@ export class Call {
   scripts: readonly ScriptText[] | undefined;
   /** Of a script: what is sent with it to tell its errors from the owner's refusals. See `scripts.ts`. */
   guard: "transaction" | "probe" | undefined;
+  /** The error of an owner that had no memory to queue the script. */
+  memoryError: string | undefined;
   /** A read that no pause of writes holds, and that gives the same on any link. */
   mayBypass: boolean;
   /** Gets the reply instead of the client, in the order of the calls. */

@@ -248,6 +248,7 @@ export class Pipeline implements Caller {
     // Outside of a transaction a script may run, and free memory.
     if (call.guard === "transaction" && text.startsWith("OOM ")) {
       call.guard = "probe";
+      call.memoryError = text;
       this.repeat(call);
       return;
     }
@@ -363,6 +364,7 @@ export class Pipeline implements Caller {
     assert(this.sentCount === 0, "who has overtaken whom is known only when all calls are back");
     if (!this.isChecked) {
       this.isChecked = true;
+      this.failOvertakenScripts();
       this.heldBytes -= undoOvertaking(this.calls.slice(this.head));
       this.deliver();
     }
@@ -377,6 +379,16 @@ export class Pipeline implements Caller {
         this.isSleeping = false;
         if (!this.isClosed) this.resend(call);
       });
+    }
+  }
+
+  /** After a later write, a script cannot be tried again. But the owner's lack of memory is a true reply to it. */
+  private failOvertakenScripts(): void {
+    const writtenSlots = new Set<number>();
+    for (const call of this.calls.slice(this.head).reverse()) {
+      if (call.writes && call.state === CallState.Answered) writtenSlots.add(call.slot);
+      else if (call.memoryError !== undefined && writtenSlots.has(call.slot))
+        this.fail(call, call.memoryError);
     }
   }
 

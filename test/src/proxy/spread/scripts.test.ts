@@ -86,3 +86,12 @@ test("a long script does not end WATCH, whose link it uses", async () => {
   expect(sent.map((line) => line.split(" ")[0])).toEqual(["EVAL", "EVAL"]);
   expect(client.say()).toBe("+OK\r\n:1\r\n");
 });
+
+test("a script that a full owner refuses is tried again, unless a write has overtaken it", async () => {
+  await rig.say(client, call, call, "DEL a", call);
+  const full = `+OK\r\n-OOM full\r\n${aborted}`;
+  await rig.answer("A", `${full}${full}:1\r\n${full}`);
+  expect(client.say()).toBe("-OOM full\r\n-OOM full\r\n:1\r\n");
+  expect(await rig.answer("A", "-NOSCRIPT\r\n:2\r\n")).toEqual(["EVALSHA  1 a", call]);
+  expect(client.say()).toBe(":2\r\n");
+});
