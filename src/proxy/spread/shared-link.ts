@@ -31,6 +31,8 @@ export class SharedLink extends OwnerLink {
   private seen: Entry | undefined;
   private held: Entry | undefined;
   private bypass: OwnerLink | undefined;
+  /** Clients with a call behind `held`. Their later reads must not pass it. */
+  private readonly staying = new Set<Caller>();
 
   constructor(
     private readonly sharing: Sharing,
@@ -61,6 +63,7 @@ export class SharedLink extends OwnerLink {
 
   cron(): void {
     const { first, seen } = this;
+    this.staying.clear();
     this.seen = this.isReady ? first : undefined;
     if (this.held !== undefined && this.held !== first) {
       this.held = undefined;
@@ -75,7 +78,10 @@ export class SharedLink extends OwnerLink {
 
   /** Returns false if the call must use this link. */
   private sendAround(call: Call, caller: Caller): boolean {
-    if (this.bypass?.denial !== undefined || !caller.allowsBypass()) return false;
+    if (this.bypass?.denial !== undefined || this.staying.has(caller) || !caller.allowsBypass()) {
+      this.staying.add(caller);
+      return false;
+    }
     if (this.bypass === undefined || this.bypass.loss !== undefined)
       this.bypass = this.sharing.openBypass();
     this.bypass?.send(call, caller);

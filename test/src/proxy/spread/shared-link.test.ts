@@ -60,3 +60,14 @@ test.each(["CONFIG SET notify-keyspace-events KA", "SCRIPT FLUSH", "PFCOUNT a", 
     expect(rig.end("A") === shared).toBe(true);
   },
 );
+
+test("a read does not pass an earlier one of its client", async () => {
+  const reader = rig.open();
+  await rig.say(client, "INCR a");
+  await rig.say(reader, "DEL b", "TTL a");
+  await rig.pass(200, 100);
+  await rig.answer("B", ":1\r\n");
+  await rig.say(reader, "STRLEN a");
+  await rig.pass(100, 100);
+  expect(rig.end("A").take()).toEqual(["TTL a", "STRLEN a"]);
+});
