@@ -28,6 +28,7 @@ export function contentOf(
   if (isBatch && format !== "resp2") out.add(isJson ? "[" : arrayHead(replies.length));
   let count = 0;
   for (const reply of isBatch ? replies : [replies]) {
+    if (out.isFull) return undefined;
     if (isJson && count++ > 0) out.add(",");
     if (isJson) writeJson(out, reply, format === "base64");
     else if (format === "msgpack") writePacked(out, reply);

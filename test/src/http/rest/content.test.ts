@@ -29,3 +29,11 @@ test("a body that is written in parts equals one that is written at once", () =>
     expect(contentOf(format, resp(value), bytes.length - 1)).toBeUndefined();
   }
 });
+
+test("the replies of a pipeline are not written beyond the limit", () => {
+  let partCount = 0;
+  const garbage = { add: () => partCount++, collectIfDue() {}, collectAll() {} };
+  const replies = Array(100).fill(resp("\0".repeat(10_000)));
+  expect(contentOf("json", replies, 100_000, garbage)).toBeUndefined();
+  expect(partCount).toBeLessThan(5);
+});
