@@ -4,6 +4,7 @@ import { ByteSink } from "../../base/byte-sink.ts";
 import { latin1, latin1Text } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
 import {
+  modestClientBytes,
   outboxBytesMax,
   outboxCopiedBytesMax,
   routeNameBytesMax,
@@ -340,7 +341,8 @@ export class Publisher {
     const sink = this.held.size === 0 ? undefined : this.held.get(client);
     if (sink !== undefined) {
       const { limits } = this.node;
-      if (sink.length + length > limits.replyRoom(client)) limits.closeForOutput(client);
+      const room = Math.max(limits.replyRoom(client), modestClientBytes);
+      if (sink.length + length > room) limits.closeForOutput(client);
       else sink.append(bytes.subarray(offset, offset + length));
       return;
     }

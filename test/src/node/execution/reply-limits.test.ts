@@ -122,3 +122,10 @@ test("a client does not wait between EXEC and its commands, wherever the region 
   const replies = user.say(`GETRANGE big 1 ${length}\r\nMULTI\r\nINCR n\r\nEXEC`);
   expect([replies.slice(Region.FlushAt), admin.say("INCR n")]).toEqual(["*1\r\n:1\r\n", ":2\r\n"]);
 });
+
+test("a subscriber gets its own short message although no memory is left", () => {
+  const { node, user } = start("none");
+  user.say("HELLO 3\r\nSUBSCRIBE news");
+  Object.defineProperty(node.limits, "roomBytes", { value: 0 });
+  expect(user.say("PUBLISH news 1")).toStartWith(":1\r\n>3\r\n");
+});
