@@ -1,5 +1,5 @@
 /** Writes RESP2 and RESP3 replies to the reply region. RESP specification: redis.io/docs/reference/protocol-spec. */
-import { Frame, Region, Stat } from "../abi";
+import { ClientFlag, Frame, Region, Stat } from "../abi";
 import { copyBytes, writeText } from "../base/bytes";
 import {
   clientFlags,
@@ -89,7 +89,8 @@ export function replyBulk(ptr: usize, length: u32): void {
  * reply of this length, unless a script or a transaction goes on. Clients in any special state get a copy.
  */
 function leaveInPlace(ptr: usize, length: u32): bool {
-  if (commandId != Command.Get || clientFlags != 0 || isScripting) return false;
+  const isSpecial = (clientFlags & ~ClientFlag.Forwarded) != 0;
+  if (commandId != Command.Get || isSpecial || isScripting) return false;
   setFrame(Frame.UncopiedPtr, <u32>ptr);
   setFrame(Frame.UncopiedLength, length);
   return true;

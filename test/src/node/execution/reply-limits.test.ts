@@ -129,3 +129,11 @@ test("a subscriber gets its own short message although no memory is left", () =>
   Object.defineProperty(node.limits, "roomBytes", { value: 0 });
   expect(user.say("PUBLISH news 1")).toStartWith(":1\r\n>3\r\n");
 });
+
+test("a long value is sent from its place to a forwarding node, too", () => {
+  const { user } = start("none");
+  let lengths: number[] = [];
+  Object.assign(user.client.link, { sendParts: (_memory, parts) => (lengths = parts) });
+  user.say("HELLO 2 SETNAME atoll-plain-1\r\nGET big");
+  expect(lengths).toContain(1_000_000);
+});
