@@ -160,6 +160,11 @@ export class Execution {
           if (parking.parkIfCongested(client)) return;
           break;
         case Yield.Host:
+          // A transaction that has ended its subscriptions does not yield for the messages that it has caused.
+          if (this.node.publisher.isReleaseDue) {
+            this.replies.flushOutput(client);
+            if (client.closed) return;
+          }
           if (!this.quick.run(client, this.router)) {
             if (!this.hostCommands.run(client)) return;
           } else if (client.closed) {
