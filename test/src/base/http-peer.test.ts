@@ -3,16 +3,18 @@ import type { HttpPeer } from "../../../src/base/http-peer.ts";
 import { runtimeLoop } from "../../../src/io/event-loop.ts";
 import { HttpPort } from "../../../src/io/net/http-port.ts";
 import { ServerTls } from "../../../src/io/net/server-tls.ts";
+import { HttpMemory } from "../../../src/node/clients/http-memory.ts";
 import { bareNode } from "../../support/bare-node.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/server.ts";
 
 test("the routes learn both ends of a connection, by one object for all its requests", async () => {
-  const { configuration, log } = bareNode();
+  const { configuration, log, limits } = bareNode();
   const peers: HttpPeer[] = [];
   new HttpPort({
     configuration,
     log,
+    memory: new HttpMemory(limits),
     loop: runtimeLoop,
     polledLoop: undefined,
     openSession: new ServerTls(configuration, log).forHttp,

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { notServed } from "../../../src/http/rest/link.ts";
+import { errorIn } from "../../../src/http/rest/raw-reply.ts";
 import { whyTurnedAway } from "../../../src/proxy/turning-away.ts";
 
 // Written out, because a primary of an older version sends exactly these.
@@ -20,6 +21,6 @@ test.each([
   ["NOPERM this user has no permissions to run the 'get' command", undefined, undefined],
 ])("%s", (text, cause, status) => {
   expect(whyTurnedAway(text)).toBe(cause);
-  expect(notServed({ type: "error", text, items: [] })?.status).toBe(status);
-  expect(notServed({ type: "bulk", text, items: [] })).toBeUndefined();
+  expect(notServed(errorIn(`-${text}\r\n`))?.status).toBe(status);
+  expect(notServed(errorIn(`$${text.length}\r\n${text}\r\n`))).toBeUndefined();
 });
