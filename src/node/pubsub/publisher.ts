@@ -341,7 +341,7 @@ export class Publisher {
     const sink = this.held.size === 0 ? undefined : this.held.get(client);
     if (sink !== undefined) {
       const { limits } = this.node;
-      const room = Math.max(limits.replyRoom(client), modestClientBytes);
+      const room = Math.min(limits.ownRoom(client), Math.max(limits.roomBytes, modestClientBytes));
       if (sink.length + length > room) limits.closeForOutput(client);
       else sink.append(bytes.subarray(offset, offset + length));
       return;
