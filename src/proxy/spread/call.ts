@@ -165,3 +165,6 @@ export function refusalIn(text: string): { kind?: string; address?: string } | u
   const found = refusal.exec(text);
   return found === null ? undefined : { ...found.groups };
 }
+
+/** Begins the error of a call for one node whose link has ended. */
+export const nodeGoneText = "ERR The node is gone";

@@ -10,7 +10,15 @@ import {
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
 import type { NodeModules } from "../../node/modules.ts";
-import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
+import {
+  type Call,
+  CallState,
+  errorBytes,
+  nodeGoneText,
+  refusalIn,
+  tooLong,
+  undoOvertaking,
+} from "./call.ts";
 import type { ClientLinks } from "./client-links.ts";
 import type { Caller, OwnerLink } from "./owner-link.ts";
 import { beingMoved, Patience } from "./patience.ts";
@@ -282,7 +290,7 @@ export class Pipeline implements Caller {
     if (wasSent && call.renew === undefined) call.losses++;
     // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
-    else if (call.slot < 0) this.fail(call, `ERR The node is gone: ${link.loss}`);
+    else if (call.slot < 0) this.fail(call, `${nodeGoneText}: ${link.loss}`);
     else this.retry(call, link, link.loss ?? "");
   }
 

@@ -10,7 +10,7 @@ import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Asker } from "./asker.ts";
-import { callOf, decode, errorBytes, refusalIn } from "./call.ts";
+import { callOf, decode, errorBytes, nodeGoneText, refusalIn } from "./call.ts";
 import { nodeIdentity } from "./login.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import { beingMoved } from "./patience.ts";
@@ -177,6 +177,8 @@ async function inquire(
 
 /** Returns true if the error may be gone at the next attempt. */
 function isPassing(link: OwnerLink | undefined, { text }: Reply): boolean {
+  // The link that has ended may be another one: that for the check of the login, or a bypass.
+  if (text.startsWith(nodeGoneText)) return true;
   if (link === undefined || refusalIn(text) !== undefined) return true;
   return link.loss !== undefined && link.denial === undefined;
 }
