@@ -54,6 +54,7 @@ export class Feeds {
     private readonly asker: Asker,
     private readonly output: Output,
     private readonly connect: Connect,
+    private readonly onDenied: () => void,
   ) {
     const { queries } = asker.parts.shards;
     // A replica has events of its own for what it replicates, but not the same ones.
@@ -184,6 +185,7 @@ export class Feeds {
         if (type !== "error") return;
         this.refusedMs.set(id, nowMs);
         link.close(text);
+        this.onDenied();
       });
     this.feeds.set(id, feed);
     return feed;

@@ -34,6 +34,13 @@ export function reloginOf(node: BareNode, identity: Identity): string[][] {
   return commands[0]?.[0] === "AUTH" ? commands : [["AUTH", "default", ""], ...commands];
 }
 
+/** Returns true if this node would not accept the login again. */
+export function isOutdated({ access }: BareNode, { user: name, password }: Identity): boolean {
+  const user = access.user(name);
+  if (user === undefined || !user.isEnabled) return true;
+  return password !== undefined && !acceptsPassword(user, password ?? "");
+}
+
 /** Returns the node's own user. It asks only what no client gets to see. */
 export function nodeIdentity(node: BareNode): Identity {
   const { user, password } = peerLogin(node);

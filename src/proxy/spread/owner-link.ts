@@ -101,6 +101,8 @@ export class OwnerLink {
   wasUsed = true;
   /** The owner's client ID for this link. */
   remoteId: string | undefined;
+  /** Called when the login has succeeded. */
+  onReady: (() => void) | undefined;
   readonly openedMs: number;
   private readonly socket: OwnerSocket;
   private greetingReplies: number;
@@ -347,6 +349,7 @@ export class OwnerLink {
       this.close(error);
     } else if (--this.greetingReplies === 0) {
       for (let entry = this.first; entry !== undefined; entry = entry.next) this.write(entry);
+      this.onReady?.();
     }
   }
 }

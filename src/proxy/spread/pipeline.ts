@@ -37,6 +37,8 @@ export interface PipelineClient {
   output(bytes: Uint8Array, start: number, end: number): void;
   /** Called after replies, when there may be room for more calls. */
   proceed(): void;
+  /** Called when an owner has refused its login. */
+  onDenied(): void;
   /** Closes the connection after the replies so far. */
   giveUp(reason: string): void;
 }
@@ -282,6 +284,7 @@ export class Pipeline implements Caller {
     const address = this.shards.addressOf(link.ownerId);
     const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
     this.fail(call, `ERR The node ${name} refuses this client: ${text}`);
+    this.client.onDenied();
   }
 
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void {

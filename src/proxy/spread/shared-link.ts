@@ -63,29 +63,44 @@ export class SharedLink extends OwnerLink {
 
   cron(): void {
     const { first, seen } = this;
-    this.staying.clear();
     this.seen = this.isReady ? first : undefined;
     if (this.held !== undefined && this.held !== first) {
       this.held = undefined;
+      this.staying.clear();
+      if (this.bypass?.denial !== undefined) this.bypass = undefined;
       this.sharing.onWayChanged();
     }
     if (first === undefined || first !== seen || first.call.mayBypass) return;
     this.held = first;
-    // These reads will run twice, and only the reply on the bypass counts.
-    for (let entry = first.next; entry !== undefined; entry = entry.next)
+    this.moveReads();
+  }
+
+  /** These reads will run twice, and only the reply on the bypass counts. */
+  private moveReads(): void {
+    if (this.held !== this.first) return;
+    this.staying.clear();
+    for (let entry = this.held?.next; entry !== undefined; entry = entry.next)
       if (this.sendAround(entry.call, entry.caller)) entry.caller = nobody;
   }
 
   /** Returns false if the call must use this link. */
   private sendAround(call: Call, caller: Caller): boolean {
-    if (this.bypass?.denial !== undefined || this.staying.has(caller) || !caller.allowsBypass()) {
-      this.staying.add(caller);
-      return false;
-    }
-    if (this.bypass === undefined || this.bypass.loss !== undefined)
-      this.bypass = this.sharing.openBypass();
-    this.bypass?.send(call, caller);
-    return this.bypass !== undefined;
+    const mayPass = !this.staying.has(caller) && caller.allowsBypass();
+    const bypass = mayPass ? this.readyBypass() : undefined;
+    if (bypass === undefined) this.staying.add(caller);
+    else bypass.send(call, caller);
+    return bypass !== undefined;
+  }
+
+  /** The owner may no longer accept this link's login. So reads stay here until the bypass has logged in. */
+  private readyBypass(): OwnerLink | undefined {
+    const { bypass } = this;
+    if (bypass?.denial !== undefined) return undefined;
+    if (bypass !== undefined && bypass.loss === undefined)
+      return bypass.isReady ? bypass : undefined;
+    this.bypass = this.sharing.openBypass();
+    if (this.bypass !== undefined) this.bypass.onReady = () => this.moveReads();
+    return undefined;
   }
 
   private check({ commands, link }: { commands: string[][]; link: OwnerLink }): void {

@@ -16,6 +16,7 @@ import { ClientLinks } from "./client-links.ts";
 import { Dispatch, type Turns } from "./dispatch.ts";
 import { Feeds } from "./feeds.ts";
 import { Home } from "./home.ts";
+import { isOutdated } from "./login.ts";
 import { Output } from "./output.ts";
 import { Pipeline, type PipelineClient } from "./pipeline.ts";
 import { RequestReader } from "./request.ts";
@@ -52,6 +53,8 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   private isResumeDue = false;
   private isPaused = false;
   private hasInputEnded = false;
+  /** It starts no more commands, and is closed when the open ones have their replies. */
+  private mustLogInAgain = false;
   private isClosed = false;
   /** Its share of the node's memory for clients. */
   private countedBytes = 0;
@@ -165,7 +168,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
 
   get feeds(): Feeds {
     this.shared.listeners.add(this);
-    this.ownFeeds ??= new Feeds(this.asker, this.out, this.shared.connect);
+    this.ownFeeds ??= new Feeds(this.asker, this.out, this.shared.connect, () => this.onDenied());
     return this.ownFeeds;
   }
 
@@ -181,6 +184,13 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     if (bytes <= limits.replyRoom(client)) return true;
     limits.closeForOutput(client);
     return false;
+  }
+
+  /** An outdated login opens no more links, so the client would work on some shards only. */
+  onDenied(): void {
+    if (!isOutdated(this.shared.node, this.links.profile)) return;
+    this.mustLogInAgain = true;
+    this.resumeSoon();
   }
 
   giveUp(reason: string): void {
@@ -262,6 +272,10 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
         continue;
       }
       if (this.isAlone && !this.endAlone()) return false;
+      if (this.mustLogInAgain) {
+        if (pipeline.isEmpty) this.out.closeAfterSending();
+        return false;
+      }
       const request = reader.peek(bulkBytesMax, (home.flags & ClientFlag.NeedsAuth) === 0);
       if (reader.isMalformed && pipeline.isEmpty) {
         home.receive(reader.rest());

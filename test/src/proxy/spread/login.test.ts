@@ -87,3 +87,31 @@ test("REPLCONF is not for plain clients", async () => {
     /^-ERR 'replconf' is not available/,
   );
 });
+
+test.each([
+  ["off", true],
+  ["resetpass >new", true],
+  [">second", false],
+])("after SETUSER %s, an owner's refusal closes the client: %p", async (rules, closes) => {
+  await rig.say(client, "AUTH app secret", "INCR a");
+  rig.admin(`ACL SETUSER app ${rules}`);
+  rig.logins = "manual";
+  await rig.say(client, "GET b", "INCR a", "PING");
+  await rig.answer("B", "-WRONGPASS no\r\n");
+  await rig.answer("A", ":1\r\n:2\r\n");
+  const replies = ":1\r\n-ERR The node host:1 refuses this client: WRONGPASS no\r\n:2\r\n";
+  expect([client.say(), client.isClosed]).toEqual([replies + (closes ? "" : "+PONG\r\n"), closes]);
+});
+
+test.each(["BLPOP a 0", "WATCH a", "SSUBSCRIBE a"])(
+  "a disabled user's client is closed at %s",
+  async (line) => {
+    await rig.say(client, "AUTH app secret");
+    rig.admin("ACL SETUSER app off");
+    rig.logins = "manual";
+    await rig.say(client, line);
+    await rig.answer("A", "-WRONGPASS no\r\n");
+    expect(client.isClosed).toBe(true);
+    await rig.expectNothingLeft();
+  },
+);

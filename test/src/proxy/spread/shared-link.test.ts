@@ -71,3 +71,15 @@ test("a read does not pass an earlier one of its client", async () => {
   await rig.pass(100, 100);
   expect(rig.end("A").take()).toEqual(["TTL a", "STRLEN a"]);
 });
+
+test("reads keep their place if the owner refuses the login of the bypass", async () => {
+  const reader = rig.open();
+  await rig.say(client, "INCR a");
+  await rig.say(reader, "TTL a");
+  rig.logins = "manual";
+  await rig.pass(200, 100);
+  await rig.answer("A", "-WRONGPASS no\r\n");
+  await rig.pass(200, 100);
+  shared.reply(":1\r\n:2\r\n");
+  expect([reader.say(), rig.ends.length]).toEqual([":2\r\n", 2]);
+});
