@@ -18,6 +18,7 @@ import type { ShutdownSystem } from "../node/shutdown.ts";
 import { proxyOptions } from "../proxy/commands.ts";
 import { PlainFront } from "../proxy/front.ts";
 import { layoutOf } from "../proxy/layout.ts";
+import { grantRecalls } from "../proxy/recall.ts";
 import { remoteWays } from "../proxy/remote-ways.ts";
 import { releaseSilentForwarders } from "../proxy/silent-forwarders.ts";
 import type { DataServices } from "./data-services.ts";
@@ -35,6 +36,7 @@ export function assembleNode(
     const release = (): void => releaseSilentForwarders(cluster);
     node.cron.add({ cron: release });
     cluster.configChanged.add(() => node.system.soon(release));
+    grantRecalls(node);
   }
   const { connect } = data;
   const { clock, system, diagnostics } = node;

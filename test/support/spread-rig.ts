@@ -5,6 +5,7 @@ import { latin1 } from "../../src/base/bytes.ts";
 import { keyHashSlot } from "../../src/base/hash-slot.ts";
 import { sharedLinkIdleMs } from "../../src/base/limits.ts";
 import type { Login } from "../../src/node/clients/plain-client.ts";
+import { recallRequest } from "../../src/proxy/recall.ts";
 import type { ShardQueries } from "../../src/proxy/spread/shards.ts";
 import { Spread } from "../../src/proxy/spread/spread.ts";
 import type { SocketEvents } from "../../src/resp/link.ts";
@@ -38,7 +39,7 @@ export class OwnerEnd {
   ) {}
 
   write(bytes: Uint8Array): void {
-    if (bytes.length === 2) this.emptyLines++;
+    if (bytes.length === 2 || bytes === recallRequest) this.emptyLines++;
     else if (!this.isClosed)
       for (const { items } of this.reader.read(bytes))
         this.commands.push(items.map(({ text }) => text).join(" "));

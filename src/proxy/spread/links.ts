@@ -147,6 +147,7 @@ export class Links {
     if (keepsAlive) this.keptAliveMs = nowMs;
     for (const [link, sinceMs] of idleSinceMs) {
       if (link instanceof SharedLink) link.cron();
+      link.recallAbandoned();
       const ageMs = nowMs - link.openedMs;
       if (ageMs > shards.nodeTimeoutMs && !link.isReady) link.close("no reply in time");
       else if (shards.isSilent(link.ownerId)) link.close("the node does not answer");

@@ -9,6 +9,7 @@ import { encodeCommand } from "../../resp/command.ts";
 import { withoutEcho } from "../../resp/echo.ts";
 import type { LinkSocket, SocketEvents } from "../../resp/link.ts";
 import { ReplyEnds, ReplyMark } from "../../resp/reply-ends.ts";
+import { recallNotice, recallRequest } from "../recall.ts";
 import { type Call, crossSlotText, decode, probeOf, refusalIn, type ScriptText } from "./call.ts";
 
 export interface OwnerSocket extends LinkSocket {
@@ -22,6 +23,8 @@ export type Dial = (events: SocketEvents, room: () => number) => OwnerSocket;
 /** The client that a call belongs to. It hears of each call exactly once, and then gets `settle`. */
 export interface Caller {
   readonly isClosed: boolean;
+  /** It is closed, or has closed its half of the connection. */
+  readonly hasLeft: boolean;
   /** `Clock.monotonicMs` of its login. */
   readonly loginMs: number;
   /** `ClientLink.replyRoom`; Infinity if there is no such limit. */
@@ -48,6 +51,7 @@ const ignore = (): undefined => undefined;
 /** The caller of a command whose reply is not needed. */
 export const nobody: Caller = {
   isClosed: true,
+  hasLeft: true,
   loginMs: Number.NEGATIVE_INFINITY,
   replyRoom: 0,
   allowsBypass: () => false,
@@ -94,6 +98,8 @@ export class OwnerLink {
   loss: string | undefined;
   /** The owner's error if it has refused the login. */
   denial: string | undefined;
+  /** It has ended because the owner has given back the open calls. */
+  isRecalled = false;
   /** Clients that have written here, and those of them that now ask for WAIT. */
   writers = 0;
   waiters = 0;
@@ -180,6 +186,13 @@ export class OwnerLink {
     return bytes;
   }
 
+  /** Asks the owner to give back the calls if a pause holds them, and the client of a write has left. */
+  recallAbandoned(): void {
+    let entry = this.isReady ? this.first : undefined;
+    while (entry !== undefined && !(entry.call.writes && entry.caller.hasLeft)) entry = entry.next;
+    if (entry !== undefined) this.socket.write(recallRequest);
+  }
+
   /** Keeps the owner's `timeout` from closing the link. An empty line gets no reply, and needs no right. */
   keepAlive(): void {
     if (this.isReady && this.isIdle) this.socket.write(Uint8Array.of(0x0d, 0x0a));
@@ -194,7 +207,11 @@ export class OwnerLink {
     const callers = new Set<Caller>();
     for (let entry = this.first; entry !== undefined; entry = entry.next) {
       // Before the login has succeeded, no command has left.
-      if (this.denial === undefined) entry.caller.onLost(entry.call, this, this.isReady);
+      // Without MULTI, the first commands of a recalled transaction have run.
+      const mayHaveRun = this.isRecalled
+        ? entry === this.first && this.isMultiRefused === true && entry.guard !== "probe"
+        : this.isReady;
+      if (this.denial === undefined) entry.caller.onLost(entry.call, this, mayHaveRun);
       else entry.caller.onDenied(entry.call, this, this.denial);
       callers.add(entry.caller);
     }
@@ -299,6 +316,11 @@ export class OwnerLink {
       const fields = decode(bytes.subarray(start, end)).items;
       this.remoteId ??= fields.find((_, at) => fields[at - 1]?.text === "id")?.text;
       this.onGreeting(withoutEcho(error));
+      return;
+    }
+    if (bytes[start] === ReplyMark.Push && latin1Part(bytes, start, end) === recallNotice) {
+      this.isRecalled = true;
+      this.close("its paused commands were taken back");
       return;
     }
     const { first: entry, leadingError, isMultiRefused } = this;

@@ -28,6 +28,7 @@ import type { Shards } from "./shards.ts";
 export interface PipelineClient {
   /** Bytes of replies that it has not read yet. */
   readonly unreadBytes: number;
+  readonly hasInputEnded: boolean;
   /** As in `Caller`. */
   readonly replyRoom: number;
   /** The longest reply that it may get. */
@@ -90,6 +91,10 @@ export class Pipeline implements Caller {
 
   get isEmpty(): boolean {
     return this.head === this.calls.length;
+  }
+
+  get hasLeft(): boolean {
+    return this.isClosed || this.client.hasInputEnded;
   }
 
   get loginMs(): number {
@@ -293,7 +298,10 @@ export class Pipeline implements Caller {
     if (wasSent && call.renew === undefined) call.losses++;
     // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
+    else if (link.isRecalled && call.writes && this.hasLeft) this.abandon(call);
     else if (call.slot < 0) this.fail(call, `${nodeGoneText}: ${link.loss}`);
+    // A pause may last longer than the patience with a failed owner.
+    else if (link.isRecalled) this.repeat(call);
     else this.retry(call, link, link.loss ?? "");
   }
 

@@ -35,6 +35,7 @@ const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
 export class SpreadClient implements PlainClient, PipelineClient, Turns {
   replyBytesMax = 0;
   joinedBytes = 0;
+  hasInputEnded = false;
   private readonly reader = new RequestReader();
   private readonly home: Home;
   private readonly links: ClientLinks;
@@ -52,7 +53,6 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   private isProceeding = false;
   private isResumeDue = false;
   private isPaused = false;
-  private hasInputEnded = false;
   /** It starts no more commands, and is closed when the open ones have their replies. */
   private mustLogInAgain = false;
   private isClosed = false;
@@ -196,7 +196,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   giveUp(reason: string): void {
     const { node, counts } = this.shared;
     if (this.isClosed) return;
-    counts.unknownFates++;
+    if (!this.hasInputEnded) counts.unknownFates++;
     if (node.log.shows("verbose"))
       node.log.verbose(
         `Closing client, as ${reason}: ${node.clients.describeForLog(this.home.client)}`,

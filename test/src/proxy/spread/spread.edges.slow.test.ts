@@ -1,6 +1,6 @@
 /** Where several shards could show through. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { PlainCluster } from "../../../support/plain.ts";
+import { PlainCluster, sendAndEnd } from "../../../support/plain.ts";
 import type { RespClient } from "../../../support/resp-client.ts";
 import { until } from "../../../support/server.ts";
 
@@ -52,6 +52,14 @@ test("notify-keyspace-events reaches all nodes beside other directives", async (
     ["gE", "gE", "gE"],
     ["11", "10", "10"],
   ]);
+});
+
+test("another node drops the paused write of a client that has left", async () => {
+  await plain.member(1).must("CLIENT", "PAUSE", 100_000, "WRITE");
+  const patient = client.call("INCR", "{a}paused");
+  expect(await sendAndEnd(plain.plainPort(0), "INCRBY {a}paused 10\r\n")).toBe("");
+  await plain.member(1).must("CLIENT", "UNPAUSE");
+  expect([await patient, await client.call("GET", "{a}paused")]).toEqual([1, "1"]);
 });
 
 test("cursors in a crowded slot fit into a double", async () => {
