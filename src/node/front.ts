@@ -26,5 +26,7 @@ export interface Front {
   countClients(): Record<Way, number>;
   /** Returns undefined if there is no memory for the client, or its user is gone. */
   open(link: ClientLink, login?: Login): PlainClient | undefined;
+  /** Passes `notify-keyspace-events` on to the other nodes, after a direct client has set it. */
+  shareEvents(): void;
   cron(nowMs: number): void;
 }

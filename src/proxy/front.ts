@@ -12,6 +12,7 @@ import { turningAway } from "./turning-away.ts";
 
 /** The ways to other nodes. Each is created when the first client needs it. */
 export interface RemoteWays {
+  readonly shareEvents?: () => void;
   readonly openTunnel?: OpenTunnel;
   readonly openSpread?: () => RemoteWay & {
     readonly counts: SpreadCounts;
@@ -92,6 +93,10 @@ export class PlainFront implements Front {
   /** Opens a client that this node serves itself. Returns undefined unless it is the only primary now. */
   openDirect(link: ClientLink, login?: Login): DirectClient | undefined {
     return this.follow().way === "direct" ? DirectClient.open(this.node, link, login) : undefined;
+  }
+
+  shareEvents(): void {
+    this.ways.shareEvents?.();
   }
 
   private readonly forget = (client: FrontClient): void => {

@@ -4,12 +4,12 @@ import type { ClusterRuntime } from "../node/cluster/cluster.ts";
 import type { PrimarySocket } from "../node/replication/primary-stream.ts";
 import type { Connect } from "../resp/link.ts";
 import type { RemoteWays } from "./front.ts";
+import { eventSharing } from "./shared-events.ts";
 
-export function remoteWays(
-  { node, core }: ClusterRuntime,
-  connect: Connect<PrimarySocket>,
-): RemoteWays {
+export function remoteWays(cluster: ClusterRuntime, connect: Connect<PrimarySocket>): RemoteWays {
+  const { node, core } = cluster;
   return {
+    shareEvents: eventSharing(cluster, connect),
     openTunnel: (owner, events) => {
       const { Tunnel }: typeof import("./tunnel/tunnel.ts") = require("./tunnel/tunnel.ts");
       return new Tunnel(node, connect, owner, events);

@@ -49,6 +49,10 @@ function set(call: HostCall): ReplyValue {
     local: isLocal(call.client),
   });
   if (!outcome.ok) return error(latin1(setFailureText(outcome.error)));
+  const setsEvents = call
+    .textsFrom(2)
+    .some((word, at) => at % 2 === 0 && /^notify-keyspace-events$/i.test(word));
+  if (setsEvents && call.client.plain === "any slots") call.node.plain.shareEvents();
   const limit = configuration.get("maxmemory");
   if (outcome.value.includes("maxmemory") && limit > 0 && limit < engine.usedMemory) {
     log.warning(

@@ -28,6 +28,28 @@ describe("through a replica", () => {
   });
   afterAll(() => plain.stop());
 
+  test("notify-keyspace-events reaches the replica, and no other directive does", async () => {
+    const name = "notify-keyspace-events";
+    const replica = plain.member(1);
+    const valueAt = async (directive: string) =>
+      (await replica.must("CONFIG", "GET", directive))[1];
+    const client = await plain.connect(1);
+    await client.pipeline([
+      ["MULTI"],
+      ["CONFIG", "SET", name, "KA"],
+      ["CONFIG", "SET", "hz", 11, name.toUpperCase(), "Eg"],
+      ["EXEC"],
+    ]);
+    await until(async () => (await valueAt(name)) === "gE");
+    expect(await valueAt("hz")).toBe("10");
+    await (await plain.connect(0)).must("CONFIG", "SET", name, "");
+    await until(async () => (await valueAt(name)) === "");
+    await replica.must("ACL", "SETUSER", "default", "-config");
+    await client.must("CONFIG", "SET", name, "");
+    await until(() => /Cannot pass notify.*NOPERM/.test(plain.member(0).log));
+    await replica.must("ACL", "SETUSER", "default", "+@all");
+  });
+
   test("large values go both ways while another client reads nothing", async () => {
     const [slow, busy] = [await plain.connect(1), await plain.connect(1)];
     const value = "0123456789".repeat(effort(300_000, 3_000_000));

@@ -1,0 +1,30 @@
+/** An application sets `notify-keyspace-events` once. With one shard, the nodes that may become its primary need the value, too. */
+import type { ClusterRuntime } from "../node/cluster/cluster.ts";
+import { callPeer } from "../node/migration/peer.ts";
+import type { Connect } from "../resp/link.ts";
+
+const directive = "notify-keyspace-events";
+
+/** Returns the function that sends this node's value to all others. Each has one call at a time, so the last value wins. */
+export function eventSharing(
+  { node, core: { queries } }: ClusterRuntime,
+  connect: Connect,
+): () => void {
+  const busy = new Set<string>();
+  const current = (): string => node.configuration.matching([directive])[0]?.[1] ?? "";
+  const tell = (id: string): void => {
+    const other = queries.node(id);
+    if (other === null || other.host === "" || id === queries.myId || busy.has(id)) return;
+    const value = current();
+    busy.add(id);
+    callPeer(node, connect, other, ["CONFIG", "SET", directive, value], ({ type, text }) => {
+      busy.delete(id);
+      if (current() !== value) tell(id);
+      else if (type === "error")
+        node.log.warning(
+          `Cannot pass ${directive} on to ${other.host}:${other.port}: ${text}. Set it there, or a failover can lose it`,
+        );
+    });
+  };
+  return () => queries.dataNodeIds().forEach(tell);
+}
