@@ -28,7 +28,13 @@ export class EntryLane extends Lane implements PlainClient {
   // Events of the client's connection.
 
   receive(chunk: Uint8Array): void {
-    if (!this.isInputOver && !this.isRetired) this.put(chunk, 0, chunk.length);
+    if (this.isInputOver) return;
+    if (!this.isRetired) this.put(chunk, 0, chunk.length);
+    else {
+      // A client that awaits its fate sends only when it has all replies. So nothing is open, and this has not run.
+      this.close();
+      this.link.closeAfterSending();
+    }
   }
 
   onDrained(): void {

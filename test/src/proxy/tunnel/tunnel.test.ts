@@ -113,6 +113,19 @@ describe("clients", () => {
 });
 
 describe("the end of the tunnel", () => {
+  test("a request that comes after it is dismissed without a word from the primary", () => {
+    const pair = Pair.ready();
+    const [idle, waiting] = [pair.open(), pair.open()];
+    for (const { link } of [idle, waiting]) Object.assign(link, { awaitsFate: true });
+    idle.say("INCR n");
+    waiting.say("BRPOP jobs 0");
+    pair.tunnel.close();
+    idle.say("INCR n");
+    pair.runTimers("entry");
+    expect([idle.link.end, waiting.link.end]).toEqual(["closed", "destroyed"]);
+    expect(pair.admin.say("INCR n")).toBe(":2\r\n");
+  });
+
   test.each(["entry", "primary"])("at the %s closes all clients at both ends", (side) => {
     const pair = Pair.ready();
     const client = pair.open();
