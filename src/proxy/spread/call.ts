@@ -54,6 +54,8 @@ export class Call {
   dueMs = 0;
   /** Links that have ended after it was sent on them. */
   losses = 0;
+  /** Of a call to one given link: it has failed because a link has ended, or there was none. */
+  isUnreached = false;
   /** Of a blocking command: returns it with what is left of its timeout. */
   renew: (() => Uint8Array) | undefined;
 
@@ -165,6 +167,3 @@ export function refusalIn(text: string): { kind?: string; address?: string } | u
   const found = refusal.exec(text);
   return found === null ? undefined : { ...found.groups };
 }
-
-/** Begins the error of a call for one node whose link has ended. */
-export const nodeGoneText = "ERR The node is gone";

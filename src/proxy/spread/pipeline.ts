@@ -10,15 +10,7 @@ import {
   repliesAheadBytesMax,
 } from "../../base/limits.ts";
 import type { NodeModules } from "../../node/modules.ts";
-import {
-  type Call,
-  CallState,
-  errorBytes,
-  nodeGoneText,
-  refusalIn,
-  tooLong,
-  undoOvertaking,
-} from "./call.ts";
+import { type Call, CallState, errorBytes, refusalIn, tooLong, undoOvertaking } from "./call.ts";
 import type { ClientLinks } from "./client-links.ts";
 import type { Caller, OwnerLink } from "./owner-link.ts";
 import { beingMoved, Patience } from "./patience.ts";
@@ -144,7 +136,8 @@ export class Pipeline implements Caller {
     this.append(call);
     if (link !== undefined && link.loss === undefined) this.send(call, link);
     else {
-      this.fail(call, "ERR The node cannot be reached");
+      if (link?.denial === undefined) this.failUnreached(call, "ERR The node cannot be reached");
+      else this.failDenied(call, link, link.denial);
       this.node.system.soon(() => this.settle());
     }
   }
@@ -286,6 +279,10 @@ export class Pipeline implements Caller {
 
   onDenied(call: Call, link: OwnerLink, text: string): void {
     this.takeBack(call);
+    this.failDenied(call, link, text);
+  }
+
+  private failDenied(call: Call, link: OwnerLink, text: string): void {
     const address = this.shards.addressOf(link.ownerId);
     const name = address === undefined ? link.ownerId : `${address.host}:${address.port}`;
     this.fail(call, `ERR The node ${name} refuses this client: ${text}`);
@@ -299,7 +296,7 @@ export class Pipeline implements Caller {
     // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);
     else if (link.isRecalled && call.writes && this.hasLeft) this.abandon(call);
-    else if (call.slot < 0) this.fail(call, `${nodeGoneText}: ${link.loss}`);
+    else if (call.slot < 0) this.failUnreached(call, `ERR The node is gone: ${link.loss}`);
     // A pause may last longer than the patience with a failed owner.
     else if (link.isRecalled) this.repeat(call);
     else this.retry(call, link, link.loss ?? "");
@@ -330,6 +327,11 @@ export class Pipeline implements Caller {
   private fail(call: Call, text: string): void {
     this.answer(call, errorBytes(text));
     call.state = CallState.Failed;
+  }
+
+  private failUnreached(call: Call, text: string): void {
+    this.fail(call, text);
+    call.isUnreached = true;
   }
 
   private deliver(): void {

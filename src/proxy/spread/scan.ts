@@ -10,7 +10,7 @@ import { array, bulk, bulks, encodeReply } from "../../base/reply.ts";
 import { infoText } from "../../resp/info-fields.ts";
 import type { Reply } from "../../resp/reply.ts";
 import type { Asker } from "./asker.ts";
-import { callOf, decode, errorBytes, nodeGoneText, refusalIn } from "./call.ts";
+import { type Call, callOf, decode, errorBytes, refusalIn } from "./call.ts";
 import { nodeIdentity } from "./login.ts";
 import type { OwnerLink } from "./owner-link.ts";
 import { beingMoved } from "./patience.ts";
@@ -99,12 +99,13 @@ async function walk(asker: Asker, cursor: Cursor, texts: readonly string[]): Pro
   const fingerprint = 1 + (Bun.hash.crc32(print) % 0xffff);
   const position = fingerprint === cursor.fingerprint ? cursor.position : 0n;
   const start = String(form?.encode(slot, position) ?? position);
-  const scanned = asker.askOn(link, callOf([texts[0] ?? "", start, ...texts.slice(2)], -1));
+  const call = callOf([texts[0] ?? "", start, ...texts.slice(2)], -1);
+  const scanned = asker.askOn(link, call);
   // On the same link the question follows in order.
   if (link.ownerId !== owner || !asker.mayRun(clusterNodes)) await scanned;
   const [bytes, holding] = await Promise.all([scanned, ask()]);
   const reply = decode(bytes);
-  if (reply.type === "error") return isPassing(link, reply) ? reply.text : bytes;
+  if (reply.type === "error") return isPassing(call, reply) ? reply.text : bytes;
   if (typeof holding === "string") return holding;
   const { end, target } = holding;
   if (before !== undefined && (before.end !== end || before.target !== target)) return beingMoved;
@@ -132,9 +133,10 @@ async function holdingOf(
   slot: number,
   knownEnd: number,
 ): Promise<Holding | string> {
-  const { link, reply } = await inquire(asker, id, clusterNodes);
+  const reply = await inquire(asker, id, clusterNodes);
+  if (typeof reply === "string") return reply;
   // If nobody may ask, what the bus has told must do.
-  if (reply.type === "error") return isPassing(link, reply) ? reply.text : { end: knownEnd };
+  if (reply.type === "error") return { end: knownEnd };
   const own = /^\S+ \S+ myself.*$/m.exec(reply.text)?.[0].split(" ").slice(8) ?? [];
   let end = slot;
   for (const word of own) {
@@ -153,32 +155,31 @@ async function holdingOf(
 async function serverOf(asker: Asker, link: OwnerLink): Promise<Server | string> {
   const known = servers.get(link);
   if (known !== undefined) return known;
-  const { link: asked, reply } = await inquire(asker, link.ownerId, ["INFO", "server"]);
-  if (reply.type === "error" && isPassing(asked, reply)) return reply.text;
+  const reply = await inquire(asker, link.ownerId, ["INFO", "server"]);
+  if (typeof reply === "string") return reply;
   const runId = infoText(reply.text, "run_id") ?? "";
   const server = { runId, form: cursorFormOf(reply.text) };
   if (reply.type !== "error") servers.set(link, server);
   return server;
 }
 
-/** Asks about a node: as the client's user if that may, and otherwise as this node. */
+/** Asks about a node: as the client's user if that may, and otherwise as this node. A text is the reason to try again. */
 async function inquire(
   asker: Asker,
   id: string,
   words: readonly string[],
-): Promise<{ readonly link: OwnerLink | undefined; readonly reply: Reply }> {
+): Promise<Reply | string> {
   const { links, node } = asker.parts;
   const profile = { ...nodeIdentity(node), protocol: 2, database: 0, noTouch: false } as const;
   const link = asker.mayRun(words)
     ? asker.links.to(id, false)
     : links.shared(links.lanesOf(profile), id);
-  return { link, reply: decode(await asker.askOn(link, callOf(words, -1))) };
+  const call = callOf(words, -1);
+  const reply = decode(await asker.askOn(link, call));
+  return reply.type === "error" && isPassing(call, reply) ? reply.text : reply;
 }
 
 /** Returns true if the error may be gone at the next attempt. */
-function isPassing(link: OwnerLink | undefined, { text }: Reply): boolean {
-  // The link that has ended may be another one: that for the check of the login, or a bypass.
-  if (text.startsWith(nodeGoneText)) return true;
-  if (link === undefined || refusalIn(text) !== undefined) return true;
-  return link.loss !== undefined && link.denial === undefined;
+function isPassing({ isUnreached }: Call, { text }: Reply): boolean {
+  return isUnreached || refusalIn(text) !== undefined;
 }
