@@ -152,6 +152,8 @@ export class Client {
   onClosed: (() => void) | undefined;
   /** Called when input that had to wait for a later turn has been executed. */
   onCaughtUp: (() => void) | undefined;
+  /** Runs its CLIENT UNBLOCK for a client that waits at another node. Returns false if that one does not. */
+  unblockForwarded: ((id: number, fails: boolean) => boolean) | undefined;
   /** Gets the events of the connection in the state `Diverted`. */
   diversion: { receive(chunk: Uint8Array): void; onDrained(): void; retire(): void } | undefined;
 

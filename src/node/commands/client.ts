@@ -183,7 +183,7 @@ function unblock(call: BareCall): ReplyValue {
   if (client === undefined) return integer(0);
   const fails = word === "error";
   if (!call.node.execution.unblockByCommand(client, fails ? unblocked : undefined))
-    return integer(0);
+    return integer(call.client.unblockForwarded?.(id, fails) ? 1 : 0);
   // The error that the other client receives counts as a failure of this command (incrCommandStatsOnError).
   if (fails) call.countFailure();
   return integer(1);

@@ -4,6 +4,8 @@ import { latin1 } from "../../base/bytes.ts";
 import type { Clock } from "../../node/clock.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import type { Asker } from "./asker.ts";
+import { callOf, withoutBypass } from "./call.ts";
+import { nobody } from "./owner-link.ts";
 import type { Request } from "./request.ts";
 import type { Rule } from "./rules.ts";
 
@@ -51,11 +53,35 @@ export function unblock(asker: Asker, request: Request): Promise<Uint8Array> | u
   if (request.count > 4 || (ending !== "timeout" && ending !== "error")) return undefined;
   const target = asker.parts.blocked.get(Number(request.text(2)));
   if (target === undefined || String(target.client.id) !== request.text(2)) return undefined;
-  if (target.wait !== undefined) {
+  const place = placeOfWait(target);
+  return place && asker.tellNode(place.ownerId, request.words().with(2, latin1(place.remoteId)));
+}
+
+/**
+ * `Client.unblockForwarded`. It ends a WAIT, whose rounds this node runs. It also serves a transaction, which cannot wait for
+ * the owner's reply.
+ */
+export function unblockAtOnce({ parts, links }: Asker, id: number, fails: boolean): boolean {
+  const target = parts.blocked.get(id);
+  const ending = fails ? "error" : "timeout";
+  if (target?.wait !== undefined) {
     target.wait.ending = ending;
-    return Promise.resolve(latin1(":1\r\n"));
+    return true;
   }
-  const link = target.lastLink;
-  if (link?.remoteId === undefined || link.loss !== undefined) return undefined;
-  return asker.tellNode(link.ownerId, request.words().with(2, latin1(link.remoteId)));
+  const place = target && placeOfWait(target);
+  const link = place && links.to(place.ownerId, false);
+  if (place === undefined || link === undefined) return false;
+  const call = withoutBypass(callOf(["CLIENT", "UNBLOCK", place.remoteId, ending], -1));
+  link.send(call, { ...nobody, loginMs: links.loginMs });
+  return true;
+}
+
+/** Returns the owner at which a blocked client waits for a key, and its ID there. */
+function placeOfWait({
+  wait,
+  lastLink: link,
+}: Asker): { ownerId: string; remoteId: string } | undefined {
+  if (wait !== undefined || link?.remoteId === undefined || link.loss !== undefined)
+    return undefined;
+  return { ownerId: link.ownerId, remoteId: link.remoteId };
 }

@@ -11,6 +11,7 @@ import type { Login, PlainClient } from "../../node/clients/plain-client.ts";
 import type { Connect } from "../../resp/link.ts";
 import { openLocal } from "../local-client.ts";
 import { Asker, type SpreadParts } from "./asker.ts";
+import { unblockAtOnce } from "./blocking.ts";
 import type { Call } from "./call.ts";
 import { ClientLinks } from "./client-links.ts";
 import { Dispatch, type Turns } from "./dispatch.ts";
@@ -84,6 +85,7 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
     this.asker = new Asker(shared, home.client, this.links, this.pipeline);
     this.dispatch = new Dispatch(this.asker, home, this.pipeline, this);
     home.client.onCaughtUp = () => this.proceed();
+    home.client.unblockForwarded = (id, fails) => unblockAtOnce(this.asker, id, fails);
     shared.clients.add(this);
   }
 

@@ -115,6 +115,15 @@ for (const kind of ["redis", "redis8", "valkey9", "atoll"] as const) {
       const popped = worker.call("BLPOP", "b", 0);
       await blockedOn(first);
       expect([await client.call("CLIENT", "UNBLOCK", id), await popped]).toEqual([1, null]);
+      const failed = worker.call("BLPOP", "b", 0);
+      await blockedOn(first);
+      const replies = await client.pipeline([
+        ["MULTI"],
+        ["CLIENT", "UNBLOCK", id, "ERROR"],
+        ["EXEC"],
+      ]);
+      expect(replies[2]).toEqual([1]);
+      expect(String(await failed)).toContain("UNBLOCKED");
       const waited = worker.call("WAIT", 9, 0);
       await until(async () => (await client.call("CLIENT", "UNBLOCK", id, "ERROR")) === 1);
       expect(String(await waited)).toContain("UNBLOCKED");
