@@ -30,8 +30,10 @@ export function loadData(node: Node, data: DataServices, onReady: () => void): v
       log.warning("To keep these keys, set cluster-databases to the number of databases.");
       process.exit(1);
     }
+    const hasGap = hasFile && cluster?.startFiles.hasGap;
+    if (hasGap) node.appendOnly.loadedPoint = { replid: "", offset: 0 };
     node.replication.begin(
-      history,
+      hasGap ? null : history,
       hasFile,
       node.appendOnly.loadedPoint,
       cluster?.startFiles.beginsHistory,

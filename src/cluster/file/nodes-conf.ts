@@ -43,14 +43,17 @@ export interface ClusterConfig {
   restoredFrom?: string | undefined;
   /** Only in a site, beside `stoppedWith`. */
   stoppedFolder?: FolderPrint | undefined;
+  stoppedFront?: FolderPrint | undefined;
+  /** The files may lack writes of a replica: they did so at the last start, and the node has not served since. */
+  stoppedInDoubt?: true | undefined;
 }
 
-/** Shows whether somebody has put files into the folder of the append-only file. */
+/** Tells whether a part of the append-only file has shrunk while nobody has touched the rest of its folder. */
 export interface FolderPrint {
-  /** Hexadecimal digits that change with the folder and with each of its files, except the last. */
+  /** Hexadecimal digits that change with the folder, and with the files that must be untouched. */
   readonly stamp: string;
-  /** The length of the last file. */
-  readonly lastBytes: number;
+  /** The length of the part. */
+  readonly bytes: number;
 }
 
 /** The digests of the RDB file and of the append-only file ("": none), and a time at which both were complete. */
@@ -64,9 +67,10 @@ export interface StoppedFiles {
 export function fileVariable(name: string | undefined, text: string): Partial<ClusterConfig> {
   if (name === "restoredfrom" && /^[0-9a-f]+$/.test(text)) return { restoredFrom: text };
   const [, stamp, bytes] = /^([0-9a-f]+),(\d{1,15})$/.exec(text) ?? [];
-  if (name === "stoppedfolder" && stamp !== undefined) {
-    return { stoppedFolder: { stamp, lastBytes: Number(bytes) } };
-  }
+  const print = stamp === undefined ? undefined : { stamp, bytes: Number(bytes) };
+  if (print && name === "stoppedfolder") return { stoppedFolder: print };
+  if (print && name === "stoppedfront") return { stoppedFront: print };
+  if (name === "stoppedindoubt") return { stoppedInDoubt: true };
   const [, rdb = "", aof = "", time] = /^([0-9a-f]*),([0-9a-f]*),(\d{1,15})$/.exec(text) ?? [];
   if (name !== "stoppedwith" || time === undefined) return {};
   return { stoppedWith: { rdb, aof, timeMs: Number(time) } };
@@ -93,9 +97,11 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
     const { rdb, aof, timeMs } = config.stoppedWith;
     text += ` stoppedWith ${rdb},${aof},${timeMs}`;
   }
-  if (config.stoppedFolder !== undefined) {
-    text += ` stoppedFolder ${config.stoppedFolder.stamp},${config.stoppedFolder.lastBytes}`;
+  for (const name of ["stoppedFolder", "stoppedFront"] as const) {
+    const print = config[name];
+    if (print !== undefined) text += ` ${name} ${print.stamp},${print.bytes}`;
   }
+  if (config.stoppedInDoubt) text += " stoppedInDoubt 1";
   if (config.restoredFrom !== undefined) text += ` restoredFrom ${config.restoredFrom}`;
   const witnesses = config.nodes.filter((node) => (node.flags & NodeFlag.witness) !== 0);
   if (witnesses.length > 0) text += ` witnesses ${witnesses.map(({ id }) => id).join(",")}`;

@@ -56,16 +56,18 @@ export class DiskDataFiles implements DataFiles {
     });
   }
 
-  describeFolder(): FolderPrint | undefined {
+  describeFolder(): Record<"end" | "front", FolderPrint> | undefined {
     return attempt(() => {
       const folder = this.configuration.get("appenddirname");
-      const paths = [folder, ...this.listedIn(folder)];
-      if (paths.length < 3) return undefined;
-      const states = paths.map((path) => statSync(pathBytes(path), { bigint: true }));
-      // No tool can give a copy the change time of its original.
-      const times = states.slice(0, -1).map(({ ctimeNs }) => ctimeNs);
-      const stamp = Bun.CryptoHasher.hash("sha1", times.join(), "hex").slice(0, digestLength);
-      return { stamp, lastBytes: Number(states.at(-1)?.size) };
+      const [manifest, ...files] = this.listedIn(folder);
+      if (manifest === undefined || files.length === 0) return undefined;
+      const snapshots = files.filter((path) => path.endsWith(".rdb"));
+      const earlier = files.slice(0, -1);
+      const commands = earlier.filter((path) => !snapshots.includes(path));
+      return {
+        end: printOf([folder, manifest, ...earlier], files.slice(-1)),
+        front: printOf([folder, ...snapshots], [manifest, ...commands]),
+      };
     });
   }
 
@@ -143,6 +145,17 @@ function latestMs(paths: readonly string[]): number {
   return Math.floor(Math.max(...paths.map((path) => statSync(pathBytes(path)).mtimeMs)));
 }
 
+function bytesOf(paths: readonly string[]): number {
+  return paths.reduce((sum, path) => sum + statSync(pathBytes(path)).size, 0);
+}
+
+function printOf(untouched: readonly string[], part: readonly string[]): FolderPrint {
+  // No tool can give a copy the change time of its original.
+  const times = untouched.map((path) => statSync(pathBytes(path), { bigint: true }).ctimeNs);
+  const stamp = Bun.CryptoHasher.hash("sha1", times.join(), "hex").slice(0, digestLength);
+  return { stamp, bytes: bytesOf(part) };
+}
+
 /** Adds a file to a digest. */
 function addEnds(path: string, hasher: Bun.CryptoHasher): void {
   withFile(path, "r", (descriptor) => {
@@ -156,8 +169,8 @@ function addEnds(path: string, hasher: Bun.CryptoHasher): void {
 }
 
 function checkRoom(paths: readonly string[]): void {
-  const bytes = paths.reduce((sum, path) => sum + statSync(pathBytes(path)).size, 0);
-  if (freeRoom(".") < bytes * roomFactor) throw new Error("the disk would have no room to save");
+  if (freeRoom(".") < bytesOf(paths) * roomFactor)
+    throw new Error("the disk would have no room to save");
 }
 
 /** Gives a file a second name, or copies it where the file system cannot do that. */

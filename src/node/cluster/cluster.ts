@@ -382,7 +382,7 @@ export class ClusterRuntime implements BusEvents {
   }
 
   onShutdown(): void {
-    this.startFiles.onStopped();
+    this.startFiles.onStopped(this.core.queries);
     this.dispatch({ kind: "shutdown" });
     this.bus.close();
     this.modules.store.close();

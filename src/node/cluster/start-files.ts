@@ -6,9 +6,10 @@
  * were written since, are an operator's. Their place in the replication history counts for nothing: they begin a new one.
  * nodes.conf remembers that (`restoredFrom`) for as long as the node would start from these files.
  *
- * Nobody looks after a site, so there a restore needs a sign of an operator. A disk can lose the end of the last
- * append-only file, and an older backup can be the same bytes. But whoever puts a backup there also changes the folder
- * or the manifest (`stoppedFolder`). If neither has changed, the start is like one after a crash.
+ * Nobody looks after a site, so there a restore needs a sign of an operator. A disk can lose the end of any file, and an
+ * older backup can be the same bytes. But whoever puts a backup there also changes the folder, or a file that does not
+ * shrink (`stoppedFolder`, `stoppedFront`). Without that sign, or without the append-only file, the start is like one
+ * after a crash. A further stop does not end that doubt, unless the node has served (`stoppedInDoubt`).
  *
  * Without an orderly stop a node cannot tell. It lets the replica take over, and keeps a copy of its files.
  */
@@ -18,15 +19,22 @@ import type { ClusterConfig } from "../../cluster/file/nodes-conf.ts";
 import type { NodeModules } from "../modules.ts";
 import type { DataFiles, DataKind } from "../persistence/data-files.ts";
 
-type FileRecords = Pick<ClusterConfig, "stoppedWith" | "restoredFrom" | "stoppedFolder">;
+type FileRecords = Pick<
+  ClusterConfig,
+  "stoppedWith" | "restoredFrom" | "stoppedFolder" | "stoppedFront" | "stoppedInDoubt"
+>;
+
+type LostPart = "end" | "earlier part" | "manifest";
 
 export class StartFiles {
   /** The variables for nodes.conf. */
   records: FileRecords;
   /** The files that were put there since the orderly stop. */
   private restored: DataKind | undefined;
-  /** The last process has stopped in order. */
+  /** The last process has stopped in order, and no loss is suspected. */
   wasStopped = false;
+  /** More than the end of the append-only file is lost, so what the files say of their place in the history is void. */
+  hasGap = false;
   /** True once a copy was made, or when none is needed. */
   private isSettled = false;
   private isLoaded = false;
@@ -37,8 +45,8 @@ export class StartFiles {
     config: ClusterConfig | null,
     private readonly isInSite = false,
   ) {
-    const { stoppedWith, restoredFrom, stoppedFolder } = config ?? {};
-    this.records = { stoppedWith, restoredFrom, stoppedFolder };
+    const { stoppedWith, restoredFrom, stoppedFolder, stoppedFront, stoppedInDoubt } = config ?? {};
+    this.records = { stoppedWith, restoredFrom, stoppedFolder, stoppedFront, stoppedInDoubt };
   }
 
   get isRestored(): boolean {
@@ -54,34 +62,49 @@ export class StartFiles {
   inspect(): DataKind | undefined {
     const { node, files } = this;
     const { stoppedWith } = this.records;
-    if (stoppedWith === undefined) return undefined;
-    const rdb = files.describe("rdb");
-    const aof = node.configuration.get("appendonly") ? files.describe("aof") : undefined;
-    const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
-    const isOtherAof = aof !== undefined && aof.digest !== stoppedWith.aof;
-    if (isOtherAof && !isOtherRdb && this.isOnlyEndChanged()) {
-      node.log.warning(
-        "The append-only file has lost its end since the last shutdown. This is no restore: a node with more data wins.",
-      );
+    const isOn = node.configuration.get("appendonly");
+    const isLogMissing = this.isInSite && isOn && files.modifiedMs("aof") === undefined;
+    if (stoppedWith === undefined) {
+      this.hasGap = isLogMissing;
       return undefined;
     }
-    this.wasStopped = true;
+    const rdb = files.describe("rdb");
+    const aof = isOn ? files.describe("aof") : undefined;
+    const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
+    const isOtherAof = aof !== undefined && aof.digest !== stoppedWith.aof;
+    const lost = isOtherAof && !isOtherRdb ? this.lostPart() : undefined;
+    if (lost !== undefined) return this.noteLoss(lost);
     if (isOtherAof) this.restored = "aof";
     else if (isOtherRdb) this.restored = "rdb";
     else if (((aof ?? rdb)?.modifiedMs ?? 0) > stoppedWith.timeMs) {
       // After SHUTDOWN NOSAVE, a backup may be equal to the file that it replaces.
       this.restored = aof === undefined ? "rdb" : "aof";
     }
+    if (!this.isRestored && isLogMissing && stoppedWith.aof !== "")
+      return this.noteLoss("manifest");
+    this.wasStopped = this.isRestored || !this.records.stoppedInDoubt;
     if (this.restored === "aof" && isOtherRdb) {
       node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
     }
     return this.restored;
   }
 
-  private isOnlyEndChanged(): boolean {
-    const before = this.records.stoppedFolder;
-    const now = this.files.describeFolder();
-    return now !== undefined && now.stamp === before?.stamp && now.lastBytes <= before.lastBytes;
+  /** Returns the part of the append-only file that has shrunk, if nothing else was touched. */
+  private lostPart(): LostPart | undefined {
+    const { stoppedFolder, stoppedFront } = this.records;
+    const folder = this.files.describeFolder();
+    if (folder === undefined) return undefined;
+    const { end, front } = folder;
+    if (end.stamp === stoppedFolder?.stamp && end.bytes <= stoppedFolder.bytes) return "end";
+    const isCut = front.stamp === stoppedFront?.stamp && front.bytes < stoppedFront.bytes;
+    return isCut ? "earlier part" : undefined;
+  }
+
+  private noteLoss(part: LostPart): undefined {
+    this.hasGap = part !== "end";
+    this.node.log.warning(
+      `The append-only file has lost its ${part} since the last shutdown. This is no restore: a node with more data wins.`,
+    );
   }
 
   /** Called after the load, which may have created or cut files. */
@@ -130,14 +153,20 @@ export class StartFiles {
   }
 
   /** Called when the files are written for the last time. A stop during the load has not touched them. */
-  onStopped(): void {
+  onStopped({ isReturning }: ClusterQueries): void {
     if (!this.isLoaded) return;
     const [rdb, aof] = [this.files.describe("rdb"), this.files.describe("aof")];
     // The clock of a file server may be ahead of ours.
     const nowMs = Math.floor(this.node.clock.nowMs());
     const timeMs = Math.max(nowMs, rdb?.modifiedMs ?? 0, aof?.modifiedMs ?? 0);
     const stoppedWith = { rdb: rdb?.digest ?? "", aof: aof?.digest ?? "", timeMs };
-    const stoppedFolder = this.isInSite ? this.files.describeFolder() : undefined;
-    this.records = { ...this.records, stoppedWith, stoppedFolder };
+    const folder = this.isInSite ? this.files.describeFolder() : undefined;
+    this.records = {
+      ...this.records,
+      stoppedWith,
+      stoppedFolder: folder?.end,
+      stoppedFront: folder?.front,
+      stoppedInDoubt: (this.isInSite && isReturning && !this.wasStopped) || undefined,
+    };
   }
 }

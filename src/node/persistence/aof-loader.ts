@@ -85,6 +85,12 @@ export class AofLoader {
     }
     const bytes = source.length;
     source.close();
+    if (bytes === 0 && name.endsWith(".base.rdb")) {
+      // Even an RDB file without keys has a header. Redis goes on, but a site has a whole copy elsewhere.
+      const fault = `Error reading the RDB base file ${name}: it is empty, so its keys are lost`;
+      if (this.node.configuration.get("cluster-bus-site") !== "") return fault;
+      this.node.log.warning(fault);
+    }
     if (isBase) this.baseBytes = bytes;
     return { name, path, bytes, isBase, startedMs: 0 };
   }

@@ -16,8 +16,12 @@ export interface DataFiles {
   describe(kind: DataKind): DataPrint | undefined;
   /** Returns only the time of `describe`, and reads no data. */
   modifiedMs(kind: DataKind): number | undefined;
-  /** Returns undefined if the append-only file has no folder, or if that cannot be read. */
-  describeFolder(): FolderPrint | undefined;
+  /**
+   * Describes the two parts of the append-only file that still load when they are cut. `end` is the last file; all others
+   * must be untouched. `front` is the manifest and the earlier files of commands; an RDB base must be untouched.
+   * Returns undefined if there is no folder, or if it cannot be read.
+   */
+  describeFolder(): Record<"end" | "front", FolderPrint> | undefined;
   /**
    * Keeps the files as `<name>.replaced`, instead of an earlier copy, and logs where they are and `why`. Does nothing
    * if they were kept already.

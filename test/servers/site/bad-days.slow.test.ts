@@ -187,7 +187,7 @@ testSite(
 
 for (const shards of ["1", "3"]) {
   testWithWeather(
-    `after an orderly stop of all, a backup wins and a shortened file does not, with --shards ${shards}`,
+    `after an orderly stop of all, a backup wins and damaged files do not, with --shards ${shards}`,
     async () => {
       await using days = await BadDays.create(testSeed, { args: ["--shards", shards] });
       const { site } = days;
@@ -227,6 +227,22 @@ for (const shards of ["1", "3"]) {
       expect(await askAll("GET")).toEqual(new Set(["new"]));
       await whileStopped((node, isPrimary) => isPrimary && copy(node, "backup", "appendonlydir"));
       expect(await askAll("GET")).toEqual(new Set(["old"]));
+
+      for (const damage of [
+        "rm -r appendonlydir",
+        "cd appendonlydir && truncate -s $(head -1 *.manifest | wc -c) *.manifest",
+        "truncate -s 0 appendonlydir/*.base.rdb",
+      ]) {
+        // This leaves the old value in dump.rdb and in the base, and only the rest in the last file.
+        for (const node of site.members) await node.must("SAVE");
+        const [before] = await askAll("GET");
+        await askAll("APPEND", "+");
+        await whileStopped(
+          (node, isPrimary) =>
+            isPrimary && execFileSync("sh", ["-c", damage], { cwd: folderOf(node) }),
+        );
+        expect([damage, await askAll("GET")]).toEqual([damage, new Set([`${before}+`])]);
+      }
     },
     SITE_TIMEOUT_MS,
   );

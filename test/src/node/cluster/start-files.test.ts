@@ -10,14 +10,28 @@ const copied = (digest: string): DataPrint => ({ digest, modifiedMs: 1001 });
 function startFiles(
   disk: Partial<Record<DataKind, DataPrint>>,
   record = "aa,bb,1000",
-  folder?: object,
+  end = { stamp: "00", bytes: 0 },
+  front = { stamp: "00", bytes: 0 },
 ): StartFiles {
-  const node = { configuration: { get: () => true }, log: { warning: () => undefined } };
-  const files = { describe: (kind: DataKind) => disk[kind], describeFolder: () => folder };
+  const node = {
+    configuration: { get: () => true },
+    log: { warning: () => undefined },
+    engine: {},
+    clock: { nowMs: () => 2000 },
+  };
+  const files = {
+    describe: (kind: DataKind) => disk[kind],
+    modifiedMs: (kind: DataKind) => disk[kind]?.modifiedMs,
+    describeFolder: () => ({ end, front }),
+  };
   return new StartFiles(
     node as never,
     files as never,
-    { ...fileVariable("stoppedwith", record), ...fileVariable("stoppedfolder", "ee,500") } as never,
+    {
+      ...fileVariable("stoppedwith", record),
+      ...fileVariable("stoppedfolder", "ee,500"),
+      ...fileVariable("stoppedfront", "11,90"),
+    } as never,
     true,
   );
 }
@@ -49,18 +63,49 @@ test("a damaged record counts as none", () => {
 
 test("a stop during the load keeps the record of the stop before", () => {
   const files = startFiles({ rdb: copied("cc") });
-  files.onStopped();
+  files.onStopped({} as never);
   expect(files.records.stoppedWith).toEqual({ rdb: "aa", aof: "bb", timeMs: 1000 });
 });
 
 test.each([
-  ["shorter", own("aa"), { stamp: "ee", lastBytes: 499 }, undefined],
-  ["overwritten at its end", own("aa"), { stamp: "ee", lastBytes: 500 }, undefined],
-  ["longer", own("aa"), { stamp: "ee", lastBytes: 501 }, "aof"],
-  ["shorter in a changed folder", own("aa"), { stamp: "ff", lastBytes: 499 }, "aof"],
-  ["shorter beside another RDB file", own("cc"), { stamp: "ee", lastBytes: 499 }, "aof"],
+  ["shorter", own("aa"), { stamp: "ee", bytes: 499 }, undefined],
+  ["overwritten at its end", own("aa"), { stamp: "ee", bytes: 500 }, undefined],
+  ["longer", own("aa"), { stamp: "ee", bytes: 501 }, "aof"],
+  ["shorter in a changed folder", own("aa"), { stamp: "ff", bytes: 499 }, "aof"],
+  ["shorter beside another RDB file", own("cc"), { stamp: "ee", bytes: 499 }, "aof"],
 ] as const)("in a site, a last file that is %s", (_, rdb, folder, restored) => {
   const files = startFiles({ rdb, aof: copied("dd") }, undefined, folder);
   expect(files.inspect()).toBe(restored);
   expect(files.wasStopped).toBe(restored !== undefined);
 });
+
+test.each([
+  ["shorter", { stamp: "11", bytes: 89 }, undefined],
+  ["written again", { stamp: "11", bytes: 90 }, "aof"],
+  ["shorter beside another base", { stamp: "22", bytes: 89 }, "aof"],
+] as const)("in a site, a manifest that is %s", (_, front, restored) => {
+  const files = startFiles({ aof: copied("dd") }, undefined, undefined, front);
+  expect([files.inspect(), files.hasGap]).toEqual([restored, restored === undefined]);
+});
+
+test.each([
+  ["a stop", "aa,bb,1000", true],
+  ["a crash", "", true],
+  ["a stop without such a file", "aa,,1000", false],
+])("an old RDB file without the append-only file, after %s", (_, record, hasGap) => {
+  const files = startFiles({ rdb: own("aa") }, record);
+  expect([files.inspect(), files.hasGap, files.wasStopped]).toEqual([undefined, hasGap, !hasGap]);
+});
+
+test.each([true, false])(
+  "a stop ends the doubt of a crash if the node has served: %p",
+  (served) => {
+    const files = startFiles({ aof: own("bb") }, "");
+    const queries = { isPrimary: true, isReturning: !served } as never;
+    files.inspect();
+    files.onLoaded(queries);
+    files.onStopped(queries);
+    files.inspect();
+    expect(files.wasStopped).toBe(served);
+  },
+);
