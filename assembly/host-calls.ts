@@ -4,7 +4,15 @@ import { ClientFlag, Notify, Stat } from "./abi";
 import { BUCKET } from "./base/bucket";
 import { copyBytes } from "./base/bytes";
 import { ClientState } from "./base/client";
-import { initFrame, isReplica, journalOn, publishFrame, Streams, setNow } from "./base/frame";
+import {
+  initFrame,
+  isReplica,
+  journalOn,
+  keepReplySpace,
+  publishFrame,
+  Streams,
+  setNow,
+} from "./base/frame";
 import { canAllocate, free, setShortageHooks, usedMemory } from "./base/memory";
 import { initMemory } from "./base/pages";
 import { freeHeldInput, freeQueue, releaseReservedInput } from "./base/pending-input";
@@ -56,7 +64,10 @@ export function init(seedLow: u32, seedHigh: u32, databaseCount: u32): i32 {
 export function clientFree(ptr: usize): void {
   const state = ClientState.at(ptr);
   // The commands that EXEC has run remain in effect; the rest of the queue never runs.
-  if ((state.flags & ClientFlag.Executing) != 0) endUnit();
+  if ((state.flags & ClientFlag.Executing) != 0) {
+    endUnit();
+    keepReplySpace(0, false);
+  }
   unwatchAll(ptr);
   releaseWaits(state);
   if (Restoring.client == ptr) Restoring.drop();

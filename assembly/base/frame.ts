@@ -7,8 +7,8 @@ import { Gate, Setting } from "../settings";
 import { equalsWord } from "./bytes";
 import { exemptFromBudget } from "./ceiling";
 import { room } from "./guard";
-import { alloc, canAllocate, free, resize, usedMemory } from "./memory";
-import { releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
+import { alloc, canAllocate, free, resize, resizeLarge, usedMemory } from "./memory";
+import { memoryLeft, memoryMax, releaseSpare, spareBytes, spareRegion, takeSpare } from "./pages";
 
 const framePointer: usize = memory.data(Frame.Size * 4, 16);
 const settingsPointer: usize = memory.data(Setting.Size * 8, 16);
@@ -177,6 +177,24 @@ export let isReplyCut: bool = false;
 const SHORT_REPLY: usize = 128;
 const SHORT_ERROR: usize = 2048;
 
+/** The reads of a transaction leave this much space for the replies of its writes, which cannot be asked for again. */
+const WRITE_REPLIES: u64 = 1 << 20;
+let laterCommands: u32 = 0;
+let hasLaterWrites: bool = false;
+let isWriting: bool = false;
+
+/** Keeps space for the answers of a transaction with `count` commands, until this is called with 0. */
+export function keepReplySpace(count: u32, hasWrites: bool): void {
+  laterCommands = count;
+  hasLaterWrites = hasWrites;
+}
+
+/** Gives the next command of a transaction its part of that space. */
+export function useKeptSpace(isWrite: bool): void {
+  if (laterCommands > 1) laterCommands--;
+  isWriting = isWrite;
+}
+
 /** Makes space for `bytes` (at most 4 KiB). Callers then store at `replyAt` and advance it. */
 export function ensureReplySpace(bytes: usize): void {
   if (replyAt + bytes > replyEnd) growReply(bytes);
@@ -257,8 +275,13 @@ function growReply(bytes: usize): bool {
   const isShort = <u64>(replyAt - replyMark) + bytes <= (commandFailed ? SHORT_ERROR : SHORT_REPLY);
   const allowed = max<usize>(replyRoom(), isShort ? bytes : 0);
   if (bytes > allowed) return loseReply(true);
-  if (!growRegion(bytes)) return loseReply(false);
-  replyEnd = replyAt + min(allowed, regionEnd - replyAt);
+  const forErrors: u64 = laterCommands == 0 ? 0 : <u64>laterCommands * SHORT_REPLY + SHORT_ERROR;
+  const kept = forErrors + (hasLaterWrites ? WRITE_REPLIES : 0);
+  if (growRegion(kept + bytes))
+    replyEnd = replyAt + min(allowed, regionEnd - replyAt - <usize>kept);
+  else if (isShort ? growRegion(bytes) : isWriting && growRegion(forErrors + bytes)) {
+    replyEnd = replyAt + bytes;
+  } else return loseReply(false);
   return true;
 }
 
@@ -273,7 +296,7 @@ export function loseReply(isCut: bool): bool {
 }
 
 /** Makes the region hold `bytes` more. If it returns true, the caller must set `replyEnd`. */
-function growRegion(bytes: usize): bool {
+function growRegion(bytes: u64): bool {
   if (<u64>replyAt + bytes <= <u64>regionEnd) return true;
   const length = replyAt - replyBase;
   const mark = replyMark - replyBase;
@@ -281,6 +304,13 @@ function growRegion(bytes: usize): bool {
   if (ordinaryBase != 0 || wanted > STREAM_MAX) return false;
   const size = grownSize(<usize>wanted);
   if (!canAllocate(size + REPLY_SLACK)) {
+    // A step without a copy needs only its own memory. Writes must still find some.
+    const step = <usize>wanted + (<usize>wanted >> 5);
+    const isAffordable = memoryLeft() - <f64>(step - (regionEnd - replyBase)) > memoryMax() / 8;
+    if (isAffordable && resizeLarge(replyBase, step + REPLY_SLACK)) {
+      regionEnd = replyBase + step;
+      return true;
+    }
     if (!fitsSpare(wanted)) return false;
     moveToSpare();
     return true;

@@ -357,7 +357,7 @@ export function resize(ptr: usize, kept: usize, size: usize): usize {
 }
 
 /** Grows into the free run that follows, or releases the tail. Returns false when the run cannot grow in place. */
-function resizeLarge(ptr: usize, size: usize): bool {
+export function resizeLarge(ptr: usize, size: usize): bool {
   const page = <u32>(ptr >> PAGE_SHIFT);
   const have = PageMeta.of(page).length;
   const want = <u32>((size + PAGE_SIZE - 1) >> PAGE_SHIFT);

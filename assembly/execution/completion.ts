@@ -90,7 +90,10 @@ export function replaceLostReply(): void {
   if ((clientFlags & NO_REPLY_FLAGS) != 0) return;
   if (hasSpace && isCut) replyError(replyTooLarge);
   else if (hasSpace) replyOutOfMemory();
-  else changeFlags(0, ClientFlag.Closing);
+  if (!hasSpace || replyLost) {
+    dropLostReply();
+    changeFlags(0, ClientFlag.Closing);
+  }
   // This comes last, because the host may change the client's flags.
   if (isCut) onCut(commandId, isScripting);
 }

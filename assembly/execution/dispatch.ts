@@ -31,6 +31,7 @@ import {
   setFrame,
   setNow,
   setSlot,
+  useKeptSpace,
 } from "../base/frame";
 import { LongCommand } from "../base/long-command";
 import { beginCheckedAllocations, endCheckedAllocations } from "../base/memory";
@@ -404,6 +405,7 @@ function runQueued(state: ClientState, row: CommandRow): i32 {
   markReply();
   setCommand(row.id);
   setCommandStat(row.stat);
+  useKeptSpace((row.flags & CommandFlag.ReadOnly) == 0);
   if ((clientFlags & ClientFlag.Restricted) != 0 && denyQueued(row)) return refuse(state);
   const first = row.firstKey;
   if (first > 0 && first < <i32>argc) setSlot(keySlot(Arg.ptr(first), <i32>Arg.length(first)));

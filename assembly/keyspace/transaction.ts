@@ -6,9 +6,19 @@
 import { ClientFlag } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { ClientState } from "../base/client";
-import { Arg, argc, changeFlags, client, clientFlags, setArguments, slot } from "../base/frame";
+import {
+  Arg,
+  argc,
+  changeFlags,
+  client,
+  clientFlags,
+  keepReplySpace,
+  setArguments,
+  slot,
+} from "../base/frame";
 import { alloc, canAllocate, usableSize } from "../base/memory";
 import { addHeldBytes, freeQueue } from "../base/pending-input";
+import { CommandFlag } from "../command-ids";
 import {
   replyArray,
   replyError,
@@ -156,6 +166,7 @@ export function beginExec(): bool {
   }
   changeFlags(0, ClientFlag.Executing);
   state.execNext = state.queueFirst;
+  keepReplySpace(state.queuedCount, (state.queuedFlagsAll & CommandFlag.ReadOnly) == 0);
   beginUnit();
   return true;
 }
@@ -169,6 +180,7 @@ export function nextQueued(): usize {
   const ptr = state.execNext;
   if (ptr == 0) {
     endUnit();
+    keepReplySpace(0, false);
     discardTransaction();
     return 0;
   }

@@ -148,21 +148,25 @@ function isWatched(first: usize, key: usize, length: u32): bool {
   return false;
 }
 
+function isOwnRecord(ptr: usize, key: usize, length: u32): bool {
+  const known = WatchedKey.at(ptr);
+  if (known.client != client || known.database != ClientState.at(client).database) return false;
+  return known.keyLength == length && bytesEqual(known.key, key, length);
+}
+
 /** Adds a key to those that the current client watches. */
 export function watchKey(slot: u32, key: usize, length: u32): void {
   const state = ClientState.at(client);
-  for (let ptr = state.watched; ptr != 0; ptr = WatchedKey.at(ptr).clientNext) {
-    const known = WatchedKey.at(ptr);
-    if (
-      known.database == state.database &&
-      known.keyLength == length &&
-      bytesEqual(known.key, key, length)
-    ) {
-      return;
-    }
-  }
   const database = databaseAt(state.database);
   const facts = database.factsOf(slot);
+  // A key that the client watches already is in both lists, so the search ends with the shorter one.
+  let own = state.watched;
+  let ofSlot = facts.watchers;
+  while (own != 0 && ofSlot != 0) {
+    if (isOwnRecord(own, key, length) || isOwnRecord(ofSlot, key, length)) return;
+    own = WatchedKey.at(own).clientNext;
+    ofSlot = WatchedKey.at(ofSlot).slotNext;
+  }
   const e = find(database, slot, key, length);
   const ptr = alloc(32 + <usize>length);
   const watched = WatchedKey.at(ptr);

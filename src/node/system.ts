@@ -99,3 +99,15 @@ export interface TurnMeter {
   /** Records work of the current turn. */
   note(name: string, cpuMs: number): void;
 }
+
+/** Roughly the bytes of objects that a step leaves, and how often the host copies what passes through it. */
+const garbagePerStep = 256;
+const copiesPerStep = 3;
+const largeBufferBytes = 64 * 1024;
+
+/** Counts a step of the host that has handled `bytes`. A script or a transaction may take any number within one turn. */
+export function noteGarbage({ garbage }: Pick<NodeSystem, "garbage">, bytes: number): void {
+  const copied = copiesPerStep * bytes;
+  garbage?.add(garbagePerStep + copied, bytes < largeBufferBytes ? 0 : copied);
+  garbage?.collectIfDue();
+}

@@ -56,7 +56,8 @@ export class ClientLimits {
     return this.heldBytes > this.shareBytes / 2;
   }
 
-  private get shareBytes(): number {
+  /** What all clients together may hold. */
+  get shareBytes(): number {
     const { budgetBytes } = this.diagnostics.memoryWatch;
     const dataBytes = this.modules.engine.memoryBesideReplies + this.clients.memory.textBytes;
     return Math.max(budgetBytes - dataBytes, budgetBytes * clientsShareMin, clientsBytesMin);
@@ -163,7 +164,9 @@ export class ClientLimits {
       .sort((left, right) => right.countedBytes - left.countedBytes || right.id - left.id);
   }
 
-  private isSpared({ handle }: Client): boolean {
+  private isSpared({ handle, link }: Client): boolean {
+    // The limits apply to each of the clients that share it.
+    if (link.isShared) return true;
     const spared = ClientFlag.NoEvict | ClientFlag.Internal;
     return (this.modules.engine.clientFlags(handle) & spared) !== 0;
   }

@@ -32,7 +32,11 @@ export const pubSubHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
 ]);
 
 function subscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
-  for (const name of call.textsFrom(1)) call.node.publisher.subscribe(call.client, kind, name);
+  const { publisher } = call.node;
+  const wanted = call.textsFrom(1);
+  const refusal = publisher.refusalOf(wanted);
+  if (refusal !== undefined) return error(refusal);
+  for (const name of wanted) publisher.subscribe(call.client, kind, name);
   return noReply;
 }
 

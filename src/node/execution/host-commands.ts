@@ -9,15 +9,13 @@ import type { CurrentCall } from "../clients/current-call.ts";
 import { primaryRedirect } from "../clients/redirect.ts";
 import type { Commons } from "../commons.ts";
 import type { DelayedReply, HostCommand } from "../host-command.ts";
+import { noteGarbage } from "../system.ts";
 import type { Parking } from "./parking.ts";
 import type { Router } from "./parts.ts";
 import type { Replies } from "./replies.ts";
 import type { Timing } from "./timing.ts";
 import type { TurnEnd } from "./turn-end.ts";
 import { YieldedCommand } from "./yielded-command.ts";
-
-/** Roughly the bytes of objects that a command leaves. */
-const garbagePerCommand = 256;
 
 /** Runs commands that the engine leaves to the host: those that do not access data. */
 export class HostCommands {
@@ -64,7 +62,7 @@ export class HostCommands {
     if (reply.kind !== "silent") replies.addReply(client, reply, row);
     const replyBytes = replies.totalBytes(client) - repliedBefore;
     timing.measureSizes(command, microseconds, replyBytes);
-    node.system.garbage?.add(garbagePerCommand + replyBytes);
+    noteGarbage(node.system, command.requestBytesMax + replyBytes);
     if (isMonitored) this.showAfter(command);
     return !this.closeIfLast(client);
   }

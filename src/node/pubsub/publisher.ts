@@ -23,7 +23,7 @@ import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import { MessageLog } from "./message-log.ts";
-import { pushWords, type Topic, type TopicKind, Topics } from "./topics.ts";
+import { pushWords, subscriptionBytes, type Topic, type TopicKind, Topics } from "./topics.ts";
 
 /**
  * The receivers of messages in a channel: its own listeners first, then those of patterns, in the order of the
@@ -75,7 +75,13 @@ export class Publisher {
     private readonly node: Commons,
     /** Sends the replies that the engine has for the current client. */
     private readonly flushReplies: (client: Client) => void,
-  ) {}
+  ) {
+    node.limits.addHolder(() => this.subscribedBytes);
+  }
+
+  private get subscribedBytes(): number {
+    return this.channels.bytes + this.patterns.bytes + this.shardChannels.bytes;
+  }
 
   topics(kind: TopicKind): Topics<Client> {
     if (kind === "channel") return this.channels;
@@ -360,6 +366,13 @@ export class Publisher {
   }
 
   // Subscriptions.
+
+  /** Returns an error if memory has no room for these subscriptions. All together get half of what clients may hold. */
+  refusalOf(names: readonly string[]): string | undefined {
+    const bytes = names.reduce((sum, name) => sum + subscriptionBytes(name), this.subscribedBytes);
+    if (bytes <= this.node.limits.shareBytes / 2) return undefined;
+    return "OOM there is not enough memory for more subscriptions";
+  }
 
   subscribe(client: Client, kind: TopicKind, name: string): void {
     this.sendWaiting(client);

@@ -34,6 +34,8 @@ export class Topics<Listener extends object> {
   private readonly namesOf = new Map<Listener, Set<string>>();
   /** Changes whenever a name gets its first listener or loses its last one. */
   version = 0;
+  /** Roughly the memory of all subscriptions. */
+  bytes = 0;
 
   constructor(private readonly kind: TopicKind = "channel") {}
 
@@ -79,6 +81,7 @@ export class Topics<Listener extends object> {
       this.byName.set(name, topic);
       this.version++;
     }
+    if (!topic.listeners.has(listener)) this.bytes += subscriptionBytes(name);
     topic.listeners.add(listener);
     const names = this.namesOf.get(listener);
     if (names === undefined) this.namesOf.set(listener, new Set([name]));
@@ -88,6 +91,7 @@ export class Topics<Listener extends object> {
   remove(name: string, listener: Listener): void {
     const topic = this.byName.get(name);
     if (topic?.listeners.delete(listener) !== true) return;
+    this.bytes -= subscriptionBytes(name);
     if (topic.listeners.size === 0) {
       this.byName.delete(name);
       this.version++;
@@ -100,6 +104,11 @@ export class Topics<Listener extends object> {
   removeAll(listener: Listener): void {
     for (const name of this.listOf(listener)) this.remove(name, listener);
   }
+}
+
+/** Returns roughly what a subscription takes: its records, its name, and the head of its messages. */
+export function subscriptionBytes(name: string): number {
+  return 256 + 2 * name.length;
 }
 
 /** Channels are for SUBSCRIBE, patterns for PSUBSCRIBE, shard channels for SSUBSCRIBE. */

@@ -1,4 +1,5 @@
 /** The scripts of EVAL and SCRIPT, and what scripts and functions share: see `runtime.ts`. */
+
 import { ClientFlag, Frame } from "../../../assembly/abi.ts";
 import type { Command } from "../../../assembly/command-ids.ts";
 import { Gate } from "../../../assembly/settings.ts";
@@ -13,6 +14,7 @@ import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
 import { errorCodeOf } from "../stats/stats.ts";
+import { noteGarbage } from "../system.ts";
 import { sha1 } from "./redis-library.ts";
 import { ScriptRuntime } from "./runtime.ts";
 import { ScriptCache } from "./script-cache.ts";
@@ -213,6 +215,7 @@ export class Scripts implements ScriptHost {
   runHostCommand(run: ScriptRun): ReplyValue {
     const { node } = this;
     const { engine } = node;
+    noteGarbage(node.system, engine.arguments.totalBytes);
     const argv = engine.arguments.copies();
     const resolved = node.commands.resolve(argv);
     if ("error" in resolved) return error(resolved.error);

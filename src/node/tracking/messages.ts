@@ -6,6 +6,7 @@ import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
 import type { Scripts } from "../scripts/scripts.ts";
+import { noteGarbage } from "../system.ts";
 
 const pushHead = latin1(">2\r\n$10\r\ninvalidate\r\n");
 const messageHead = latin1("*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n");
@@ -96,6 +97,7 @@ export class InvalidationMessages {
     target.link.send(sink.bytes(), 0, sink.length);
     node.diagnostics.stats.netOutputBytes += sink.length;
     node.diagnostics.stats.writes++;
+    noteGarbage(node.system, sink.length);
     if (target.link.pendingBytes > 0) node.limits.checkOutput(target);
   }
 }

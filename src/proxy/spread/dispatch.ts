@@ -200,6 +200,11 @@ export class Dispatch {
     const kept = request.kept();
     const names = kept.words().slice(1).map(latin1Text);
     const kind = topicKinds[rule.row.name];
+    const refusal = kind && publisher.refusalOf(names);
+    if (refusal !== undefined) {
+      this.reply(errorBytes(refusal));
+      return;
+    }
     const confirm = (): undefined => {
       if (client.closed) return;
       // For shard channels the engine would ask for a slot of this node.

@@ -117,3 +117,64 @@ test("scripts that are all different leave no garbage", async () => {
   await run(30_000, 400_000);
   expect(growth()).toBeLessThan(40);
 }, 120_000);
+
+test.each([
+  [40, MIB, "whole"],
+  [40_000, 1000, "whole"],
+  [200, MIB, "cut"],
+  [100_000, 1000, "cut"],
+])(
+  "a transaction with %d reads of %d bytes on a small machine is %s",
+  async (count, size, outcome) => {
+    const admin = await start({ env: machineOf(128) });
+    const job = Buffer.alloc(100_000, "j");
+    await admin.pipeline([
+      ["DEL", "big"],
+      ["SET", "v", Buffer.alloc(size)],
+      ["RPUSH", "jobs", job],
+    ]);
+    const rest = [["INCR", "n"], ["CLIENT", "GETNAME"], ["LPOP", "jobs"], ["EXEC"]];
+    const replies = (
+      await admin.pipeline([["MULTI"], ...Array(count).fill(["GET", "v"]), ...rest])
+    ).at(-1) as unknown[];
+    expect(replies.splice(count)).toEqual([1, null, job]);
+    const kinds = replies.map((it) =>
+      it instanceof ReplyError ? it.message.slice(0, 3) : it.length,
+    );
+    expect([...new Set(kinds)]).toEqual(outcome === "whole" ? [size] : [size, "OOM"]);
+    expect(await admin.call("INCR", "n")).toBe(2);
+  },
+);
+
+test("a script that publishes much stays within a small machine", async () => {
+  const admin = await start({ env: machineOf(128) });
+  await silentClients(1, ["SUBSCRIBE", "news"]);
+  const growth = watchPeak(server.pid);
+  const script = "for i = 1, 600 do redis.call('PUBLISH', 'news', ARGV[1]) end";
+  await admin.must("EVAL", script, 0, Buffer.alloc(MIB));
+  expect(growth()).toBeLessThan(90);
+});
+
+test.each(["SUBSCRIBE", "GET"])("long names in %s stay within a small machine", async (command) => {
+  const admin = await start({ env: machineOf(128) });
+  const receiver = await server.connect({ binary: true });
+  await admin.must("CLIENT", "TRACKING", "ON", "REDIRECT", await receiver.must("CLIENT", "ID"));
+  await receiver.must("SUBSCRIBE", "__redis__:invalidate");
+  for (let count = 0; count < 300; count++) receiver.next().catch(() => {});
+  const growth = watchPeak(server.pid);
+  let last: unknown;
+  for (let count = 0; count < 300; count++)
+    last = await admin.call(command, `${count}`.padEnd(MIB));
+  expect(growth()).toBeLessThan(90);
+  if (command === "GET") return;
+  expect(String(last)).toContain("OOM there is not enough memory for more subscriptions");
+  await admin.must("RESET");
+  expect(await admin.call(command, "x".repeat(MIB))).toHaveLength(3);
+});
+
+test("a million keys can be watched, each of them once", async () => {
+  const admin = await start();
+  for (let part = 0; part <= 50; part++)
+    await admin.must("WATCH", ...Array.from({ length: 20_000 }, (_, at) => `${part % 50}:${at}`));
+  expect(Buffer.from(await admin.must("CLIENT", "INFO")).toString()).toContain(" watch=1000000 ");
+});
