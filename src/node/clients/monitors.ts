@@ -6,6 +6,7 @@ import type { Gates } from "../gates.ts";
 import type { NodeModules } from "../modules.ts";
 import { withoutSecrets } from "../stats/redact.ts";
 import type { ServerStats } from "../stats/stats.ts";
+import { noteGarbage } from "../system.ts";
 import type { Client } from "./client.ts";
 import type { ClientLimits } from "./limits.ts";
 import { MonitorLine } from "./monitor-line.ts";
@@ -47,6 +48,10 @@ export class Monitors {
 
   /** Handles a command that the engine has recorded for its current client. */
   onRecord(kind: KeyEvent, client: Client, database: number, argv: readonly Uint8Array[]): void {
+    noteGarbage(
+      this.node.system,
+      argv.reduce((sum, { length }) => sum + length, 0),
+    );
     if (kind === KeyEvent.ExecBegin) this.exec = argv;
     else if (kind === KeyEvent.ExecEnd) {
       if (this.exec !== undefined) this.send(this.sourceOf(client), database, this.exec);
