@@ -210,6 +210,14 @@ const versionChanges: readonly VersionChange[] = [
     later: / m 0.1 .*0\.1(?!0)/s,
   },
   {
+    title: "SORT stores a list with the configured size of nodes",
+    setup: "CONFIG SET list-max-listpack-size 2; RPUSH k 1 2 3 4 5",
+    commands: "SORT k STORE d; DUMP d; CONFIG SET list-max-listpack-size -2",
+    // The second byte is the number of nodes.
+    old: /^:5 .\cA/,
+    later: /^:5 .\cC/,
+  },
+  {
     title: "coordinates",
     commands: "GEOADD k 13.361389 38.115556 m; GEOPOS k m",
     old: / 13.36138933897018433 38.11555639549629859$/,

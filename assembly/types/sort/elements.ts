@@ -2,6 +2,7 @@
 import { Encoding, ValueType } from "../../abi";
 import { journalOn } from "../../base/frame";
 import { canAllocate, free } from "../../base/memory";
+import { reportsAtLeast } from "../../base/reported-version";
 import { signalReady } from "../../keyspace/blocking";
 import { Database } from "../../keyspace/database";
 import { Entry, setPointer } from "../../keyspace/entry";
@@ -10,9 +11,10 @@ import { Journal } from "../../keyspace/journal";
 import { addEntry, lookupWrite, rebuildFound } from "../../keyspace/keyspace";
 import { StringView } from "../../keyspace/string-value";
 import { writeInt64 } from "../../protocol/number";
+import { Redis } from "../../settings";
 import { CurrentHash, HashText } from "../../structures/hash/fields";
 import { readHere, seek, step } from "../../structures/list/place";
-import { pushTail, quicklistWithFill } from "../../structures/list/quicklist";
+import { newQuicklist, pushTail, quicklistWithFill } from "../../structures/list/quicklist";
 import { listCount, listFreeSome } from "../../structures/list/value";
 import { LpElement } from "../../structures/listpack-element";
 import { Member, setNext } from "../../structures/set-value";
@@ -102,8 +104,8 @@ export class StoredList {
     StoredList.failed = false;
     StoredList.count = 0;
     StoredList.bytes = 0;
-    // Redis's SORT uses the default size, whatever is configured.
-    StoredList.list = quicklistWithFill(-2);
+    // Redis 7.0 uses the default size of nodes here, whatever is configured.
+    StoredList.list = reportsAtLeast(Redis.V7_4) ? newQuicklist() : quicklistWithFill(-2);
   }
 
   static add(ptr: usize, length: u32): void {
