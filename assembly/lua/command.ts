@@ -7,7 +7,7 @@ import { scriptCall, scriptReserve } from "./engine";
 import { copyToEngine, engineByte, setEngineWord } from "./env";
 import { pushProblem, runHostCommand, takeEvents } from "./host";
 import { raise } from "./jumps";
-import { Mark } from "./marks";
+import { Char, Mark } from "./marks";
 import { pushReply } from "./replies";
 import { frameWord, isInScript } from "./script";
 import { pop, Shared, stackSize, Value } from "./values";
@@ -92,6 +92,8 @@ function runInEngine(state: LuaState, count: i32, bytes: usize): usize {
 /** Writes an argument that is a number to `digits`. Returns its length. */
 function writeNumber(value: f64): i32 {
   if (Shared.get(LuaWord.ShortestDoubles) == 0) return writeDouble17(digits, value);
-  // Later versions pass whole numbers as integers, which have no -0.
-  return writeDouble(digits, value == 0 ? 0 : value);
+  // Later versions keep the sign of NaN here. They pass whole numbers as integers, which have no -0.
+  const sign = <i32>(F64.isNaN(value) && reinterpret<i64>(value) < 0);
+  store<u8>(digits, Char.Minus);
+  return sign + writeDouble(digits + <usize>sign, value == 0 ? 0 : value, true);
 }

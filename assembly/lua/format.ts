@@ -133,7 +133,7 @@ function addQuoted(given: LuaString): void {
 /** Writes a number to `printed` as `%.<precision>g` does, for up to 15 digits. Returns the length. */
 export function printNumber(value: f64, precision: i32): usize {
   // If the shortest text that means this double has few digits, the digits after them round to zero.
-  const length = writeDouble(printed, value);
+  const length = writeDouble(printed, value, false);
   if (value == 0 || !F64.isFinite(value)) return length;
   if (length <= precision && abs(value) >= 1e-3 && abs(value) < 1e15 && !hasExponent(length)) {
     return length;

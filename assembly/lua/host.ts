@@ -13,5 +13,3 @@ export declare function takeEvents(): void;
 export declare function check(state: LuaState): void;
 /** Reads a double of RESP3 from the engine's memory. */
 export declare function readDouble(from: usize, end: usize): f64;
-/** Appends a double to the output, as a reply. */
-export declare function writeDouble(value: f64, protocol: u32): void;

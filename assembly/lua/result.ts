@@ -5,12 +5,12 @@
 import { Region } from "../abi";
 import { copyBytes } from "../base/bytes";
 import { CallEnd, LuaName, LuaType, LuaWord, valueSteps } from "../lua-abi";
+import { writeDouble } from "../protocol/double";
 import { INT64_TEXT_MAX, writeInt64 } from "../protocol/number";
 import { LuaState, lua_checkstack, lua_next, lua_pushnil, lua_pushvalue, lua_rawgeti } from "./api";
 import { toLong } from "./arguments";
 import { lengthUntilZero } from "./characters";
 import { scriptReplyRoom } from "./engine";
-import { writeDouble } from "./host";
 import { Char, Mark } from "./marks";
 import { outputLength, outputSpace, setOutputEnd, writeByte } from "./output";
 import { pop, pushField, Shared, Value } from "./values";
@@ -21,6 +21,7 @@ const DEPTH_MAX: u32 = 1000;
 /** The most places of the stack that one table takes. */
 const STACK_PLACES: i32 = 8;
 const FORMAT_BYTES: usize = 3;
+const DOUBLE_TEXT: usize = memory.data(32);
 const CRLF: u16 = 0x0a0d;
 /** How many fields are looked for in each table. */
 const FIELD_COUNT: i32 = LuaName.Set;
@@ -152,7 +153,8 @@ function hasElement(state: LuaState, index: i32): bool {
 function writeField(state: LuaState, name: LuaName, type: LuaType, depth: u32): bool {
   const value = Value.top(state);
   if (type == LuaType.Number && name == LuaName.Double) {
-    writeDouble(value.number, protocol);
+    const length = writeDouble(DOUBLE_TEXT, value.number, Shared.get(LuaWord.ShortestDoubles) != 0);
+    writeLine(protocol == 3 ? Mark.Double : Mark.Bulk, DOUBLE_TEXT, <usize>length);
   } else if (type == LuaType.String && (name == LuaName.Err || name == LuaName.Ok)) {
     writeLine(
       name == LuaName.Ok ? Mark.Simple : Mark.Error,

@@ -1,15 +1,11 @@
 /**
  * Converts doubles from and to text without error. Reading rounds to nearest even. Writing gives the shortest digits
- * that read back as the same double and, among those, the closest.
+ * that read back as the same double and, among those, the closest; or the digits of a version of Redis.
  */
 import {
-  BIGNUM_BYTES,
   bignumIsZero,
-  bitLength,
-  bitsFrom,
   divide,
   multiplyPowerOfFive,
-  quotientHigh,
   quotientLow,
   setBignum,
   shiftLeft,
@@ -32,7 +28,9 @@ import {
   TAIL_NONE,
   tail,
 } from "./decimal";
+import { grisuDigits, grisuExponent } from "./grisu";
 import { digitCount, powerOfTen, writeDigits, writeInt64, writeUint64 } from "./number";
+import { DENOMINATOR, LOW_63, Log, multiplyHigh, NUMERATOR, scaleOf } from "./scales";
 
 /** The powers of ten that are exact doubles, 10^0 to 10^22. */
 const EXACT_POWERS: usize = memory.data(23 * 8, 16);
@@ -138,79 +136,8 @@ function roundToDouble(): f64 {
 /*
  * The shortest digits, after R. Giulietti, "The Schubfach way to render doubles" (2021). A double v = c * 2^q and the
  * limits of the interval that rounds to it are multiplied by a power of ten, which is known to 126 bits. Then at most
- * one multiple of ten, or two neighbouring integers, lie in the interval. The paper uses a table of 617 powers; here
- * each power is computed when it is needed first.
+ * one multiple of ten, or two neighbouring integers, lie in the interval.
  */
-
-const POWER_MIN: i32 = -292;
-const POWER_MAX: i32 = 324;
-/** 10^power as 126 leading bits, rounded up: bits 63..125, then bits 0..62. */
-const SCALES: usize = memory.data((POWER_MAX - POWER_MIN + 1) * 16, 16);
-const NUMERATOR: usize = memory.data(BIGNUM_BYTES, 16);
-const DENOMINATOR: usize = memory.data(BIGNUM_BYTES, 16);
-
-const LOW_63: u64 = 0x7fffffffffffffff;
-
-class Log {
-  /** floor(log10(2^power)) */
-  @inline
-  static ten(power: i32): i32 {
-    return <i32>((<i64>power * 661971961083) >> 41);
-  }
-
-  /** floor(log10(3/4 * 2^power)) */
-  @inline
-  static tenOfThreeQuarters(power: i32): i32 {
-    return <i32>((<i64>power * 661971961083 - 274743187321) >> 41);
-  }
-
-  /** floor(log2(10^power)) */
-  @inline
-  static two(power: i32): i32 {
-    return <i32>((<i64>power * 913124641741) >> 38);
-  }
-}
-
-/** Returns the address of the scale for 10^power. */
-function scaleOf(power: i32): usize {
-  const ptr = SCALES + ((<usize>(power - POWER_MIN)) << 4);
-  if (!load<u64>(ptr)) makeScale(ptr, power);
-  return ptr;
-}
-
-function makeScale(ptr: usize, power: i32): void {
-  let high: u64;
-  let low: u64;
-  setBignum(NUMERATOR, 1);
-  if (power >= 0) {
-    multiplyPowerOfFive(NUMERATOR, power);
-    const below = bitLength(NUMERATOR) - 126;
-    low = bitsFrom(NUMERATOR, below);
-    high = bitsFrom(NUMERATOR, below + 64);
-  } else {
-    setBignum(DENOMINATOR, 1);
-    multiplyPowerOfFive(DENOMINATOR, -power);
-    shiftLeft(NUMERATOR, bitLength(DENOMINATOR) + 125);
-    divide(NUMERATOR, DENOMINATOR);
-    low = quotientLow();
-    high = quotientHigh();
-  }
-  low++;
-  if (!low) high++;
-  store<u64>(ptr, (high << 1) | (low >> 63));
-  store<u64>(ptr, low & LOW_63, 8);
-}
-
-/** Returns bits 64 to 127 of a product. */
-function multiplyHigh(a: u64, b: u64): u64 {
-  const aLow = a & 0xffffffff;
-  const aHigh = a >> 32;
-  const bLow = b & 0xffffffff;
-  const bHigh = b >> 32;
-  const middle = aHigh * bLow + ((aLow * bLow) >> 32);
-  const other = aLow * bHigh + (middle & 0xffffffff);
-  return aHigh * bHigh + (middle >> 32) + (other >> 32);
-}
 
 /** Returns scale * value / 2^127. The last bit is set if the result is not exact ("round to odd"). */
 function scaled(scale: usize, value: u64): u64 {
@@ -296,9 +223,10 @@ function shortDecimal(value: f64): bool {
 /**
  * Writes a double as Redis 7.2 and later reply with it (`d2string`): `nan`, `inf`, `-inf`, `-0`; an integer up to
  * 2^62 in full; other numbers with the shortest digits that read back the same. Returns the length, at most 24.
- * `out` must have space for 32 bytes, as for `writeDouble17`.
+ * `out` must have space for 32 bytes, as for `writeDouble17`. With `usesGrisu` the digits are those of Redis also
+ * where it misses the shortest or the closest ones.
  */
-export function writeDouble(out: usize, value: f64): i32 {
+export function writeDouble(out: usize, value: f64, usesGrisu: bool): i32 {
   if (abs(value) <= 4611686018427387904.0 && value == trunc(value)) {
     if (value != 0 || reinterpret<i64>(value) == 0) return writeInt64(out, <i64>value);
   }
@@ -307,7 +235,10 @@ export function writeDouble(out: usize, value: f64): i32 {
   const sign = <i32>(value < 0);
   if (sign) store<u8>(out, 0x2d);
   value = abs(value);
-  if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
+  if (usesGrisu) {
+    shortDigits = grisuDigits(reinterpret<u64>(value));
+    shortExponent = grisuExponent;
+  } else if (!shortDecimal(value)) shortest(reinterpret<u64>(value));
   dropZeros();
   return sign + layOut(out + <usize>sign, shortDigits, shortExponent);
 }

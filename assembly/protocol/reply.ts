@@ -10,12 +10,14 @@ import {
   replyAt,
   replyMark,
   resp3,
+  Settings,
   setCommandFailed,
   setFrame,
   setReplyAt,
 } from "../base/frame";
 import { Stats } from "../base/stats";
 import { Command } from "../command-ids";
+import { Setting } from "../settings";
 import { writeDouble } from "./double";
 import { digitCount, textOfEight, writeInt64 } from "./number";
 
@@ -180,15 +182,16 @@ export function replySet(count: i64): void {
 /** RESP3 `,value`, or a bulk string, with the shortest text that reads back the same (as Redis 7.2 and later). */
 export function replyDouble(value: f64): void {
   ensureReplySpace(96);
+  const usesGrisu = Settings.isOn(Setting.ShortestDoubles);
   if (resp3) {
     store<u8>(replyAt, 44);
-    const length = writeDouble(replyAt + 1, value);
+    const length = writeDouble(replyAt + 1, value, usesGrisu);
     store<u16>(replyAt + 1 + length, CRLF);
     setReplyAt(replyAt + 3 + length);
     return;
   }
   const text = replyAt + 48;
-  const length = <u32>writeDouble(text, value);
+  const length = <u32>writeDouble(text, value, usesGrisu);
   replyBulk(text, length);
 }
 

@@ -102,7 +102,7 @@ export function listpackOfPack(pack: usize): usize {
 /** Writes the text that a listpack has for a score that is no integer. Returns its length. */
 export function writeStoredScore(out: usize, score: f64): i32 {
   return Settings.isOn(Setting.ShortestDoubles)
-    ? writeDouble(out, score)
+    ? writeDouble(out, score, true)
     : writeDouble17(out, score);
 }
 

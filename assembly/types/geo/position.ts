@@ -113,7 +113,7 @@ export function replyDistance(value: f64): void {
 
 function replyCoordinate(value: f64): void {
   const isShortest = Settings.isOn(Setting.ShortestDoubles);
-  const length = isShortest ? writeDouble(text, value) : writeHumanDouble(text, value);
+  const length = isShortest ? writeDouble(text, value, true) : writeHumanDouble(text, value);
   replyDoubleText(text, <u32>length);
 }
 

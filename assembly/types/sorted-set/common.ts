@@ -154,7 +154,7 @@ export function journalStoredSet(argument: u32, replaced: bool): void {
   SortedSetWalk.start(0, false);
   for (let i: u32 = 0; SortedSetWalk.step(); i++) {
     ResultJournal.beforeElement("ZADD", argument, i, count, 2);
-    Journal.bytes(scoreText, <u32>writeDouble(scoreText, SortedSetWalk.score));
+    Journal.bytes(scoreText, <u32>writeDouble(scoreText, SortedSetWalk.score, false));
     Journal.bytes(SortedSetWalk.member, SortedSetWalk.length);
   }
 }

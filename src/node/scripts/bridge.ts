@@ -25,5 +25,4 @@ export type BridgeHost = {
   runHostCommand(): number;
   takeEvents(): void;
   readDouble(from: number, end: number): number;
-  writeDouble(value: number, protocol: 2 | 3): void;
 };

@@ -13,7 +13,7 @@ import {
 } from "../../../assembly/lua-abi.ts";
 import { latin1, latin1Part, untilZero } from "../../base/bytes.ts";
 import { luaBytesMax } from "../../base/limits.ts";
-import { double, encodeReply, error, type ReplyValue } from "../../base/reply.ts";
+import { encodeReply, error, type ReplyValue } from "../../base/reply.ts";
 import type { ClientHandle } from "../../engine/engine.ts";
 import { LuaOutOfMemory, type LuaState, LuaStatus, LuaType, registryIndex } from "../../lua/api.ts";
 import { LuaGlobals } from "../../lua/globals.ts";
@@ -309,7 +309,6 @@ export class ScriptRuntime {
         const text = latin1Part(host.engine.memory.bytes, from >>> 0, end >>> 0);
         return Number(text.replace("inf", "Infinity"));
       },
-      writeDouble: (value, protocol) => this.vm.output.append(encodeReply(double(value), protocol)),
     };
   }
 
