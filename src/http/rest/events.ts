@@ -29,6 +29,7 @@ class Listener extends RestLink {
   private readonly reader = new ReplyReader({ bytesMax: restEventBytesMax });
   /** About this much of an incomplete message is in the reader. */
   private begunBytes = 0;
+  private hasReplied = false;
 
   constructor(
     node: Node,
@@ -59,6 +60,7 @@ class Listener extends RestLink {
   send(memory: Uint8Array, offset: number, length: number): void {
     const { reader, stream } = this;
     if (this.isClosed || !stream.backlogs.take(stream, length)) return;
+    this.hasReplied = true;
     this.begunBytes += length;
     this.node.system.garbage?.add(copiesOfEvent * length, length);
     // One message goes to all its streams in one turn.
@@ -76,6 +78,10 @@ class Listener extends RestLink {
 
   onDrained(): void {
     this.client?.onDrained();
+  }
+
+  renewLogin(): void {
+    if (this.hasReplied && !this.isClosed) this.client?.renewLogin?.();
   }
 
   protected onClosed(): void {
@@ -225,6 +231,7 @@ export class EventStream {
       return;
     }
     if (!isWaiting && this.pendingBytes === 0) this.add(": keep-alive\n\n");
+    if (seconds > 0) this.listener?.renewLogin();
     const next = seconds + restKeepAliveSeconds;
     this.node.system.after(restKeepAliveSeconds * 1000, () => this.keepAlive(next));
   }

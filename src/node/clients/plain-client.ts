@@ -4,7 +4,7 @@
 export interface PlainClient {
   /** The chunk is valid only during the call. */
   receive(chunk: Uint8Array): void;
-  /** Has the owners judge the login again before the next commands. No command may be on its way. */
+  /** Has the owners judge the login again, for subscriptions and the next commands. No command may be on its way. */
   renewLogin?(): void;
   /** Called when the link has sent all pending bytes. */
   onDrained(): void;

@@ -8,10 +8,12 @@ import { encodeCommand } from "../../resp/command.ts";
 import { type Connect, Link } from "../../resp/link.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { ReplyEnds } from "../../resp/reply-ends.ts";
+import { whyTurnedAway } from "../turning-away.ts";
 import type { Asker } from "./asker.ts";
-import { decode } from "./call.ts";
+import { callOf, decode, errorBytes } from "./call.ts";
 import { greetingOf } from "./login.ts";
 import type { Output } from "./output.ts";
+import { type Caller, nobody } from "./owner-link.ts";
 import type { Shard } from "./shards.ts";
 
 const kinds = ["channel", "pattern", "shardChannel"] as const;
@@ -92,6 +94,24 @@ export class Feeds {
       if (!all.some((shard) => shard.id === id)) this.interrupted.delete(id);
     for (const kind of kinds) this.subscribeAll(kind, this.wanted[kind], all);
     return kinds.some((kind) => this.wanted[kind].size > 0);
+  }
+
+  /** Closes the client if one of its sources refuses the login now. A feed itself stays logged in, whatever becomes of its user. */
+  checkLogin(): void {
+    const { links } = this.asker;
+    const caller: Caller = {
+      ...nobody,
+      loginMs: links.loginMs,
+      onDenied: (_call, _link, text) => {
+        if (whyTurnedAway(text) !== "wrongPassword") return;
+        const bytes = errorBytes(text);
+        this.output.add(bytes, 0, bytes.length);
+        this.output.closeAfterSending();
+      },
+    };
+    // HELLO needs no right.
+    for (const id of new Set([...this.feeds.keys(), ...this.refusedMs.keys()]))
+      links.to(id, false)?.send(callOf(["HELLO"], -1), caller);
   }
 
   close(): void {

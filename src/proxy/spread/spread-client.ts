@@ -103,7 +103,9 @@ export class SpreadClient implements PlainClient, PipelineClient, Turns {
   }
 
   renewLogin(): void {
-    if (!this.isClosed) this.links.renewLogin(this.dispatch.transaction.isWatching);
+    if (this.isClosed) return;
+    this.links.renewLogin(this.dispatch.transaction.isWatching);
+    this.ownFeeds?.checkLogin();
   }
 
   onDrained(): void {

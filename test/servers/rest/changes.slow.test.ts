@@ -90,6 +90,30 @@ test.each([
   },
 );
 
+test("a stream ends when a shard that feeds it revokes the user, and other streams stay", async () => {
+  await start(2, 0);
+  const owner = nodes.member(0);
+  await owner.must("CONFIG", "SET", "notify-keyspace-events", "KA");
+  const subscribeAs = async (user: string) => {
+    for (const at of [0, 1])
+      await nodes.member(at).must("ACL", "SETUSER", user, "on", ">pass", "&*", "+subscribe");
+    const headers = { authorization: `Basic ${btoa(`${user}:pass`)}` };
+    return fetch(`http://127.0.0.1:${httpPort + 1}/subscribe/__keyspace@0__:b`, { headers });
+  };
+  const kept = await subscribeAs("kept");
+  const revoked = await Promise.all(["off", "resetpass", "deleted"].map(subscribeAs));
+  for (const rule of ["off", "resetpass"]) await owner.must("ACL", "SETUSER", rule, rule);
+  await owner.must("ACL", "DELUSER", "deleted");
+  for (const stream of revoked) expect((await stream.text()).match(/data: /g)).toHaveLength(1);
+  await owner.must("SET", "b", 1);
+  let events = "";
+  for await (const part of kept.body) {
+    events += Buffer.from(part);
+    if (events.includes("message")) break;
+  }
+  expect(events.match(/(?<=data: )\w+/g)).toEqual(["subscribe", "message"]);
+});
+
 test("the SDK scans all shards with types", async () => {
   await start(2, 0);
   const redis = new Redis({ url: `http://127.0.0.1:${httpPort}`, token: "any" });
