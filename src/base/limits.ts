@@ -399,6 +399,8 @@ export const httpEagerBodyBytesMax = 16 * 1024;
 export const httpHeldBytesMax = 128 * 1024 * 1024;
 /** The port may hold twice that in all, or less on a small machine. It counts on this much room, whatever other clients hold. */
 export const httpHeldBytesMin = 8 * 1024 * 1024;
+/** Replies leave this much of the port's memory to garbage that the runtime has not freed yet. */
+export const httpGarbageBytes = 40 * 1024 * 1024;
 /** Input is parsed in slices of this length. It bounds the pipelined requests that wait as objects. */
 export const httpParseBytesMax = 4096;
 /** Connections above `http-max-connections` that are kept until their request is known. */

@@ -29,7 +29,8 @@ export class Allowance {
   private get roomOfWhole(): number {
     const { whole } = this;
     if (!(whole instanceof HttpMemory)) return whole?.roomBytes ?? Number.POSITIVE_INFINITY;
-    const room = Math.min(whole.roomBytes / heldCopies, whole.freeBytes / (heldCopies + 1));
+    const passingBytes = Math.min(whole.freeBytes, whole.workBytes);
+    const room = Math.min(whole.roomBytes / heldCopies, passingBytes / (heldCopies + 1));
     // Short replies always pass.
     return Math.max(Math.floor(room), modestClientBytes - this.takenBytes);
   }

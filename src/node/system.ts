@@ -9,6 +9,8 @@ export interface NodeSystem {
     collectAll(): void;
     /** For work that leaves much garbage within one turn. */
     collectIfDue(): void;
+    /** For work near a bound: collects all if there is more garbage in large buffers. */
+    collectAbove(bufferBytes: number): void;
   };
   readonly pid: number;
   readonly executable: string;

@@ -17,15 +17,17 @@ function unknownFate(cause: string): Refusal {
 
 export const lost = unknownFate("the client was closed before the reply");
 const late = unknownFate(`no reply in ${restWaitSecondsMax} seconds`);
-const tooLong = new Refusal(
-  413,
-  `ERR the replies are longer than ${restReplyBytesMax} bytes. Commands of the request have run.`,
-);
 
-export const noRoom = new Refusal(
-  413,
-  "ERR the node has no memory for such long replies now. Commands of the request have run.",
-);
+/** Elsewhere, 413 means that a request was refused, so a client may think that it can repeat this one. */
+function repliesLost(cause: string): Refusal {
+  return new Refusal(
+    413,
+    `ERR ${cause}. The command has run, and is not undone: only its reply is lost. Of several commands, all may have run.`,
+  );
+}
+
+const tooLong = repliesLost(`the replies are longer than ${restReplyBytesMax} bytes`);
+export const noRoom = repliesLost("the node has no memory for such long replies now");
 
 /** Returns the answer to `count` commands, of which the first are `done`. Its status must not say that nothing has run. */
 export function afterRefusal(done: readonly RawReply[], refusal: Refusal, count: number): Answer {

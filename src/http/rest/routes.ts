@@ -4,7 +4,7 @@ import { Hono } from "hono/tiny";
 import { latin1Text, lengthOf } from "../../base/bytes.ts";
 import { corsHeaders, type HttpRequest, WholeResponse } from "../../base/http-messages.ts";
 import type { HttpPeer } from "../../base/http-peer.ts";
-import { modestClientBytes, restReplyBytesMax } from "../../base/limits.ts";
+import { httpGarbageBytes, modestClientBytes, restReplyBytesMax } from "../../base/limits.ts";
 import { type HttpMemory, httpMemoryOf } from "../../node/clients/http-memory.ts";
 import type { Node } from "../../node/node.ts";
 import { Allowance, holdForTurn } from "../allowance.ts";
@@ -115,9 +115,10 @@ class Rest {
     const finish = (replies: Answer): Response => {
       const replyBytes = allowance.takenBytes;
       allowance.release();
-      if (replyBytes > modestClientBytes) this.node.system.garbage?.add(replyBytes, replyBytes);
       const outcome = isAtomic || route === "pipeline" ? replies : onlyReply(replies);
-      return this.respond(request, format, outcome, replyBytes);
+      const response = this.respond(request, format, outcome, replyBytes);
+      if (replyBytes > modestClientBytes) this.node.system.garbage?.add(replyBytes, replyBytes);
+      return response;
     };
     if (!(answer instanceof Promise)) return finish(answer);
     const commandBytes = decodedBytes(
@@ -160,12 +161,9 @@ class Rest {
   /** `replyBytes` is the memory that the outcome itself takes. */
   private respond(request: Request, format: Format, outcome: Outcome, replyBytes = 0): Response {
     if (outcome instanceof Response) return outcome;
-    const { memory } = this;
     const isRefusal = outcome instanceof Refusal;
     const bytesMax =
-      replyBytes > modestClientBytes
-        ? Math.min(memory.roomBytes, memory.freeBytes - replyBytes)
-        : Number.POSITIVE_INFINITY;
+      replyBytes > modestClientBytes ? this.makeRoom(replyBytes) : Number.POSITIVE_INFINITY;
     const content = contentOf(
       format,
       isRefusal ? errorReply(outcome.text) : outcome,
@@ -185,6 +183,17 @@ class Rest {
     if (status === 401) headers["WWW-Authenticate"] = 'Bearer realm="atoll"';
     if (status === 405) headers["Allow"] = methods.join(", ");
     return new WholeResponse(status, headers, content).asResponse();
+  }
+
+  /** Returns how long the response to long replies may be. Near the bound, it first frees what earlier ones have left. */
+  private makeRoom(replyBytes: number): number {
+    const { memory } = this;
+    // The engine has had a copy, too.
+    const leftBytes = Math.max(0, memory.workBytes - 2 * replyBytes);
+    this.node.system.garbage?.collectAbove(
+      Math.max(httpGarbageBytes / 4, leftBytes / 2 - replyBytes),
+    );
+    return Math.min(memory.roomBytes, memory.freeBytes - replyBytes, leftBytes);
   }
 
   private headersFor({ headers }: Request, type: string): Record<string, string> {

@@ -55,6 +55,10 @@ export class TrafficGarbage {
     else this.collectAll();
   }
 
+  collectAbove(bufferBytes: number): void {
+    if (this.bufferBytes > bufferBytes) this.collectAll();
+  }
+
   collectAll(): void {
     this.youngBytes = this.bufferBytes = 0;
     Bun.gc(true);

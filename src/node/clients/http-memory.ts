@@ -1,4 +1,4 @@
-import { httpHeldBytesMax, httpHeldBytesMin } from "../../base/limits.ts";
+import { httpGarbageBytes, httpHeldBytesMax, httpHeldBytesMin } from "../../base/limits.ts";
 import type { ClientLimits } from "./limits.ts";
 
 type Limits = Pick<ClientLimits, "addHolder" | "roomBytes">;
@@ -19,6 +19,11 @@ export class HttpMemory {
   /** Half of the machine's room, because the runtime frees old buffers late. */
   get bytesMax(): number {
     return Math.min(2 * httpHeldBytesMax, (this.heldBytes + this.freeBytes) / 2);
+  }
+
+  /** What the port's bound leaves to replies while they become responses, with all their copies. */
+  get workBytes(): number {
+    return Math.max(0, 2 * httpHeldBytesMax - httpGarbageBytes - this.heldBytes);
   }
 
   /** What may still be held. */

@@ -32,7 +32,7 @@ test("a body that is written in parts equals one that is written at once", () =>
 
 test("the replies of a pipeline are not written beyond the limit", () => {
   let partCount = 0;
-  const garbage = { add: () => partCount++, collectIfDue() {}, collectAll() {} };
+  const garbage = { add: () => partCount++, collectIfDue() {}, collectAbove() {}, collectAll() {} };
   const replies = Array(100).fill(resp("\0".repeat(10_000)));
   expect(contentOf("json", replies, 100_000, garbage)).toBeUndefined();
   expect(partCount).toBeLessThan(5);

@@ -77,10 +77,20 @@ test("requests beyond a limit are refused before they take the memory", async ()
 test("responses that are asked for together stay within the bound of the port", async () => {
   const node = await start("--http-timeout", "60");
   await node.client.must("SET", "k", "x".repeat(12e6));
+  await node.get("/memory/purge");
+  const growth = watchPeak(node.server.pid);
   const { statuses, close } = await unreadRequests(node.httpPort, "/get/k", 45);
+  expect(growth()).toBeLessThan(256);
   expect(await node.get("/ping")).toContain("PONG");
   close();
   expect([...new Set(statuses)].sort()).toEqual([200, 413]);
+});
+
+test("the 413 for a reply says that the command has run", async () => {
+  const node = await start();
+  for (const letter of "ab") await node.client.must("RPUSH", "l", letter.repeat(34e6));
+  expect(await node.get("/lpop/l/2")).toMatch(/^413 .*The command has run, and is not undone/);
+  expect(await node.client.call("LLEN", "l")).toBe(0);
 });
 
 test("a reply of millions of short elements takes only a few times its length", async () => {
