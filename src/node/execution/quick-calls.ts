@@ -90,7 +90,7 @@ export class QuickCalls {
     return this.publish(client, id === Command.SPublish, router);
   }
 
-  private isPlain(client: Client, special: ClientFlag): boolean {
+  private isPlain(client: Client, special = 0): boolean {
     const silent = ClientFlag.ReplyOff | ClientFlag.ReplySkip;
     return (this.node.engine.clientFlags(client.handle) & (special | silent)) === 0;
   }
@@ -166,17 +166,19 @@ export class QuickCalls {
     return receivers;
   }
 
-  /** Runs a script or function that is known. */
+  /** Runs a script or function that is known. Also in a transaction, because other nodes forward each script in one. */
   private runScript(client: Client, id: Command): boolean {
     const { node } = this;
     const { engine } = node;
     const keyCount = this.keyCount();
-    if (keyCount === undefined || !this.isPlain(client, ClientFlag.Executing)) return false;
+    if (keyCount === undefined || !this.isPlain(client)) return false;
     const startedMs = this.timing.beginHost(client);
     if (engine.eventsLength > 0) this.replies.takeEvents();
     const row = node.commands.rowOf(id) as CommandRow;
     client.hostCommand = row.fullName;
-    const nowMs = node.clock.wallMs(startedMs);
+    // A transaction has one time from beginning to end.
+    const isInExec = engine.frameWord(Frame.InsideExec) === 1;
+    const nowMs = isInExec ? node.clients.call.nowMs : node.clock.wallMs(startedMs);
     const readsOnly = (row.flags & CommandFlag.ReadOnly) !== 0;
     const run = node.scripts.begin({ client, keyCount, readsOnly, nowMs, startedMs });
     const reply = this.runKnown(id, run);

@@ -96,3 +96,16 @@ test("messages that may take long form no run", () => {
   send(encoded(run));
   expect(repeats()).toBe(0);
 });
+
+test("a known script in a transaction takes the quick path, at the transaction's time", () => {
+  const node = wholeNode();
+  const { say } = linkClient(node);
+  const script = `EVAL "return redis.call('PTTL', 'k')" 0`;
+  say(script);
+  let nowMs = node.clock.nowMs();
+  node.clock.wallMs = () => ++nowMs;
+  const general = spyOn(node.handlers, "run");
+  const replies = say(["MULTI", "SET k v PX 1000", script, script, "EXEC"].join("\r\n"));
+  expect(replies).toEndWith("*3\r\n+OK\r\n:1000\r\n:1000\r\n");
+  expect(general).not.toHaveBeenCalled();
+});
