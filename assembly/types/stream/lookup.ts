@@ -20,6 +20,7 @@ import {
 } from "../../structures/stream/group";
 import { Stream } from "../../structures/stream/stream";
 import { DirtyCount } from "../dirty";
+import { isReplayed } from "./add-options";
 import { journalConsumer, reserveEffect } from "./effects";
 
 export function streamOf(e: usize): Stream {
@@ -118,7 +119,8 @@ export function consumerOf(
  * `key` are arguments. When memory is short, a later attempt creates it.
  */
 export function noteAttempt(database: Database, group: Group, name: u32, key: u32): void {
-  if (!reportsAtLeast(Redis.V7_2)) return;
+  // The first run has journaled the consumer, if it has created one.
+  if (!reportsAtLeast(Redis.V7_2) || isReplayed()) return;
   const keyPtr = Arg.ptr(key);
   const keyLength = Arg.length(key);
   const nameLength = Arg.length(name);

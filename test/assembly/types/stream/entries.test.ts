@@ -1,4 +1,4 @@
-/** What replicas get for XSETID. */
+/** What replicas get for XSETID, and what they accept. */
 import { expect } from "bun:test";
 import { ClientFlag } from "../../../../assembly/abi.ts";
 import { setVersionBack } from "../../../support/engine/harness.ts";
@@ -26,6 +26,16 @@ testStream("any other XSETID is journaled as it is", (session) => {
 });
 
 for (const flag of [ClientFlag.Primary, ClientFlag.Internal]) {
+  testStream(
+    `a claim of nothing by the ${ClientFlag[flag]} client creates no consumer`,
+    (session) => {
+      session.setFlag(flag, true);
+      run(session, "XDEL s 1", "XCLAIM s g new 0 1 FORCE JUSTID");
+      session.setFlag(flag, false);
+      expect(run(session, "XINFO CONSUMERS s g")).toHaveLength(1);
+    },
+  );
+
   testStream(
     `a writer of the kind ${ClientFlag[flag]} may send what only Redis 7.0 accepts`,
     (session) => {
