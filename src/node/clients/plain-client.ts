@@ -33,3 +33,10 @@ export interface Login {
  * server accepts it. The name only restricts the link, so nobody gains by forging it.
  */
 export const forwarderPrefix = "atoll-plain-";
+
+/**
+ * On such a link, this empty attribute comes before an error that a script has chosen, unless that is inside of the reply to
+ * EXEC. The field in the reply to HELLO announces it.
+ */
+export const scriptErrorMark = "|0\r\n";
+export const scriptErrorMarkField = "marks_script_errors";

@@ -13,7 +13,7 @@ import {
   simple,
 } from "../../base/reply.ts";
 import { reportedVersion, reportsAtLeast } from "../../config/reported-version.ts";
-import { forwarderPrefix } from "../clients/plain-client.ts";
+import { forwarderPrefix, scriptErrorMarkField } from "../clients/plain-client.ts";
 import type { AnyNode } from "../node.ts";
 import { aclHandler } from "./acl.ts";
 import { clientHandler } from "./client.ts";
@@ -117,6 +117,7 @@ function greeting(call: HostCall<AnyNode>): ReplyValue {
     ]);
   entries.push(["modules", emptyArray]);
   if (zone !== "") entries.push(["availability_zone", bulk(zone)]);
+  if (call.hasFlag(ClientFlag.Forwarded)) entries.push([scriptErrorMarkField, integer(1)]);
   return bulkMap(entries);
 }
 

@@ -166,7 +166,7 @@ export class QuickCalls {
     return receivers;
   }
 
-  /** Runs a script or function that is known. Also in a transaction, because other nodes forward each script in one. */
+  /** Runs a script or function that is known. */
   private runScript(client: Client, id: Command): boolean {
     const { node } = this;
     const { engine } = node;

@@ -11,6 +11,7 @@ import { reportedVersion } from "../../config/reported-version.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { AccessControl } from "../access/access.ts";
 import type { Client } from "../clients/client.ts";
+import { scriptErrorMark } from "../clients/plain-client.ts";
 import type { Commons } from "../commons.ts";
 import type { Publisher } from "../pubsub/publisher.ts";
 import { errorCodeOf } from "../stats/stats.ts";
@@ -205,11 +206,22 @@ export class Scripts implements ScriptHost {
   call(runtime: ScriptRuntime, run: ScriptRun, reference: number): ReplyValue {
     this.current = run;
     try {
-      return runtime.call(run, reference);
+      const reply = runtime.call(run, reference);
+      if (reply.kind === "error") this.markError(run.client);
+      return reply;
     } finally {
       this.current = undefined;
       if (run.isBusy) this.setBusy(run, false);
     }
+  }
+
+  /** A forwarding node must not take a script's error for a refusal, and send the script again. */
+  private markError(client: Client): void {
+    if (client.closed) return;
+    const flags = this.engine.clientFlags(client.handle);
+    const unmarked = ClientFlag.Executing | ClientFlag.ReplyOff | ClientFlag.ReplySkip;
+    if ((flags & ClientFlag.Forwarded) === 0 || (flags & unmarked) !== 0) return;
+    if (!this.engine.replies.append(latin1(scriptErrorMark))) this.node.clients.drop(client);
   }
 
   runHostCommand(run: ScriptRun): ReplyValue {

@@ -4,6 +4,7 @@ import { ByteSink } from "../../base/byte-sink.ts";
 import { concat, latin1Part } from "../../base/bytes.ts";
 import { forwardedBatchBytes } from "../../base/limits.ts";
 import type { Text } from "../../base/reply.ts";
+import { scriptErrorMark, scriptErrorMarkField } from "../../node/clients/plain-client.ts";
 import type { NodeModules } from "../../node/modules.ts";
 import { encodeCommand } from "../../resp/command.ts";
 import { withoutEcho } from "../../resp/echo.ts";
@@ -69,7 +70,7 @@ export interface Entry {
   readonly call: Call;
   caller: Caller;
   /** What was sent with a script. */
-  readonly guard: Call["guard"];
+  guard: Call["guard"];
   /** Replies to ASKING and SCRIPT LOAD that are still to come, and then those within a transaction. */
   prefixReplies: number;
   leadingReplies: number;
@@ -114,6 +115,8 @@ export class OwnerLink {
   private greetingReplies: number;
   protected first: Entry | undefined;
   private last: Entry | undefined;
+  /** The owner tells the errors of scripts from its own, so they need no guard. */
+  private marksErrors = false;
   private hasNews = true;
   private readonly unsent = new ByteSink();
   private isFlushDue = false;
@@ -231,6 +234,7 @@ export class OwnerLink {
     assert(this.isReady, "no command is sent before the login");
     const { call } = entry;
     const { unsent } = this;
+    if (this.marksErrors) entry.guard = undefined;
     if (call.scripts !== undefined) entry.prefixReplies += this.loadScripts(call);
     if (call.redirect?.asks === true) {
       unsent.append(asking);
@@ -315,6 +319,9 @@ export class OwnerLink {
     if (!this.isReady) {
       const fields = decode(bytes.subarray(start, end)).items;
       this.remoteId ??= fields.find((_, at) => fields[at - 1]?.text === "id")?.text;
+      this.marksErrors ||= fields.some(
+        ({ text }, at) => at % 2 === 0 && text === scriptErrorMarkField,
+      );
       this.onGreeting(withoutEcho(error));
       return;
     }
@@ -340,8 +347,11 @@ export class OwnerLink {
       }
     }
     if (error === replyTooLarge && guard !== "probe") caller.onTooLarge();
-    const from = guard === "transaction" && error === "" ? start + oneResult.length : start;
-    if (guard !== undefined && errorIn(bytes, from, end).startsWith("NOSCRIPT"))
+    let from = start;
+    if (guard === "transaction" && error === "") from += oneResult.length;
+    else if (this.marksErrors && bytes[start] === ReplyMark.Attribute && call.guard !== undefined)
+      from += scriptErrorMark.length;
+    if (call.guard !== undefined && errorIn(bytes, from, end).startsWith("NOSCRIPT"))
       this.scripts = new WeakSet();
     caller.onReply(call, this, bytes, from, end);
   }

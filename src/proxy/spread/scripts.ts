@@ -19,7 +19,8 @@ export function scriptOf(
 }
 
 /**
- * A script can return any error, also `MOVED` after a write. So it is sent in a transaction: the owner refuses it when it is
+ * A script can return any error, also `MOVED` after a write. An Atoll owner marks such errors (`scriptErrorMark`), and its
+ * link leaves the guard out. To other owners a script is sent in a transaction: they refuse it when it is
  * queued or at EXEC, and whatever the script says is inside of an array.
  *
  * Some users may not begin a transaction, and an owner without free memory queues nothing. Then a probe goes ahead: the same

@@ -95,3 +95,12 @@ test("a script that a full owner refuses is tried again, unless a write has over
   expect(await rig.answer("A", "-NOSCRIPT\r\n:2\r\n")).toEqual(["EVALSHA  1 a", call]);
   expect(client.say()).toBe(":2\r\n");
 });
+
+test("an owner that marks the errors of scripts gets them without a guard", async () => {
+  rig.logins = "manual";
+  await rig.say(client, call, call);
+  await rig.answer("A", "+OK\r\n*2\r\n+marks_script_errors\r\n:1\r\n");
+  rig.logins = "accepted";
+  expect(await rig.answer("A", `|0\r\n${moved}${moved}`)).toEqual([call, call]);
+  expect([client.say(), rig.end("B").take()]).toEqual([moved, ["MULTI", call, "EXEC"]]);
+});

@@ -37,6 +37,36 @@ test.each(["a", "b"])("a script at the key %s gets the whole answer, or an error
   expect(await plain.member(0).call("EVAL", "return redis.call('DBSIZE')", 0)).toBeNumber();
 });
 
+test.each(["a", "b"])("no way to fail makes a script at the key %s run again", async (key) => {
+  const text = "READONLY You can't write against a read only replica.";
+  const [owner, counter] = [plain.member(key === "a" ? 1 : 0), `{${key}}runs`];
+  await owner.must("CONFIG", "RESETSTAT");
+  await owner.must("CONFIG", "SET", "busy-reply-threshold", 1);
+  const endings = [
+    "return {err = ARGV[1]}",
+    "error({err = ARGV[1]})",
+    "for i = 1, 2e6 do end return {err = ARGV[1]}",
+  ];
+  const bodies = endings.map((ending) => `redis.call('INCR', KEYS[1]) ${ending}`);
+  const library = `#!lua name=l\nredis.register_function('f', function(KEYS, ARGV) ${bodies[0]} end)`;
+  await client.must("FUNCTION", "LOAD", "REPLACE", library);
+  const calls = [...bodies.map((body) => ["EVAL", body]), ["FCALL", "f"]].map((words) => [
+    ...words,
+    1,
+    counter,
+    text,
+  ]);
+  for (const words of [...calls, ...calls])
+    expect(await client.rawCall(...words)).toStartWith(`-${text}`);
+  expect(await client.call("GET", counter)).toBe("8");
+  expect(await owner.call("INFO", "commandstats")).not.toContain("cmdstat_multi");
+  for (const words of calls) {
+    await client.pipeline([["MULTI"], words]);
+    expect(await client.rawCall("EXEC")).toStartWith(`*1\r\n-${text}`);
+  }
+  await owner.must("CONFIG", "SET", "busy-reply-threshold", 5000);
+});
+
 test("notify-keyspace-events reaches all nodes beside other directives", async () => {
   const name = "notify-keyspace-events";
   await client.must("CONFIG", "SET", "hz", 11, name, "Eg");
