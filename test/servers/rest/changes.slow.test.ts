@@ -114,6 +114,19 @@ test("a stream ends when a shard that feeds it revokes the user, and other strea
   expect(events.match(/(?<=data: )\w+/g)).toEqual(["subscribe", "message"]);
 });
 
+test.each([
+  [1, 1],
+  [2, 0],
+])(
+  "with %d shards, the limit on replies holds for those of another node",
+  async (shards, replicas) => {
+    await start(shards, replicas);
+    await nodes.member(0).must("SETRANGE", "b", 999_999, "x");
+    expect((await post(1, "/", ["MGET", ...Array(70).fill("b")])).status).toBe(413);
+    expect(await (await post(1, "/", ["STRLEN", "b"])).json()).toEqual({ result: 1_000_000 });
+  },
+);
+
 test("the SDK scans all shards with types", async () => {
   await start(2, 0);
   const redis = new Redis({ url: `http://127.0.0.1:${httpPort}`, token: "any" });
