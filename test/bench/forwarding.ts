@@ -12,7 +12,6 @@ import { fill, KEYSPACE, type Measured, runLoad, type Target } from "./load.ts";
 import { type Programs, progress, say } from "./pair.ts";
 import { median, medians, percentile, table, times, verdict } from "./report.ts";
 import { BenchServer } from "./server.ts";
-import { type BenchTest, TESTS } from "./tests.ts";
 
 interface Plan {
   readonly rounds: number;
@@ -193,9 +192,8 @@ async function compare(
   for (const pipeline of [1, 16] as const) {
     for (const name of ["SET", "GET"]) {
       progress(`${name} x${pipeline}`);
-      const test = TESTS.find((each) => each.name === name) as BenchTest;
       const requests = Math.round(REQUESTS[pipeline] * plan.scale);
-      const load = { test, mode: "standalone", pipeline, requests } as const;
+      const load = { args: ["-t", name], pipeline, requests };
       const found = targets.map((): Measured[] => []);
       for (let run = -WARM_UP_RUNS; run < plan.rounds * RUNS_PER_ROUND; run++) {
         for (const turn of targets.keys()) {

@@ -1,17 +1,14 @@
 /** Load for a server: redis-benchmark for speed, and our own function to create many different keys. */
-import type { BenchServer, Mode } from "./server.ts";
-import type { BenchTest } from "./tests.ts";
+import type { BenchServer } from "./server.ts";
 
 /** What gets the load: a server, or a proxy with its server. */
 export type Target = Pick<BenchServer, "name" | "port" | "cpuMs">;
 
 export interface Load {
-  readonly test: BenchTest;
-  readonly mode: Mode;
+  /** Arguments for redis-benchmark. They win over the general ones. */
+  readonly args: readonly string[];
   readonly pipeline: number;
   readonly requests: number;
-  /** The least number of requests after which the other server has its turn; default: all. */
-  readonly sliceRequests?: number;
 }
 
 export interface Measured {
@@ -26,63 +23,16 @@ export const CLIENTS = 50;
 /** Number of keys, members or fields that a test uses. */
 export const KEYSPACE = 100_000;
 
-/** Runs redis-benchmark once against the server, with the subscribers that the test needs. */
+/** Runs redis-benchmark once against the server. */
 export async function runLoad(benchmark: string, server: Target, load: Load): Promise<Measured> {
-  const count = load.test.subscribers ?? 0;
-  const subscribers = await Promise.all(Array.from({ length: count }, () => subscriber(server)));
-  try {
-    return await runBenchmark(benchmark, server, load);
-  } finally {
-    for (const socket of subscribers) socket.end();
-  }
-}
-
-/** Connects a subscriber that discards all messages. */
-async function subscriber(server: Target): Promise<Bun.Socket> {
-  const subscribed = Promise.withResolvers<void>();
-  const socket = await Bun.connect({
-    hostname: "127.0.0.1",
-    port: server.port,
-    socket: {
-      data: () => subscribed.resolve(),
-      error: (_, error) => subscribed.reject(error),
-    },
-  });
-  socket.write("SUBSCRIBE bench\r\n");
-  await subscribed.promise;
-  return socket;
-}
-
-async function runBenchmark(benchmark: string, server: Target, load: Load): Promise<Measured> {
-  const generators = load.test.generators?.[load.pipeline] ?? 1;
-  const clients = Math.round(CLIENTS / generators);
-  const requests = Math.round(load.requests / generators);
   const cpuBefore = server.cpuMs;
-  const generate = () => runGenerator(benchmark, server, load, { clients, requests });
-  const rows = await Promise.all(Array.from({ length: generators }, generate));
-  const cpuMs = server.cpuMs - cpuBefore;
-  return {
-    // The run ends when the slowest generator has finished.
-    perSecond: Math.min(...rows.map(({ perSecond }) => perSecond)) * generators,
-    cpuMicros: (cpuMs * 1000) / (requests * generators),
-    p50Ms: Math.max(...rows.map(({ p50Ms }) => p50Ms)),
-    p99Ms: Math.max(...rows.map(({ p99Ms }) => p99Ms)),
-  };
-}
-
-async function runGenerator(
-  benchmark: string,
-  server: Target,
-  load: Load,
-  share: { readonly clients: number; readonly requests: number },
-): Promise<Row> {
   const child = Bun.spawn(
     [
       benchmark,
-      ...["-h", "127.0.0.1", "-p", String(server.port), "-c", String(share.clients)],
-      ...["-n", String(share.requests), "-P", String(load.pipeline), "-r", String(KEYSPACE)],
+      ...["-h", "127.0.0.1", "-p", String(server.port), "-c", String(CLIENTS)],
+      ...["-n", String(load.requests), "-P", String(load.pipeline), "-r", String(KEYSPACE)],
       "--csv",
-      ...load.test.load(load.mode),
+      ...load.args,
     ],
     { stdin: "ignore", stdout: "pipe", stderr: "pipe" },
   );
@@ -95,11 +45,11 @@ async function runGenerator(
   if (status !== 0 || row === undefined) {
     throw new Error(`redis-benchmark against ${server.name} failed: ${errors || text}`);
   }
-  return row;
+  return { ...row, cpuMicros: ((server.cpuMs - cpuBefore) * 1000) / load.requests };
 }
 
 /** The results of one load generator. */
-type Row = Omit<Measured, "cpuMicros">;
+export type Row = Omit<Measured, "cpuMicros">;
 
 /** Returns the last row of numbers after the header with the column names. Earlier rows are incomplete. */
 export function parseCsv(text: string): Row | undefined {

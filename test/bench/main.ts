@@ -1,49 +1,35 @@
 /**
- * `npm run bench`: measures Atoll and redis-server alternately, in the same mode. Only the ratios count, because both
+ * `npm run bench`: measures Atoll and its peers alternately, in the same arrangement. Only the ratios count, because all
  * run on the same machine at the same time.
  */
 
 import { statSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { executablePath } from "../../build/executable.ts";
-import { laterServers, missingLater } from "../support/later-servers.ts";
+import { laterProgram, laterServers, missingLater } from "../support/later-servers.ts";
 import { requireTool } from "../support/oracle.ts";
 import { elapse } from "../support/time.ts";
 import { type AggregateRow, aggregateRows } from "./aggregates.ts";
-import { measureAppendOnly } from "./append-only.ts";
 import { measureClosedBus } from "./closed-bus.ts";
 import { measureFailover } from "./failover.ts";
 import { measureForwarding } from "./forwarding.ts";
 import { prepare, SYNC_DATA, SYNC_HEADER, type SyncTimes, syncOnce, syncRow } from "./full-sync.ts";
 import { measureGrowth } from "./growth.ts";
 import { measureLargeReplies } from "./large-replies.ts";
-import { fill, KEYSPACE, runLoad } from "./load.ts";
+import { fill } from "./load.ts";
 import { measureLongArguments } from "./long-arguments.ts";
 import { measureMigration } from "./migration.ts";
-import {
-  alternate,
-  type Programs,
-  progress,
-  refill,
-  SIDES,
-  type Side,
-  say,
-  startPair,
-  stopPair,
-  warmUpOf,
-} from "./pair.ts";
+import { type Programs, progress, SIDES, type Side, say, startPair, stopPair } from "./pair.ts";
 import { measureCost } from "./peers/cost.ts";
 import { measureEveryCommand } from "./peers/every-command.ts";
+import { measureFiles } from "./peers/files.ts";
 import { measureItems } from "./peers/items.ts";
 import { measureRdbFiles } from "./rdb-files.ts";
 import {
   BYTES_PER_KEY_MAX,
   IDLE_BYTES_MAX,
   median,
-  medians,
-  SPEED_HEADER,
   START_MS_MAX,
-  speedRow,
   table,
   times,
   verdict,
@@ -55,47 +41,38 @@ import { measureSentinel } from "./sentinel.ts";
 import { BenchServer, type Mode } from "./server.ts";
 import { measureSite } from "./site/site.ts";
 import { measureStops } from "./stops.ts";
-import { type BenchTest, TESTS } from "./tests.ts";
-import { measureTls } from "./tls.ts";
 import { measureTurns } from "./turns.ts";
 
 const HELP = `usage: npm run bench -- [options]
 
   --quick            fewer requests, rounds and keys: a first impression
   --rounds N         rounds of each measurement, of which the median counts (default 5)
-  --mode MODE        standalone, cluster or both (default both)
-  --tests LIST       beside Redis 7.0, Redis 8.8 and Valkey 9.1: cost, items; beside webdis, only if named: rest;
-                     beside Redis 7.0: memory, values, start, sync, aof, rdb, tls and the names of commands: get, lpush, zadd, lrange_100 ... (default all)
-                     and, only if named: commands (each one, beside the later servers), turns, saving, arguments, replies, growth, failover, stops, migration, sentinel,
-                     rest-memory, closed-bus (idle, with and without a secret), forwarding (beside nutcracker), dashboard (needs chromium), site (boxes with atoll up --join)
+  --mode MODE        standalone, cluster or both, for memory, values and start (default cluster)
+  --tests LIST       (default cost,files,items,start)
+                     beside Redis 8.8 and Valkey 9.1: cost, commands (each one), files, items;
+                     beside Redis 8.8: start, memory, values, sync, rdb, turns, saving, arguments, failover, stops,
+                     migration, sentinel, rest (with webdis), forwarding (with nutcracker);
+                     alone: replies, growth, rest-memory, closed-bus, dashboard (needs chromium), site
+  --profile FOLDER   for cost: leaves a profile of Atoll's processes for each row there (needs perf)
   --only PATTERN     for cost, items, commands, replies and growth: the rows whose names match this regular expression;
                      for dashboard such names as "open: overview", "nodes: slots" and "keys: node";
                      for site: "founding", "founding, kill", "fourth", "return" and "idle"
-  --pipelines LIST   depths of the pipeline (default 1,16,100)
   --keys N           keys for memory, items, saving and migration; members of the set for turns (default 5000000);
                      keys for dashboard (default 10000000)
   --nodes N          nodes for dashboard (default 100)
   --node-timeouts L  list of milliseconds, for failover (default 1000,5000)
   --gap SECONDS      the longest time between the starts of two boxes, for site (default 60)
   --megabytes N      the data when the fourth box comes, for site (default 1024)
-  --release PATH     the executable of the last release, for forwarding
+  --release PATH     the executable of the last release, for cost and forwarding
 `;
 
 interface Plan {
   readonly modes: readonly Mode[];
-  readonly tests: readonly BenchTest[];
-  readonly pipelines: readonly number[];
   readonly rounds: number;
-  readonly withMemory: boolean;
-  readonly withValues: boolean;
-  readonly withStart: boolean;
-  readonly withSync: boolean;
-  readonly withAppendOnly: boolean;
-  readonly withRdb: boolean;
-  readonly withTls: boolean;
   readonly only: RegExp;
   readonly named: readonly Benchmark[];
   readonly nodeTimeoutsMs: readonly number[];
+  readonly profile: string | undefined;
   readonly release: string | undefined;
   readonly keys: number;
   readonly fleet: { readonly nodes: number; readonly keys: number };
@@ -106,9 +83,22 @@ interface Plan {
 
 type Benchmark = (plan: Plan, programs: Programs) => Promise<void>;
 
-/** Those that `parsePlan` does not list take long, so they run only if `--tests` names them. */
+function inModes(
+  measure: (mode: Mode, plan: Plan, programs: Programs) => Promise<void>,
+): Benchmark {
+  return async (plan, programs) => {
+    for (const mode of plan.modes) await measure(mode, plan, programs);
+  };
+}
+
 const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ["cost", measureCost],
+  ["files", measureFiles],
+  ["start", inModes(measureStart)],
+  ["memory", inModes(measureMemory)],
+  ["values", inModes(measureValues)],
+  ["sync", measureSync],
+  ["rdb", measureRdbFiles],
   ["items", measureItems],
   ["commands", measureEveryCommand],
   ["rest", measureRest],
@@ -132,41 +122,8 @@ const NAMED: ReadonlyMap<string, Benchmark> = new Map<string, Benchmark>([
   ],
 ]);
 
-const SLICE_REQUESTS = 12_000;
 const IDLE_SETTLE_MS = 1_500;
 const IDLE_MS = 5_000;
-
-/** Returns enough requests for a run of about two seconds. */
-function requestsFor(test: BenchTest, pipeline: number, scale: number): number {
-  const full = pipeline === 1 ? 250_000 : pipeline < 50 ? 2_000_000 : 4_000_000;
-  return Math.round((full * scale) / test.weight);
-}
-
-async function measureSpeed(mode: Mode, plan: Plan, programs: Programs): Promise<void> {
-  const pair = await startPair(mode, programs);
-  try {
-    const rows: string[][] = [[...SPEED_HEADER]];
-    for (const side of SIDES) await fill(pair[side], KEYSPACE);
-    for (const pipeline of plan.pipelines) {
-      for (const test of plan.tests) {
-        const requests = requestsFor(test, pipeline, plan.scale);
-        const load = { test, mode, pipeline, requests, sliceRequests: SLICE_REQUESTS * pipeline };
-        progress(`${mode}: ${test.name} x${pipeline}`);
-        for (const side of SIDES) {
-          await refill(pair[side], load, programs.benchmark);
-          await runLoad(programs.benchmark, pair[side], warmUpOf(load));
-        }
-        const { redis, atoll } = await alternate(pair, load, plan.rounds, programs.benchmark);
-        rows.push(speedRow(test, pipeline, medians(redis), medians(atoll)));
-      }
-    }
-    progress("");
-    say(`\nSpeed, ${mode} mode (processor time per command; p50 and p99 as redis / atoll)\n`);
-    say(table(rows));
-  } finally {
-    await stopPair(pair);
-  }
-}
 
 /** Measures the growth of `used_memory` for small and large values of each type. */
 async function measureValues(mode: Mode, plan: Plan, programs: Programs): Promise<void> {
@@ -309,10 +266,10 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     options: {
       quick: { type: "boolean", default: false },
       rounds: { type: "string" },
-      mode: { type: "string", default: "both" },
-      tests: { type: "string" },
+      mode: { type: "string", default: "cluster" },
+      tests: { type: "string", default: "cost,files,items,start" },
+      profile: { type: "string" },
       only: { type: "string", default: "" },
-      pipelines: { type: "string", default: "1,16,100" },
       keys: { type: "string" },
       nodes: { type: "string" },
       "node-timeouts": { type: "string", default: "1000,5000" },
@@ -327,41 +284,18 @@ function parsePlan(argv: readonly string[]): Plan | undefined {
     (each) => values.mode === "both" || values.mode === each,
   );
   if (modes.length === 0) throw new Error(`--mode is standalone, cluster or both`);
-  const all = [
-    ...TESTS.map(({ name }) => name.toLowerCase()),
-    "memory",
-    "values",
-    "start",
-    "sync",
-    "aof",
-    "rdb",
-    "tls",
-  ];
-  const missing = missingLater(laterServers);
-  if (missing === undefined) all.push("cost", "items");
-  else if (values.tests === undefined) say(`Leaving out cost and items: ${missing}\n`);
-  const tests = values.tests?.toLowerCase().split(",") ?? all;
-  for (const test of tests) {
-    if (!all.includes(test) && !NAMED.has(test)) throw new Error(`--tests knows no "${test}"`);
-  }
+  const tests = values.tests.toLowerCase().split(",");
+  for (const test of tests) if (!NAMED.has(test)) throw new Error(`--tests knows no "${test}"`);
   return {
     modes,
-    tests: TESTS.filter(({ name }) => tests.includes(name.toLowerCase())),
-    pipelines: values.pipelines.split(",").map((text) => count("--pipelines", text)),
     rounds: count("--rounds", values.rounds ?? (values.quick ? "3" : "5")),
-    withMemory: tests.includes("memory"),
-    withValues: tests.includes("values"),
-    withStart: tests.includes("start"),
-    withSync: tests.includes("sync"),
-    withAppendOnly: tests.includes("aof"),
-    withRdb: tests.includes("rdb"),
-    withTls: tests.includes("tls"),
     only: new RegExp(values.only, "i"),
     named: tests.flatMap((name) => NAMED.get(name) ?? []),
     nodeTimeoutsMs: values["node-timeouts"]
       .split(",")
       .map((text) => count("--node-timeouts", text)),
     release: values.release,
+    profile: values.profile,
     keys: count("--keys", values.keys ?? (values.quick ? "500000" : "5000000")),
     fleet: {
       nodes: count("--nodes", values.nodes ?? (values.quick ? "10" : "100")),
@@ -388,21 +322,14 @@ async function main(argv: readonly string[]): Promise<number> {
       say(HELP);
       return 0;
     }
+    const missing = missingLater(laterServers);
+    if (missing !== undefined) throw new Error(missing);
     const programs: Programs = {
-      redis: [requireTool("redis-server")],
+      redis: [laterProgram("redis8")],
+      release: plan.release === undefined ? undefined : [plan.release, "server"],
       atoll: [executablePath(), "server"],
       benchmark: requireTool("redis-benchmark"),
     };
-    if (plan.withSync) await measureSync(plan, programs);
-    for (const mode of plan.modes) {
-      if (plan.tests.length > 0) await measureSpeed(mode, plan, programs);
-      if (plan.withMemory) await measureMemory(mode, plan, programs);
-      if (plan.withValues) await measureValues(mode, plan, programs);
-      if (plan.withStart) await measureStart(mode, plan, programs);
-    }
-    if (plan.withAppendOnly) await measureAppendOnly(plan, programs);
-    if (plan.withRdb) await measureRdbFiles(plan, programs);
-    if (plan.withTls) await measureTls(plan, programs);
     for (const measure of plan.named) await measure(plan, programs);
     return 0;
   } catch (error) {

@@ -1,6 +1,5 @@
 /** Tables of the benchmark: the numbers of both servers, their ratio, and the limit for that ratio. */
 import type { Measured } from "./load.ts";
-import type { BenchTest } from "./tests.ts";
 
 export const BYTES_PER_KEY_MAX = 60;
 export const START_MS_MAX = 80;
@@ -27,46 +26,6 @@ export function medians(rounds: readonly Measured[]): Measured {
     p50Ms: of(({ p50Ms }) => p50Ms),
     p99Ms: of(({ p99Ms }) => p99Ms),
   };
-}
-
-export const SPEED_HEADER = [
-  "test",
-  "redis k/s",
-  "atoll k/s",
-  "ratio",
-  "bar",
-  "redis us",
-  "atoll us",
-  "ratio",
-  "bar",
-  "p50 ms",
-  "p99 ms",
-] as const;
-
-/** Returns one line of the speed table. Processor time is per command. */
-export function speedRow(
-  test: BenchTest,
-  pipeline: number,
-  redis: Measured,
-  atoll: Measured,
-): string[] {
-  const bar = test.bars[pipeline];
-  const throughput = atoll.perSecond / redis.perSecond;
-  const cpu = atoll.cpuMicros / redis.cpuMicros;
-  const thousands = (value: number): string => (value / 1000).toFixed(1);
-  return [
-    `${test.name} x${pipeline}`,
-    thousands(redis.perSecond),
-    thousands(atoll.perSecond),
-    times(throughput),
-    bar === undefined ? "" : verdict(throughput >= bar.throughputMin, `>= ${bar.throughputMin}`),
-    redis.cpuMicros.toFixed(2),
-    atoll.cpuMicros.toFixed(2),
-    times(cpu),
-    bar === undefined ? "" : verdict(cpu <= bar.cpuMax, `<= ${bar.cpuMax}`),
-    `${redis.p50Ms.toFixed(2)} / ${atoll.p50Ms.toFixed(2)}`,
-    `${redis.p99Ms.toFixed(2)} / ${atoll.p99Ms.toFixed(2)}`,
-  ];
 }
 
 export function times(ratio: number): string {

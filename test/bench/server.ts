@@ -21,6 +21,8 @@ export interface ServerOptions {
   readonly directory?: string;
   /** For a program that takes no directives: the port on which `command` makes it listen. */
   readonly port?: number;
+  /** In cluster mode, the server takes no slots. */
+  readonly isJoining?: boolean;
 }
 
 /**
@@ -84,8 +86,12 @@ export class BenchServer {
     await firstPong(port, child, options.name, directory);
     const startMs = performance.now() - startedAt;
     const server = new BenchServer(options, port, child, directory, startMs);
-    if (options.mode === "cluster") await server.#ownAllSlots();
+    if (options.mode === "cluster" && !options.isJoining) await server.#ownAllSlots();
     return server;
+  }
+
+  get pid(): number {
+    return this.#child.pid;
   }
 
   get cpuMs(): number {

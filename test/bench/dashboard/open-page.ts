@@ -89,8 +89,11 @@ async function timesPerRequest(
   lengthMs: number,
   benchmark: string,
 ): Promise<number[][]> {
-  const test = { name: "GET", load: () => ["GET", `${PREFIX}__rand_int__`], weight: 1, bars: {} };
-  const warmUp: Load = { test, mode: "cluster", pipeline: 16, requests: 2_000_000 };
+  const warmUp: Load = {
+    args: ["GET", `${PREFIX}__rand_int__`],
+    pipeline: 16,
+    requests: 2_000_000,
+  };
   const { perSecond } = await runLoad(benchmark, fleet.servers[0], warmUp);
   const slice = { ...warmUp, requests: Math.round((perSecond * SLICE_MS) / 1000) };
   const times = recordings.map((): number[] => []);

@@ -1,86 +1,130 @@
-/** Compares the processor time of the works in `works.ts`, and the cost of a health probe, with all three peers. */
+/** Compares the works in `works.ts`, and the cost of a health probe, with the peers. */
 
+import { join } from "node:path";
 import { laterProgram } from "../../support/later-servers.ts";
-import { requireTool } from "../../support/oracle.ts";
-import { runLoad } from "../load.ts";
+import { type Measured, runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
-import { table, verdict } from "../report.ts";
-import type { BenchServer } from "../server.ts";
+import { percentile, table, times, verdict } from "../report.ts";
+import type { Deployment } from "./deployment.ts";
 import {
+  betterPeer,
   type Contender,
   type Each,
   FIGURES_HEADER,
   type Field,
   figureCells,
   inTurns,
+  mediansOf,
+  takeTurns,
   withField,
 } from "./field.ts";
+import { connectCompany, runTalk } from "./talkers.ts";
 import { WORKS, type Work } from "./works.ts";
 
 export interface Choice {
   readonly rounds: number;
   /** Matches the names of the rows to measure. */
   readonly only: RegExp;
+  /** A folder for profiles. */
+  readonly profile?: string | undefined;
 }
 
 /** The runs are short, so that the servers take turns often. */
 const RUNS_PER_ROUND = 3;
-/** These let the runtime compile the code. */
-const WARM_UP_RUNS = 6;
+/** These let the runtime compile the code. The peers need only one. */
+const WARM_UP_RUNS = 8;
 const PROBE_MS_MAX = 25;
 
 export async function measureCost(choice: Choice, programs: Programs): Promise<void> {
-  const rows = [["work", ...FIGURES_HEADER]];
-  for (const work of WORKS.filter(({ name }) => choice.only.test(name))) {
-    progress(work.name);
-    await withField(programs, work.mode ?? "standalone", async (field) => {
-      const figures = await costOf(work, field, choice.rounds, programs.benchmark);
-      rows.push([work.name, ...figureCells(figures, work.goal)]);
+  const rows = [
+    ["work", ...FIGURES_HEADER, "noise", "speed", "p99", programs.release ? "to release" : ""],
+  ];
+  const chosen = WORKS.filter(({ name }) => choice.only.test(name));
+  for (const works of Map.groupBy(chosen, (work) => JSON.stringify(work.on)).values()) {
+    await withField(programs, works[0].on ?? {}, async (field) => {
+      for (const work of works) {
+        progress(work.name);
+        rows.push(rowOf(work, await resultsOf(work, field, choice, programs.benchmark)));
+      }
     });
   }
   progress("");
-  say("\nMicroseconds of processor time per command; the ratio is to the better later server\n");
+  say(
+    "\nMicroseconds of processor time of all servers for one request. Ratios are to the better peer;\n",
+  );
+  say("the noise is their range without the outer quarters.\n");
   say(table(rows));
   if (choice.only.test("cli ping")) await measureProbe(choice.rounds, programs);
 }
 
-async function costOf(
+function rowOf(work: Work, found: Each<Measured[]>): string[] {
+  const cpu = mediansOf(found, (run) => run.cpuMicros);
+  const seconds = mediansOf(found, (run) => 1 / run.perSecond);
+  const p99 = mediansOf(found, (run) => run.p99Ms);
+  const ratiosTo = (name: Contender) =>
+    found[name].map((run, at) => found.atoll[at].cpuMicros / run.cpuMicros);
+  const ratios = ratiosTo(cpu.redis8 < cpu.valkey9 ? "redis8" : "valkey9");
+  return [
+    work.name,
+    ...figureCells(cpu, work.goal),
+    [25, 75].map((percent) => percentile(ratios, percent).toFixed(2)).join("-"),
+    times(betterPeer(seconds) / seconds.atoll),
+    times(p99.atoll / betterPeer(p99)),
+    found.release.length === 0 ? "" : times(percentile(ratiosTo("release"), 50)),
+  ];
+}
+
+async function runOnce(work: Work, servers: Deployment, benchmark: string): Promise<Measured> {
+  const { load, requests } = work;
+  const before = servers.cpuMs;
+  const row =
+    "sends" in load
+      ? await runTalk(servers.port, load, requests)
+      : await runLoad(benchmark, servers, { ...work, args: [...servers.toolArguments, ...load] });
+  await servers.settle();
+  return { ...row, cpuMicros: ((servers.cpuMs - before) * 1000) / requests };
+}
+
+async function resultsOf(
   work: Work,
   field: Field,
-  rounds: number,
+  choice: Choice,
   benchmark: string,
-): Promise<Each<number>> {
-  const run = async (server: BenchServer, args: readonly string[]): Promise<number> => {
-    const test = { name: work.name, load: () => args, subscribers: work.subscribers, weight: 1 };
-    const load = { ...work, mode: work.mode ?? "standalone", test: { ...test, bars: {} } };
-    return (await runLoad(benchmark, server, load)).cpuMicros;
-  };
-  const clients = [];
+): Promise<Each<Measured[]>> {
+  const names = Object.keys(field) as Contender[];
+  const measure = (name: Contender) => runOnce(work, field[name], benchmark);
+  const sockets: Bun.Socket[] = [];
+  let profiler: Bun.Subprocess | undefined;
   try {
-    for (const server of Object.values(field)) {
-      const client = await server.connect();
-      clients.push(client);
-      if (work.prepare) await client.call(...work.prepare);
-      if (work.filledBy) await run(server, work.filledBy);
-      for (let count = work.idleClients ?? 0; count > 0; count--)
-        clients.push(await server.connect());
+    for (const name of names) {
+      const servers = field[name];
+      await servers.admin.must("FLUSHALL", "SYNC");
+      if (work.prepare) await servers.admin.must(...work.prepare);
+      if (work.filledBy)
+        await runOnce({ ...work, load: work.filledBy.split(" ") }, servers, benchmark);
+      if (work.company) sockets.push(...(await connectCompany(servers.port, work.company)));
+      await takeTurns(name === "atoll" || name === "release" ? WARM_UP_RUNS : 1, measure, [name]);
     }
-    const measure = (name: Contender) => run(field[name], work.load);
-    await inTurns(WARM_UP_RUNS, measure);
-    return await inTurns(rounds * RUNS_PER_ROUND, measure);
+    if (choice.profile !== undefined) {
+      const file = join(choice.profile, `${work.name.replace(/\W+/g, "-")}.data`);
+      const pids = field.atoll.servers.map(({ pid }) => pid).join();
+      profiler = Bun.spawn(["perf", "record", "-q", "-e", "cpu-clock", "-p", pids, "-o", file]);
+    }
+    return await takeTurns(choice.rounds * RUNS_PER_ROUND, measure, names);
   } finally {
-    for (const client of clients) client.close();
+    profiler?.kill("SIGINT");
+    await profiler?.exited;
+    for (const socket of sockets) socket.terminate();
   }
 }
 
 async function measureProbe(rounds: number, programs: Programs): Promise<void> {
-  const tools: Each<string[]> = {
-    redis7: [requireTool("redis-cli")],
+  const tools = {
     redis8: [laterProgram("redis8", "cli")],
     valkey9: [laterProgram("valkey9", "cli")],
     atoll: [programs.atoll[0] as string, "cli"],
   };
-  await withField(programs, "standalone", async (field) => {
+  await withField(programs, { isSingle: true, replicas: 0 }, async (field) => {
     const probe = (name: Contender, wrapper: readonly string[] = []): string => {
       const run = Bun.spawnSync([...wrapper, ...tools[name], "-p", `${field[name].port}`, "ping"]);
       if (`${run.stdout}` !== "PONG\n") throw new Error(`${name}: ${run.stdout}${run.stderr}`);

@@ -1,22 +1,30 @@
 /**
  * Runs each call of `samples.ts` beside Redis 8.8 and Valkey 9.1, at a usual size and at ten times that. Each round is
- * one long pipeline, so that the figure is the cost of the command and not that of the socket.
+ * one long pipeline, so that the figure is the cost of the command and not that of the socket. The servers are in a
+ * cluster, with files and a replica. Calls that a cluster refuses run without cluster mode.
  */
 import { type Argument, encodeCommand, ReplyError, RespClient } from "../../support/resp-client.ts";
 import { pace } from "../../support/time.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { table, times } from "../report.ts";
-import type { BenchServer } from "../server.ts";
 import type { Choice } from "./cost.ts";
-import { betterPeer, type Contender, type Each, type Field, inTurns, withField } from "./field.ts";
+import type { Deployment } from "./deployment.ts";
+import {
+  betterPeer,
+  CONTENDERS,
+  type Contender,
+  type Each,
+  type Field,
+  inTurns,
+  withField,
+} from "./field.ts";
 import { callsOf, element, preparation, SAMPLES, type SampleGroup } from "./samples.ts";
 
-const NAMES: readonly Contender[] = ["redis8", "valkey9", "atoll"];
 const SIZES = [100, 1000];
 /** Calls in one round, unless it has no time for them. They touch a fifth of each value's elements. */
 const CALLS = 4000;
 const ROUND_MICROS = 10_000;
-const RATIO_MAX = 1.5;
+const RATIO_MAX = 1.2;
 /** How much faster than the better peer's a cost may grow with the size. It counts if Atoll ends up behind. */
 const GROWTH_MAX = 1.5;
 
@@ -34,23 +42,28 @@ function keyCount({ group, call, size }: Sample): number {
 
 export async function measureEveryCommand(choice: Choice, programs: Programs): Promise<void> {
   const rows = [["call", ...SIZES.flatMap((size) => [`${size}: peer`, "atoll", "ratio"]), ""]];
-  for (const [name, group] of Object.entries(SAMPLES)) {
-    const calls = callsOf(group).filter((call) => choice.only.test(`${name}: ${call}`));
-    if (calls.length === 0) continue;
-    progress(name);
-    await withField(programs, group.cluster ? "cluster" : "standalone", async (field) => {
-      for (const each of NAMES) await pour(field[each], preparation);
-      for (const call of calls) {
+  let left = Object.entries(SAMPLES)
+    .flatMap(([name, group]) => callsOf(group).map((call) => ({ name, group, call })))
+    .filter(({ name, call }) => choice.only.test(`${name}: ${call}`));
+  for (const isSingle of [false, true]) {
+    const calls = left;
+    left = [];
+    if (calls.length === 0) break;
+    await withField(programs, { isSingle }, async (field) => {
+      for (const each of CONTENDERS) await pour(field[each], preparation);
+      for (const { name, group, call } of calls) {
+        const title = `${name}: ${call.replace(/^[-!]/, "")}`.slice(0, 60);
+        progress(title);
         const measure = async (rounds: number): Promise<string[]> => {
           const figures = [];
           for (const size of SIZES)
             figures.push(await costOf({ group, call, size }, field, rounds));
           return cellsOf(figures);
         };
-        let cells = await measure(1);
+        const cells = await measure(1);
+        if (!isSingle && cells.at(-1)?.includes("REFUSED")) left.push({ name, group, call });
         // At first the runtime may still be compiling the command's code.
-        if (cells.at(-1) !== "") cells = await measure(choice.rounds);
-        rows.push([`${name}: ${call.replace(/^[-!]/, "")}`.slice(0, 60), ...cells]);
+        else rows.push([title, ...(cells.at(-1) === "" ? cells : await measure(choice.rounds))]);
       }
     });
   }
@@ -79,7 +92,7 @@ async function costOf(sample: Sample, field: Field, rounds: number): Promise<Eac
   const mark = /^[-!]/.exec(sample.call)?.[0];
   const countMax = mark === "!" ? keyCount(sample) : CALLS;
   const runners: Partial<Each<() => Promise<number>>> = {};
-  for (const name of NAMES) {
+  for (const name of CONTENDERS) {
     const server = field[name];
     await create(server, sample);
     const commandsOf = await tryCall(server, sample);
@@ -97,51 +110,50 @@ async function costOf(sample: Sample, field: Field, rounds: number): Promise<Eac
       return micros;
     };
   }
-  const names = NAMES.filter((name) => name in runners);
+  const names = CONTENDERS.filter((name) => name in runners);
   const measure = (name: Contender) => (runners[name] as () => Promise<number>)();
   await inTurns(rounds + 1, measure, names);
   return await inTurns(rounds, measure, names);
 }
 
 /** Replaces all data by the keys of the sample. */
-async function create(server: BenchServer, sample: Sample): Promise<void> {
+async function create(server: Deployment, sample: Sample): Promise<void> {
   const { group, size } = sample;
   if (group.create === undefined) return;
-  const keys = Array.from({ length: keyCount(sample) }, (_, index) => `key:${index}`);
-  const made = group.cluster
-    ? keys.flatMap((key) => group.create?.(key, size, 0) ?? [])
-    : [
-        ...group.create("model", size, 0),
-        ...group.create("other", size, size / 2),
-        ...keys.map((key) => ["COPY", "model", key]),
-      ];
+  const keys = Array.from({ length: keyCount(sample) }, (_, index) => `{t}key:${index}`);
+  const made = [
+    ...group.create("{t}model", size, 0),
+    ...group.create("{t}other", size, size / 2),
+    ...keys.map((key) => ["COPY", "{t}model", key]),
+  ];
   await pour(server, [["FLUSHALL", "SYNC"], ...made]);
 }
 
 /** Returns what makes the commands of the call with a number, or undefined if the server refuses the call. */
 async function tryCall(
-  server: BenchServer,
+  server: Deployment,
   sample: Sample,
 ): Promise<((index: number) => Argument[][]) | undefined> {
   const { call, size } = sample;
   const keys = keyCount(sample);
   const client = await RespClient.connect({ port: server.port }, { binary: true });
   try {
-    const dump = call.includes("$dump") ? await client.must("DUMP", "model") : undefined;
+    const dump = call.includes("$dump") ? await client.must("DUMP", "{t}model") : undefined;
     const many = Array.from({ length: size / 10 }, (_, index) => element(index * 10));
     const fixed: Record<string, Argument[]> = {
       $dump: [dump as Uint8Array],
       $many: many,
       $pairs: many.flatMap((each) => [each, each]),
-      $keys: many.map((_, index) => `key:${index}`),
+      $keys: many.map((_, index) => `{t}key:${index}`),
     };
     const commands = call.replace(/^[-!]/, "").split(" ; ");
     const commandsOf = (index: number): Argument[][] => {
       const number = ((Math.floor(index / keys) * 7 + (index % keys)) % (size / 5)) * 2;
       const words: Record<string, string> = {
-        $k: `key:${index % keys}`,
-        $other: "other",
-        $new: `new:${index}`,
+        $k: `{t}key:${index % keys}`,
+        $other: "{t}other",
+        $result: "{t}result",
+        $new: `{t}new:${index}`,
         $e: element(number),
         $i: String(number),
         $n: String(size),
@@ -165,10 +177,7 @@ function pipelineOf(commandsOf: (index: number) => Argument[][], count: number):
 const LAST_REPLY = "that was the last reply\r\n";
 
 /** Sends the commands, and discards their replies. Returns the server's processor time in microseconds. */
-async function pour(
-  server: BenchServer,
-  commands: Buffer | readonly Argument[][],
-): Promise<number> {
+async function pour(server: Deployment, commands: Buffer | readonly Argument[][]): Promise<number> {
   const echo = encodeCommand(["ECHO", LAST_REPLY.trim()]);
   let answered = Promise.withResolvers<void>();
   let rest = echo;
@@ -199,13 +208,14 @@ async function pour(
   const before = await settledCpuMs(server);
   send(socket);
   await answered.promise;
+  await server.settle();
   const after = await settledCpuMs(server);
   socket.end();
   return (after - before) * 1000;
 }
 
 /** The kernel adds the time of a running thread only at a tick, or when the thread sleeps. */
-async function settledCpuMs(server: BenchServer): Promise<number> {
+async function settledCpuMs(server: Deployment): Promise<number> {
   await pace(1);
   return server.cpuMs;
 }

@@ -1,82 +1,85 @@
-/** Atoll and its three peers, running side by side, and the columns that compare them. */
-import { type LaterServer, laterProgram, missingLater } from "../../support/later-servers.ts";
+/** Atoll and its peers, running side by side, and the columns that compare them. */
+import { type LaterServer, laterProgram } from "../../support/later-servers.ts";
+import { TestAuthority } from "../../support/tls.ts";
 import type { Programs } from "../pair.ts";
 import { median, times, verdict } from "../report.ts";
-import { BenchServer, type Mode } from "../server.ts";
+import { type Arrangement, Deployment } from "./deployment.ts";
 
-export type Contender = "redis7" | LaterServer | "atoll";
+export type Contender = LaterServer | "atoll" | "release";
 export type Each<T> = Record<Contender, T>;
-export type Field = Each<BenchServer>;
+export type Field = Each<Deployment>;
 
-export const CONTENDERS: readonly Contender[] = ["redis7", "redis8", "valkey9", "atoll"];
-export const FIGURES_HEADER = ["redis 7.0", "redis 8.8", "valkey 9.1", "atoll", "ratio", "goal"];
+export const CONTENDERS: readonly Contender[] = ["redis8", "valkey9", "atoll"];
+export const FIGURES_HEADER = ["redis 8.8", "valkey 9.1", "atoll", "ratio", "goal"];
 
-/** The highest ratio that is allowed: to the better of the two later servers, or to Redis 7.0. */
-export interface Goal {
-  readonly ratioMax: number;
-  readonly against?: "redis7";
+export function commandOf(name: Contender, programs: Programs): readonly string[] {
+  return name === "atoll" || name === "release" ? (programs[name] ?? []) : [laterProgram(name)];
 }
 
-export function startContender(
-  name: Contender,
-  programs: Programs,
-  mode: Mode = "standalone",
-): Promise<BenchServer> {
-  const missing = missingLater(["redis8", "valkey9"]);
-  if (missing !== undefined) throw new Error(missing);
-  const command =
-    name === "atoll" ? programs.atoll : name === "redis7" ? programs.redis : [laterProgram(name)];
-  return BenchServer.start({ name, command, mode });
-}
-
+/** The field has the last release only if one is given. */
 export async function withField(
   programs: Programs,
-  mode: Mode,
-  use: (field: Field) => Promise<void>,
+  arrangement: Arrangement,
+  use: (field: Field, names: readonly Contender[]) => Promise<void>,
 ): Promise<void> {
-  const field: Partial<Field> = {};
+  const authority = new TestAuthority();
+  const names = programs.release ? [...CONTENDERS, "release" as const] : CONTENDERS;
+  const all = names.map(
+    (name) => new Deployment(name, commandOf(name, programs), arrangement, authority),
+  );
   try {
-    for (const name of CONTENDERS) field[name] = await startContender(name, programs, mode);
-    await use(field as Field);
+    const starts = all.map((each) => each.start());
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
+    await use(Object.fromEntries(all.map((each) => [each.name, each])) as Field, names);
   } finally {
-    await Promise.all(Object.values(field).map((server) => server.stop()));
+    await Promise.all(all.map((each) => each.stop()));
+    authority.remove();
   }
 }
 
-/**
- * Returns each contender's median; NaN for those that do not take part. Each round begins with another one, because the
- * speed of a shared machine drifts.
- */
-export async function inTurns(
+/** Returns each contender's results. Each round begins with another one, because the speed of a shared machine drifts. */
+export async function takeTurns<T>(
   rounds: number,
-  measure: (name: Contender) => Promise<number>,
-  names: readonly Contender[] = CONTENDERS,
-): Promise<Each<number>> {
-  const found: Each<number[]> = { redis7: [], redis8: [], valkey9: [], atoll: [] };
+  measure: (name: Contender) => Promise<T>,
+  names = CONTENDERS,
+): Promise<Each<T[]>> {
+  const found: Each<T[]> = { redis8: [], valkey9: [], atoll: [], release: [] };
   for (let round = 0; round < rounds; round++) {
     const first = round % names.length;
     for (const name of [...names.slice(first), ...names.slice(0, first)]) {
       found[name].push(await measure(name));
     }
   }
-  return Object.fromEntries(CONTENDERS.map((name) => [name, median(found[name])])) as Each<number>;
+  return found;
 }
 
-/** Returns the lower figure of the later servers that have one. */
+/** Returns NaN for those that have not taken part. */
+export function mediansOf<T>(found: Each<T[]>, pick: (result: T) => number): Each<number> {
+  const pairs = Object.entries(found).map(([name, results]) => [name, median(results.map(pick))]);
+  return Object.fromEntries(pairs);
+}
+
+export async function inTurns(
+  rounds: number,
+  measure: (name: Contender) => Promise<number>,
+  names = CONTENDERS,
+): Promise<Each<number>> {
+  return mediansOf(await takeTurns(rounds, measure, names), Number);
+}
+
+/** Returns the lower figure of the peers that have one. */
 export function betterPeer(figures: Each<number>): number {
   const later = [figures.redis8, figures.valkey9].filter((figure) => !Number.isNaN(figure));
   return later.length === 0 ? Number.NaN : Math.min(...later);
 }
 
-/** Returns the cells under `FIGURES_HEADER`. */
-export function figureCells(figures: Each<number>, goal: Goal | undefined, digits = 2): string[] {
-  const ratio = figures.atoll / (goal?.against ? figures[goal.against] : betterPeer(figures));
-  const bar = goal && `<= ${goal.ratioMax}${goal.against ? " of 7.0" : ""}`;
+/** Returns the cells under `FIGURES_HEADER`. The goal is the highest ratio to the better peer. */
+export function figureCells(figures: Each<number>, goal: number | undefined, digits = 2): string[] {
+  const ratio = figures.atoll / betterPeer(figures);
   return [
-    ...CONTENDERS.map((name) =>
-      Number.isNaN(figures[name]) ? "-" : figures[name].toFixed(digits),
-    ),
-    Number.isNaN(ratio) ? "-" : times(ratio),
-    bar ? verdict(ratio <= goal.ratioMax, bar) : "",
+    ...CONTENDERS.map((name) => figures[name].toFixed(digits)),
+    times(ratio),
+    goal === undefined ? "" : verdict(ratio <= goal, `<= ${goal}`),
   ];
 }

@@ -1,9 +1,10 @@
-/** Compares the resident memory of an item with all three peers. */
+/** Compares the resident memory of an item with the peers, in cluster mode. */
 
 import { type Programs, progress, type Size, say } from "../pair.ts";
 import { table } from "../report.ts";
+import { BenchServer } from "../server.ts";
 import type { Choice } from "./cost.ts";
-import { CONTENDERS, type Each, FIGURES_HEADER, figureCells, startContender } from "./field.ts";
+import { CONTENDERS, commandOf, type Each, FIGURES_HEADER, figureCells } from "./field.ts";
 import { ITEM_KINDS, ITEM_RATIO_MAX, itemRows } from "./item-memory.ts";
 
 export async function measureItems(choice: Choice & Size, programs: Programs): Promise<void> {
@@ -13,11 +14,13 @@ export async function measureItems(choice: Choice & Size, programs: Programs): P
     const resident = {} as Each<number>;
     const own = {} as Each<number>;
     for (const name of CONTENDERS) {
-      const [row] = await itemRows(() => startContender(name, programs), choice.keys, [kind]);
+      const start = () =>
+        BenchServer.start({ name, command: commandOf(name, programs), mode: "cluster" });
+      const [row] = await itemRows(start, choice.keys, [kind]);
       resident[name] = row.residentBytes;
       own[name] = row.ownBytes;
     }
-    rows.push([kind.name, ...figureCells(resident, { ratioMax: ITEM_RATIO_MAX }, 1)]);
+    rows.push([kind.name, ...figureCells(resident, ITEM_RATIO_MAX, 1)]);
     rows.push(["  without pages of files", ...figureCells(own, undefined, 1)]);
   }
   progress("");

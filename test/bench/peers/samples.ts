@@ -5,6 +5,7 @@
  *   $other  a key with a value that overlaps by half  $i  the number of that element
  *   $new    a key or an element that does not exist   $v  a text of as many bytes as the size
  *   $n      the size                                  $many, $pairs  a tenth of the elements; each twice
+ *   $result a key for what the call stores
  *
  * A call that begins with `-` changes the value, which is created anew for each round. With `!` it can run only once
  * for each key. Calls that are joined by `;` are measured together.
@@ -14,7 +15,6 @@ export interface SampleGroup {
   /** Returns the commands that create the value of `size` elements from number `first` on. */
   readonly create?: (key: string, size: number, first: number) => string[][];
   readonly isString?: boolean;
-  readonly cluster?: boolean;
   readonly calls: string;
 }
 
@@ -67,13 +67,13 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
       EXISTS $keys | TOUCH $keys | TYPE $k | TTL $k | PTTL $k | EXPIRETIME $k | PEXPIRETIME $k | -EXPIRE $k 1000
       -PEXPIRE $k 900000 | -EXPIREAT $k ${later} | -PEXPIREAT $k ${later}000 | EXPIRE $k 1000 ; PERSIST $k | !MOVE $k 1
       !RENAME $k $new | !RENAMENX $k $new | OBJECT ENCODING $k | OBJECT IDLETIME $k | OBJECT REFCOUNT $k | RANDOMKEY
-      DBSIZE | SCAN 0 COUNT $n | KEYS key:1* | WATCH $keys ; UNWATCH | MULTI ; INCR $k ; EXEC | MULTI ; DISCARD
+      DBSIZE | SCAN 0 COUNT $n | KEYS {t}key:1* | WATCH $keys ; UNWATCH | MULTI ; INCR $k ; EXEC | MULTI ; DISCARD
       SELECT 0 | SWAPDB 2 3 | SELECT 2 ; FLUSHDB ; SELECT 0`,
   },
   bitmap: {
     create: text(100),
     calls: `BITCOUNT $k | BITPOS $k 0 | GETBIT $k $i | -SETBIT $k $i 1 | -BITFIELD $k INCRBY u8 $i 1 GET i16 0
-      BITFIELD_RO $k GET u8 $i | BITOP AND result $k $other | BITOP NOT result $k | BITOP ONE result $k $other | ${ofAnyType}`,
+      BITFIELD_RO $k GET u8 $i | BITOP AND $result $k $other | BITOP NOT $result $k | BITOP ONE $result $k $other | ${ofAnyType}`,
   },
   list: {
     create: filledWith("RPUSH", (number) => [element(number)]),
@@ -101,25 +101,25 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
   },
   set: {
     create: filledWith("SADD", (number) => [element(number)]),
-    calls: `-SADD $k $new | -SADD $new $many | SCARD $k | SDIFF $k $other | SDIFFSTORE result $k $other | SINTER $k $other
-      SINTERCARD 2 $k $other | SINTERSTORE result $k $other | SUNION $k $other | SUNIONSTORE result $k $other
+    calls: `-SADD $k $new | -SADD $new $many | SCARD $k | SDIFF $k $other | SDIFFSTORE $result $k $other | SINTER $k $other
+      SINTERCARD 2 $k $other | SINTERSTORE $result $k $other | SUNION $k $other | SUNIONSTORE $result $k $other
       SISMEMBER $k $e | SMISMEMBER $k $many | SMEMBERS $k | -SMOVE $k $other $e | -SPOP $k | !SPOP $k 50 | SRANDMEMBER $k
       SRANDMEMBER $k 10 | -SREM $k $e | SSCAN $k 0 COUNT $n | ${ofAnyType}`,
   },
   "set of integers": {
     create: filledWith("SADD", (number) => [String(number)]),
-    calls: `-SADD $k -$i | SISMEMBER $k $i | SMEMBERS $k | SINTER $k $other | SUNIONSTORE result $k $other | -SREM $k $i
-      SORT $k DESC | SORT $k LIMIT 0 10 STORE result | ${ofAnyType}`,
+    calls: `-SADD $k -$i | SISMEMBER $k $i | SMEMBERS $k | SINTER $k $other | SUNIONSTORE $result $k $other | -SREM $k $i
+      SORT $k DESC | SORT $k LIMIT 0 10 STORE $result | ${ofAnyType}`,
   },
   "sorted set": {
     create: filledWith("ZADD", (number) => [String(number + 0.5), element(number)]),
     calls: `-ZADD $k $i $new | ZCARD $k | ZCOUNT $k $i +inf | -ZINCRBY $k 7.25 $e | ZSCORE $k $e | ZMSCORE $k $many
       ZRANK $k $e | ZREVRANK $k $e | ZRANGE $k 0 -1 WITHSCORES | ZREVRANGE $k 0 9 | ZRANGEBYSCORE $k $i +inf LIMIT 0 10
-      ZREVRANGEBYSCORE $k +inf $i | ZRANGESTORE result $k 0 -1 | ZRANDMEMBER $k | ZRANDMEMBER $k 10 | ZSCAN $k 0 COUNT $n
+      ZREVRANGEBYSCORE $k +inf $i | ZRANGESTORE $result $k 0 -1 | ZRANDMEMBER $k | ZRANDMEMBER $k 10 | ZSCAN $k 0 COUNT $n
       -ZREM $k $e | -ZREMRANGEBYRANK $k 0 1 | !ZREMRANGEBYSCORE $k 10 60 | -ZPOPMIN $k | -ZPOPMAX $k | -BZPOPMIN $k 0
-      -BZPOPMAX $k 0 | -ZMPOP 1 $k MIN | -BZMPOP 0 1 $k MAX | ZDIFF 2 $k $other | ZDIFFSTORE result 2 $k $other
-      ZINTER 2 $k $other | ZINTERCARD 2 $k $other | ZINTERSTORE result 2 $k $other | ZUNION 2 $k $other
-      ZUNIONSTORE result 2 $k $other | ${ofAnyType}`,
+      -BZPOPMAX $k 0 | -ZMPOP 1 $k MIN | -BZMPOP 0 1 $k MAX | ZDIFF 2 $k $other | ZDIFFSTORE $result 2 $k $other
+      ZINTER 2 $k $other | ZINTERCARD 2 $k $other | ZINTERSTORE $result 2 $k $other | ZUNION 2 $k $other
+      ZUNIONSTORE $result 2 $k $other | ${ofAnyType}`,
   },
   "sorted set by name": {
     create: filledWith("ZADD", (number) => ["0", element(number)]),
@@ -134,11 +134,11 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
     calls: `-GEOADD $k 13.4 52.5 $new | GEODIST $k $e ${element(0)} | GEOHASH $k $many | GEOPOS $k $many
       GEORADIUS $k 13.5 52.5 20 km | GEORADIUS_RO $k 13.5 52.5 20 km WITHDIST ASC | GEORADIUSBYMEMBER $k $e 20 km
       GEORADIUSBYMEMBER_RO $k $e 20 km WITHCOORD | GEOSEARCH $k FROMLONLAT 13.5 52.5 BYBOX 30 30 km COUNT 5
-      GEOSEARCH $k BYPOLYGON 3 13.2 52.2 13.8 52.2 13.5 52.8 | GEOSEARCHSTORE result $k FROMMEMBER $e BYRADIUS 20 km`,
+      GEOSEARCH $k BYPOLYGON 3 13.2 52.2 13.8 52.2 13.5 52.8 | GEOSEARCHSTORE $result $k FROMMEMBER $e BYRADIUS 20 km`,
   },
   hyperloglog: {
     create: (key, size, first) => [["PFADD", key, ...numbers(size * 10, first).map(element)]],
-    calls: `-PFADD $k $new | PFCOUNT $k | -PFADD $k $new ; PFCOUNT $k | PFCOUNT $k $other | PFMERGE result $k $other`,
+    calls: `-PFADD $k $new | PFCOUNT $k | -PFADD $k $new ; PFCOUNT $k | PFCOUNT $k $other | PFMERGE $result $k $other`,
   },
   // Half of the entries are pending.
   stream: {
@@ -183,7 +183,6 @@ export const SAMPLES: Readonly<Record<string, SampleGroup>> = {
   },
   cluster: {
     isString: true,
-    cluster: true,
     create: (key) => [["SET", key, "1000"]],
     calls: `GET $k | ASKING | READONLY | READWRITE | CLUSTER INFO | CLUSTER NODES | CLUSTER SLOTS | CLUSTER SHARDS | CLUSTER LINKS
       CLUSTER MYID | CLUSTER MYSHARDID | CLUSTER KEYSLOT $v | CLUSTER COUNTKEYSINSLOT $i | CLUSTER GETKEYSINSLOT $i 10

@@ -1,35 +1,37 @@
 /** The works whose processor time `cost.ts` compares, each with its goal. */
-import type { Mode } from "../server.ts";
-import type { Goal } from "./field.ts";
+import type { Arrangement } from "./deployment.ts";
+import type { Company, Talk } from "./talkers.ts";
 
 export interface Work {
   readonly name: string;
-  /** Arguments for redis-benchmark. They win over the general ones. */
-  readonly load: readonly string[];
+  /** Arguments for redis-benchmark, which win over the general ones, or clients of our own. */
+  readonly load: readonly string[] | Talk;
   readonly pipeline: number;
   /** For about a tenth of a second. */
   readonly requests: number;
-  readonly goal?: Goal;
-  readonly mode?: Mode;
+  /** The highest ratio to the better peer. */
+  readonly goal: number;
+  readonly on?: Arrangement;
   /** Arguments for a run of redis-benchmark that creates the data. */
-  readonly filledBy?: readonly string[];
+  readonly filledBy?: string;
   readonly prepare?: readonly string[];
-  readonly subscribers?: number;
-  readonly idleClients?: number;
+  readonly company?: Company;
 }
+
+type Sizes = readonly [pipeline: number, requests: number, goal?: number];
 
 function work(
   name: string,
-  load: string | readonly string[],
-  [pipeline, requests, ratioMax]: readonly [number, number, number],
+  load: string | Talk,
+  [pipeline, requests, goal = 1.2]: Sizes,
   more: Partial<Work> = {},
 ): Work {
   const words = typeof load === "string" ? load.split(" ") : load;
   const shown = pipeline === 1 ? name : `${name} x${pipeline}`;
-  return { name: shown, load: words, pipeline, requests, goal: { ratioMax }, ...more };
+  return { name: shown, load: words, pipeline, requests, goal, ...more };
 }
 
-function script(name: string, text: string, sizes: readonly [number, number, number]): Work {
+function script(name: string, text: string, sizes: Sizes): Work {
   const sha1 = new Bun.CryptoHasher("sha1").update(text).digest("hex");
   const prepare = ["SCRIPT", "LOAD", text];
   return work(`script: ${name}`, `EVALSHA ${sha1} 1 script:__rand_int__`, sizes, { prepare });
@@ -37,11 +39,7 @@ function script(name: string, text: string, sizes: readonly [number, number, num
 
 /** A script that repeats a statement 100 times, so that the call itself does not count. */
 function loop(name: string, statement: string): Work {
-  const text = `for i = 1, 100 do ${statement} end`;
-  return {
-    ...script(`100 ${name}`, text, [16, 2000, 0]),
-    goal: { ratioMax: 1.2, against: "redis7" },
-  };
+  return script(`100 ${name}`, `for i = 1, 100 do ${statement} end`, [16, 1600]);
 }
 
 const limiter = `local n = redis.call('INCR', KEYS[1])
@@ -54,40 +52,117 @@ const document = JSON.stringify({
   tags: ["north", "water", "critical"],
   reading: { pressure: 3.25, temperature: 18.5, at: 1_790_000_000 },
 });
-const filled = { filledBy: ["-n", "500000", "-P", "100", "-t", "set"] };
+const filled = { filledBy: "-n 200000 -P 100 -t set" };
 const large = "-c 4 -r 20 -d 524288 -t";
-const cluster = { mode: "cluster" } as const;
+const message = "bench xxxxxxxxxxxxxxxx";
+const publish = `PUBLISH ${message}`;
+const user = {
+  prepare: "ACL SETUSER bench on >secret ~key:* &bench +@all -@dangerous +config|get".split(" "),
+};
+const asUser = "--user bench -a secret";
+const tls = { on: { tls: "clients" } } as const;
+const alone = { on: { isSingle: true, replicas: 0, directives: "--appendonly no" } };
+const set = (directives: string) => ({ on: { directives } });
+const beside = (count: number, sends: string, repeats = false) => ({
+  company: { count, sends, repeats },
+});
+const subscriber = beside(1, "SUBSCRIBE bench");
 
 export const WORKS: readonly Work[] = [
-  work("GET", "-t get", [16, 150_000, 0.6], filled),
-  work("SET", "-t set", [16, 150_000, 0.6], filled),
-  work("HSET", "-t hset", [16, 150_000, 0.6]),
-  work("ZADD", "-t zadd", [16, 60_000, 0.6]),
-  work("XADD", "XADD stream * field xxx", [16, 100_000, 0.6]),
-  work("GET", "-t get", [1, 15_000, 1.1], filled),
-  work("SET", "-t set", [1, 15_000, 1.1], filled),
-  work("INFO", "-c 1 INFO", [1, 1500, 1.2]),
-  work("INFO, 1000 clients", "-c 1 INFO", [1, 1500, 1.2], { idleClients: 1000 }),
-  work("CLIENT SETNAME", "CLIENT SETNAME app", [16, 100_000, 1.2]),
-  work("CLIENT SETNAME", "CLIENT SETNAME app", [1, 15_000, 1.2]),
-  work("HELLO", "HELLO 2", [16, 50_000, 1.2]),
-  work("AUTH", "AUTH bench secret", [16, 50_000, 1.2], {
-    prepare: ["ACL", "SETUSER", "bench", "on", ">secret", "+@all"],
+  work("GET", "-t get", [16, 100_000, 0.71], filled),
+  work("SET", "-t set", [16, 60_000, 0.49], filled),
+  work("GET", "-t get", [1, 10_000, 1], filled),
+  work("SET", "-t set", [1, 10_000, 0.9], filled),
+  work("GET, one client", "-c 1 -t get", [1, 4000, 1], filled),
+  work("SET, one client", "-c 1 -t set", [1, 2500, 1]),
+  work("SET of 4 KB", "-d 4096 -r 5000 -t set", [16, 8000, 1]),
+  work("SET of 512 KB", `${large} set`, [1, 100]),
+  work("GET of 512 KB", `${large} get`, [1, 400], { filledBy: `-n 100 ${large} set` }),
+  work("SET by a limited user", `${asUser} -t set`, [16, 60_000], user),
+  work("SET that expires", "SET key:__rand_int__ xxx PX 20", [16, 40_000]),
+  work("HSET", "-t hset", [16, 60_000]),
+  work("ZADD", "-t zadd", [16, 40_000]),
+  work("XADD", "XADD stream * field xxx", [16, 40_000]),
+  work("LRANGE of 100", "LRANGE mylist 0 99", [16, 16_000], { filledBy: "-n 1000 -t lpush" }),
+  work("SET, appendfsync always", "-t set", [1, 4000, 0.9], set("--appendfsync always")),
+  work("SET with eviction", "-r 100000000 -d 100 -t set", [16, 24_000, 0.7], {
+    ...set("--maxmemory 30mb --maxmemory-policy allkeys-lru"),
+    filledBy: "-n 250000 -r 100000000 -d 100 -t set",
   }),
-  work("CLUSTER SLOTS", "CLUSTER SLOTS", [16, 50_000, 1.2], cluster),
-  work("connect, GET, close", "-k 0 -t get", [1, 2000, 1]),
-  work("SET of 512 KB", `${large} set`, [1, 400, 0.9]),
-  work("GET of 512 KB", `${large} get`, [1, 400, 0.9], {
-    filledBy: `-n 400 ${large} set`.split(" "),
+  work("SET with key events", "-t set", [16, 32_000, 0.8], {
+    ...set("--notify-keyspace-events KEA"),
+    ...beside(1, "PSUBSCRIBE __key*__:*"),
   }),
-  work("BITCOUNT of 1 MB", "-c 4 BITCOUNT bits", [1, 1500, 1], {
+  work("SET, 10 replicas", "-t set", [16, 16_000], { on: { replicas: 10 } }),
+  work("alone: GET", "-t get", [16, 100_000, 0.72], { ...alone, ...filled }),
+  work("alone: SET", "-t set", [16, 100_000, 0.6], { ...alone, ...filled }),
+
+  work("TLS: GET", "-t get", [1, 15_000, 1], { ...tls, ...filled }),
+  work("TLS: SET", "-t set", [16, 120_000, 0.7], tls),
+  work("TLS: SET of 64 KB", "-c 10 -r 100 -d 65536 -t set", [1, 800, 1], tls),
+  work("TLS: connect, PING, close", "-c 10 -k 0 PING", [1, 150, 1.1], tls),
+  work("TLS to the replica: SET, one client", "-c 1 -t set", [1, 2500, 1], {
+    on: { tls: "nodes" },
+  }),
+
+  work("PUBLISH", publish, [16, 40_000, 0.8], subscriber),
+  work("PUBLISH", publish, [1, 8000, 1], subscriber),
+  work("PUBLISH, one client", `-c 1 ${publish}`, [1, 2000], subscriber),
+  work("SPUBLISH", `SPUBLISH ${message}`, [16, 40_000, 0.8], beside(1, "SSUBSCRIBE bench")),
+  work("PUBLISH by a limited user", `${asUser} ${publish}`, [16, 40_000], {
+    ...user,
+    ...subscriber,
+  }),
+  work("PUBLISH, 100 subscribers", publish, [16, 8000], beside(100, "SUBSCRIBE bench")),
+  work("PUBLISH, 1000 subscribers", publish, [16, 1600], beside(1000, "SUBSCRIBE bench")),
+  ...[100, 1000].map((count) =>
+    work(
+      `PUBLISH, ${count} patterns`,
+      "PUBLISH room:7:__rand_int__ xxx",
+      [16, 1_600_000 / count],
+      beside(count, "PSUBSCRIBE room:#:*"),
+    ),
+  ),
+  work("PUBLISH, 10 replicas", publish, [16, 8000], { ...subscriber, on: { replicas: 10 } }),
+  work("PUBLISH, closed bus", publish, [16, 16_000], { ...subscriber, on: { isSealed: true } }),
+  work("PUBLISH, no cluster", publish, [16, 40_000], { ...subscriber, on: { isSingle: true } }),
+
+  work(
+    "MULTI, 3 writes, EXEC",
+    { clients: 20, sends: "MULTI ; INCR {#}n ; HSET {#}h f # ; EXPIRE {#}h 60 ; EXEC" },
+    [1, 4000],
+  ),
+  work("SET and WAIT", { clients: 20, sends: "SET key:# xxx ; WAIT 1 0" }, [1, 4000]),
+  work("SET and WAIT, one client", { clients: 1, sends: "SET key:# xxx ; WAIT 1 0" }, [1, 1500]),
+  work(
+    "SET and GET with tracking",
+    { clients: 20, first: "HELLO 3 ; CLIENT TRACKING ON", sends: "SET key:# xxx ; GET key:#" },
+    [1, 4000],
+  ),
+  work(
+    "SET with broadcast tracking",
+    "-t set",
+    [16, 32_000],
+    beside(1, "HELLO 3 ; CLIENT TRACKING ON BCAST"),
+  ),
+  work("RPUSH wakes BLPOP", "-c 4 RPUSH jobs xxx", [1, 3000], beside(50, "BLPOP jobs 5", true)),
+  work("XADD wakes XREADGROUP", "-c 4 XADD jobs * f xxx", [1, 2000], {
+    prepare: "XGROUP CREATE jobs g $ MKSTREAM".split(" "),
+    ...beside(50, "XREADGROUP GROUP g c# COUNT 1 BLOCK 5000 STREAMS jobs >", true),
+  }),
+
+  work("INFO", "-c 1 INFO", [1, 1000]),
+  work("INFO, 1000 clients", "-c 1 INFO", [1, 1000], beside(1000, "PING")),
+  work("CLIENT SETNAME", "CLIENT SETNAME app", [16, 80_000]),
+  work("HELLO", "HELLO 2", [16, 40_000]),
+  work("AUTH", "AUTH bench secret", [16, 40_000], user),
+  work("CLUSTER SLOTS", "CLUSTER SLOTS", [16, 16_000]),
+  work("connect, GET, close", "-k 0 -t get", [1, 1500]),
+  work("BITCOUNT of 1 MB", "-c 4 BITCOUNT bits", [1, 1000], {
     prepare: ["SET", "bits", "bits".repeat(256 * 1024)],
   }),
-  work("PUBLISH, 1 subscriber", "PUBLISH bench xxxxxxxxxxxxxxxx", [16, 100_000, 0.7], {
-    subscribers: 1,
-  }),
-  script("a limiter", limiter, [16, 40_000, 0.7]),
-  script("cjson", `return cjson.encode(cjson.decode('${document}'))`, [16, 15_000, 0.9]),
+  script("a limiter", limiter, [16, 24_000, 0.52]),
+  script("cjson", `return cjson.encode(cjson.decode('${document}'))`, [16, 8000]),
   loop("struct", "struct.unpack('>I2i4d', struct.pack('>I2i4d', i, -i, i / 4))"),
   loop("numbers from text", "local n = tonumber('1234') + tonumber('12.5')"),
   loop("errors in pcall", "pcall(error, 'no')"),

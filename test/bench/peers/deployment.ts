@@ -1,0 +1,115 @@
+/** A server as it is really run: by default in a cluster, with an append-only file and a replica. */
+import { writeFileSync } from "node:fs";
+import { freePort } from "../../support/ports.ts";
+import { RespClient } from "../../support/resp-client.ts";
+import { until } from "../../support/server.ts";
+import type { TestAuthority } from "../../support/tls.ts";
+import { BenchServer } from "../server.ts";
+
+export interface Arrangement {
+  /** Without cluster mode. */
+  readonly isSingle?: boolean;
+  /** Default: one. */
+  readonly replicas?: number;
+  /** Words for each server, such as `--appendonly no`. */
+  readonly directives?: string;
+  /** Who uses TLS, with certificates on both sides. */
+  readonly tls?: "clients" | "nodes";
+  /** Atoll's bus has a secret, as in a site. The others cannot do that, and leave theirs open. */
+  readonly isSealed?: boolean;
+}
+
+const READY_WITHIN_MS = 30_000;
+
+export class Deployment {
+  /** The primary is the first. */
+  readonly servers: BenchServer[] = [];
+  private readonly tlsPorts: number[] = [];
+  /** A connection to the primary. */
+  admin!: RespClient;
+
+  constructor(
+    readonly name: string,
+    private readonly command: readonly string[],
+    private readonly arrangement: Arrangement,
+    private readonly authority: TestAuthority,
+  ) {}
+
+  get port(): number {
+    return this.servers[0].port;
+  }
+
+  /** What redis-benchmark needs beside the port. */
+  get toolArguments(): string[] {
+    if (this.arrangement.tls !== "clients") return [];
+    return [...this.authority.toolArguments, "-p", `${this.tlsPorts[0]}`];
+  }
+
+  /** The processor time of all servers. */
+  get cpuMs(): number {
+    return this.servers.reduce((sum, server) => sum + server.cpuMs, 0);
+  }
+
+  async start(): Promise<void> {
+    await this.addServer();
+    this.admin = await RespClient.connect({ port: this.port });
+    for (let left = this.arrangement.replicas ?? 1; left > 0; left--)
+      await this.follow(await this.addServer());
+  }
+
+  /** Returns when the replicas have all writes. */
+  async settle(): Promise<void> {
+    const count = this.servers.length - 1;
+    if (count === 0) return;
+    const [, reached] = await this.admin.pipeline([
+      ["INCR", "settled"],
+      ["WAIT", count, READY_WITHIN_MS],
+    ]);
+    if (reached !== count) throw new Error(`${this.name}: WAIT gives ${reached}, not ${count}`);
+  }
+
+  async stop(): Promise<void> {
+    this.admin?.close();
+    for (const server of this.servers.toReversed()) await server.stop();
+  }
+
+  async addServer(): Promise<BenchServer> {
+    const { name, command, authority } = this;
+    const { isSingle, tls, isSealed } = this.arrangement;
+    // The others rewrite in a child process, whose time would not count.
+    const directives = ["--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"];
+    if (tls !== undefined) {
+      this.tlsPorts.push(freePort());
+      directives.push(...authority.serverArguments, "--tls-port", `${this.tlsPorts.at(-1)}`);
+    }
+    if (tls === "nodes") directives.push("--tls-replication", "yes", "--tls-cluster", "yes");
+    if (isSealed && command.includes("server")) {
+      const path = authority.path(`${name}.secret`);
+      if (this.servers.length === 0)
+        writeFileSync(path, Bun.spawnSync([command[0], "secret"]).stdout, { mode: 0o600 });
+      directives.push("--cluster-bus-secret-file", path);
+    }
+    directives.push(...(this.arrangement.directives?.split(" ") ?? []));
+    const mode = isSingle ? "standalone" : "cluster";
+    const isJoining = this.servers.length > 0;
+    const server = await BenchServer.start({ name, command, mode, directives, isJoining });
+    this.servers.push(server);
+    return server;
+  }
+
+  /** Makes the server a replica, and returns when it has the data. */
+  async follow(server: BenchServer): Promise<void> {
+    const port = this.arrangement.tls === "nodes" ? this.tlsPorts[0] : this.port;
+    const client = await RespClient.connect({ port: server.port });
+    const says = (text: string, ...words: string[]) =>
+      until(async () => String(await client.call(...words)).includes(text), READY_WITHIN_MS);
+    if (this.arrangement.isSingle) await client.must("REPLICAOF", "127.0.0.1", port);
+    else {
+      await client.must("CLUSTER", "MEET", "127.0.0.1", port);
+      await says("OK", "CLUSTER", "REPLICATE", String(await this.admin.must("CLUSTER", "MYID")));
+      await says("cluster_state:ok", "CLUSTER", "INFO");
+    }
+    await says("master_link_status:up", "INFO", "replication");
+    client.close();
+  }
+}
