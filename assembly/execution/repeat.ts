@@ -11,6 +11,7 @@ import {
   setClient,
   setCommand,
 } from "../base/frame";
+import { Command } from "../command-ids";
 import { readyReported } from "../keyspace/blocking";
 import { Tracking } from "../keyspace/tracking";
 import { WATCHED_FLAGS } from "./checks";
@@ -26,11 +27,13 @@ const SPECIAL_FLAGS: u32 = WATCHED_FLAGS | AFTER_FLAGS | ClientFlag.Executing | 
  */
 export function repeat(ptr: usize, lengthMax: u32): bool {
   setClient(ptr);
-  if (clusterEnabled || ((clientFlags & SPECIAL_FLAGS) | gates) != 0) return false;
+  const state = ClientState.at(ptr);
+  // Only the channels of PUBLISH belong to no slot.
+  if (clusterEnabled && state.yieldedCommand != Command.Publish) return false;
+  if (((clientFlags & SPECIAL_FLAGS) | gates) != 0) return false;
   if (readyReported || Tracking.isDue) return false;
   dropRegionOfOthers(ptr);
   if (!parseRepeated(lengthMax)) return false;
-  const state = ClientState.at(ptr);
   setCommand(state.yieldedCommand);
   setCommandStat(state.yieldedCommand);
   afterCommand(state);

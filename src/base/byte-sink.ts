@@ -1,4 +1,4 @@
-import { writeLatin1 } from "./bytes.ts";
+import { copyBytes, writeLatin1 } from "./bytes.ts";
 
 /** Texts up to this length are copied by a loop, which is faster than a call into the runtime. */
 const shortMax = 32;
@@ -18,7 +18,7 @@ export class ByteSink {
   /** Appends bytes, or a text with one character for each byte. Some replies have hundreds of thousands of short ones. */
   append(text: string | Uint8Array): void {
     if (typeof text === "string") this.appendText(text);
-    else this.appendBytes(text);
+    else this.appendPart(text, 0, text.length);
   }
 
   private appendText(text: string): void {
@@ -30,24 +30,12 @@ export class ByteSink {
     this.length = length + count;
   }
 
-  private appendBytes(bytes: Uint8Array): void {
-    const count = bytes.length;
-    this.reserve(count);
-    const { buffer, length } = this;
-    if (count > shortMax) buffer.set(bytes, length);
-    else for (let at = 0; at < count; at++) buffer[length + at] = bytes[at] as number;
-    this.length = length + count;
-  }
-
   /** Appends the bytes from `start` to `end`. */
   appendPart(bytes: Uint8Array, start: number, end: number): void {
     const count = end - start;
     this.reserve(count);
-    const { buffer, length } = this;
-    // Creating the view costs as much as a loop over about a hundred bytes.
-    if (count > 4 * shortMax) buffer.set(bytes.subarray(start, end), length);
-    else for (let at = 0; at < count; at++) buffer[length + at] = bytes[start + at] as number;
-    this.length = length + count;
+    copyBytes(bytes, start, count, this.buffer, this.length);
+    this.length += count;
   }
 
   /** Empties the buffer, and gives it up if it has grown beyond `keptMax` bytes. */

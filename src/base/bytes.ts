@@ -81,3 +81,30 @@ export function lengthOf(content: string | Uint8Array | readonly Uint8Array[]): 
   if (content instanceof Uint8Array) return content.length;
   return content.reduce((sum, part) => sum + part.length, 0);
 }
+
+/** Reads a big-endian number without a DataView, whose creation costs more. */
+export function uint32At(bytes: Uint8Array, at: number): number {
+  return (
+    ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0
+  );
+}
+
+export function writeUint32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >>> 24;
+  bytes[at + 1] = value >>> 16;
+  bytes[at + 2] = value >>> 8;
+  bytes[at + 3] = value;
+}
+
+/** Copies `length` bytes. Creating a view of them costs as much as a loop over about a hundred. */
+export function copyBytes(
+  source: Uint8Array,
+  from: number,
+  length: number,
+  target: Uint8Array,
+  to: number,
+): void {
+  if (length > 16 && length === source.length) target.set(source, to);
+  else if (length > 96) target.set(source.subarray(from, from + length), to);
+  else for (let at = 0; at < length; at++) target[to + at] = source[from + at] as number;
+}

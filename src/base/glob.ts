@@ -1,3 +1,8 @@
+const star = 0x2a;
+const questionMark = 0x3f;
+const bracket = 0x5b;
+const backslash = 0x5c;
+
 /**
  * Matches a text against a glob pattern of Redis (stringmatchlen in util.c): `*`, `?`, `[abc]`, `[^a-z]`, and `\` to
  * escape the next character. A class without `]` extends to the end of the pattern. Both texts are Latin-1, one
@@ -14,12 +19,16 @@ export function globMatch(pattern: string, text: string, ignoreCase = false): bo
   let starAt = -1;
   let retryAt = 0;
   while (t < given.length) {
-    if (wanted[p] === "*") {
+    const mark = p < wanted.length ? wanted.charCodeAt(p) : -1;
+    if (mark === star) {
       starAt = ++p;
+      if (p === wanted.length) return true;
       retryAt = t;
       continue;
     }
-    const after = p < wanted.length ? matchOne(wanted, p, given.charCodeAt(t)) : 0;
+    const code = given.charCodeAt(t);
+    const isLiteral = mark !== questionMark && mark !== bracket && mark !== backslash;
+    const after = isLiteral ? (mark === code ? p + 1 : 0) : matchOne(wanted, p, code);
     if (after > 0) {
       p = after;
       t++;

@@ -9,6 +9,7 @@
 
 import type { Prng } from "../base/prng.ts";
 import type { BusMessage, MessageBody, MessageTypeName } from "./bus/message.ts";
+import { frameCount } from "./bus/message.ts";
 import { voterListText } from "./bus/voter-list.ts";
 import type { ClusterEffect, LinkId, LogLevel, SaveNeed } from "./effects.ts";
 import type { ReplicationFacts } from "./events.ts";
@@ -331,7 +332,7 @@ export class ClusterContext {
   }
 
   send(link: Link, message: BusMessage): void {
-    this.stats.sent[message.body.type]++;
+    this.stats.sent[message.body.type] += frameCount(message.body);
     this.addOutgoingEffect({ kind: "send", linkId: link.id, message });
   }
 

@@ -157,7 +157,7 @@ export class ClusterCore {
         onReplicaAhead(context);
         return;
       case "publish":
-        publish(context, event);
+        publish(context, event.body);
         return;
       case "sendModule":
         sendModule(context, event);

@@ -6,7 +6,7 @@
  *
  * Byte arrays in effects are never written to again, so the shell may keep them.
  */
-import type { BusMessage } from "./bus/message.ts";
+import type { BusMessage, PublishBody } from "./bus/message.ts";
 import type { ClusterConfig } from "./file/nodes-conf.ts";
 
 /**
@@ -107,13 +107,8 @@ export type ClusterEffect =
   | { readonly kind: "deleteSlotKeys"; readonly slots: readonly number[] }
   /** Delete all keys (CLUSTER RESET of a replica). */
   | { readonly kind: "flushData" }
-  /** Deliver a peer's PUBLISH, or SPUBLISH if `sharded`, to local subscribers only. */
-  | {
-      readonly kind: "deliverPublish";
-      readonly channel: Uint8Array;
-      readonly message: Uint8Array;
-      readonly sharded: boolean;
-    }
+  /** Deliver a peer's PUBLISH or SPUBLISH to local subscribers only. */
+  | { readonly kind: "deliverPublish"; readonly body: PublishBody }
   /** A module message from a known peer. `moduleId` and `type` are passed on unchanged. */
   | {
       readonly kind: "deliverModule";

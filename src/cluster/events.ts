@@ -5,7 +5,7 @@
  * report. The offset may change with every write, so in practice it reports them each time. Offsets are part of every
  * message header and decide elections.
  */
-import type { BusMessage } from "./bus/message.ts";
+import type { BusMessage, PublishBody } from "./bus/message.ts";
 import type { LinkId, RequestId } from "./effects.ts";
 import type { ClusterOptions } from "./options.ts";
 
@@ -133,13 +133,8 @@ export type ClusterEvent =
   | { readonly kind: "historyShared"; readonly replid: string }
   /** After a restart without our last writes: a replica that still has them asks for synchronization. */
   | { readonly kind: "replicaAhead" }
-  /** A client has sent PUBLISH (for all nodes) or, if `sharded`, SPUBLISH (for the nodes of our shard). */
-  | {
-      readonly kind: "publish";
-      readonly channel: Uint8Array;
-      readonly message: Uint8Array;
-      readonly sharded: boolean;
-    }
+  /** Clients have sent PUBLISH (for all nodes) or SPUBLISH (for the nodes of our shard). */
+  | { readonly kind: "publish"; readonly body: PublishBody }
   /** Send a module message to one node, or to all (null). */
   | {
       readonly kind: "sendModule";

@@ -1,23 +1,21 @@
 /** Messages sent over the bus: PUBLISH to all nodes, SPUBLISH to the nodes of our shard, module messages. */
 import { busMessageBytesMax } from "./bus/framer.ts";
-import { HEADER_BYTES, PUBLISH_HEADER_BYTES } from "./bus/layout.ts";
+import { HEADER_BYTES } from "./bus/layout.ts";
 import type { PublishBody } from "./bus/message.ts";
 import type { ClusterContext } from "./context.ts";
 import type { ClusterEvent } from "./events.ts";
 
-type Publish = Extract<ClusterEvent, { kind: "publish" }>;
 type SendModule = Extract<ClusterEvent, { kind: "sendModule" }>;
 
-export function publish(context: ClusterContext, event: Publish): void {
-  const { channel, message, sharded } = event;
-  const bytes = HEADER_BYTES + PUBLISH_HEADER_BYTES + channel.length + message.length;
+/** A message that may be too long must be a run of its own. */
+export function publish(context: ClusterContext, body: PublishBody): void {
+  const bytes = HEADER_BYTES + body.items.length;
   if (bytes > busMessageBytesMax) {
     // The receivers would close the link, and lose the other messages on it.
     context.log("warning", `A published message of ${bytes} bytes is not sent to other nodes.`);
     return;
   }
-  const body: PublishBody = { type: sharded ? "publishShard" : "publish", channel, message };
-  if (!sharded) {
+  if (body.type === "publish") {
     context.broadcast(context.message(body));
     return;
   }

@@ -7,6 +7,7 @@ import { unreachable } from "../base/assert.ts";
 import { equal } from "../base/bytes.ts";
 import {
   type BusMessage,
+  frameCount,
   isPing,
   MessageFlag,
   MessageType,
@@ -43,7 +44,7 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
   const link = context.state.links.get(linkId);
   if (link === undefined) return;
   const { body } = message;
-  context.stats.received[body.type]++;
+  context.stats.received[body.type] += frameCount(body);
   if (MessageType[body.type] === context.droppedType) return;
   const target = link.inbound ? null : link.node;
   if (isPing(body) && target !== null && !target.inHandshake && target.id !== message.sender) {
@@ -67,13 +68,7 @@ export function onMessage(context: ClusterContext, linkId: LinkId, message: BusM
       return;
     case "publish":
     case "publishShard":
-      if (sender === null) return;
-      context.addLocalEffect({
-        kind: "deliverPublish",
-        channel: body.channel,
-        message: body.message,
-        sharded: body.type === "publishShard",
-      });
+      if (sender !== null) context.addLocalEffect({ kind: "deliverPublish", body });
       return;
     case "failoverAuthRequest":
       if (sender !== null) onVoteRequest(context, sender, message, link);

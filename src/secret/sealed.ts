@@ -16,7 +16,7 @@
  * role. Numbers are big-endian.
  */
 import { ByteSink } from "../base/byte-sink.ts";
-import { concat, latin1 } from "../base/bytes.ts";
+import { concat, latin1, uint32At } from "../base/bytes.ts";
 import { secretsMax } from "./limits.ts";
 import { KEY_BYTES, randomBytes, type Secret, type Secrets } from "./secret.ts";
 
@@ -267,8 +267,7 @@ export class SealedLink {
 
 /** Returns the size of the record that starts with these bytes. */
 function recordBytes(start: Uint8Array): number {
-  const length = start[0]! * 2 ** 24 + ((start[1]! << 16) | (start[2]! << 8) | start[3]!);
-  return LENGTH_BYTES + length + TAG_BYTES;
+  return LENGTH_BYTES + uint32At(start, 0) + TAG_BYTES;
 }
 
 /** Computes the tags of one direction. */

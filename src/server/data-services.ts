@@ -66,22 +66,22 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
   const connectWith =
     (
       directive: "tls-cluster" | "tls-replication",
-      isForwarding = false,
+      use: "calls" | "forwarding" | "stream",
     ): Connect<ServerConnection> =>
     (host, port, events) =>
       new ServerConnection({ host, port }, events, {
         soon,
         tls: tls?.forPeer(directive, "client"),
         sourceAddress: configuration.get("bind-source-addr"),
-        dial: isForwarding && loop !== undefined ? dialIn(loop) : undefined,
-        keepAliveMs: isForwarding ? configuration.get("tcp-keepalive") * 1000 : 0,
+        dial: use !== "calls" && loop !== undefined ? dialIn(loop, use === "stream") : undefined,
+        keepAliveMs: use === "forwarding" ? configuration.get("tcp-keepalive") * 1000 : 0,
       });
   // As in Redis, MIGRATE follows `tls-cluster`, also without a cluster.
-  const connect = connectWith("tls-cluster");
-  const forward = connectWith("tls-cluster", true);
+  const connect = connectWith("tls-cluster", "calls");
+  const forward = connectWith("tls-cluster", "forwarding");
   const visit = configuration.get("cluster-enabled")
     ? forward
-    : connectWith("tls-replication", true);
+    : connectWith("tls-replication", "forwarding");
   const dataFiles = new DiskDataFiles(configuration, log);
   // Replication uses persistence, which calls it only through the functions that it gets here.
   const appendOnly: AppendOnly = new AppendOnly(node, {
@@ -103,7 +103,7 @@ export function openDataServices(node: BareNode, tls?: ServerTls, loop?: PolledL
     historyToSave: () => replication.historyToSave(),
   });
   const replication = new NodeReplication(node, {
-    connect: connectWith("tls-replication"),
+    connect: connectWith("tls-replication", "stream"),
     files,
     snapshots,
     loader,

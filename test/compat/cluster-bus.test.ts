@@ -5,6 +5,7 @@
  *
  * With ATOLL_UPDATE_FIXTURES=1, one message of each type is written to the fixture file.
  */
+
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Socket } from "bun";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
@@ -14,6 +15,7 @@ import { serializeClusterConfig } from "../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../src/cluster/file/nodes-conf-read.ts";
 import { addSlot, hasSlot, slotRangesText } from "../../src/cluster/slots/slot-bitmap.ts";
 import { BusPeer, type Heard } from "../support/cluster/bus-peer.ts";
+import { runOf, textsIn } from "../support/cluster/messages.ts";
 import { dumpFixtures, fixturePath } from "../support/cluster/recorded.ts";
 import { describeWithTools } from "../support/oracle.ts";
 import { startServer, type TestServer, until } from "../support/server.ts";
@@ -163,10 +165,8 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
   test("PUBLISH and SPUBLISH arrive", async () => {
     await call(0, "PUBLISH", "news of the day", "\u00e9 hello");
     const published = keep("publish", await peer.hear("publish"));
-    const text = new TextDecoder();
     if (published.message.body.type !== "publish") throw new Error("unreachable");
-    expect(text.decode(published.message.body.channel)).toBe("news of the day");
-    expect(text.decode(published.message.body.message)).toBe("\u00e9 hello");
+    expect(textsIn(published.message.body)).toEqual([["news of the day", "\u00e9 hello"]]);
     // Sharded messages are sent only within the shard, so we announce that we replicate node 0.
     peer.header.flags = NodeFlag.replica | NodeFlag.myself;
     peer.header.primaryId = id(0);
@@ -179,8 +179,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     await call(0, "SPUBLISH", "age", "42");
     const sharded = keep("publishShard", await peer.hear("publishShard"));
     if (sharded.message.body.type !== "publishShard") throw new Error("unreachable");
-    expect(text.decode(sharded.message.body.channel)).toBe("age");
-    expect(text.decode(sharded.message.body.message)).toBe("42");
+    expect(textsIn(sharded.message.body)).toEqual([["age", "42"]]);
   }, 10_000);
 
   test("our PUBLISH reaches their subscribers", async () => {
@@ -189,7 +188,7 @@ describeWithTools(["redis-server"], "the bus, spoken with redis-server", () => {
     const heard = client.next();
     const bytes = new TextEncoder();
     const body = { channel: bytes.encode("reef"), message: bytes.encode("tide") };
-    peer.say(link, { type: "publish", ...body });
+    peer.say(link, runOf("publish", [body.channel, body.message]));
     expect(JSON.stringify(await heard)).toContain("tide");
     client.close();
   });

@@ -1,4 +1,5 @@
 /** One simulated machine: a cluster core, a disk that survives crashes, and data. */
+
 import { Prng } from "../../src/base/prng.ts";
 import { decodeMessage } from "../../src/cluster/bus/decode.ts";
 import { encodeMessage } from "../../src/cluster/bus/encode.ts";
@@ -17,6 +18,7 @@ import { manualFailoverTimeoutMs } from "../../src/cluster/limits.ts";
 import type { ClusterOptions } from "../../src/cluster/options.ts";
 import { hasSlot } from "../../src/cluster/slots/slot-bitmap.ts";
 import type { ClusterState } from "../../src/cluster/state.ts";
+import { textsIn } from "../support/cluster/messages.ts";
 import { defaultClusterOptions } from "../support/cluster/options.ts";
 import { BrokenInvariant, type Invariants } from "./checks.ts";
 import { Dataset, type DataWorld, type Owner, watchedSlots } from "./dataset.ts";
@@ -508,7 +510,7 @@ export class SimNode implements Host, Owner {
         this.data.clear();
         return;
       case "deliverPublish":
-        this.published.push(new TextDecoder().decode(effect.message));
+        this.published.push(...textsIn(effect.body).map(([, message]) => message));
         return;
       case "reply":
         this.replies.set(effect.requestId, effect.reply);

@@ -2,8 +2,10 @@
  * Simulates clusters with failures: elections, partitions, manual failovers, migration and random events. Canary tests
  * check that a broken core is detected.
  */
+
 import { expect, test } from "bun:test";
 import type { ClusterEffect } from "../../src/cluster/effects.ts";
+import { runOf } from "../support/cluster/messages.ts";
 import { BrokenInvariant } from "./checks.ts";
 import { formCluster, must } from "./layout.ts";
 import { scenario, seeds } from "./scenario.ts";
@@ -428,8 +430,8 @@ scenario("a node that is forgotten by one node is forgotten by all", { runs: 2 }
 scenario("PUBLISH reaches every node once", { runs: 2 }, (simulation) => {
   formCluster(simulation, oneEach);
   const bytes = new TextEncoder().encode("news");
-  simulation.node("D").handle({ kind: "publish", channel: bytes, message: bytes, sharded: false });
-  simulation.node("D").handle({ kind: "publish", channel: bytes, message: bytes, sharded: true });
+  simulation.node("D").handle({ kind: "publish", body: runOf("publish", [bytes, bytes]) });
+  simulation.node("D").handle({ kind: "publish", body: runOf("publishShard", [bytes, bytes]) });
   simulation.run(500);
   const counts = simulation.nodes.map(({ published }) => published.length);
   // SPUBLISH is sent only within D's shard, which is A and D.

@@ -31,7 +31,6 @@ import {
   PORT_EXTENSION_BYTES,
   PROTOCOL_VERSION,
   PUBLISH_HEADER_BYTES,
-  Publish,
   portExtensions,
   SIGNATURE,
   STANCE_OFFSET,
@@ -54,6 +53,7 @@ import {
   type PingExtensions,
   type UnknownExtension,
 } from "./message.ts";
+import { itemBytes } from "./publications.ts";
 import { parseVoterList } from "./voter-list.ts";
 
 export type DecodedMessage = { message: BusMessage } | { reason: string };
@@ -124,12 +124,8 @@ function readBody(wire: Reader, type: MessageTypeName): MessageBody | undefined 
     case "publish":
     case "publishShard": {
       if (!wire.reaches(start + PUBLISH_HEADER_BYTES)) return undefined;
-      const channelStart = start + PUBLISH_HEADER_BYTES;
-      const channelEnd = channelStart + wire.uint32(start, Publish.channelLength);
-      const messageEnd = channelEnd + wire.uint32(start, Publish.messageLength);
-      if (!wire.isLength(messageEnd)) return undefined;
-      const channel = wire.bytes.slice(channelStart, channelEnd);
-      return { type, channel, message: wire.bytes.slice(channelEnd, messageEnd) };
+      if (!wire.isLength(start + itemBytes(wire.bytes, start))) return undefined;
+      return { type, count: 1, items: wire.copy(start, wire.bytes.length) };
     }
     case "failoverAuthRequest":
     case "failoverAuthAck":
@@ -151,7 +147,7 @@ function readBody(wire: Reader, type: MessageTypeName): MessageBody | undefined 
         type,
         moduleId: wire.view.getBigUint64(start + Module.moduleId.offset, true),
         moduleType: wire.bytes[start + Module.moduleType.offset] ?? 0,
-        payload: wire.bytes.slice(payloadStart),
+        payload: wire.copy(payloadStart, wire.bytes.length),
       };
     }
     default:
@@ -207,7 +203,7 @@ function readExtensions(wire: Reader, start: number): PingExtensions | undefined
     if (length < EXTENSION_HEADER_BYTES) return wire.refuse(`an extension of ${length} bytes`);
     if (!wire.reaches(at + length)) return undefined;
     const type = wire.uint16(at, Extension.type);
-    const payload = wire.bytes.slice(at + EXTENSION_HEADER_BYTES, at + length);
+    const payload = wire.copy(at + EXTENSION_HEADER_BYTES, at + length);
     const name = textExtensions.find(([, known]) => known === type)?.[0];
     const portName = portExtensions.find(([, known]) => known === type)?.[0];
     const isSecret = name === "clientIpv4" && payload.length === SECRET_BYTES;
@@ -305,6 +301,11 @@ class Reader {
   }
 
   slots(at: number, field: Field): Uint8Array {
-    return this.bytes.slice(at + field.offset, at + field.offset + field.bytes);
+    return this.copy(at + field.offset, at + field.offset + field.bytes);
+  }
+
+  /** The `slice` of a Buffer would be a view. */
+  copy(start: number, end: number): Uint8Array {
+    return new Uint8Array(this.bytes.subarray(start, end));
   }
 }

@@ -5,7 +5,7 @@
 
 import { isAnnouncedName } from "../../base/address.ts";
 import { assert, unreachable } from "../../base/assert.ts";
-import { writeLatin1 } from "../../base/bytes.ts";
+import { copyBytes, writeLatin1 } from "../../base/bytes.ts";
 import { isNodeId } from "../../base/identifiers.ts";
 import {
   EXTENSION_ALIGNMENT,
@@ -26,8 +26,6 @@ import {
   Module,
   PORT_EXTENSION_BYTES,
   PROTOCOL_VERSION,
-  PUBLISH_HEADER_BYTES,
-  Publish,
   portExtensions,
   SIGNATURE,
   STANCE_OFFSET,
@@ -38,6 +36,8 @@ import {
 } from "./layout.ts";
 import {
   type BusMessage,
+  frameCount,
+  isPublish,
   type MessageBody,
   MessageFlag,
   MessageType,
@@ -45,12 +45,20 @@ import {
   type PingExtensions,
   SLOT_BITMAP_BYTES,
 } from "./message.ts";
+import { itemBytes } from "./publications.ts";
 import { voterListText } from "./voter-list.ts";
 
-/** Encodes a message. Asserts that its values fit the format; one that does not fit is a bug of the caller. */
-export function encodeMessage(message: BusMessage): Uint8Array {
+/**
+ * Encodes a message, into the start of `space` if it fits there. Asserts that its values fit the format; one that does not
+ * fit is a bug of the caller.
+ */
+export function encodeMessage(message: BusMessage, space?: Uint8Array): Uint8Array {
   const { body } = message;
-  const bytes = new Uint8Array(HEADER_BYTES + bodyBytes(body));
+  const length = frameCount(body) * HEADER_BYTES + bodyBytes(body);
+  const bytes =
+    space === undefined || length > space.length
+      ? new Uint8Array(length)
+      : space.subarray(0, length).fill(0, 0, isPublish(body) ? HEADER_BYTES : length);
   const wire = new Writer(bytes);
   wire.text(0, Header.signature, SIGNATURE);
   wire.uint32(0, Header.totalLength, bytes.length);
@@ -84,7 +92,7 @@ function bodyBytes(body: MessageBody): number {
       return FAIL_BYTES;
     case "publish":
     case "publishShard":
-      return PUBLISH_HEADER_BYTES + body.channel.length + body.message.length;
+      return body.items.length;
     case "failoverAuthRequest":
     case "failoverAuthAck":
     case "mfStart":
@@ -110,10 +118,7 @@ function writeBody(wire: Writer, body: MessageBody): void {
       return;
     case "publish":
     case "publishShard":
-      wire.uint32(start, Publish.channelLength, body.channel.length);
-      wire.uint32(start, Publish.messageLength, body.message.length);
-      bytes.set(body.channel, start + PUBLISH_HEADER_BYTES);
-      bytes.set(body.message, start + PUBLISH_HEADER_BYTES + body.channel.length);
+      writeRun(wire, body.items);
       return;
     case "failoverAuthRequest":
     case "failoverAuthAck":
@@ -132,6 +137,18 @@ function writeBody(wire: Writer, body: MessageBody): void {
       return;
     default:
       unreachable(body);
+  }
+}
+
+/** Gives each item a copy of the header. */
+function writeRun(wire: Writer, items: Uint8Array): void {
+  for (let from = 0, to = 0; from < items.length; ) {
+    const length = itemBytes(items, from);
+    if (to > 0) wire.bytes.copyWithin(to, 0, HEADER_BYTES);
+    wire.uint32(to, Header.totalLength, HEADER_BYTES + length);
+    copyBytes(items, from, length, wire.bytes, to + HEADER_BYTES);
+    from += length;
+    to += HEADER_BYTES + length;
   }
 }
 

@@ -4,6 +4,7 @@
  * The first 8 bytes of a message are checked as in Redis's clusterReadHandler: a wrong signature, or a length less than
  * the header's, ends the link. Memory is allocated for the bytes that have arrived, not for the announced length.
  */
+import { uint32At } from "../../base/bytes.ts";
 import { HEADER_BYTES, Header, SIGNATURE } from "./layout.ts";
 
 /**
@@ -15,6 +16,11 @@ export const busMessageBytesMax = 64 * 1024 * 1024;
 const PREFIX_BYTES = 8;
 /** The initial size of a link's buffer. */
 const bufferBytesMin = 4096;
+
+/** Returns the length of the message that begins at `at`. */
+export function frameBytes(bytes: Uint8Array, at: number): number {
+  return uint32At(bytes, at + Header.totalLength.offset);
+}
 
 export interface Frames {
   /** Complete messages in order. They are valid until the next `push`: decode or copy them before. */
@@ -80,9 +86,7 @@ export class BusFramer {
     for (let i = 0; i < SIGNATURE.length; i++) {
       if (bytes[at + i] !== SIGNATURE.charCodeAt(i)) return "no RCmb signature";
     }
-    const start = at + Header.totalLength.offset;
-    let length = 0;
-    for (let i = 0; i < 4; i++) length = length * 256 + (bytes[start + i] ?? 0);
+    const length = frameBytes(bytes, at);
     if (length < HEADER_BYTES) return `a message length of ${length} is below the header's`;
     if (length > this.messageBytesMax) {
       return `a message length of ${length} is above ${this.messageBytesMax}`;

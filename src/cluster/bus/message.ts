@@ -129,10 +129,12 @@ export interface FailBody {
   nodeId: string;
 }
 
+/** A run of published messages: see `publications.ts`. */
 export interface PublishBody {
   type: "publish" | "publishShard";
-  channel: Uint8Array;
-  message: Uint8Array;
+  count: number;
+  /** For each: the length of the channel, that of the message, and then both. */
+  items: Uint8Array;
 }
 
 /** Messages that consist of the header only. */
@@ -199,4 +201,13 @@ export interface BusMessage extends MessageHeader {
 /** Returns true for the messages that contain gossip. */
 export function isPing(body: MessageBody): body is PingBody {
   return body.type === "ping" || body.type === "pong" || body.type === "meet";
+}
+
+export function isPublish(body: MessageBody): body is PublishBody {
+  return body.type === "publish" || body.type === "publishShard";
+}
+
+/** Returns how many messages on the wire this is. */
+export function frameCount(body: MessageBody): number {
+  return isPublish(body) ? body.count : 1;
 }

@@ -1,4 +1,4 @@
-/** Outgoing connections in our own loop, for links that carry the commands of clients. */
+/** Outgoing connections in our own loop, for links that carry the commands of clients or of a primary. */
 import { FFIType } from "bun:ffi";
 import { assert } from "../../base/assert.ts";
 import { latin1 } from "../../base/bytes.ts";
@@ -6,6 +6,7 @@ import { tlsHandshakeSecondsMax } from "../../base/limits.ts";
 import { channelOf } from "../../tls/runtime-socket.ts";
 import type { OpenSession } from "../../tls/session.ts";
 import { TlsStream } from "../../tls/stream.ts";
+import type { ClientSocketEvents } from "../net/client-socket.ts";
 import {
   type Dial,
   type DialEvents,
@@ -42,8 +43,11 @@ function library(): NonNullable<ReturnType<typeof loadFunctions>> {
   return functions;
 }
 
-export function dialIn(loop: PolledLoop): Dial {
-  return async (target, events) => {
+/** With `waitsForScripts`, nothing is read while a long script runs. */
+export function dialIn(loop: PolledLoop, waitsForScripts = false): Dial {
+  const acceptsInput = waitsForScripts ? (): boolean => !loop.isDuringScript : undefined;
+  return async (target, given) => {
+    const events = { ...given, acceptsInput };
     const fd = await connect(loop, target, events);
     const socket = new PolledSocket(loop, fd);
     const local = loop.system.localName(fd);
@@ -110,7 +114,7 @@ function secure(
   socket: PolledSocket,
   openSession: OpenSession,
   dialed: Dialed,
-  events: DialEvents,
+  events: DialEvents & Pick<ClientSocketEvents, "acceptsInput">,
 ): void {
   const stream: TlsStream = new TlsStream(openSession, socket, {
     onEstablished: () => events.onOpen({ ...dialed, channel: channelOf(stream) }),
@@ -119,6 +123,7 @@ function secure(
     onFault: events.onClose,
   });
   const isWatched = socket.open({
+    acceptsInput: events.acceptsInput,
     onData: (bytes) => stream.receive(bytes),
     onDrain: () => stream.onTransportDrain(),
     onClose: () => {

@@ -66,6 +66,8 @@ export class PolledLoop implements EventLoop {
   readonly outbox: Outbox;
   /** Sockets with input that waits for a later turn. During a script none comes, so `serveNow` reads them. */
   readonly unread = new Set<PolledSocket>();
+  /** True within `serveNow`. */
+  isDuringScript = false;
   readonly counts = { turns: 0, busyMs: 0 };
   private readonly epoll: number;
   /** Number of descriptors that the last `wait` found ready, and how many of them have been served. */
@@ -156,6 +158,15 @@ export class PolledLoop implements EventLoop {
   }
 
   serveNow(): void {
+    this.isDuringScript = true;
+    try {
+      this.serveWaiting();
+    } finally {
+      this.isDuringScript = false;
+    }
+  }
+
+  private serveWaiting(): void {
     if (this.urgent.size > 0) this.runUrgentTimer();
     for (const socket of [...this.unread]) socket.readRest();
     // The rest of the interrupted pass comes first: the system does not report it again.

@@ -13,8 +13,10 @@ const writeBytesMax = 8192;
 const outboxBytes = 64 * 1024;
 const writesMax = 1024;
 
-/** Buffer for input that cannot be read directly into the engine. There is only one read at a time. */
-const readBuffer = new Uint8Array(readBytesMax);
+/** Buffer for input that cannot be read directly into the engine. */
+const usualBuffer = new Uint8Array(readBytesMax);
+/** A long script may have begun in the middle of that input. */
+const bufferDuringScript = new Uint8Array(readBytesMax);
 const wasteBuffer = new Uint8Array(readBytesMax);
 
 const inputEnds = EpollEvent.PeerDone | EpollEvent.HangUp | EpollEvent.Error;
@@ -29,6 +31,7 @@ const canWrite = EpollEvent.Out | EpollEvent.HangUp | EpollEvent.Error;
 interface SocketLoop {
   readonly system: SystemCalls;
   readonly outbox: Outbox;
+  readonly isDuringScript: boolean;
   readonly unread: Set<PolledSocket>;
   watch(fd: number, events: number, socket: PolledSocket): boolean;
   unwatch(fd: number): void;
@@ -81,11 +84,16 @@ export class PolledSocket implements AcceptedSocket {
     return this.readable ? this.read() : 0;
   }
 
-  /** Returns the number of bytes read. */
+  /** Returns the number of bytes that a client has sent. */
   private read(): number {
     const { events, fd } = this;
     if (events === undefined || this.paused || this.closed) return 0;
-    const { system } = this.loop;
+    if (events.acceptsInput?.() === false) {
+      this.readAgain();
+      return 0;
+    }
+    const { system, isDuringScript } = this.loop;
+    const readBuffer = isDuringScript ? bufferDuringScript : usualBuffer;
     const direct = events.directInput;
     const wanted = direct === undefined ? readBytesMax : direct.lengthMax;
     const length =
@@ -99,7 +107,7 @@ export class PolledSocket implements AcceptedSocket {
       if (direct === undefined) events.onData(readBuffer.subarray(0, length));
       else events.onDirectInput?.(length);
       if (this.readable && !this.closed) this.loop.unread.add(this);
-      return length;
+      return events.acceptsInput === undefined ? length : 0;
     }
     this.readable = false;
     if (length === 0 && events.onInputEnd?.() === true) return 0;

@@ -2,13 +2,15 @@
  * Serves the cluster bus while a long script keeps the runtime's loop from running. Without it the node would stop
  * answering pings and voting, so its cluster would fail it over and lose the script's writes.
  *
- * The runtime keeps no input of its own, so its sockets can be read with direct system calls.
+ * Inbound links, which bring all published messages, are always in our own loop. The runtime keeps no input of its own, so
+ * the outbound ones can be read with direct system calls.
  */
 import type { Socket, SocketHandler } from "bun";
 import type { Listening } from "../net/listen.ts";
 import { descriptorOf } from "../net/socket.ts";
+import { PolledListener } from "./listener.ts";
 import type { PolledLoop } from "./loop.ts";
-import { PolledSocket } from "./socket.ts";
+import type { PolledSocket } from "./socket.ts";
 
 const readBytesMax = 64 * 1024;
 
@@ -28,16 +30,19 @@ export class StandIn<Data> {
         this.sockets.set(socket, handler);
         handler.open?.(socket);
       },
-      data: (socket, bytes) => {
-        this.current = socket;
-        handler.data?.(socket, bytes);
-        this.current = undefined;
-      },
+      data: (socket, bytes) => this.onData(handler, socket, bytes),
       close: (socket) => {
         this.sockets.delete(socket);
         handler.close?.(socket);
       },
     };
+  }
+
+  private onData(handler: SocketHandler<Data>, socket: Socket<Data>, bytes: Buffer): void {
+    const outer = this.current;
+    this.current = socket;
+    handler.data?.(socket, bytes);
+    this.current = outer;
   }
 
   /** Passes on the input that has arrived. The end of a connection is left for the runtime to find. */
@@ -51,21 +56,25 @@ export class StandIn<Data> {
     }
   }
 
-  /** Accepts the connections that wait. The runtime cannot take them over, so they stay in our own loop. */
-  accept(listening: Listening, handler: SocketHandler<Data>): void {
-    const { loop } = this;
-    for (;;) {
-      const fd = loop.system.accept(descriptorOf(listening));
-      if (fd < 0) return;
-      const polled = new PolledSocket(loop, fd);
-      const socket = this.asRuntimeSocket(polled, () => handler.timeout?.(socket));
-      polled.open({
-        onData: (bytes) => handler.data?.(socket, Buffer.from(bytes)),
-        onDrain: () => handler.drain?.(socket),
-        onClose: () => handler.close?.(socket),
-      });
-      handler.open?.(socket);
-    }
+  /** Serves the connections of a listener in our own loop. Returns undefined if it must stay in the runtime's. */
+  takeOver(listening: Listening, handler: SocketHandler<Data>): Listening | undefined {
+    const described = { fd: descriptorOf(listening), stop: () => listening.stop(true) };
+    return PolledListener.open(this.loop, described, {
+      accepted: (polled) => {
+        const socket = this.asRuntimeSocket(polled, () => handler.timeout?.(socket));
+        polled.open({
+          acceptsInput: () => socket !== this.current,
+          onData: (bytes) => this.onData(handler, socket, bytes as Buffer),
+          onDrain: () => handler.drain?.(socket),
+          onClose: () => handler.close?.(socket),
+        });
+        // The built-in library of TLS starts a session there.
+        this.loop.yieldToRuntime();
+        handler.open?.(socket);
+      },
+      // The listener tries again, and the other node reports the link.
+      onFault: () => undefined,
+    });
   }
 
   /** Returns the part of the runtime's socket that handlers use. Must be called right after the socket was accepted. */

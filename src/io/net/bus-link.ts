@@ -1,5 +1,6 @@
 import { SendQueue } from "../../base/send-queue.ts";
-import { BusFramer } from "../../cluster/bus/framer.ts";
+import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
+import { LinkDecoder } from "../../cluster/bus/link-decoder.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import { sealedCopyBytesMax } from "../../secret/limits.ts";
 import type { SealedLink } from "../../secret/sealed.ts";
@@ -9,6 +10,7 @@ import type { Channel } from "../../tls/runtime-socket.ts";
 export class BusLink {
   socket: Channel | undefined;
   readonly framer = new BusFramer();
+  readonly decoder = new LinkDecoder();
   /** Bytes that the socket has not accepted yet. */
   readonly unsent = new SendQueue();
   /** Undefined on an open link. */
@@ -33,12 +35,27 @@ export class BusLink {
     return this.early.bytes + this.unsent.bytes;
   }
 
-  /** Sends a message, whose bytes must not change afterwards. */
-  send(bytes: Uint8Array): void {
-    const { seal } = this;
-    if (!this.isReady) this.early.send(undefined, bytes);
-    else if (seal === undefined) this.write(bytes);
-    else if (bytes.length <= sealedCopyBytesMax) this.write(seal.seal(bytes));
+  /** Sends whole messages. Unless they are `isLent`, their bytes must not change afterwards. */
+  send(bytes: Uint8Array, isLent = false): void {
+    const { seal, socket, unsent } = this;
+    if (!this.isReady) this.early.send(undefined, isLent ? bytes.slice() : bytes);
+    else if (seal !== undefined) this.sendSealed(seal, bytes, isLent);
+    else if (!isLent) this.write(bytes);
+    else {
+      const taken =
+        socket && unsent.bytes === 0 ? Math.max(0, socket.write(bytes, 0, bytes.length)) : 0;
+      unsent.addCopy(bytes, taken, bytes.length - taken);
+    }
+  }
+
+  /** Each message is one record. */
+  private sendSealed(seal: SealedLink, bytes: Uint8Array, isLent: boolean): void {
+    if (frameBytes(bytes, 0) < bytes.length) {
+      const records: Uint8Array[] = [];
+      for (let at = 0; at < bytes.length; at += frameBytes(bytes, at))
+        records.push(...seal.sealInParts(bytes.subarray(at, at + frameBytes(bytes, at))));
+      this.write(Buffer.concat(records));
+    } else if (isLent || bytes.length <= sealedCopyBytesMax) this.write(seal.seal(bytes));
     else for (const part of seal.sealInParts(bytes)) this.write(part);
   }
 

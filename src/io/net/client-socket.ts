@@ -45,6 +45,8 @@ export interface ClientSocketEvents {
    */
   onReturned?(bytes: Uint8Array, offset: number, length: number): void;
   onClose(): void;
+  /** Only for links between nodes, whose input is no sign of busy clients. While it returns false, input waits. */
+  acceptsInput?: (() => boolean) | undefined;
   /** Called when a TLS handshake has ended, before any input. The function returns the peer's certificate. */
   onSecured?(certificate: () => Uint8Array | undefined): void;
   /** Called while reading is paused: the peer has stopped sending, but what has already arrived is still unread. */

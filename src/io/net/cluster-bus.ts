@@ -1,8 +1,7 @@
 import type { SocketHandler } from "bun";
 import { SendQueue } from "../../base/send-queue.ts";
-import { decodeMessage } from "../../cluster/bus/decode.ts";
 import { encodeMessage } from "../../cluster/bus/encode.ts";
-import type { BusMessage } from "../../cluster/bus/message.ts";
+import { type BusMessage, isPublish } from "../../cluster/bus/message.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import type { BusEvents, ClusterBus, LinkBuffers } from "../../node/cluster/ports.ts";
 import { startsSealed } from "../../secret/sealed.ts";
@@ -27,6 +26,7 @@ export class TcpClusterBus implements ClusterBus {
   private listeners: Listening[] = [];
   private nextInbound = -1;
   private encoded: { readonly message: BusMessage; readonly bytes: Uint8Array } | undefined;
+  private readonly space = new Uint8Array(spaceBytes);
   private events: BusEvents | undefined;
   /** Messages to send after this turn's replies to clients. */
   private queue: { readonly link: BusLink; readonly message: BusMessage }[] = [];
@@ -74,7 +74,9 @@ export class TcpClusterBus implements ClusterBus {
       },
     );
     if (opened === undefined || opened.length === 0) return fault;
-    this.listeners = opened;
+    this.listeners = opened.map(
+      (it) => this.standIn?.takeOver(it, inboundHandlers(this.tls, this.linkEvents)) ?? it,
+    );
     return undefined;
   }
 
@@ -83,8 +85,6 @@ export class TcpClusterBus implements ClusterBus {
   }
 
   serveNow(): void {
-    for (const listening of this.listeners)
-      this.standIn?.accept(listening, inboundHandlers(this.tls, this.linkEvents));
     this.standIn?.read();
     this.sendQueued();
   }
@@ -132,8 +132,9 @@ export class TcpClusterBus implements ClusterBus {
     const link = this.links.get(linkId);
     if (link === undefined) return;
     this.queue.push({ link, message });
-    if (this.queue.length === 1) this.loop.soon(() => this.sendQueued());
-    else if (this.queue.length === queueMax) this.sendQueued();
+    // A run of published messages has waited already.
+    if (this.queue.length === queueMax || isPublish(message.body)) this.sendQueued();
+    else if (this.queue.length === 1) this.loop.soon(() => this.sendQueued());
   }
 
   private sendQueued(): void {
@@ -142,7 +143,8 @@ export class TcpClusterBus implements ClusterBus {
     const limit = events?.sendBufferLimit() ?? 0;
     for (const { link, message } of queue) {
       if (link.closed) continue;
-      link.send(this.encode(message));
+      const encoded = this.encode(message);
+      link.send(encoded, encoded.length <= spaceBytes);
       const bytes = link.unsentBytes;
       if (limit === 0 || bytes <= limit) continue;
       // Called later, because the effects of another event may be running now.
@@ -154,7 +156,7 @@ export class TcpClusterBus implements ClusterBus {
   private encode(message: BusMessage): Uint8Array {
     const { encoded } = this;
     if (encoded?.message === message) return encoded.bytes;
-    const bytes = encodeMessage(message);
+    const bytes = encodeMessage(message, this.space);
     this.encoded = { message, bytes };
     return bytes;
   }
@@ -254,13 +256,9 @@ export class TcpClusterBus implements ClusterBus {
 
   private onFrames(link: BusLink, frames: readonly Uint8Array[]): void {
     if (link.closed) return;
-    const messages: BusMessage[] = [];
-    for (const frame of frames) {
-      const decoded = decodeMessage(frame);
-      // As in Redis, a message of another version or with impossible lengths is skipped, and the link stays open.
-      if ("message" in decoded) messages.push(decoded.message);
-      else this.events?.onBadMessage(link.id, decoded.reason);
-    }
+    const messages = link.decoder.decode(frames, (reason) =>
+      this.events?.onBadMessage(link.id, reason),
+    );
     if (messages.length > 0) this.events?.onMessages(link.id, messages);
   }
 
@@ -292,6 +290,8 @@ export class TcpClusterBus implements ClusterBus {
   }
 }
 
-/** With more messages than this, the queue is sent before the end of the turn: those of PUBLISH may be long. */
+/** With more messages than this, the queue is sent before the end of the turn. */
 const queueMax = 64;
+/** Messages up to this length are encoded without new memory. */
+const spaceBytes = 256 * 1024;
 const rulesChanged = "the secrets have changed";

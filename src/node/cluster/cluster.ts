@@ -161,6 +161,7 @@ export class ClusterRuntime implements BusEvents {
 
   /** Passes an event to the core. An event that occurs while effects are performed is queued. */
   dispatch(event: ClusterEvent): void {
+    this.router.sendPublished();
     this.queue.push(event);
     if (this.handling) return;
     // Writes that an effect releases must run after the engine has the new slot table.
@@ -314,8 +315,7 @@ export class ClusterRuntime implements BusEvents {
         node.appendOnly.onEmptied();
         return;
       case "deliverPublish":
-        if (effect.sharded) node.publisher.publishToShard(effect.channel, effect.message);
-        else node.publisher.publish(effect.channel, effect.message);
+        this.router.deliver(effect.body);
         return;
       case "deliverModule":
         // Atoll has no modules that use the bus.

@@ -1,10 +1,14 @@
 import { RedirectKind } from "../../../assembly/abi.ts";
+import { HEADER_BYTES } from "../../cluster/bus/layout.ts";
+import type { PublishBody } from "../../cluster/bus/message.ts";
+import { PublicationRun, readPublications } from "../../cluster/bus/publications.ts";
 import type { ClusterCore } from "../../cluster/core.ts";
 import type { ClusterEvent } from "../../cluster/events.ts";
 import { tickMs } from "../../cluster/limits.ts";
 import type { BareNode } from "../bare-node.ts";
 import type { Client } from "../clients/client.ts";
 import type { Router } from "../execution/parts.ts";
+import { noteGarbage } from "../system.ts";
 import { originOf } from "./origin.ts";
 import type { ClusterBus } from "./ports.ts";
 import { redirectBlocked } from "./slots.ts";
@@ -12,6 +16,14 @@ import { redirectBlocked } from "./slots.ts";
 /** Sends clients and their messages to other nodes, and notices when those may have replaced this one. */
 export class ClusterRouter implements Router {
   stallDeadlineMs = Number.POSITIVE_INFINITY;
+  /** What clients have published in this turn. */
+  private readonly run = new PublicationRun();
+  private runType: PublishBody["type"] = "publish";
+  private isSendDue = false;
+  private readonly sendAtTurnEnd = (): void => {
+    this.isSendDue = false;
+    this.sendPublished();
+  };
 
   constructor(
     private readonly node: BareNode,
@@ -20,6 +32,7 @@ export class ClusterRouter implements Router {
     private readonly bus: ClusterBus,
   ) {}
 
+  /** Number of connections with known nodes. */
   get linkCount(): number {
     return this.core.queries.connectionCount;
   }
@@ -40,8 +53,45 @@ export class ClusterRouter implements Router {
     return `MOVED ${slot} ${owner.host}:${owner.port}`;
   }
 
-  publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void {
-    this.dispatch({ kind: "publish", channel, message, sharded });
+  publish(isSharded: boolean): void {
+    const { run, node } = this;
+    const { arguments: given, memory } = node.engine;
+    const type = isSharded ? "publishShard" : "publish";
+    const bytes =
+      HEADER_BYTES * (run.count + 1) + run.length + given.lengthOf(1) + given.lengthOf(2);
+    if (type !== this.runType || bytes > runBytesMax) this.sendPublished();
+    if (run.count === 0) {
+      if (this.linkCount === 0) return;
+      if (!this.isSendDue) node.system.soon(this.sendAtTurnEnd);
+      this.isSendDue = true;
+      this.runType = type;
+    }
+    run.add(
+      memory.bytes,
+      given.addressOf(1),
+      given.lengthOf(1),
+      given.addressOf(2),
+      given.lengthOf(2),
+    );
+    if (run.length > runBytesMax) this.sendPublished();
+  }
+
+  /** Called before any other event of the core, which may change who gets the messages. */
+  sendPublished(): void {
+    if (this.run.count === 0) return;
+    noteGarbage(this.node.system, this.run.length);
+    this.dispatch({ kind: "publish", body: this.run.take(this.runType) });
+  }
+
+  /** Gives the messages of another node to this node's subscribers. */
+  deliver(body: PublishBody): void {
+    const { publisher, system } = this.node;
+    noteGarbage(system, body.items.length);
+    const isSharded = body.type === "publishShard";
+    if (publisher.subscribers.size === 0) return;
+    readPublications(body, (bytes, channelAt, channelLength, at, length) => {
+      publisher.publishBytes(isSharded, bytes, channelAt, channelLength, at, length);
+    });
   }
 
   redirectBlocked(lost?: ReadonlySet<number>): void {
@@ -50,6 +100,7 @@ export class ClusterRouter implements Router {
   }
 
   serveDuringScript(): void {
+    this.sendPublished();
     this.bus.serveNow();
   }
 
@@ -80,3 +131,6 @@ export class ClusterRouter implements Router {
 function stallMs({ configuration, cron }: BareNode): number {
   return Math.max(configuration.get("cluster-node-timeout"), cron.intervalMs + 2 * tickMs);
 }
+
+/** The length of a run of published messages on the wire, unless it has only one. */
+const runBytesMax = 240 * 1024;

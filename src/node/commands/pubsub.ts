@@ -1,6 +1,6 @@
 import { Command } from "../../../assembly/command-ids.ts";
 import { array, bulk, bulks, error, integer, type ReplyValue } from "../../base/reply.ts";
-import { encodeCommand } from "../../resp/command.ts";
+import { publishCurrent } from "../execution/publish.ts";
 import { type HostReply, noReply } from "../host-command.ts";
 import type { AnyNode } from "../node.ts";
 import type { TopicKind } from "../pubsub/topics.ts";
@@ -55,20 +55,8 @@ function unsubscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
   return noReply;
 }
 
-/**
- * In a cluster the bus sends the message to the other nodes. Otherwise the replication stream sends it to the replicas.
- */
-function publish(call: HostCall<AnyNode>, sharded: boolean): ReplyValue {
-  const { node } = call;
-  const [channel, message] = [call.bytes(1), call.bytes(2)];
-  const receivers = sharded
-    ? node.publisher.publishToShard(channel, message)
-    : node.publisher.publish(channel, message);
-  if (node.cluster !== undefined) node.cluster.router.publish(channel, message, sharded);
-  else if (node.journal.feedsReplicas) {
-    node.journal.sendToReplicas(call.database, encodeCommand(call.argv));
-  }
-  return integer(receivers);
+function publish({ node, client }: HostCall<AnyNode>, isSharded: boolean): ReplyValue {
+  return integer(publishCurrent(node, node.cluster?.router, client, isSharded));
 }
 
 function names(call: HostCall<AnyNode>, kind: TopicKind): ReplyValue {

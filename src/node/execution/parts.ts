@@ -20,10 +20,8 @@ export interface ExecutionParts extends Commons {
 export interface Router {
   /** Returns the error text of a redirect without `-`: `MOVED 1 127.0.0.1:7001`. */
   redirect(slot: number, kind: RedirectKind, client: Client): string;
-  /** Number of connections with known nodes. */
-  readonly linkCount: number;
-  /** Sends a client's PUBLISH (or SPUBLISH, if `sharded`) to the other nodes that may have subscribers. */
-  publish(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
+  /** Sends the engine's current command, a PUBLISH or SPUBLISH, to the other nodes that may have subscribers. */
+  publish(isSharded: boolean): void;
   /** Monotonic time in milliseconds. Input that arrives later may find that the cluster has already replaced this node. */
   readonly stallDeadlineMs: number;
   /**

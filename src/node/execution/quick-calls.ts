@@ -12,6 +12,7 @@ import type { LoggedCommand } from "../stats/command-log.ts";
 import type { HostCommandStat } from "../stats/command-stats.ts";
 import type { Diagnostics } from "../stats/diagnostics.ts";
 import type { ExecutionParts, Router } from "./parts.ts";
+import { publishCurrent } from "./publish.ts";
 import type { Replies } from "./replies.ts";
 import { listenerCountsReply } from "./subscription-counts.ts";
 import { sampleEvery, type Timing, timedCallsMin } from "./timing.ts";
@@ -82,11 +83,8 @@ export class QuickCalls {
   }
 
   private runById(client: Client, id: Command, router: Router | undefined): boolean {
-    const { engine } = this.node;
     if (id === Command.PubSub) return this.countListeners(client);
     if (id >= Command.Eval && id <= Command.FCall_Ro) return this.runScript(client, id);
-    // With replicas PUBLISH must be replicated, which the general path does.
-    if (engine.arguments.count !== 3 || this.node.journal.feedsReplicas) return false;
     return this.publish(client, id === Command.SPublish, router);
   }
 
@@ -122,7 +120,7 @@ export class QuickCalls {
     for (;;) {
       const weight = this.weightOf(stat.calls);
       const startedMs = weight === 0 ? 0 : node.clock.monotonicMs();
-      const receivers = sharded ? this.publishToShard(router) : this.publishToAll(router);
+      const receivers = publishCurrent(node, router, client, sharded);
       if (!client.closed && !engine.replies.append(integerReply(receivers)))
         node.clients.drop(client);
       this.measure(client, stat, weight, startedMs);
@@ -139,31 +137,6 @@ export class QuickCalls {
     if (this.node.publisher.isReleaseDue) return false;
     if (receivers + this.node.publisher.patterns.size > repeatedReceiversMax) return false;
     return Math.min(largeRequests.threshold, largeReplies.threshold) > repeatedBytesMax;
-  }
-
-  private publishToAll(router: Router | undefined): number {
-    const { engine, publisher } = this.node;
-    const { bytes } = engine.memory;
-    const receivers = publisher.publishBytes(
-      bytes,
-      engine.arguments.addressOf(1),
-      engine.arguments.lengthOf(1),
-      bytes,
-      engine.arguments.addressOf(2),
-      engine.arguments.lengthOf(2),
-    );
-    if (router !== undefined && router.linkCount > 0) {
-      router.publish(engine.arguments.copy(1), engine.arguments.copy(2), false);
-    }
-    return receivers;
-  }
-
-  private publishToShard(router: Router | undefined): number {
-    const { engine, publisher } = this.node;
-    const [channel, message] = [engine.arguments.copy(1), engine.arguments.copy(2)];
-    const receivers = publisher.publishToShard(channel, message);
-    if (router !== undefined && router.linkCount > 0) router.publish(channel, message, true);
-    return receivers;
   }
 
   /** Runs a script or function that is known. */

@@ -1,5 +1,4 @@
 import { KeyEvent, Logged, type Notify } from "../../../assembly/abi.ts";
-import { latin1Text } from "../../base/bytes.ts";
 import type { Engine } from "../../engine/engine.ts";
 import type { LoggedCommand } from "../stats/command-log.ts";
 
@@ -51,7 +50,8 @@ function loggedCommandIn(record: Uint8Array): LoggedCommand {
 /** Takes the key events out of the engine and reports them in order. `KeyEvent` in `abi.ts` describes the records. */
 export function takeKeyEvents(engine: Engine, sink: KeyEventSink): void {
   const events = engine.eventsView();
-  const words = new DataView(events.buffer, events.byteOffset, events.length);
+  const start = events.byteOffset;
+  const words = new DataView(events.buffer, start, events.length);
   for (let at = 0; at < events.length; ) {
     const kind = words.getUint32(at, true);
     const database = words.getUint32(at + 4, true);
@@ -76,7 +76,7 @@ export function takeKeyEvents(engine: Engine, sink: KeyEventSink): void {
       sink.onInvalidated?.(key, database, readers);
     } else if (kind === KeyEvent.Notify) {
       const nameEnd = keyEnd + 8 + words.getUint32(keyEnd + 4, true);
-      const name = latin1Text(events.subarray(keyEnd + 8, nameEnd));
+      const name = engine.memory.text(start + keyEnd + 8, nameEnd - keyEnd - 8);
       sink.onNotify(database, key, words.getUint32(keyEnd, true), name);
       at = nameEnd;
     } else if (kind !== KeyEvent.None) sink.onCommand?.(kind, database, argumentsIn(key));

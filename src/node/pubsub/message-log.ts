@@ -9,6 +9,7 @@
  * This is a core without I/O. Messages are written in RESP2. `mark` converts them to RESP3 and back, where only the
  * first byte differs.
  */
+import { copyBytes } from "../../base/bytes.ts";
 import { outboxBytesMax } from "../../base/limits.ts";
 import { pushMark } from "./topics.ts";
 
@@ -16,8 +17,6 @@ const bytesMin = 64 * 1024;
 /** A larger buffer is not kept for the next turn. */
 const bytesKeptMax = 2 * outboxBytesMax;
 const marksMin = 1024;
-/** Up to this length a loop is faster than a call of `set`. */
-const loopBytesMax = 64;
 
 export class MessageLog<Topic> {
   bytes = new Uint8Array(bytesMin);
@@ -63,13 +62,8 @@ export class MessageLog<Topic> {
   }
 
   put(source: Uint8Array, start: number, length: number): void {
-    const { bytes, length: at } = this;
-    if (length <= loopBytesMax) {
-      for (let index = 0; index < length; index++) {
-        bytes[at + index] = source[start + index] as number;
-      }
-    } else bytes.set(source.subarray(start, start + length), at);
-    this.length = at + length;
+    copyBytes(source, start, length, this.bytes, this.length);
+    this.length += length;
   }
 
   /** Writes a RESP bulk string: `$`, the length, and the bytes. */

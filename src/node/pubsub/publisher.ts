@@ -1,15 +1,8 @@
 import { ClientFlag, Client as Field, Frame, Notify } from "../../../assembly/abi.ts";
 import { Redis } from "../../../assembly/settings.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
-import { latin1, latin1Text } from "../../base/bytes.ts";
-import { globMatch } from "../../base/glob.ts";
-import {
-  modestClientBytes,
-  outboxBytesMax,
-  outboxCopiedBytesMax,
-  routeNameBytesMax,
-  routesMax,
-} from "../../base/limits.ts";
+import { concat, latin1 } from "../../base/bytes.ts";
+import { modestClientBytes, outboxBytesMax, outboxCopiedBytesMax } from "../../base/limits.ts";
 import {
   bulk,
   encodeReply,
@@ -23,17 +16,8 @@ import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
 import { MessageLog } from "./message-log.ts";
+import { Routes } from "./routes.ts";
 import { pushWords, subscriptionBytes, type Topic, type TopicKind, Topics } from "./topics.ts";
-
-/**
- * The receivers of messages in a channel: its own listeners first, then those of patterns, in the order of the
- * patterns.
- */
-interface Route {
-  readonly name: Uint8Array;
-  readonly channel: Topic<Client> | undefined;
-  readonly patterns: readonly Topic<Client>[];
-}
 
 /**
  * Pub/sub of this node. Each message is encoded once for all receivers. The current client gets its messages after the
@@ -61,9 +45,13 @@ export class Publisher {
   private flushDue = false;
   private readonly batch = new Uint8Array(batchBytes);
   private readonly encoder = new ReplyEncoder();
-  private readonly routes = new Map<string, Route>();
-  private routesVersion = 0;
-  private lastRoute: Route = { name: new Uint8Array(0), channel: undefined, patterns: [] };
+  private readonly routes = new Routes(this.channels, this.patterns);
+  /** Apart from `routes`, because its channel mostly stays the same while that of the key changes. */
+  private readonly eventRoutes = new Routes(this.channels, this.patterns);
+  private readonly shardRoutes = new Routes(this.shardChannels);
+  /** The channels and messages of a key event, and the lengths of their parts that the next one may use again. */
+  private readonly notice = new ByteSink();
+  private noticed = { database: -1, event: "", eventAt: 0, keyspaceAt: 0, keyAt: 0 };
   private readonly flushNow = (): void => {
     this.flushDue = false;
     for (const client of this.held.keys())
@@ -92,93 +80,76 @@ export class Publisher {
 
   /** Sends a message to all listeners on this node. Returns the number of deliveries. */
   publish(channel: Uint8Array, message: Uint8Array): number {
-    return this.publishBytes(channel, 0, channel.length, message, 0, message.length);
+    return this.publishBytes(
+      false,
+      concat([channel, message]),
+      0,
+      channel.length,
+      channel.length,
+      message.length,
+    );
   }
 
-  /** Does the same as `publish` with parts of larger arrays. */
+  /** Does the same with parts of a larger array, or for a shard channel. */
   publishBytes(
-    source: Uint8Array,
+    isSharded: boolean,
+    bytes: Uint8Array,
     channelAt: number,
     channelLength: number,
-    body: Uint8Array,
-    bodyAt: number,
-    bodyLength: number,
-  ): number {
-    if (this.channels.size + this.patterns.size === 0) return 0;
-    const route = this.routeOf(source, channelAt, channelLength);
-    return this.deliver(route, body, bodyAt, bodyLength, true);
-  }
-
-  publishToShard(channel: Uint8Array, message: Uint8Array): number {
-    const topic = this.shardChannels.get(latin1Text(channel));
-    if (topic === undefined) return 0;
-    this.add(topic, undefined, message, 0, message.length, true);
-    this.schedule();
-    return topic.listeners.size;
-  }
-
-  private routeOf(source: Uint8Array, at: number, length: number): Route {
-    const version = this.channels.version + this.patterns.version;
-    if (version !== this.routesVersion) {
-      this.routes.clear();
-      this.routesVersion = version;
-    } else if (equalsAt(this.lastRoute.name, source, at, length)) return this.lastRoute;
-    const name = source.slice(at, at + length);
-    const text = latin1Text(name);
-    let route = this.routes.get(text);
-    if (route === undefined) {
-      const patterns = [...this.patterns].filter((pattern) => globMatch(pattern.name, text));
-      route = { name, channel: this.channels.get(text), patterns };
-      // A long name is not cached, because it may be used only once.
-      if (length > routeNameBytesMax) return route;
-      if (this.routes.size >= routesMax) this.routes.clear();
-      this.routes.set(text, route);
-    }
-    this.lastRoute = route;
-    return route;
-  }
-
-  private deliver(
-    route: Route,
-    body: Uint8Array,
     at: number,
     length: number,
-    afterReplies: boolean,
   ): number {
-    const { channel, patterns } = route;
+    if (this.subscribers.size === 0) return 0;
     let receivers = 0;
-    if (channel !== undefined) {
-      receivers = channel.listeners.size;
-      this.add(channel, undefined, body, at, length, afterReplies);
+    for (const topic of (isSharded ? this.shardRoutes : this.routes).of(
+      bytes,
+      channelAt,
+      channelLength,
+    )) {
+      receivers += topic.listeners.size;
+      this.add(topic, bytes, channelAt, channelLength, at, length, true);
     }
-    for (const pattern of patterns) {
-      receivers += pattern.listeners.size;
-      this.add(pattern, route.name, body, at, length, afterReplies);
-    }
-    if (receivers > 0) this.schedule();
     return receivers;
   }
 
   /** Publishes a key event (notify.c). */
   notify(database: number, key: Uint8Array, event: string): void {
     if (this.channels.size + this.patterns.size === 0) return;
-    const { notifyEvents } = this;
+    const { notice, notifyEvents } = this;
+    if (notice.length === 0 || database !== this.noticed.database || event !== this.noticed.event) {
+      notice.length = 0;
+      notice.append(`__keyevent@${database}__:${event}`);
+      const keyspaceAt = notice.length;
+      notice.append(`__keyspace@${database}__:`);
+      this.noticed = {
+        database,
+        event,
+        eventAt: keyspaceAt - event.length,
+        keyspaceAt,
+        keyAt: notice.length,
+      };
+    }
+    const { eventAt, keyspaceAt, keyAt } = this.noticed;
+    notice.length = keyAt;
+    notice.append(key);
+    const { buffer, length } = notice;
     if ((notifyEvents & Notify.Keyspace) !== 0) {
-      const name = latin1(`__keyspace@${database}__:${latin1Text(key)}`);
-      const route = this.routeOf(name, 0, name.length);
-      this.deliver(route, latin1(event), 0, event.length, false);
+      for (const topic of this.routes.of(buffer, keyspaceAt, length - keyspaceAt))
+        this.add(topic, buffer, keyspaceAt, length - keyspaceAt, eventAt, event.length, false);
     }
     if ((notifyEvents & Notify.Keyevent) !== 0) {
-      const name = latin1(`__keyevent@${database}__:${event}`);
-      this.deliver(this.routeOf(name, 0, name.length), key, 0, key.length, false);
+      for (const topic of this.eventRoutes.of(buffer, 0, keyspaceAt))
+        this.add(topic, buffer, 0, keyspaceAt, keyAt, length - keyAt, false);
     }
+    if (length > batchBytes) notice.clear(0);
   }
 
   /** Adds a message to the log. */
   private add(
     topic: Topic<Client>,
-    channel: Uint8Array | undefined,
-    body: Uint8Array,
+    bytes: Uint8Array,
+    channelAt: number,
+    channelLength: number,
     at: number,
     length: number,
     afterReplies: boolean,
@@ -189,7 +160,7 @@ export class Publisher {
     const outer = ifListening(node.clients.call.outer, listeners);
     if (own?.kind === "pubsub" && reportsAtLeast(node.configuration, Redis.V7_2)) this.hold(own);
     else if (own !== undefined && afterReplies) this.flushReplies(own);
-    const size = head.length + (channel === undefined ? 0 : channel.length + 32) + length + 32;
+    const size = head.length + (topic.kind === "pattern" ? channelLength + 32 : 0) + length + 32;
     const copied = listeners.size * size;
     if (this.copiedBytes + copied > outboxCopiedBytesMax || log.length + size > outboxBytesMax) {
       this.flush();
@@ -197,9 +168,10 @@ export class Publisher {
     this.copiedBytes += copied;
     log.begin(topic, size);
     log.put(head, 0, head.length);
-    if (channel !== undefined) log.putBulk(channel, 0, channel.length);
-    log.putBulk(body, at, length);
+    if (topic.kind === "pattern") log.putBulk(bytes, channelAt, channelLength);
+    log.putBulk(bytes, at, length);
     log.end();
+    this.schedule();
     if (own !== undefined) this.flushTo(own);
     if (outer !== undefined) this.flushTo(outer);
   }
@@ -474,12 +446,4 @@ function ifListening(
 ): Client | undefined {
   if (client === undefined || client.kind === "normal") return undefined;
   return listeners.has(client) ? client : undefined;
-}
-
-function equalsAt(name: Uint8Array, source: Uint8Array, at: number, length: number): boolean {
-  if (name.length !== length) return false;
-  for (let index = 0; index < length; index++) {
-    if (name[index] !== source[at + index]) return false;
-  }
-  return true;
 }

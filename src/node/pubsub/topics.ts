@@ -7,6 +7,7 @@ import { latin1 } from "../../base/bytes.ts";
 import { globMatch } from "../../base/glob.ts";
 
 export interface Topic<Listener> {
+  readonly kind: TopicKind;
   readonly name: string;
   readonly listeners: ReadonlySet<Listener>;
   /** The start of each message to these listeners; see `messageHead`. */
@@ -18,7 +19,7 @@ class OwnTopic<Listener> implements Topic<Listener> {
   private headBytes: Uint8Array | undefined;
 
   constructor(
-    private readonly kind: TopicKind,
+    readonly kind: TopicKind,
     readonly name: string,
   ) {}
 

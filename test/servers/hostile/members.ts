@@ -1,8 +1,10 @@
 /** Sends bus messages in the name of members and unknown nodes: valid ones with unusual contents, and damaged ones. */
+
 import { connect, type Socket } from "node:net";
 import type { Prng } from "../../../src/base/prng.ts";
 import { encodeMessage } from "../../../src/cluster/bus/encode.ts";
 import type { MessageBody } from "../../../src/cluster/bus/message.ts";
+import { runOf } from "../../support/cluster/messages.ts";
 
 const ips = ["", "127.0.0.1", "127.0.0.2", "::1", "a.example", "x".repeat(45), "0.0.0.0"];
 const bodiless = ["failoverAuthRequest", "failoverAuthAck", "mfStart"] as const;
@@ -65,7 +67,7 @@ export class HostileMembers {
         return { type: prng.pick(bodiless) };
       case 4: {
         const [channel, message] = [prng.bytes(prng.below(30)), prng.bytes(prng.below(3000))];
-        return { type: prng.pick(["publish", "publishShard"] as const), channel, message };
+        return runOf(prng.pick(["publish", "publishShard"] as const), [channel, message]);
       }
       default:
         return this.ping();

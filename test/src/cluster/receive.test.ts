@@ -16,6 +16,7 @@ import {
 } from "../../../src/cluster/file/nodes-conf.ts";
 import { parseClusterConfig } from "../../../src/cluster/file/nodes-conf-read.ts";
 import { countSlots, hasSlot } from "../../../src/cluster/slots/slot-bitmap.ts";
+import { runOf } from "../../support/cluster/messages.ts";
 import { defaultClusterOptions } from "../../support/cluster/options.ts";
 import { effort } from "../../support/effort.ts";
 
@@ -177,7 +178,7 @@ class Fuzz {
       case 4:
         return { type: "mfStart" };
       case 5:
-        return { type: "publish", channel: prng.bytes(3), message: prng.bytes(3) };
+        return runOf("publish", [prng.bytes(3), prng.bytes(3)]);
       default: {
         const gossip = Array.from({ length: prng.below(4) }, () => ({
           nodeId: this.id(),

@@ -2,6 +2,7 @@
  * The minimal shell that a cluster core needs to take part in a real cluster: TCP links, a timer and replies. It has no
  * data.
  */
+
 import type { Socket, TCPSocketListener } from "bun";
 import { Prng } from "../../../src/base/prng.ts";
 import { decodeMessage } from "../../../src/cluster/bus/decode.ts";
@@ -11,6 +12,7 @@ import { ClusterCore } from "../../../src/cluster/core.ts";
 import type { AdminReply, ClusterEffect, LinkId } from "../../../src/cluster/effects.ts";
 import type { AdminCommand, ClusterEvent } from "../../../src/cluster/events.ts";
 import type { ClusterOptions } from "../../../src/cluster/options.ts";
+import { textsIn } from "./messages.ts";
 import { defaultClusterOptions } from "./options.ts";
 
 interface LinkData {
@@ -114,7 +116,7 @@ export class BusShell {
           this.log.push(effect.text);
           break;
         case "deliverPublish":
-          this.published.push(new TextDecoder().decode(effect.message));
+          this.published.push(...textsIn(effect.body).map(([, message]) => message));
           break;
       }
     }

@@ -1,6 +1,7 @@
 /** Bus messages for tests: a plain one, and random ones of every type. */
 
 import fc from "fast-check";
+import type { PublishBody } from "../../../src/cluster/bus/message.ts";
 import {
   type BusMessage,
   type GossipEntry,
@@ -10,6 +11,7 @@ import {
   type MessageTypeName,
   SLOT_BITMAP_BYTES,
 } from "../../../src/cluster/bus/message.ts";
+import { PublicationRun, readPublications } from "../../../src/cluster/bus/publications.ts";
 import { between, int64, listOf, noise, weighted } from "../property.ts";
 
 export const TYPES = Object.keys(MessageType) as MessageTypeName[];
@@ -87,7 +89,9 @@ const bodies: fc.Arbitrary<MessageBody> = weighted(
   [1, fc.record({ type: type("fail"), nodeId })],
   [
     2,
-    fc.record({ type: type("publish", "publishShard"), channel: noise(19), message: noise(199) }),
+    fc
+      .record({ type: type("publish", "publishShard"), channel: noise(19), message: noise(199) })
+      .map((it) => runOf(it.type, [it.channel, it.message])),
   ],
   [3, fc.record({ type: type("failoverAuthRequest", "failoverAuthAck", "mfStart") })],
   [1, fc.record({ type: type("update"), nodeId, configEpoch: epoch, slots })],
@@ -124,3 +128,24 @@ export const messages: fc.Arbitrary<BusMessage> = fc
     const isExtended = "extensions" in body && Object.keys(body.extensions).length > 0;
     return { ...message, messageFlags: messageFlags | (isExtended ? MessageFlag.extensions : 0) };
   });
+
+/** Returns a run of published messages, each with its channel. */
+export function runOf(type: PublishBody["type"], ...pairs: (Uint8Array | string)[][]): PublishBody {
+  const run = new PublicationRun();
+  for (const pair of pairs) {
+    const [channel, message] = pair.map((part) => Buffer.from(part));
+    run.add(Buffer.concat([channel, message]), 0, channel.length, channel.length, message.length);
+  }
+  return run.take(type);
+}
+
+/** Returns the channels and messages of a run. */
+export function textsIn(body: PublishBody): string[][] {
+  const pairs: string[][] = [];
+  readPublications(body, (bytes, channelAt, _channelLength, at, length) => {
+    const text = (start: number, end: number) =>
+      new TextDecoder().decode(bytes.subarray(start, end));
+    pairs.push([text(channelAt, at), text(at, at + length)]);
+  });
+  return pairs;
+}

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { concat } from "../../../../src/base/bytes.ts";
 import { encodeMessage } from "../../../../src/cluster/bus/encode.ts";
 import { BusFramer, busMessageBytesMax } from "../../../../src/cluster/bus/framer.ts";
-import { messages, plainMessage } from "../../../support/cluster/messages.ts";
+import { messages, plainMessage, runOf } from "../../../support/cluster/messages.ts";
 import { between, forAll, noise, sampleOf, stepsOf, weighted } from "../../../support/property.ts";
 
 /** Returns the frames as hex digests, so that thousands compare fast, and the reason why the link must be closed. */
@@ -130,5 +130,5 @@ describe("memory", () => {
 
 function publish(length: number): Uint8Array {
   const message = new Uint8Array(length).fill(length & 0xff);
-  return encodeMessage(plainMessage({ type: "publish", channel: Uint8Array.of(1), message }));
+  return encodeMessage(plainMessage(runOf("publish", [Uint8Array.of(1), message])));
 }

@@ -1,0 +1,60 @@
+import { equal } from "../../base/bytes.ts";
+import { decodeMessage } from "./decode.ts";
+import { frameBytes } from "./framer.ts";
+import { HEADER_BYTES, Header, PUBLISH_HEADER_BYTES } from "./layout.ts";
+import { type BusMessage, isPublish, type MessageHeader, type PublishBody } from "./message.ts";
+import { itemBytes, PublicationRun } from "./publications.ts";
+
+/** One link is decoded at a time, and no run is left open. */
+const run = new PublicationRun();
+
+/** Decodes the frames of one link. Published messages whose header is that of the one before are joined to runs. */
+export class LinkDecoder {
+  /** The header of the last published message, and its bytes after the length. */
+  private known:
+    | { header: MessageHeader; type: PublishBody["type"]; bytes: Uint8Array }
+    | undefined;
+
+  /** As in Redis, a message of another version or with impossible lengths is skipped, and the link stays open. */
+  decode(frames: readonly Uint8Array[], onSkipped: (reason: string) => void): BusMessage[] {
+    const messages: BusMessage[] = [];
+    for (const frame of frames) {
+      if (this.hasKnownHeader(frame)) {
+        run.appendPart(frame, HEADER_BYTES, frame.length);
+        run.count++;
+        continue;
+      }
+      this.endRun(messages);
+      const decoded = decodeMessage(frame);
+      if ("reason" in decoded) onSkipped(decoded.reason);
+      else {
+        messages.push(decoded.message);
+        this.remember(decoded.message, frame);
+      }
+    }
+    this.endRun(messages);
+    return messages;
+  }
+
+  private remember(message: BusMessage, frame: Uint8Array): void {
+    if (!isPublish(message.body)) return;
+    const { body: _body, ...header } = message;
+    const bytes = this.known?.bytes ?? new Uint8Array(HEADER_BYTES - Header.version.offset);
+    bytes.set(frame.subarray(Header.version.offset, HEADER_BYTES));
+    this.known = { header, type: message.body.type, bytes };
+  }
+
+  private hasKnownHeader(frame: Uint8Array): boolean {
+    const { length } = frame;
+    if (this.known === undefined || length < HEADER_BYTES + PUBLISH_HEADER_BYTES) return false;
+    if (length !== HEADER_BYTES + itemBytes(frame, HEADER_BYTES) || length !== frameBytes(frame, 0))
+      return false;
+    return equal(this.known.bytes, frame.subarray(Header.version.offset, HEADER_BYTES));
+  }
+
+  private endRun(messages: BusMessage[]): void {
+    const { known } = this;
+    if (known !== undefined && run.count > 0)
+      messages.push({ ...known.header, body: run.take(known.type) });
+  }
+}

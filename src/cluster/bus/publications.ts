@@ -1,0 +1,69 @@
+/**
+ * Published messages pass through the node in runs, because each has a header of 2256 bytes on the bus. A run is made,
+ * judged and decoded once. On the wire it is a row of ordinary messages whose headers differ only in their length.
+ */
+import { ByteSink } from "../../base/byte-sink.ts";
+import { uint32At, writeUint32 } from "../../base/bytes.ts";
+import { PUBLISH_HEADER_BYTES, Publish } from "./layout.ts";
+import type { PublishBody } from "./message.ts";
+
+const keptBytesMax = 128 * 1024;
+
+/** Gets a channel and a message, which are both parts of `bytes`. */
+export type PublicationReader = (
+  bytes: Uint8Array,
+  channelAt: number,
+  channelLength: number,
+  messageAt: number,
+  messageLength: number,
+) => void;
+
+export function readPublications({ items }: PublishBody, read: PublicationReader): void {
+  for (let at = 0; at < items.length; at += itemBytes(items, at)) {
+    const channelAt = at + PUBLISH_HEADER_BYTES;
+    const channelLength = uint32At(items, at + Publish.channelLength.offset);
+    read(
+      items,
+      channelAt,
+      channelLength,
+      channelAt + channelLength,
+      uint32At(items, at + Publish.messageLength.offset),
+    );
+  }
+}
+
+/** Returns the length of the item that begins at `at`. */
+export function itemBytes(bytes: Uint8Array, at: number): number {
+  const channelLength = uint32At(bytes, at + Publish.channelLength.offset);
+  return PUBLISH_HEADER_BYTES + channelLength + uint32At(bytes, at + Publish.messageLength.offset);
+}
+
+/** Collects the items of a run. */
+export class PublicationRun extends ByteSink {
+  count = 0;
+
+  add(
+    bytes: Uint8Array,
+    channelAt: number,
+    channelLength: number,
+    messageAt: number,
+    messageLength: number,
+  ): void {
+    this.reserve(PUBLISH_HEADER_BYTES + channelLength + messageLength);
+    writeUint32(this.buffer, this.length + Publish.channelLength.offset, channelLength);
+    writeUint32(this.buffer, this.length + Publish.messageLength.offset, messageLength);
+    this.length += PUBLISH_HEADER_BYTES;
+    this.appendPart(bytes, channelAt, channelAt + channelLength);
+    this.appendPart(bytes, messageAt, messageAt + messageLength);
+    this.count++;
+  }
+
+  /** Returns the run, and begins the next one. */
+  take(type: PublishBody["type"]): PublishBody {
+    const { buffer, length, count } = this;
+    this.clear(keptBytesMax);
+    this.count = 0;
+    const items = buffer === this.buffer ? buffer.slice(0, length) : buffer.subarray(0, length);
+    return { type, count, items };
+  }
+}
