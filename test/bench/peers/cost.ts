@@ -31,8 +31,8 @@ export interface Choice {
 
 /** The runs are short, so that the servers take turns often. */
 const RUNS_PER_ROUND = 3;
-/** These let the runtime compile the code. The peers need only one. */
-const WARM_UP_RUNS = 8;
+const WARM_UP_RUNS_MAX = 30;
+const CALM_RUNS = 3;
 const PROBE_MS_MAX = 25;
 
 export async function measureCost(choice: Choice, programs: Programs): Promise<void> {
@@ -81,8 +81,19 @@ async function runOnce(work: Work, servers: Deployment, benchmark: string): Prom
     "sends" in load
       ? await runTalk(servers.port, load, requests)
       : await runLoad(benchmark, servers, { ...work, args: [...servers.toolArguments, ...load] });
-  await servers.settle();
+  await servers.untilIdle();
   return { ...row, cpuMicros: ((servers.cpuMs - before) * 1000) / requests };
+}
+
+/** The runtime compiles code on other threads, once. This runs until they take less than a tenth of the time. */
+async function warmUp(servers: Deployment, run: () => Promise<unknown>): Promise<void> {
+  const excessMs = () =>
+    servers.servers.reduce((sum, it) => sum + it.helpersCpuMs - it.cpuMs / 10, 0);
+  for (let runs = 0, calm = 0; runs < WARM_UP_RUNS_MAX && calm < CALM_RUNS; runs++) {
+    const before = excessMs();
+    await run();
+    calm = excessMs() < before ? calm + 1 : 0;
+  }
 }
 
 async function resultsOf(
@@ -103,7 +114,9 @@ async function resultsOf(
       if (work.filledBy)
         await runOnce({ ...work, load: work.filledBy.split(" ") }, servers, benchmark);
       if (work.company) sockets.push(...(await connectCompany(servers.port, work.company)));
-      await takeTurns(name === "atoll" || name === "release" ? WARM_UP_RUNS : 1, measure, [name]);
+      await (name === "atoll" || name === "release"
+        ? warmUp(servers, () => measure(name))
+        : measure(name));
     }
     if (choice.profile !== undefined) {
       const file = join(choice.profile, `${work.name.replace(/\W+/g, "-")}.data`);

@@ -1,8 +1,10 @@
 /** A server as it is really run: by default in a cluster, with an append-only file and a replica. */
+
 import { writeFileSync } from "node:fs";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
+import { pace } from "../../support/time.ts";
 import type { TestAuthority } from "../../support/tls.ts";
 import { BenchServer } from "../server.ts";
 
@@ -19,6 +21,8 @@ export interface Arrangement {
   readonly isSealed?: boolean;
 }
 
+const IDLE_LOOK_MS = 10;
+const IDLE_LOOKS_MAX = 300;
 const READY_WITHIN_MS = 30_000;
 
 export class Deployment {
@@ -66,6 +70,16 @@ export class Deployment {
       ["WAIT", count, READY_WITHIN_MS],
     ]);
     if (reached !== count) throw new Error(`${this.name}: WAIT gives ${reached}, not ${count}`);
+  }
+
+  /** Returns when the servers have also done what no reply waits for, such as reading published messages from the bus. */
+  async untilIdle(): Promise<void> {
+    await this.settle();
+    for (let left = IDLE_LOOKS_MAX; left > 0; left--) {
+      const before = this.cpuMs;
+      await pace(IDLE_LOOK_MS);
+      if (this.cpuMs - before < IDLE_LOOK_MS / 5) return;
+    }
   }
 
   async stop(): Promise<void> {

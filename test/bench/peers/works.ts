@@ -132,8 +132,8 @@ export const WORKS: readonly Work[] = [
     { clients: 20, sends: "MULTI ; INCR {#}n ; HSET {#}h f # ; EXPIRE {#}h 60 ; EXEC" },
     [1, 4000],
   ),
-  work("SET and WAIT", { clients: 20, sends: "SET key:# xxx ; WAIT 1 0" }, [1, 4000]),
-  work("SET and WAIT, one client", { clients: 1, sends: "SET key:# xxx ; WAIT 1 0" }, [1, 1500]),
+  work("SET and WAIT", { clients: 20, sends: "SET key:# xxx ; WAIT 1 5000" }, [1, 4000]),
+  work("SET and WAIT, one client", { clients: 1, sends: "SET key:# xxx ; WAIT 1 5000" }, [1, 1500]),
   work(
     "SET and GET with tracking",
     { clients: 20, first: "HELLO 3 ; CLIENT TRACKING ON", sends: "SET key:# xxx ; GET key:#" },
@@ -146,6 +146,12 @@ export const WORKS: readonly Work[] = [
     beside(1, "HELLO 3 ; CLIENT TRACKING ON BCAST"),
   ),
   work("RPUSH wakes BLPOP", "-c 4 RPUSH jobs xxx", [1, 3000], beside(50, "BLPOP jobs 5", true)),
+  work(
+    "RPUSH wakes BLPOP, 2000 workers",
+    "-c 4 RPUSH jobs xxx",
+    [1, 3000],
+    beside(2000, "BLPOP jobs 5", true),
+  ),
   work("XADD wakes XREADGROUP", "-c 4 XADD jobs * f xxx", [1, 2000], {
     prepare: "XGROUP CREATE jobs g $ MKSTREAM".split(" "),
     ...beside(50, "XREADGROUP GROUP g c# COUNT 1 BLOCK 5000 STREAMS jobs >", true),
