@@ -108,3 +108,8 @@ export function copyBytes(
   else if (length > 96) target.set(source.subarray(from, from + length), to);
   else for (let at = 0; at < length; at++) target[to + at] = source[from + at] as number;
 }
+
+/** Frees a buffer at once, so that the next one gets its pages. The runtime would leave hundreds of megabytes of them. */
+export function freeBuffer(bytes: Uint8Array): void {
+  (bytes.buffer as ArrayBuffer).transfer(0);
+}

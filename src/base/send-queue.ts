@@ -1,3 +1,5 @@
+import { freeBuffer } from "./bytes.ts";
+
 /** Copies are kept in blocks of at least this size, so that small writes to a slow peer share one. */
 const blockBytesMin = 16 * 1024;
 /** A block is freed only as a whole. With this limit, the queue holds little more than it counts. */
@@ -82,7 +84,6 @@ export class SendQueue {
   }
 }
 
-/** Frees a copy at once. The runtime would leave hundreds of megabytes of them. */
 function free({ bytes, isCopy }: Block): void {
-  if (isCopy) (bytes.buffer as ArrayBuffer).transfer(0);
+  if (isCopy) freeBuffer(bytes);
 }

@@ -109,7 +109,7 @@ const largeBufferBytes = 64 * 1024;
 
 /** Counts a step of the host that has handled `bytes`. A script or a transaction may take any number within one turn. */
 export function noteGarbage({ garbage }: Pick<NodeSystem, "garbage">, bytes: number): void {
-  const copied = copiesPerStep * bytes;
+  const copied = bytes < garbagePerStep ? 0 : copiesPerStep * bytes;
   garbage?.add(garbagePerStep + copied, bytes < largeBufferBytes ? 0 : copied);
   garbage?.collectIfDue();
 }

@@ -1,5 +1,7 @@
 /** The replication backlog, from which all replicas read the stream. */
+
 import { assert } from "../base/assert.ts";
+import { freeBuffer } from "../base/bytes.ts";
 import { BACKLOG_BYTES_MIN, SEGMENT_BYTES_MAX, SEGMENT_BYTES_MIN } from "./limits.ts";
 import { noSpill, type StreamSpill } from "./stream-spill.ts";
 
@@ -185,7 +187,10 @@ export class Backlog {
 
   private recycle(bytes: Uint8Array): void {
     if (this.spare === null && bytes.length === this.segmentBytes()) this.spare = bytes;
-    else this.allocated -= bytes.length;
+    else {
+      this.allocated -= bytes.length;
+      freeBuffer(bytes);
+    }
   }
 
   private dropSpare(): void {

@@ -1,21 +1,18 @@
 import { drainMicrotasks } from "bun:jsc";
 import { readFileSync } from "node:fs";
-import { availableParallelism } from "node:os";
 import type { TCPSocketListener } from "bun";
 import type { EventLoop } from "../event-loop.ts";
 import { descriptorOf } from "../net/socket.ts";
 import { descriptorTargets } from "../process/open-files.ts";
 import { Outbox, type PolledSocket } from "./socket.ts";
 import { EpollEvent, SystemCalls } from "./system-calls.ts";
-import { WaitMode, WaitPolicy } from "./wait-policy.ts";
+import { WaitPolicy } from "./wait-policy.ts";
 
 /** While our sockets are busy, the runtime's loop runs at least this often, in milliseconds. */
 const busyTurnMs = 10;
 /** The runtime's loop always runs at least this often, in milliseconds. */
 const idleTurnMs = 1000;
 
-/** How long to poll repeatedly before sleeping, in milliseconds: about the time to fall asleep and wake up. */
-const spinMs = 0.02;
 const napsMax = 2;
 /** The pause between two looks for clients that may join a sync. */
 const joinNapMicroseconds = 100;
@@ -98,7 +95,7 @@ export class PolledLoop implements EventLoop {
    * Returns undefined where the system or the runtime does not support this. Then the runtime's loop serves all
    * sockets.
    */
-  static open(waitPolicy = new WaitPolicy(availableParallelism() > 1)): PolledLoop | undefined {
+  static open(waitPolicy = new WaitPolicy()): PolledLoop | undefined {
     const system = SystemCalls.open();
     const runtimeEpoll = findRuntimeEpoll();
     if (system === undefined || runtimeEpoll === undefined) return undefined;
@@ -236,22 +233,12 @@ export class PolledLoop implements EventLoop {
   private wait(milliseconds: number, nowMs: number): number {
     const { system, epoll, waitPolicy } = this;
     if (milliseconds === 0) return system.wait(epoll, 0);
-    const choice = waitPolicy.choose(nowMs);
-    if (choice !== WaitMode.Sleep) {
-      const count = choice === WaitMode.Nap ? this.nap() : this.spin(nowMs + spinMs);
+    if (waitPolicy.shouldNap(nowMs)) {
+      const count = this.nap();
       waitPolicy.recordAttempt(count !== 0);
       if (count !== 0) return count;
     }
     return system.wait(epoll, milliseconds);
-  }
-
-  private spin(endMs: number): number {
-    const { system, epoll } = this;
-    do {
-      const count = system.wait(epoll, 0);
-      if (count !== 0) return count;
-    } while (performance.now() < endMs);
-    return 0;
   }
 
   private nap(): number {
@@ -325,7 +312,11 @@ export class PolledLoop implements EventLoop {
   private waitMs(nowMs: number): number {
     if (this.actions.length > 0) return 0;
     let waitMs = idleTurnMs;
-    for (const { latestMs } of this.timers) waitMs = Math.min(waitMs, latestMs - nowMs);
+    for (let at = this.timers.length - 1; at >= 0; at--) {
+      const { earliestMs, latestMs } = this.timers[at] as Timer;
+      if (earliestMs - nowMs >= waitMs) break;
+      waitMs = Math.min(waitMs, latestMs - nowMs);
+    }
     return Math.max(0, Math.ceil(waitMs));
   }
 

@@ -3,15 +3,10 @@
  * microseconds. A wake-up costs both sides more than that: a context switch here, and on the sender's side an interrupt
  * to another processor, which is expensive on virtual machines.
  *
- * - With few clients that each wait for their reply, poll repeatedly: the next request arrives as soon as the reply is
- * read. - With many clients, nap for a moment without being woken. Several requests arrive meanwhile, and no client
- * pays for a wake-up. - When that has failed several times, sleep at once, and try again occasionally.
+ * With many clients, the loop naps for a moment without being woken. Several requests arrive meanwhile, and no client pays
+ * for a wake-up. When that has failed several times, it sleeps at once, and tries again occasionally. With few clients it
+ * always sleeps: polling would answer sooner, but take more processor time.
  */
-export enum WaitMode {
-  Sleep = 0,
-  Spin = 1,
-  Nap = 2,
-}
 
 /** From this number of clients active within a millisecond on, a nap collects several requests. */
 const manyClients = 12;
@@ -37,16 +32,13 @@ export class WaitPolicy {
   /** Number of the current time window. A client that has stored this number is already counted in it. */
   window = 0;
 
-  /** `canSpin` is false on a machine with one processor, because the clients need that processor. */
-  constructor(private readonly canSpin: boolean) {}
-
   /** Counts a client that sends for the first time in this window. */
   countActive(): void {
     this.active++;
   }
 
-  /** Chooses how to wait. Must be called before each wait that may sleep. */
-  choose(nowMs: number): WaitMode {
+  /** Must be called before each wait that may sleep. */
+  shouldNap(nowMs: number): boolean {
     if (nowMs >= this.windowEndMs) {
       // Older activity counts are stale.
       this.activeBefore = nowMs < this.windowEndMs + windowMs ? this.active : 0;
@@ -54,13 +46,8 @@ export class WaitPolicy {
       this.window++;
       this.windowEndMs = nowMs + windowMs;
     }
-    if (this.successScore === 0) {
-      this.waitsSinceProbe++;
-      if (this.waitsSinceProbe < probeEvery) return WaitMode.Sleep;
-      this.waitsSinceProbe = 0;
-    }
-    if (this.recentlyActive >= manyClients) return WaitMode.Nap;
-    return this.canSpin ? WaitMode.Spin : WaitMode.Sleep;
+    if (this.recentlyActive < manyClients) return false;
+    return this.successScore > 0 || ++this.waitsSinceProbe % probeEvery === 0;
   }
 
   get napMicroseconds(): number {

@@ -7,6 +7,8 @@ import type { Client } from "./client.ts";
 /** A client that waits for keys (BLPOP, XREAD BLOCK ...). */
 export interface BlockedClient {
   readonly client: Client;
+  /** Counts the waits. */
+  readonly serial: number;
   readonly command: Command;
   /** Type of the values that it waits for. */
   readonly type: ValueType;
@@ -49,6 +51,7 @@ export class BlockedClients {
   private readonly groupReaders = new Map<string, number>();
   /** Number of clients that wait with a timeout. */
   timedCount = 0;
+  private lastSerial = 0;
   private ready: ReadyKey[] = [];
   private readonly deadlines = new DeadlineHeap<BlockedClient>();
   private readonly retries = new DeadlineHeap<Retry>();
@@ -95,6 +98,7 @@ export class BlockedClients {
     const timeoutMs = engine.blockedTimeoutMs;
     const blocked: BlockedClient = {
       client,
+      serial: ++this.lastSerial,
       command: engine.frameWord(Frame.CommandId),
       type: engine.frameWord(Frame.BlockedType),
       database,
@@ -181,9 +185,11 @@ export class BlockedClients {
     const waiting = this.byKey.get(name);
     if (waiting === undefined) return;
     const type = this.engine.readyType(database, key);
-    // The copy leaves out clients that block during this loop: they wait for the next time.
-    for (const blocked of [...waiting]) {
-      if (blocked.done || !serves(type, blocked)) continue;
+    const { lastSerial } = this;
+    for (const blocked of waiting) {
+      // Clients that block during this loop wait for the next time.
+      if (blocked.serial > lastSerial) return;
+      if (!serves(type, blocked)) continue;
       // Once this key is used up, the client must not take another one's element ahead of those who wait for that.
       if (blocked.keys.size > 1 && this.engine.readyType(database, key) !== type) return;
       if (run(blocked, blocked.keys.get(name) as number)) this.remove(blocked.client);

@@ -22,7 +22,7 @@ interface RegistryCallbacks {
 export class ClientRegistry {
   readonly call: CurrentCall;
   readonly blocked: BlockedClients;
-  readonly waits = new Waits();
+  readonly waits: Waits;
   readonly memory: ClientMemory;
   readonly replicas = new Set<Client>();
   /** Number of clients that are blocked or paused. */
@@ -38,6 +38,7 @@ export class ClientRegistry {
   ) {
     const { engine } = modules;
     this.call = new CurrentCall(modules);
+    this.waits = new Waits(modules);
     this.blocked = new BlockedClients(engine);
     this.memory = new ClientMemory((bytes) => engine.setSetting(Setting.HostMemory, bytes));
   }

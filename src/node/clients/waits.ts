@@ -1,5 +1,9 @@
 import type { ReplyValue } from "../../base/reply.ts";
+import type { NodeModules } from "../modules.ts";
 import type { Client } from "./client.ts";
+
+/** Timers cannot be cancelled, so none lasts long. */
+const timerMsMax = 1000;
 
 /** What one client of WAIT or WAITAOF waits for. */
 export interface Waiter {
@@ -19,9 +23,30 @@ export interface WaitProgress {
 /** Clients in WAIT and WAITAOF. `check` is called by the cron and whenever an offset was acknowledged or synced. */
 export class Waits {
   private waiters: Waiter[] = [];
+  /** When the earliest timer is due. A timer for each wait would outlast it, and slow down the loop. */
+  private timerMs = Number.POSITIVE_INFINITY;
+
+  constructor(private readonly node: Pick<NodeModules, "clock" | "system">) {}
 
   add(waiter: Waiter): void {
     this.waiters.push(waiter);
+    this.checkAt(waiter.untilMs);
+  }
+
+  private checkAt(untilMs: number): void {
+    if (untilMs >= this.timerMs) return;
+    const { clock, system } = this.node;
+    const nowMs = clock.steadyMs();
+    const dueMs = Math.min(untilMs, nowMs + timerMsMax);
+    if (dueMs >= this.timerMs) return;
+    this.timerMs = dueMs;
+    system.after(dueMs - nowMs + 1, () => {
+      if (this.timerMs === dueMs) this.timerMs = Number.POSITIVE_INFINITY;
+      this.check(clock.steadyMs());
+      this.checkAt(
+        this.waiters.reduce((least, it) => Math.min(least, it.untilMs), Number.POSITIVE_INFINITY),
+      );
+    });
   }
 
   get size(): number {

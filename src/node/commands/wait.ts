@@ -77,11 +77,12 @@ function timeoutOf(call: HostCall, index: number): number | ReplyValue {
 
 /**
  * Returns the replication offset after this client's last write. Writes from the same input chunk may still be in the
- * journal. Taking it updates `writeOffset`. Writes of other clients do not count.
+ * journal. It stays there, so that all clients of a turn share one write to the file.
  */
 function ownOffset(call: HostCall): number {
   const { node } = call;
-  if (node.clients.call.chunkCommands > 0) node.journal.take();
+  if (node.clients.call.chunkCommands > 0 && node.engine.journal.length > 0)
+    node.journal.schedule(call.client);
   return call.client.writeOffset;
 }
 
@@ -95,10 +96,6 @@ function waitUntil(call: HostCall, timeoutMs: number, progress: () => WaitProgre
     begin: (answer) => {
       node.clients.waits.add({ client, untilMs, progress, answer });
       node.replication.requestAcknowledgements();
-      if (untilMs < Infinity) {
-        const check = () => node.clients.waits.check(node.clock.steadyMs());
-        node.system.after(Math.min(timeoutMs + 1, 0x7fffffff), check);
-      }
     },
   };
 }

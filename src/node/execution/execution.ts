@@ -48,7 +48,7 @@ export class Execution {
     this.engine = node.engine;
     const { call } = node.clients;
     const timing = new Timing(node, call);
-    const replies = new Replies(node, call);
+    const replies = new Replies(node);
     const turnEnd = new TurnEnd(call, () => this.endTurn());
     const parking = new Parking(node, { call, replies, turnEnd, running: this });
     const parts = { call, timing, replies, turnEnd, parking };

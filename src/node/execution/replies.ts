@@ -2,24 +2,19 @@ import {
   ClientFlag,
   Client as Field,
   Frame,
-  KeyEvent,
   Region,
   replyTooLarge,
 } from "../../../assembly/abi.ts";
-import { Command } from "../../../assembly/command-ids.ts";
 import { latin1Text } from "../../base/bytes.ts";
 import { error, type Protocol, ReplyEncoder, type ReplyValue } from "../../base/reply.ts";
 import type { CommandRow } from "../../commands/row.ts";
-import { quote } from "../../config/quoting.ts";
 import type { Engine } from "../../engine/engine.ts";
-import { faultOf } from "../../engine/load-failure.ts";
 import type { Client } from "../clients/client.ts";
-import type { CurrentCall } from "../clients/current-call.ts";
 import { Observers } from "../observers.ts";
 import { takeKeyEvents } from "../pubsub/key-events.ts";
-import { isAfterReply } from "../pubsub/notification-order.ts";
 import type { Diagnostics } from "../stats/diagnostics.ts";
 import { errorCodeOf } from "../stats/stats.ts";
+import { EventReaders } from "./event-readers.ts";
 import type { ExecutionParts } from "./parts.ts";
 import { ReplyLimits } from "./reply-limits.ts";
 
@@ -40,10 +35,7 @@ export class Replies {
   private readonly engine: Engine;
   private readonly diagnostics: Diagnostics;
 
-  constructor(
-    private readonly node: ExecutionParts,
-    private readonly call: CurrentCall,
-  ) {
+  constructor(private readonly node: ExecutionParts) {
     this.limits = new ReplyLimits(node);
     this.engine = node.engine;
     this.diagnostics = node.diagnostics;
@@ -64,7 +56,7 @@ export class Replies {
     return client.replyBytes + this.engine.replies.length;
   }
 
-  private sendReplies(client: Client): void {
+  sendReplies(client: Client): void {
     const { engine } = this;
     const length = engine.replies.length;
     client.replyBytes += length;
@@ -128,62 +120,11 @@ export class Replies {
    * are about to be sent: some notifications about its own command come after the reply.
    */
   takeEvents(client?: Client): void {
-    const { engine, node } = this;
-    const { clients, publisher } = node;
-    const { hotKeys, slotUsage, largeRequests, largeReplies } = this.diagnostics;
-    const isSubscriber = client?.kind === "pubsub" && engine.frameWord(Frame.InsideExec) === 0;
-    // Such a client's events are taken after each of its commands.
-    const id = isSubscriber ? engine.frameWord(Frame.CommandId) : Command.None;
-    const isInsideExec = engine.frameWord(Frame.InsideExec) !== 0;
-    let isFlushed = false;
-    takeKeyEvents(engine, {
-      onFlushed: () => {
-        isFlushed = true;
-      },
-      onReady: (database, key) => clients.blocked.noteReady(database, key),
-      onInvalidated: (key, writer, readers) => node.tracking.onInvalidated(key, writer, readers),
-      onChanged: (key, writer) => node.tracking.onChanged(key, writer),
-      onReplaced: (database) => {
-        node.tracking.invalidateAll();
-        hotKeys.forget((it) => database < 0 || it.database === database);
-      },
-      onSampled: (database, key) => hotKeys.add(database, latin1Text(key)),
-      onSlotUsed: (slot, bytesIn, bytesOut) => {
-        slotUsage.add(slot, slotUsage.engineMicroseconds, bytesIn, bytesOut);
-      },
-      onLarge: (kind, bytes, command) => {
-        const { client: runner, nowMs } = this.call;
-        const log = kind === KeyEvent.LargeRequest ? largeRequests : largeReplies;
-        if (runner !== undefined) log.add(runner, nowMs, bytes, command);
-      },
-      onDenied: (details, name) => {
-        const runner = client ?? this.call.client;
-        if (runner !== undefined) node.access.onDenied(runner, details, name);
-      },
-      onRefused: (type, key) => {
-        node.log.verbose(
-          `RESTORE of key ${node.log.userData(quote(latin1Text(key)))}: ${faultOf(type)}`,
-        );
-      },
-      onCommand: (kind, database, argv) => {
-        const runner = this.call.client;
-        if (runner === undefined) return;
-        // A client that monitors itself gets its reply first.
-        if (runner.isMonitor && client === runner && engine.replies.length > 0) {
-          this.sendReplies(runner);
-        }
-        node.monitors.onRecord(kind, runner, database, argv);
-      },
-      onNotify: (database, key, _kind, event) => {
-        if (isSubscriber && engine.replies.length > 0) {
-          const firstByte = engine.memory.bytes[engine.replies.address] as number;
-          if (isAfterReply(id, event, firstByte)) this.sendReplies(client);
-        }
-        publisher.notify(database, key, event);
-      },
-    });
-    node.tracking.afterEvents();
-    if (isFlushed) this.flushed.notify(isInsideExec);
+    const isInsideExec = this.engine.frameWord(Frame.InsideExec) !== 0;
+    const readers = new EventReaders(this.node, this, client);
+    takeKeyEvents(this.engine, readers);
+    this.node.tracking.afterEvents();
+    if (readers.isFlushed) this.flushed.notify(isInsideExec);
   }
 
   /** Appends a host reply to those of the engine, unless the client has turned replies off. */

@@ -144,10 +144,9 @@ export class Journal {
     const { engine } = this;
     const { hasTargets } = engine.scripts;
     engine.scripts.hasTargets = false;
-    const partFor = (target: JournalTarget): Uint8Array =>
-      hasTargets ? journalFor(target, engine.journal.view()) : engine.journal.view();
-    this.replication.onJournal(partFor(JournalTarget.Replicas));
-    if (toFile) this.file?.onJournal(partFor(JournalTarget.File));
+    const bytes = engine.journal.view();
+    this.replication.onJournal(hasTargets ? journalFor(JournalTarget.Replicas, bytes) : bytes);
+    if (toFile) this.file?.onJournal(hasTargets ? journalFor(JournalTarget.File, bytes) : bytes);
     this.slotReader?.onWrites(engine.slots.journalOf(this.slotReader.slots));
     engine.journal.clear();
     const current = this.clients.call.client;

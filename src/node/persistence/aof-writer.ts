@@ -1,5 +1,9 @@
+import { freeBuffer } from "../../base/bytes.ts";
 import { aofDelayMsMax, aofHeldBytesMax, aofSyncPeriodMs } from "../../base/limits.ts";
 import type { AppendFile } from "./append-files.ts";
+
+/** Short writes that are held share blocks, which grow to this size. */
+const heldBlockBytes = 64 * 1024;
 
 /** `appendfsync` */
 export type SyncPolicy = "always" | "everysec" | "no";
@@ -39,7 +43,8 @@ export interface AofWriterHost {
  * without them. The writer is lost then: it writes nothing more, and reports nothing as durable.
  */
 export class AofWriter {
-  private held: Uint8Array[] = [];
+  /** Each block has whole commands, and is written with one call. */
+  private held: { readonly bytes: Uint8Array; length: number }[] = [];
   private heldBytes = 0;
   private heldSinceMs = 0;
   /** The previous file, until it is durable: nothing may be written to the next one before. */
@@ -100,7 +105,17 @@ export class AofWriter {
 
   private hold(bytes: Uint8Array): void {
     if (this.heldBytes === 0) this.heldSinceMs = this.host.monotonicMs();
-    this.held.push(bytes.slice());
+    let block = this.held.at(-1);
+    if (block === undefined || block.length + bytes.length > block.bytes.length) {
+      const size = bytes.length > heldBlockBytes / 8 ? bytes.length : heldBlockBytes;
+      block = {
+        bytes: new Uint8Array(Math.min(size, bytes.length + 2 * (block?.length ?? 0))),
+        length: 0,
+      };
+      this.held.push(block);
+    }
+    block.bytes.set(bytes, block.length);
+    block.length += bytes.length;
     this.heldBytes += bytes.length;
   }
 
@@ -124,11 +139,11 @@ export class AofWriter {
       if (!this.hasSynced(this.previous.syncNow())) return false;
       this.closePrevious();
     }
-    while (this.held.length > 0) {
-      const bytes = this.held[0] as Uint8Array;
-      if (!this.write(bytes)) return false;
+    for (let block = this.held[0]; block !== undefined; block = this.held[0]) {
+      if (!this.write(block.bytes.subarray(0, block.length))) return false;
       this.held.shift();
-      this.heldBytes -= bytes.length;
+      this.heldBytes -= block.length;
+      freeBuffer(block.bytes);
     }
     this.recover();
     return true;

@@ -68,6 +68,7 @@ export class PrimaryStream {
   private scheduled = false;
   /** Monotonic time in milliseconds until which the current turn may execute the stream. */
   private endMs = 0;
+  private turn = 0;
   /** Number of bytes of this client's input that have been reported. */
   private reportedBytes = 0;
 
@@ -149,13 +150,16 @@ export class PrimaryStream {
   }
 
   /**
-   * Returns true if the turn has time left for new input. A busy socket is read many times in one turn: input that
-   * arrives less than `inputSliceMs` after a used-up slice belongs to the same turn.
+   * Returns true if the turn has time left for new input. The runtime's loop does not count its turns, and reads a busy socket
+   * many times in one: there, input that arrives less than `inputSliceMs` after a used-up slice belongs to the same turn.
    */
   private hasTimeLeft(): boolean {
     if (this.scheduled || this.hasWaitingInput) return false;
     const nowMs = this.node.clock.monotonicMs();
-    if (nowMs >= this.endMs + inputSliceMs) this.endMs = nowMs + inputSliceMs;
+    const { turns } = this.node.system.loopCounts;
+    if (turns !== this.turn || nowMs >= this.endMs + inputSliceMs)
+      this.endMs = nowMs + inputSliceMs;
+    this.turn = turns;
     return nowMs < this.endMs;
   }
 
@@ -165,12 +169,11 @@ export class PrimaryStream {
     const { clock } = this.node;
     let at = 0;
     while (at < bytes.length && this.client === client && client?.state === ClientState.Ready) {
-      const piece = bytes.subarray(at, at + streamPieceBytes);
+      const piece =
+        bytes.length <= streamPieceBytes ? bytes : bytes.subarray(at, at + streamPieceBytes);
       this.executePiece(client, piece);
       at += piece.length;
-      if (clock.monotonicMs() < this.endMs) continue;
-      this.continueLater();
-      break;
+      if (at < bytes.length && clock.monotonicMs() >= this.endMs) break;
     }
     return at;
   }
@@ -225,7 +228,8 @@ export class PrimaryStream {
 
   /** While a command of the stream runs on the host: the errors of earlier ones that `onError` has yet to get. */
   get unreportedErrors(): readonly string[] {
-    return errorsIn(this.node.engine.replies.view());
+    const { replies } = this.node.engine;
+    return replies.length === 0 ? [] : errorsIn(replies.view());
   }
 
   /** Reports what has been executed so far, even in the middle of a chunk. */
@@ -265,6 +269,7 @@ export class PrimaryStream {
       "more executed than received",
     );
     this.pieceReportedBytes += max;
+    if (max === currentPiece.length) return currentPiece;
     return currentPiece.subarray(pieceReportedBytes, pieceReportedBytes + max);
   }
 

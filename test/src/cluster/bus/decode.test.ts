@@ -129,12 +129,16 @@ describe("what is refused", () => {
 });
 
 test("decoded messages share no memory with the bytes", () => {
-  forAll(200, messages.map(encodeMessage), (bytes) => {
-    const lent = bytes.slice();
-    const message = decoded(lent);
-    lent.fill(0xff);
-    expect(message).toEqual(decoded(bytes));
-  });
+  forAll(
+    200,
+    messages.map((message) => encodeMessage(message)),
+    (bytes) => {
+      const lent = bytes.slice();
+      const message = decoded(lent);
+      lent.fill(0xff);
+      expect(message).toEqual(decoded(bytes));
+    },
+  );
 });
 
 const fields = [0, 16, 40, 2128, 2168, 2210, 2246, HEADER_BYTES, HEADER_BYTES, HEADER_BYTES];
@@ -172,7 +176,10 @@ test("mutated messages never throw, and those that decode encode to the same byt
   let accepted = 0;
   forAll(
     2000,
-    fc.tuple(messages.map(encodeMessage), stepsOf(damage, 10)),
+    fc.tuple(
+      messages.map((message) => encodeMessage(message)),
+      stepsOf(damage, 10),
+    ),
     ([original, damages]) => {
       for (const bytes of damages.map((each) => damaged(original, each))) {
         // The message lies between other bytes, so that a read out of bounds would find them.

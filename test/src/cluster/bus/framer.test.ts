@@ -32,7 +32,7 @@ function prefix(length: number): Uint8Array {
 }
 
 describe("a stream that arrives in pieces", () => {
-  const three = sampleOf(messages, 3).map(encodeMessage);
+  const three = sampleOf(messages, 3).map((message) => encodeMessage(message));
   const stream = concat(three);
   const whole = three.map(digest);
 
@@ -49,7 +49,10 @@ describe("a stream that arrives in pieces", () => {
   });
 
   test("random pieces, messages of all sizes", () => {
-    const frames = weighted([9, messages.map(encodeMessage)], [1, fc.nat(100_000).map(publish)]);
+    const frames = weighted(
+      [9, messages.map((message) => encodeMessage(message))],
+      [1, fc.nat(100_000).map(publish)],
+    );
     const pieces = fc.oneof(...[4, 40, 3000, 70_000].map((most) => between(1, most)));
     forAll(60, fc.tuple(stepsOf(frames, 12), stepsOf(pieces, 100)), ([sent, lengths]) => {
       let rest = concat(sent);

@@ -1,14 +1,14 @@
 import { expect, test } from "bun:test";
-import { WaitMode, WaitPolicy } from "../../../../src/io/epoll/wait-policy.ts";
+import { WaitPolicy } from "../../../../src/io/epoll/wait-policy.ts";
 
 /**
- * Calls `choose` repeatedly and counts the results. Between two waits `stepMs` pass, and `clients` are active in turns.
+ * Calls `shouldNap` repeatedly and counts the results. Between two waits `stepMs` pass, and `clients` are active in turns.
  */
 function choices(
   policy: WaitPolicy,
-  run: { clients: number; stepMs: number; waits: number; caught: (choice: WaitMode) => boolean },
-): Record<WaitMode, number> {
-  const counts = { [WaitMode.Sleep]: 0, [WaitMode.Spin]: 0, [WaitMode.Nap]: 0 };
+  run: { clients: number; stepMs: number; waits: number; caught: () => boolean },
+) {
+  const counts = { sleep: 0, nap: 0 };
   const activeIn = new Array<number>(run.clients).fill(-1);
   for (let wait = 0; wait < run.waits; wait++) {
     const client = wait % run.clients;
@@ -16,29 +16,29 @@ function choices(
       activeIn[client] = policy.window;
       policy.countActive();
     }
-    const choice = policy.choose(1000 + wait * run.stepMs);
-    counts[choice]++;
-    if (choice !== WaitMode.Sleep) policy.recordAttempt(run.caught(choice));
+    const naps = policy.shouldNap(1000 + wait * run.stepMs);
+    counts[naps ? "nap" : "sleep"]++;
+    if (naps) policy.recordAttempt(run.caught());
   }
   return counts;
 }
 
-test("spins for one busy client", () => {
-  const policy = new WaitPolicy(true);
+test("sleeps for one busy client", () => {
+  const policy = new WaitPolicy();
   const counts = choices(policy, { clients: 1, stepMs: 0.02, waits: 1000, caught: () => true });
-  expect(counts[WaitMode.Spin]).toBeGreaterThan(950);
-  expect(counts[WaitMode.Nap]).toBe(0);
+  expect(counts.sleep).toBe(1000);
+  expect(counts.nap).toBe(0);
 });
 
 test("naps while requests of many busy clients arrive", () => {
-  const policy = new WaitPolicy(true);
+  const policy = new WaitPolicy();
   const counts = choices(policy, { clients: 50, stepMs: 0.01, waits: 2000, caught: () => true });
-  expect(counts[WaitMode.Nap]).toBeGreaterThan(1700);
+  expect(counts.nap).toBeGreaterThan(1700);
 });
 
 test("naps longer for more clients, up to a limit", () => {
   const naps = [20, 40, 1000].map((clients) => {
-    const policy = new WaitPolicy(true);
+    const policy = new WaitPolicy();
     choices(policy, { clients, stepMs: 0.0001, waits: 20_000, caught: () => true });
     return policy.napMicroseconds;
   });
@@ -46,22 +46,16 @@ test("naps longer for more clients, up to a limit", () => {
 });
 
 test("stops staying awake when that is useless, and tries again occasionally", () => {
-  const policy = new WaitPolicy(true);
-  choices(policy, { clients: 1, stepMs: 0.02, waits: 1000, caught: () => true });
-  const counts = choices(policy, { clients: 1, stepMs: 5, waits: 3200, caught: () => false });
-  expect(counts[WaitMode.Spin]).toBeGreaterThan(50);
-  expect(counts[WaitMode.Spin]).toBeLessThan(200);
+  const policy = new WaitPolicy();
+  choices(policy, { clients: 50, stepMs: 0.02, waits: 1000, caught: () => true });
+  const counts = choices(policy, { clients: 50, stepMs: 0.02, waits: 3200, caught: () => false });
+  expect(counts.nap).toBeGreaterThan(50);
+  expect(counts.nap).toBeLessThan(200);
 });
 
 test("does not nap for many clients that send rarely", () => {
-  const policy = new WaitPolicy(true);
+  const policy = new WaitPolicy();
   const counts = choices(policy, { clients: 50, stepMs: 0.5, waits: 3200, caught: () => false });
-  expect(counts[WaitMode.Nap]).toBe(0);
-  expect(counts[WaitMode.Sleep]).toBeGreaterThan(3000);
-});
-
-test("does not spin on a machine with one processor", () => {
-  const policy = new WaitPolicy(false);
-  const counts = choices(policy, { clients: 1, stepMs: 0.02, waits: 1000, caught: () => true });
-  expect(counts[WaitMode.Spin]).toBe(0);
+  expect(counts.nap).toBe(0);
+  expect(counts.sleep).toBeGreaterThan(3000);
 });

@@ -108,7 +108,8 @@ test("the message log groups messages for the same listeners, in both protocols"
 
 test("publishing to long names without listeners keeps nothing", () => {
   const listener = { kind: "pubsub", closed: false } as Client;
-  const publisher = new Publisher({} as Commons, () => undefined);
+  const publisher = new Publisher({ limits: { addHolder() {} } } as Commons, () => undefined);
+  publisher.subscribers.add(listener);
   publisher.channels.add("somebody's", listener);
   const heldBytes = (): number => {
     Bun.gc(true);
