@@ -29,7 +29,7 @@ export function medians(rounds: readonly Measured[]): Measured {
 }
 
 export function times(ratio: number): string {
-  return `${ratio.toFixed(2)}x`;
+  return Number.isNaN(ratio) ? "-" : `${ratio.toFixed(2)}x`;
 }
 
 /** Returns the limit, with a mark if it was missed. */

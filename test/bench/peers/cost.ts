@@ -2,9 +2,10 @@
 
 import { join } from "node:path";
 import { laterProgram } from "../../support/later-servers.ts";
-import { type Measured, runLoad } from "../load.ts";
+import { type Measured, type Row, runLoad } from "../load.ts";
 import { type Programs, progress, say } from "../pair.ts";
 import { percentile, table, times, verdict } from "../report.ts";
+import type { Application } from "./applications.ts";
 import type { Deployment } from "./deployment.ts";
 import {
   betterPeer,
@@ -74,13 +75,29 @@ function rowOf(work: Work, found: Each<Measured[]>): string[] {
   ];
 }
 
-async function runOnce(work: Work, servers: Deployment, benchmark: string): Promise<Measured> {
+async function runJobs(application: Application, jobs: number): Promise<Row> {
+  const startedMs = performance.now();
+  await application.run(jobs);
+  return {
+    perSecond: (jobs * 1000) / (performance.now() - startedMs),
+    p50Ms: Number.NaN,
+    p99Ms: Number.NaN,
+  };
+}
+
+async function runOnce(
+  work: Work,
+  servers: Deployment,
+  benchmark: string,
+  application?: Application,
+): Promise<Measured> {
   const { load, requests } = work;
   const before = servers.cpuMs;
-  const row =
-    "sends" in load
-      ? await runTalk(servers.port, load, requests)
-      : await runLoad(benchmark, servers, { ...work, args: [...servers.toolArguments, ...load] });
+  let row: Row;
+  if (typeof load === "function") row = await runJobs(application!, requests);
+  else if ("sends" in load) row = await runTalk(servers.port, load, requests);
+  else
+    row = await runLoad(benchmark, servers, { ...work, args: [...servers.toolArguments, ...load] });
   await servers.untilIdle();
   return { ...row, cpuMicros: ((servers.cpuMs - before) * 1000) / requests };
 }
@@ -103,7 +120,9 @@ async function resultsOf(
   benchmark: string,
 ): Promise<Each<Measured[]>> {
   const names = Object.keys(field) as Contender[];
-  const measure = (name: Contender) => runOnce(work, field[name], benchmark);
+  const applications = new Map<Contender, Application>();
+  const measure = (name: Contender) =>
+    runOnce(work, field[name], benchmark, applications.get(name));
   const sockets: Bun.Socket[] = [];
   let profiler: Bun.Subprocess | undefined;
   try {
@@ -113,6 +132,7 @@ async function resultsOf(
       if (work.prepare) await servers.admin.must(...work.prepare);
       if (work.filledBy)
         await runOnce({ ...work, load: work.filledBy.split(" ") }, servers, benchmark);
+      if (typeof work.load === "function") applications.set(name, await work.load(servers.port));
       if (work.company) sockets.push(...(await connectCompany(servers.port, work.company)));
       await (name === "atoll" || name === "release"
         ? warmUp(servers, () => measure(name))
@@ -127,6 +147,7 @@ async function resultsOf(
   } finally {
     profiler?.kill("SIGINT");
     await profiler?.exited;
+    for (const application of applications.values()) await application.close();
     for (const socket of sockets) socket.terminate();
   }
 }

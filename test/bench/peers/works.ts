@@ -1,11 +1,14 @@
 /** The works whose processor time `cost.ts` compares, each with its goal. */
+import { type Application, hasSidekiq, openBullMq, openSidekiq } from "./applications.ts";
 import type { Arrangement } from "./deployment.ts";
 import type { Company, Talk } from "./talkers.ts";
 
+type Clients = Talk | ((port: number) => Promise<Application>);
+
 export interface Work {
   readonly name: string;
-  /** Arguments for redis-benchmark, which win over the general ones, or clients of our own. */
-  readonly load: readonly string[] | Talk;
+  /** Arguments for redis-benchmark, which win over the general ones, or other clients. */
+  readonly load: readonly string[] | Clients;
   readonly pipeline: number;
   /** For about a tenth of a second. */
   readonly requests: number;
@@ -22,7 +25,7 @@ type Sizes = readonly [pipeline: number, requests: number, goal?: number];
 
 function work(
   name: string,
-  load: string | Talk,
+  load: string | Clients,
   [pipeline, requests, goal = 1.2]: Sizes,
   more: Partial<Work> = {},
 ): Work {
@@ -156,6 +159,10 @@ export const WORKS: readonly Work[] = [
     prepare: "XGROUP CREATE jobs g $ MKSTREAM".split(" "),
     ...beside(50, "XREADGROUP GROUP g c# COUNT 1 BLOCK 5000 STREAMS jobs >", true),
   }),
+  work("a job of BullMQ", openBullMq, [1, 500]),
+  ...(hasSidekiq
+    ? [work("a job of Sidekiq, no cluster", openSidekiq, [1, 1000], { on: { isSingle: true } })]
+    : []),
 
   work("INFO", "-c 1 INFO", [1, 1000]),
   work("INFO, 1000 clients", "-c 1 INFO", [1, 1000], beside(1000, "PING")),

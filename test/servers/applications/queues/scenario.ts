@@ -66,7 +66,7 @@ export async function runQueue(
   }
 }
 
-class QueueRun {
+export class QueueRun {
   private readonly directory = mkdtempSync(join(tmpdir(), "atoll-queue-"));
   private readonly producer: Bun.Subprocess<"pipe">;
   private worker: Bun.Subprocess | undefined;

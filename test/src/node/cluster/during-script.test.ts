@@ -53,6 +53,23 @@ test("what a busy script has published reaches the subscribers of other nodes", 
   expect(String(await reply)).toContain("Script killed by user");
 });
 
+test("a replica leaves its primary's stream alone until its own script has ended", async () => {
+  const client = await replica.running.connect();
+  await client.must("READONLY");
+  const reply = client.call("EVAL_RO", "while not redis.call('GET', KEYS[1]) do end", 1, "{b}late");
+  await until(async () => String(await replica.call("PING")).includes("BUSY"));
+  await primary.must("SET", "{b}late", 1);
+  await primary.must("CLIENT", "KILL", "TYPE", "replica");
+  await replica.call("PING");
+  await replica.call("PING");
+  expect(replica.running.log).not.toContain("Connection with master lost");
+  await replica.must("SCRIPT", "KILL");
+  expect(String(await reply)).toContain("Script killed by user");
+  await replica.running.untilLogged("Connection with master lost");
+  expect(await client.must("GET", "{b}late")).toBe("1");
+  await cluster.untilInSync();
+});
+
 test("during an endless script a node answers on old and new links, and changes its role only afterwards", async () => {
   const client = await primary.running.connect();
   const reply = client.call("EVAL", "while true do redis.call('GET', KEYS[1]) end", 1, "b");

@@ -109,3 +109,14 @@ test("nothing follows a file whose last sync has failed", () => {
   expect(writer.syncNow()).toBe(false);
   expect(calls).toEqual(["lost: sync, Input/output error"]);
 });
+
+test("short writes that a sync has held reach the file whole, with few calls", () => {
+  const { writer, file, endSync } = slowWriter();
+  const written: Buffer[] = [];
+  writer.switchTo({ ...file("next"), append: (bytes) => void written.push(Buffer.from(bytes)) });
+  const parts = Array.from({ length: 5000 }, (_, at) => Buffer.alloc(at === 99 ? 70_000 : 40, at));
+  for (const part of parts) writer.append(part);
+  endSync();
+  expect(Buffer.concat(written).equals(Buffer.concat(parts))).toBe(true);
+  expect(written.length).toBeLessThan(20);
+});
