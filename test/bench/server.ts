@@ -98,10 +98,9 @@ export class BenchServer {
     return cpuMsOf(this.#child.pid);
   }
 
-  /** The part of that time on other threads than the first, such as the runtime's compilers. */
-  get helpersCpuMs(): number {
-    const ownNs = Number.parseInt(readFileSync(`/proc/${this.pid}/schedstat`, "latin1"), 10);
-    return this.cpuMs - ownNs / 1e6;
+  /** The part of that time on the first thread, so without the runtime's compilers. */
+  get mainCpuMs(): number {
+    return Number.parseInt(readFileSync(`/proc/${this.pid}/schedstat`, "latin1"), 10) / 1e6;
   }
 
   /** What the server has logged so far. */

@@ -105,7 +105,7 @@ async function runOnce(
 /** The runtime compiles code on other threads, once. This runs until they take less than a tenth of the time. */
 async function warmUp(servers: Deployment, run: () => Promise<unknown>): Promise<void> {
   const excessMs = () =>
-    servers.servers.reduce((sum, it) => sum + it.helpersCpuMs - it.cpuMs / 10, 0);
+    servers.servers.reduce((sum, it) => sum + 0.9 * it.cpuMs - it.mainCpuMs, 0);
   for (let runs = 0, calm = 0; runs < WARM_UP_RUNS_MAX && calm < CALM_RUNS; runs++) {
     const before = excessMs();
     await run();

@@ -3,6 +3,7 @@
  * one long pipeline, so that the figure is the cost of the command and not that of the socket. The servers are in a
  * cluster, with files and a replica. Calls that a cluster refuses run without cluster mode.
  */
+import { readFileSync } from "node:fs";
 import { type Argument, encodeCommand, ReplyError, RespClient } from "../../support/resp-client.ts";
 import { pace } from "../../support/time.ts";
 import { type Programs, progress, say } from "../pair.ts";
@@ -28,6 +29,17 @@ const RATIO_MAX = 1.2;
 /** How much faster than the better peer's a cost may grow with the size. It counts if Atoll ends up behind. */
 const GROWTH_MAX = 1.5;
 
+/** Lets the runtime compile what all calls share. */
+const warmUp = pipelineOf(
+  () => [
+    ["SET", "k", "v"],
+    ["CLIENT", "ID"],
+    ["PUBLISH", "c", "m"],
+  ],
+  1000,
+);
+const WARM_UP_ROUNDS = 200;
+
 interface Sample {
   readonly group: SampleGroup;
   readonly call: string;
@@ -51,6 +63,7 @@ export async function measureEveryCommand(choice: Choice, programs: Programs): P
     if (calls.length === 0) break;
     await withField(programs, { isSingle }, async (field) => {
       for (const each of CONTENDERS) await pour(field[each], preparation);
+      for (let round = 0; round < WARM_UP_ROUNDS; round++) await pour(field.atoll, warmUp);
       for (const { name, group, call } of calls) {
         const title = `${name}: ${call.replace(/^[-!]/, "")}`.slice(0, 60);
         progress(title);
@@ -205,17 +218,23 @@ async function pour(server: Deployment, commands: Buffer | readonly Argument[][]
     ...(Buffer.isBuffer(commands) ? [commands] : commands.map(encodeCommand)),
     echo,
   ]);
+  await server.settle();
   const before = await settledCpuMs(server);
   send(socket);
   await answered.promise;
-  await server.settle();
   const after = await settledCpuMs(server);
   socket.end();
   return (after - before) * 1000;
 }
 
-/** The kernel adds the time of a running thread only at a tick, or when the thread sleeps. */
-async function settledCpuMs(server: Deployment): Promise<number> {
-  await pace(1);
-  return server.cpuMs;
+/**
+ * Waits until the servers sleep: the kernel adds the time of a running thread only at a tick. Only their first threads count,
+ * because a round is too short for the runtime's compilers to finish.
+ */
+async function settledCpuMs({ servers }: Deployment): Promise<number> {
+  const isRunning = ({ pid }: { pid: number }) =>
+    readFileSync(`/proc/${pid}/stat`, "latin1").includes(") R ");
+  do await pace(1);
+  while (servers.some(isRunning));
+  return servers.reduce((sum, server) => sum + server.mainCpuMs, 0);
 }
