@@ -29,6 +29,8 @@ import {
 import { acquireName, addNameUse, NAME_MAX, releaseName } from "./field-names";
 
 const END: u32 = 0xff;
+/** Begins an entry of ten bytes, which is the form of every time after January 1970. */
+const INTEGER_64: u32 = 0xf4;
 
 export function isPacked(encoding: u32): bool {
   return encoding == <u32>Encoding.Listpack || encoding == <u32>Encoding.ListpackEx;
@@ -204,18 +206,22 @@ export let expiredListpack: usize = 0;
 /** Sets the field's expiry time and moves the field to its place in the order. Returns its new address. */
 export function expirePacked(old: usize, field: usize, at: i64): usize {
   const offset = field - old;
+  const before = Packed.expiry(old, field);
   const lp = lpReplaceInteger(old, lpNext(old, Packed.value(old, field)), at);
   expiredListpack = lp;
   const from = lp + offset;
   const end = Packed.end(from, 3);
   // Finds the first other field that expires later, or never.
-  let place: usize = at == 0 ? 0 : lpFirst(lp);
-  for (; place != 0; place = Packed.next(lp, place, 3)) {
-    if (place == from) continue;
-    const other = Packed.expiry(lp, place);
+  const last = lp + lpBytes(lp) - 1;
+  let place = at == 0 ? last : before != 0 && at >= before ? end : lp + LP_HEADER;
+  while (place != last) {
+    const time = Packed.end(place, 2);
+    const isLong = load<u8>(time) == INTEGER_64;
+    const other = isLong ? load<i64>(time, 1) : Packed.expiry(lp, place);
     if (other == 0 || other > at) break;
+    place = isLong ? time + 10 : Packed.end(time, 1);
   }
-  return moveBytes(from, end, place == 0 ? lp + lpBytes(lp) - 1 : place);
+  return moveBytes(from, end, place);
 }
 
 /** Moves the bytes from `from` to `end` before those at `place`. Returns their new address. */
