@@ -109,7 +109,7 @@ export class Topics<Listener extends object> {
 
 /** Returns roughly what a subscription takes: its records, its name, and the head of its messages. */
 export function subscriptionBytes(name: string): number {
-  return 256 + 2 * name.length;
+  return 512 + 2 * name.length;
 }
 
 /** Channels are for SUBSCRIBE, patterns for PSUBSCRIBE, shard channels for SSUBSCRIBE. */

@@ -25,6 +25,7 @@ const SIZES = [100, 1000];
 /** Calls in one round, unless it has no time for them. They touch a fifth of each value's elements. */
 const CALLS = 4000;
 const ROUND_MICROS = 10_000;
+const FREEING_MS = 100;
 const RATIO_MAX = 1.2;
 /** How much faster than the better peer's a cost may grow with the size. It counts if Atoll ends up behind. */
 const GROWTH_MAX = 1.5;
@@ -114,7 +115,7 @@ async function costOf(sample: Sample, field: Field, rounds: number): Promise<Eac
     let bytes = pipelineOf(commandsOf, count);
     runners[name] = async () => {
       if (mark !== undefined) await create(server, sample);
-      const micros = (await pour(server, bytes)) / count;
+      const micros = (await pour(server, bytes, /^!(DEL|UNLINK) /.test(sample.call))) / count;
       const fitting = Math.min(countMax, Math.ceil(ROUND_MICROS / micros));
       if (fitting > count * 1.5) {
         count = fitting;
@@ -190,7 +191,11 @@ function pipelineOf(commandsOf: (index: number) => Argument[][], count: number):
 const LAST_REPLY = "that was the last reply\r\n";
 
 /** Sends the commands, and discards their replies. Returns the server's processor time in microseconds. */
-async function pour(server: Deployment, commands: Buffer | readonly Argument[][]): Promise<number> {
+async function pour(
+  server: Deployment,
+  commands: Buffer | readonly Argument[][],
+  frees = false,
+): Promise<number> {
   const echo = encodeCommand(["ECHO", LAST_REPLY.trim()]);
   let answered = Promise.withResolvers<void>();
   let rest = echo;
@@ -219,22 +224,22 @@ async function pour(server: Deployment, commands: Buffer | readonly Argument[][]
     echo,
   ]);
   await server.settle();
-  const before = await settledCpuMs(server);
+  const before = await settledCpuMs(server, frees);
   send(socket);
   await answered.promise;
-  const after = await settledCpuMs(server);
+  const after = await settledCpuMs(server, frees);
   socket.end();
   return (after - before) * 1000;
 }
 
 /**
- * Waits until the servers sleep: the kernel adds the time of a running thread only at a tick. Only their first threads count,
- * because a round is too short for the runtime's compilers to finish.
+ * Waits until the servers sleep: the kernel adds the time of a running thread only at a tick. Mostly only their first threads
+ * count, because a round is too short for the runtime's compilers to finish. But the peers free values on another one.
  */
-async function settledCpuMs({ servers }: Deployment): Promise<number> {
+async function settledCpuMs({ servers }: Deployment, frees: boolean): Promise<number> {
   const isRunning = ({ pid }: { pid: number }) =>
     readFileSync(`/proc/${pid}/stat`, "latin1").includes(") R ");
-  do await pace(1);
+  do await pace(frees ? FREEING_MS : 1);
   while (servers.some(isRunning));
-  return servers.reduce((sum, server) => sum + server.mainCpuMs, 0);
+  return servers.reduce((sum, server) => sum + (frees ? server.cpuMs : server.mainCpuMs), 0);
 }
