@@ -9,6 +9,7 @@ import { messageOf } from "../base/attempt.ts";
 import { plainDatabases } from "../base/limits.ts";
 import { atollCommit, atollVersion } from "../base/version.ts";
 import { failureOf } from "../io/files/disk.ts";
+import { IdleGarbage } from "../io/process/garbage-collection.ts";
 import { availableMemory, memoryBound } from "../io/process/machine-memory.ts";
 import { uptimeMs } from "../io/process/uptime.ts";
 import { Keeper } from "../keeper/core.ts";
@@ -127,7 +128,11 @@ export class Box {
       }
       this.output.greet(record);
       if (record !== undefined) this.nodes.follow(record);
-      while (this.ending === undefined) await this.roundAndPause();
+      const garbage = new IdleGarbage({ youngEveryMs: 2000, allEveryMs: 30_000 });
+      for (let rounds = 0; this.ending === undefined; rounds++) {
+        garbage.check(rounds, performance.now());
+        await this.roundAndPause();
+      }
       return await this.end();
     } finally {
       this.ending ??= "stop";

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { attempt, messageOf } from "../base/attempt.ts";
 import { PORT_MAX } from "../base/ip.ts";
-import { compileHostCode } from "../io/process/compiler-policy.ts";
+import { compileHotCode } from "../io/process/compiler-policy.ts";
 import { sizeOf } from "../keeper/shape.ts";
 import type { BoxRecord } from "../keeper/site.ts";
 import { readSecrets, SecretWatcher } from "../secret/secret-file.ts";
@@ -52,8 +52,7 @@ export async function startBox(given: BoxOptions, modules: UpModules): Promise<n
       ? fail(modules, record)
       : await detach(options.directory, modules);
   }
-  // Each round runs the same code, for months.
-  compileHostCode();
+  compileHotCode();
   const secrets = new SecretWatcher(secretFile, read.secrets);
   const box = new Box({ options, directory, record, secrets }, withLateLog(directory, modules));
   const outcome = await box.run().finally(lock.release);

@@ -15,7 +15,7 @@ import { Listener } from "../io/net/listener.ts";
 import { ServerTls } from "../io/net/server-tls.ts";
 import { CompilerPolicy } from "../io/process/compiler-policy.ts";
 import { isDaemon, reportReady, setProcessName } from "../io/process/daemon.ts";
-import { GarbageWatch } from "../io/process/garbage-collection.ts";
+import { GarbageWatch, IdleGarbage } from "../io/process/garbage-collection.ts";
 import { configureLog } from "../io/process/log-settings.ts";
 import { loadLogSystem } from "../io/process/log-system.ts";
 import { machineMemory } from "../io/process/machine-memory.ts";
@@ -181,10 +181,13 @@ export class ServerProcess {
     const garbage = new GarbageWatch(
       () => listener.acceptedCount + (openedCount?.() ?? 0) + http.garbage + node.access.garbage,
     );
+    const idleGarbage = new IdleGarbage({ youngEveryMs: 4000 });
     const tick = (): void => {
       cron.tick();
       this.compiler.check();
       garbage.check();
+      if (this.compiler.isIdle)
+        idleGarbage.check(node.engine.counters.stat(Stat.Commands), performance.now());
       task?.();
       this.tls.reloadIfChanged();
       http.checkConnections();

@@ -6,11 +6,15 @@ const commandsPerCheckMin = 50;
  */
 const busyMsMin = 10;
 const busyChecksMin = 4;
+/** Meeting the cluster keeps a new node busy for most of a second, with code that does not run again. */
+const startChecks = 50;
+const busyChecksAtStartMin = 12;
 /** The load counts as over after this many checks without it. */
 const calmChecksMax = 10;
 
 /** Scales of the runtime's thresholds for compiling. The executable starts with `reluctant`: build/executable.ts. */
 const normal = 1;
+const selective = 200;
 const reluctant = 1000;
 
 /**
@@ -21,6 +25,7 @@ export class CompilerPolicy {
   private commandsBefore = 0;
   private processorMsBefore = 0;
   private busyChecks = 0;
+  private checks = 0;
   private compiles = false;
   private calmChecks = 0;
 
@@ -30,14 +35,19 @@ export class CompilerPolicy {
     private readonly processorMs = usedProcessorMs,
   ) {}
 
+  get isIdle(): boolean {
+    return !this.compiles;
+  }
+
   /** Call this regularly. */
   check(): void {
     const count = this.commandCount();
     const usedMs = this.processorMs();
     this.busyChecks = usedMs - this.processorMsBefore >= busyMsMin ? this.busyChecks + 1 : 0;
     this.processorMsBefore = usedMs;
+    const checksMin = ++this.checks <= startChecks ? busyChecksAtStartMin : busyChecksMin;
     const isLoaded =
-      count - this.commandsBefore >= commandsPerCheckMin || this.busyChecks >= busyChecksMin;
+      count - this.commandsBefore >= commandsPerCheckMin || this.busyChecks >= checksMin;
     this.commandsBefore = count;
     if (isLoaded) this.expectLoad();
     else if (++this.calmChecks === calmChecksMax) this.setCompiling(false);
@@ -65,4 +75,9 @@ function usedProcessorMs(): number {
 /** Makes the runtime compile the host's code soon, for a tool that does much work and then ends. */
 export function compileHostCode(): void {
   Bun.unsafe.setJITPolicy(normal);
+}
+
+/** For a process that does little, for months. Compiling more than its inner loops takes megabytes, and saves little time. */
+export function compileHotCode(): void {
+  Bun.unsafe.setJITPolicy(selective);
 }

@@ -64,3 +64,32 @@ export class TrafficGarbage {
     Bun.gc(true);
   }
 }
+
+/**
+ * Collects what a process with little work leaves. The runtime would do that only twice a minute, and the pages that the
+ * garbage has filled by then stay with the process.
+ */
+export class IdleGarbage {
+  private youngAtMs = 0;
+  private allAtMs = 0;
+  private workBefore = 0;
+
+  /** Collecting young objects takes about 3 ms, and all about 20 ms. Without `allEveryMs`, that is left to the runtime. */
+  constructor(
+    private readonly options: { readonly youngEveryMs: number; readonly allEveryMs?: number },
+    private readonly collectYoung: () => void = edenGC,
+  ) {}
+
+  /** `workCount` is the number of commands or rounds so far. Nothing is collected while it stays the same. */
+  check(workCount: number, nowMs: number): void {
+    const { youngEveryMs, allEveryMs = Number.POSITIVE_INFINITY } = this.options;
+    if (workCount === this.workBefore || nowMs < this.youngAtMs + youngEveryMs) return;
+    this.workBefore = workCount;
+    this.youngAtMs = nowMs;
+    if (nowMs < this.allAtMs + allEveryMs) this.collectYoung();
+    else {
+      this.allAtMs = nowMs;
+      Bun.gc(true);
+    }
+  }
+}

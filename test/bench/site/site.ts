@@ -26,6 +26,7 @@ const BATCH = 3000;
 const JOIN_MS_MAX = 60_000;
 const RETURN_MS_MAX = 30_000;
 const IDLE_MS = 30_000;
+const OWN_MEGABYTES_MAX = 45;
 const TICK_MS = 10;
 
 const seconds = (milliseconds: number): string => (milliseconds / 1000).toFixed(1);
@@ -137,9 +138,9 @@ async function idleTable(lengthMs: number): Promise<string> {
   const pids = [box.pid, ...(await Promise.all(box.nodes.map((node) => node.pid())))];
   const usedMs = (pid: number): number =>
     (Number(statusOf(pid)[11]) + Number(statusOf(pid)[12])) * TICK_MS;
-  const megabytes = (pid: number, field: string): string => {
+  const megabytes = (pid: number, field: string): number => {
     const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
-    return (Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(rollup)?.[1]) / 1024).toFixed(0);
+    return Number(new RegExp(`^${field}:\\s+(\\d+)`, "m").exec(rollup)?.[1]) / 1024;
   };
   // Compilers are busy at first.
   await elapse(lengthMs);
@@ -148,10 +149,19 @@ async function idleTable(lengthMs: number): Promise<string> {
   const rows = pids.map((pid, index) => [
     index === 0 ? "atoll up" : "a node",
     `${((100 * (usedMs(pid) - before[index]!)) / lengthMs).toFixed(2)} %`,
-    megabytes(pid, "Rss"),
-    megabytes(pid, "Pss_Anon"),
+    megabytes(pid, "Rss").toFixed(0),
+    megabytes(pid, "Pss_Anon").toFixed(1),
+    "",
   ]);
-  return table([["", "of one core", "resident MB", "own MB"], ...rows]);
+  const own = pids.reduce((sum, pid) => sum + megabytes(pid, "Pss_Anon"), 0);
+  rows.push([
+    "the box",
+    "",
+    "",
+    own.toFixed(1),
+    verdict(own <= OWN_MEGABYTES_MAX, `<= ${OWN_MEGABYTES_MAX}`),
+  ]);
+  return table([["", "of one core", "resident MB", "own MB", "bar"], ...rows]);
 }
 
 export async function measureSite({ rounds, scale, only, boxes }: Plan): Promise<void> {

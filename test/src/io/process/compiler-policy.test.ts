@@ -34,3 +34,17 @@ test("the runtime compiles while there is load, and not before or after it", () 
     setPolicy.mockRestore();
   }
 });
+
+test("at the start, work without commands must last longer to count as load", () => {
+  using _ = spyOn(Bun.unsafe, "setJITPolicy").mockImplementation(() => undefined);
+  const checksUntilLoad = (commandsPerCheck: number): number => {
+    let checks = 0;
+    const policy = new CompilerPolicy(
+      () => checks * commandsPerCheck,
+      () => checks * 20,
+    );
+    while (policy.isIdle && ++checks < 100) policy.check();
+    return checks;
+  };
+  expect([0, 1000].map(checksUntilLoad)).toEqual([12, 1]);
+});

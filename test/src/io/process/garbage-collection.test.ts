@@ -1,5 +1,9 @@
 import { expect, spyOn, test } from "bun:test";
-import { GarbageWatch, TrafficGarbage } from "../../../../src/io/process/garbage-collection.ts";
+import {
+  GarbageWatch,
+  IdleGarbage,
+  TrafficGarbage,
+} from "../../../../src/io/process/garbage-collection.ts";
 
 test("garbage is collected after each 5000 connections", () => {
   using collect = spyOn(Bun, "gc").mockImplementation(() => undefined);
@@ -30,4 +34,12 @@ test("traffic has young objects collected after 8 MB, and all after 64 MB of buf
   expect(turn([1, 0], [63, 63])).toEqual(["young"]);
   expect(turn([8, 1])).toEqual(["all"]);
   expect(turn([8, 1])).toEqual(["young"]);
+});
+
+test("a process with little work collects at intervals, and one without work never", () => {
+  const done: string[] = [];
+  using _ = spyOn(Bun, "gc").mockImplementation(() => void done.push("all"));
+  const garbage = new IdleGarbage({ youngEveryMs: 2, allEveryMs: 6 }, () => done.push("young"));
+  for (let nowMs = 0; nowMs < 100; nowMs++) garbage.check(Math.min(nowMs, 8), nowMs);
+  expect(done).toEqual(["young", "young", "all", "young"]);
 });
