@@ -510,6 +510,8 @@ export const censusServersMax = 128;
 
 // TLS.
 
+/** How much is read and decrypted at once. A command that arrives in one read is not collected in a buffer first. */
+export const tlsReadBytesMax = 256 * 1024;
 /** How much is encrypted at once. If the socket does not accept it, it is kept, and nothing more is encrypted. */
 export const tlsWriteBytesMax = 64 * 1024;
 /** Only a peer that provokes messages of TLS itself without reading them causes more unsent bytes. */

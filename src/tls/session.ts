@@ -76,10 +76,20 @@ export interface TlsSession {
   close(done: () => void): void;
 }
 
+/** Memory that input may be written to: at most `lengthMax` bytes from `offset` on. */
+export interface InputSpace {
+  readonly bytes: Uint8Array;
+  readonly offset: number;
+  readonly lengthMax: number;
+}
+
 /** Bytes are valid only during the call. */
 export interface TlsSessionEvents {
   onEstablished(): void;
   onPlaintext(bytes: Uint8Array): void;
+  /** A session may decrypt into this memory, and then calls `onDirectInput` instead of `onPlaintext`. */
+  directInput?(): InputSpace | undefined;
+  onDirectInput?(length: number): void;
   /** The first `length` bytes must be sent to the peer. */
   onCiphertext(bytes: Uint8Array, length: number): void;
   onSessionDrain(): void;

@@ -1,7 +1,7 @@
 /** TLS over one socket: passes bytes between the socket and the session, and keeps what the socket does not accept. */
 import { tlsUnsentBytesMax, tlsWriteBytesMax } from "../base/limits.ts";
 import { type ByteWriter, SendQueue } from "../base/send-queue.ts";
-import type { OpenSession, TlsSession, TlsSessionEvents } from "./session.ts";
+import type { InputSpace, OpenSession, TlsSession, TlsSessionEvents } from "./session.ts";
 
 /** The socket that carries the encrypted bytes. */
 export interface Transport extends ByteWriter {
@@ -10,7 +10,7 @@ export interface Transport extends ByteWriter {
   end(): void;
 }
 
-export interface TlsStreamEvents {
+export interface TlsStreamEvents extends Pick<TlsSessionEvents, "directInput" | "onDirectInput"> {
   onEstablished(): void;
   /** The bytes are valid only during the call. */
   onData(bytes: Uint8Array): void;
@@ -128,6 +128,14 @@ export class TlsStream implements TlsSessionEvents {
 
   onPlaintext(bytes: Uint8Array): void {
     if (this.state === "open") this.events.onData(bytes);
+  }
+
+  directInput(): InputSpace | undefined {
+    return this.events.directInput?.();
+  }
+
+  onDirectInput(length: number): void {
+    if (this.state === "open") this.events.onDirectInput?.(length);
   }
 
   onCiphertext(bytes: Uint8Array, length: number): void {

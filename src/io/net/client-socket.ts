@@ -1,4 +1,4 @@
-import type { InputRegion } from "../../engine/memory.ts";
+import type { InputSpace } from "../../tls/session.ts";
 
 /**
  * The socket functions that a client's connection uses. Sockets of the runtime's loop and of our own loop implement
@@ -57,7 +57,7 @@ export interface ClientSocketEvents {
    * The memory that input may be read into directly: `directInput.bytes` from `offset` on, at most `lengthMax` bytes.
    * If undefined, input is passed to `onData`.
    */
-  readonly directInput?: InputRegion | undefined;
+  readonly directInput?: InputSpace | undefined;
   /** Called when `length` bytes have been read into that memory. */
   onDirectInput?(length: number): void;
 }

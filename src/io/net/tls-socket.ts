@@ -1,8 +1,16 @@
 import type { Pointer } from "bun:ffi";
-import type { OpenSession } from "../../tls/session.ts";
+import { tlsReadBytesMax } from "../../base/limits.ts";
+import type { InputSpace, OpenSession } from "../../tls/session.ts";
 import { TlsStream } from "../../tls/stream.ts";
 import type { Outbox, OutboxSocket } from "../epoll/socket.ts";
 import type { ClientSocket, ClientSocketEvents } from "./client-socket.ts";
+
+/** All sockets share it: a session has taken all its input before other code runs. */
+const ciphertext: InputSpace = {
+  bytes: new Uint8Array(tlsReadBytesMax),
+  offset: 0,
+  lengthMax: tlsReadBytesMax,
+};
 
 interface TlsSocketModules {
   readonly openSession: OpenSession;
@@ -18,6 +26,7 @@ interface TlsSocketModules {
  */
 export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket {
   readonly fd: number;
+  readonly directInput = ciphertext;
   lastGathered = -1;
   private readonly stream: TlsStream;
   private readonly outbox: Outbox | undefined;
@@ -32,6 +41,8 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
         this.events?.onSecured?.(() => this.stream.peerCertificate());
       },
       onData: (bytes) => this.events?.onData(bytes),
+      directInput: () => this.events?.directInput,
+      onDirectInput: (length) => this.events?.onDirectInput?.(length),
       onDrain: () => this.events?.onDrain?.(),
       onFault: (reason) => modules.onFault(reason, this.stream.isEstablished),
       onPeerEnd: () => this.sendNow(),
@@ -88,6 +99,10 @@ export class TlsSocket implements ClientSocket, ClientSocketEvents, OutboxSocket
 
   onData(chunk: Uint8Array): void {
     this.stream.receive(chunk);
+  }
+
+  onDirectInput(length: number): void {
+    this.stream.receive(ciphertext.bytes.subarray(0, length));
   }
 
   onDrain(): void {

@@ -170,6 +170,8 @@ export class OpenSslContext implements TlsContext {
     } else {
       this.control(Control.SessionCacheSize, sessionCache.size);
       functions.SSL_CTX_set_timeout(this.handle, sessionCache.timeoutSeconds);
+      // The default is two, and for each one OpenSSL parses the client's certificate again. A resumption brings a new one.
+      functions.SSL_CTX_set_num_tickets(this.handle, 1);
     }
   }
 

@@ -16,7 +16,6 @@ const signatures = {
   BIO_up_ref: { args: [pointer], returns: i32 },
   BIO_free: { args: [pointer], returns: i32 },
   BIO_read: { args: [pointer, pointer, i32], returns: i32 },
-  BIO_write: { args: [pointer, pointer, i32], returns: i32 },
   BIO_ctrl: { args: [pointer, i32, long, pointer], returns: i32 },
   PEM_read_bio_Parameters: { args: [pointer, pointer], returns: pointer },
   EVP_PKEY_free: { args: [pointer], returns: none },
@@ -57,6 +56,17 @@ const signatures = {
 
 type Functions = ReturnType<typeof dlopen<typeof signatures>>["symbols"];
 
+// Constants of <openssl/bio.h>.
+const BIO_C_SET_BUF_MEM = 114;
+const BIO_NOCLOSE = 0;
+/** Offsets in BUF_MEM of <openssl/buffer.h>, whose four fields have 64 bits. */
+enum BufMem {
+  Length = 0,
+  Data = 8,
+  Max = 16,
+  Size = 32,
+}
+
 /** The most plaintext that one record has (RFC 8446, 5.1). */
 export const recordBytesMax = 16 * 1024;
 
@@ -82,6 +92,10 @@ export class OpenSsl {
   readonly ciphertext = new NativeBuffer(tlsWriteBytesMax + recordBytesMax);
   /** Undefined while a session uses it: during a long script, others receive input before that call has returned. */
   plaintext: NativeBuffer | undefined;
+  /** What `input` reads. This reference keeps it from being collected. */
+  inputBytes: Uint8Array | undefined;
+  private readonly inputHeader = new NativeBuffer(BufMem.Size);
+  private readonly inputFields = new DataView(this.inputHeader.bytes.buffer);
 
   private constructor(readonly functions: Functions) {
     this.input = functions.BIO_new(functions.BIO_s_mem()) as Pointer;
@@ -96,6 +110,19 @@ export class OpenSsl {
     } catch {
       return undefined;
     }
+  }
+
+  /** Replaces the content of `input`, without a copy (BIO_set_mem_buf). Nothing may write to that queue, or reset it. */
+  setInput(bytes: Uint8Array | undefined): void {
+    const { inputFields } = this;
+    const length = bytes?.length ?? 0;
+    const address = bytes === undefined || length === 0 ? 0 : ptr(bytes);
+    this.inputBytes = bytes;
+    inputFields.setUint32(BufMem.Length, length, true);
+    inputFields.setUint32(BufMem.Data, address >>> 0, true);
+    inputFields.setUint32(BufMem.Data + 4, Math.floor(address / 2 ** 32), true);
+    inputFields.setUint32(BufMem.Max, length, true);
+    this.functions.BIO_ctrl(this.input, BIO_C_SET_BUF_MEM, BIO_NOCLOSE, this.inputHeader.address);
   }
 
   /** Returns the first error since the last call. All must be removed, or they would fail another session. */

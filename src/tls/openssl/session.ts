@@ -7,7 +7,6 @@ import { cText, NativeBuffer, type OpenSsl, recordBytesMax } from "./library.ts"
 const SSL_ERROR_WANT_READ = 2;
 const SSL_ERROR_ZERO_RETURN = 6;
 const SSL_CTRL_SET_TLSEXT_HOSTNAME = 55;
-const BIO_CTRL_RESET = 1;
 const BIO_CTRL_PENDING = 10;
 /** SSL_VERIFY_NONE, SSL_VERIFY_PEER, and that with SSL_VERIFY_FAIL_IF_NO_PEER_CERT. */
 const verifyModes = { no: 0, optional: 1, yes: 3 };
@@ -57,22 +56,32 @@ export class OpenSslSession implements TlsSession {
 
   receive(bytes: Uint8Array): void {
     if (this.handle === null || this.hasEnded) return;
-    const { openSsl, events } = this;
-    const wasEstablished = this.isEstablished;
-    openSsl.functions.BIO_write(openSsl.input, bytes, bytes.length);
-    if (!wasEstablished) this.continueHandshake();
+    const { events } = this;
     // The bytes may complete a record that began in an earlier call.
     const needed = bytes.length + recordBytesMax;
+    const direct = this.isEstablished ? events.directInput?.() : undefined;
+    this.openSsl.setInput(bytes);
+    if (direct !== undefined && direct.lengthMax >= needed) {
+      const length = this.decrypt(ptr(direct.bytes) + direct.offset, needed);
+      this.flush();
+      if (length > 0 && this.handle !== null) events.onDirectInput?.(length);
+    } else this.receiveInBuffer(needed);
+    if (this.hasEnded && this.handle !== null) events.onSessionEnd(this.fault);
+  }
+
+  private receiveInBuffer(needed: number): void {
+    const { openSsl, events } = this;
+    const wasEstablished = this.isEstablished;
+    if (!wasEstablished) this.continueHandshake();
     let buffer = openSsl.plaintext;
     if (buffer === undefined || buffer.bytes.length < needed) buffer = new NativeBuffer(2 * needed);
-    const length = this.isEstablished ? this.decrypt(buffer) : 0;
+    const length = this.isEstablished ? this.decrypt(buffer.address, needed) : 0;
     this.flush();
     // The shared queues are empty now, so the receiver may use any session, or close this one.
     openSsl.plaintext = undefined;
     if (this.isEstablished && !wasEstablished && this.handle !== null) events.onEstablished();
     if (length > 0 && this.handle !== null) events.onPlaintext(buffer.bytes.subarray(0, length));
     openSsl.plaintext = buffer;
-    if (this.hasEnded && this.handle !== null) events.onSessionEnd(this.fault);
   }
 
   send(bytes: Uint8Array, offset: number, length: number): boolean {
@@ -118,14 +127,14 @@ export class OpenSslSession implements TlsSession {
   }
 
   /** Decrypts all input. Returns the length of the plaintext. */
-  private decrypt({ bytes, address }: NativeBuffer): number {
+  private decrypt(address: number, lengthMax: number): number {
     const { functions, input } = this.openSsl;
     let length = 0;
     while (functions.BIO_ctrl(input, BIO_CTRL_PENDING, 0, null) > 0) {
       const result = functions.SSL_read(
         this.handle,
         (address + length) as Pointer,
-        bytes.length - length,
+        lengthMax - length,
       );
       if (result > 0) length += result;
       else this.onStopped(result);
@@ -153,7 +162,7 @@ export class OpenSslSession implements TlsSession {
   private end(fault: string | undefined): void {
     this.hasEnded = true;
     this.fault = fault;
-    this.openSsl.functions.BIO_ctrl(this.openSsl.input, BIO_CTRL_RESET, 0, null);
+    this.openSsl.setInput(undefined);
   }
 
   /** Passes on all output, in one call: the queue must be empty before other code runs. */

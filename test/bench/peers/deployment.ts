@@ -1,6 +1,8 @@
 /** A server as it is really run: by default in a cluster, with an append-only file and a replica. */
 
 import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { laterProgram } from "../../support/later-servers.ts";
 import { freePort } from "../../support/ports.ts";
 import { RespClient } from "../../support/resp-client.ts";
 import { until } from "../../support/server.ts";
@@ -17,6 +19,8 @@ export interface Arrangement {
   readonly directives?: string;
   /** Who uses TLS, with certificates on both sides. */
   readonly tls?: "clients" | "nodes";
+  /** Atoll uses the system's OpenSSL. Otherwise it gets the one that the peers bring, because versions differ much. */
+  readonly hasSystemOpenSsl?: boolean;
   /** Atoll's bus has a secret, as in a site. The others cannot do that, and leave theirs open. */
   readonly isSealed?: boolean;
 }
@@ -89,7 +93,7 @@ export class Deployment {
 
   async addServer(): Promise<BenchServer> {
     const { name, command, authority } = this;
-    const { isSingle, tls, isSealed } = this.arrangement;
+    const { isSingle, tls, isSealed, hasSystemOpenSsl } = this.arrangement;
     // The others rewrite in a child process, whose time would not count.
     const directives = ["--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"];
     if (tls !== undefined) {
@@ -106,7 +110,16 @@ export class Deployment {
     directives.push(...(this.arrangement.directives?.split(" ") ?? []));
     const mode = isSingle ? "standalone" : "cluster";
     const isJoining = this.servers.length > 0;
-    const server = await BenchServer.start({ name, command, mode, directives, isJoining });
+    const libraries = join(dirname(laterProgram("valkey9")), "..", "lib");
+    const borrows = tls !== undefined && !hasSystemOpenSsl && command.includes("server");
+    const prefix = borrows ? ["env", `LD_LIBRARY_PATH=${libraries}`] : [];
+    const server = await BenchServer.start({
+      name,
+      command: [...prefix, ...command],
+      mode,
+      directives,
+      isJoining,
+    });
     this.servers.push(server);
     return server;
   }

@@ -104,6 +104,9 @@ export const WORKS: readonly Work[] = [
   work("TLS: SET", "-t set", [16, 120_000, 0.7], tls),
   work("TLS: SET of 64 KB", "-c 10 -r 100 -d 65536 -t set", [1, 800, 1], tls),
   work("TLS: connect, PING, close", "-c 10 -k 0 PING", [1, 150, 1.1], tls),
+  work("TLS of the system: connect, PING, close", "-c 10 -k 0 PING", [1, 150, 1.1], {
+    on: { tls: "clients", hasSystemOpenSsl: true },
+  }),
   work("TLS to the replica: SET, one client", "-c 1 -t set", [1, 2500, 1], {
     on: { tls: "nodes" },
   }),

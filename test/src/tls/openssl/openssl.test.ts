@@ -5,7 +5,7 @@ import { X509Certificate } from "node:crypto";
 import { latin1, latin1Text } from "../../../../src/base/bytes.ts";
 import { OpenSslContext } from "../../../../src/tls/openssl/context.ts";
 import { OpenSsl } from "../../../../src/tls/openssl/library.ts";
-import type { TlsSession } from "../../../../src/tls/session.ts";
+import type { InputSpace, TlsSession } from "../../../../src/tls/session.ts";
 import { unless } from "../../../support/needs.ts";
 import { TestAuthority } from "../../../support/tls.ts";
 
@@ -18,18 +18,25 @@ class Peer {
   readonly events: string[] = [];
   readonly unsent: Uint8Array[] = [];
   readonly session: TlsSession;
+  space: InputSpace | undefined;
 
   constructor(side: "client" | "server", name: string) {
     const context = new OpenSslContext(openSsl!, {
       certFile: authority.path(`${name}.crt`),
       keyFile: authority.path(`${name}.key`),
       caFile: authority.path("ca.crt"),
+      sessionCache: { size: 10, timeoutSeconds: 300 },
     });
     this.session = context.open(
       { side, peerCheck: "yes" },
       {
         onEstablished: () => void this.events.push("established"),
         onPlaintext: (bytes) => void this.events.push(latin1Text(bytes)),
+        directInput: () => this.space,
+        onDirectInput: (length) => {
+          const { bytes, offset } = this.space!;
+          this.events.push(`direct: ${latin1Text(bytes.subarray(offset, offset + length))}`);
+        },
         onCiphertext: (bytes, length) =>
           void this.unsent.push(Uint8Array.from(bytes.subarray(0, length))),
         onSessionDrain: () => undefined,
@@ -74,6 +81,52 @@ testWithOpenSsl("the server gets the client's certificate, its bytes and its end
 testWithOpenSsl("a server with a certificate for clients is refused", () => {
   const [client, server] = handshake("client");
   expect(client.events).toEqual([expect.stringMatching(/^end: .*certificate/)]);
+  client.close();
+  server.close();
+});
+
+testWithOpenSsl(
+  "input goes to the receiver's memory only if a record that began earlier fits, too",
+  () => {
+    const [client, server] = handshake("node");
+    const text = "x".repeat(16_384);
+    for (const lengthMax of [16_383, 16_385]) {
+      server.space = { bytes: new Uint8Array(20_000), offset: 7, lengthMax };
+      client.session.send(latin1(text), 0, text.length);
+      const record = client.unsent.pop()!;
+      client.unsent.push(record.subarray(0, -1), new Uint8Array(0), record.subarray(-1));
+      client.deliverTo(server);
+    }
+    expect(server.events).toEqual(["established", text, `direct: ${text}`]);
+    client.close();
+    server.close();
+  },
+);
+
+testWithOpenSsl("a damaged record ends its session, and what follows it reaches no other", () => {
+  const [client, server] = handshake("node");
+  server.space = { bytes: new Uint8Array(20_000), offset: 0, lengthMax: 20_000 };
+  for (const text of ["one", "two", "six"]) client.session.send(latin1(text), 0, 3);
+  client.unsent[1][6] ^= 1;
+  server.session.receive(Buffer.concat(client.unsent));
+  expect(server.events).toEqual([
+    "established",
+    "direct: one",
+    expect.stringMatching(/^end: error/),
+  ]);
+  const others = handshake("node");
+  expect(others.flatMap(({ events }) => events)).toEqual(["established", "established"]);
+  for (const peer of [client, server, ...others]) peer.close();
+});
+
+testWithOpenSsl("a handshake brings one session ticket", () => {
+  const [client, server] = [new Peer("client", "client"), new Peer("server", "node")];
+  client.deliverTo(server);
+  server.deliverTo(client);
+  client.deliverTo(server);
+  // Each ticket is a record, whose header of five bytes ends with its length.
+  const tickets = Buffer.concat(server.unsent);
+  expect(tickets.length).toBe(5 + tickets.readUInt16BE(3));
   client.close();
   server.close();
 });
