@@ -60,8 +60,10 @@ export class StandIn<Data> {
   takeOver(listening: Listening, handler: SocketHandler<Data>): Listening | undefined {
     const described = { fd: descriptorOf(listening), stop: () => listening.stop(true) };
     return PolledListener.open(this.loop, described, {
-      accepted: (polled) => {
-        const socket = this.asRuntimeSocket(polled, () => handler.timeout?.(socket));
+      accepted: (polled, remote, local) => {
+        const socket = this.asRuntimeSocket(polled, remote.address, local.address, () =>
+          handler.timeout?.(socket),
+        );
         polled.open({
           acceptsInput: () => socket !== this.current,
           onData: (bytes) => this.onData(handler, socket, bytes as Buffer),
@@ -77,13 +79,18 @@ export class StandIn<Data> {
     });
   }
 
-  /** Returns the part of the runtime's socket that handlers use. Must be called right after the socket was accepted. */
-  private asRuntimeSocket(polled: PolledSocket, onTimeout: () => void): Socket<Data> {
+  /** Returns the part of the runtime's socket that handlers use. */
+  private asRuntimeSocket(
+    polled: PolledSocket,
+    remoteAddress: string,
+    localAddress: string,
+    onTimeout: () => void,
+  ): Socket<Data> {
     const { loop } = this;
     let latestTimer = 0;
     const socket = {
-      remoteAddress: loop.system.peerName().address,
-      localAddress: loop.system.localName(polled.fd).address,
+      remoteAddress,
+      localAddress,
       write: (bytes: Uint8Array, offset = 0, length = bytes.length) =>
         polled.write(bytes, offset, length),
       pause: () => polled.pause(),

@@ -47,9 +47,8 @@ export async function measureFiles({ rounds }: Choice, programs: Programs): Prom
         directives,
       });
       const client = await server.connect();
-      const count = await client.call("DBSIZE").finally(() => server.stop());
-      if (Number(count) !== KEYS)
-        throw new Error(`${name} has started with ${JSON.stringify(count)} keys`);
+      const { text: count } = await client.call("DBSIZE").finally(() => server.stop());
+      if (Number(count) !== KEYS) throw new Error(`${name} has started with ${count} keys`);
       return server.startMs;
     };
     const copy = async (name: Contender) => {

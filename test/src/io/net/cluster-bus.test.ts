@@ -1,4 +1,5 @@
 /** Tests when bus messages are sent: after the replies of the same turn, and before their link is closed. */
+
 import { expect, test } from "bun:test";
 import { connect } from "node:net";
 import { HEADER_BYTES } from "../../../../src/cluster/bus/layout.ts";
@@ -6,6 +7,7 @@ import { TcpClusterBus } from "../../../../src/io/net/cluster-bus.ts";
 import type { BusEvents } from "../../../../src/node/cluster/ports.ts";
 import { SealedLink } from "../../../../src/secret/sealed.ts";
 import { Secret } from "../../../../src/secret/secret.ts";
+import { TestCluster } from "../../../support/cluster/cluster.ts";
 import { plainMessage } from "../../../support/cluster/messages.ts";
 import { freePort } from "../../../support/ports.ts";
 
@@ -84,3 +86,19 @@ test.each([
     expect(opened).toHaveLength(admitted);
   },
 );
+
+test("a node knows another one by the address that its link comes from", async () => {
+  const cluster = await TestCluster.start({
+    kinds: ["atoll", "atoll"],
+    places: [{ host: "127.0.0.1" }, { host: "127.0.0.2" }],
+    ownArgs: { 1: ["--bind-source-addr", "127.0.0.2"] },
+  });
+  try {
+    const [first, second] = cluster.members;
+    await second.must("CLUSTER", "MEET", first.host, first.port);
+    await cluster.untilAllKnow(2);
+    expect(await first.must("CLUSTER", "NODES")).toContain(`${second.id} 127.0.0.2:`);
+  } finally {
+    await cluster.stop();
+  }
+});
