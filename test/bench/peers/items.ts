@@ -1,4 +1,4 @@
-/** Compares the resident memory of an item with the peers, in cluster mode. */
+/** Compares the resident memory of an item with the peers. */
 
 import { type Programs, progress, type Size, say } from "../pair.ts";
 import { table } from "../report.ts";
@@ -15,7 +15,7 @@ export async function measureItems(choice: Choice & Size, programs: Programs): P
     const own = {} as Each<number>;
     for (const name of CONTENDERS) {
       const start = () =>
-        BenchServer.start({ name, command: commandOf(name, programs), mode: "cluster" });
+        BenchServer.start({ name, command: commandOf(name, programs), mode: "standalone" });
       const [row] = await itemRows(start, choice.keys, [kind]);
       resident[name] = row.residentBytes;
       own[name] = row.ownBytes;
