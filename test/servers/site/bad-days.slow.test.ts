@@ -230,7 +230,7 @@ for (const shards of ["1", "3"]) {
 
       for (const damage of [
         "rm -r appendonlydir",
-        "cd appendonlydir && truncate -s $(head -1 *.manifest | wc -c) *.manifest",
+        "truncate -s 20 dump.rdb && cd appendonlydir && truncate -s $(head -1 *.manifest | wc -c) *.manifest",
         "truncate -s 0 appendonlydir/*.base.rdb",
       ]) {
         // This leaves the old value in dump.rdb and in the base, and only the rest in the last file.
