@@ -189,6 +189,10 @@ export function keepReplySpace(count: u32, hasWrites: bool): void {
   hasLaterWrites = hasWrites;
 }
 
+function keptForErrors(): u64 {
+  return laterCommands == 0 ? 0 : <u64>laterCommands * SHORT_REPLY + SHORT_ERROR;
+}
+
 /** Gives the next command of a transaction its part of that space. */
 export function useKeptSpace(isWrite: bool): void {
   if (laterCommands > 1) laterCommands--;
@@ -218,8 +222,9 @@ export function dropLostReply(): bool {
 
 /** Returns whether memory can hold a reply of `bytes`. Commands check this before replies that may be very large. */
 export function replyFits(bytes: usize): bool {
-  if (<u64>replyAt + bytes <= <u64>regionEnd) return true;
-  const wanted = <u64>(replyAt - replyBase) + <u64>bytes;
+  if (replyLost) return false;
+  const wanted = <u64>(replyAt - replyBase) + <u64>bytes + keptForErrors();
+  if (wanted <= <u64>(regionEnd - replyBase)) return true;
   if (ordinaryBase != 0 || wanted > STREAM_MAX) return false;
   return canAllocate(grownSize(<usize>wanted) + REPLY_SLACK) || fitsSpare(wanted);
 }
@@ -275,7 +280,7 @@ function growReply(bytes: usize): bool {
   const isShort = <u64>(replyAt - replyMark) + bytes <= (commandFailed ? SHORT_ERROR : SHORT_REPLY);
   const allowed = max<usize>(replyRoom(), isShort ? bytes : 0);
   if (bytes > allowed) return loseReply(true);
-  const forErrors: u64 = laterCommands == 0 ? 0 : <u64>laterCommands * SHORT_REPLY + SHORT_ERROR;
+  const forErrors = keptForErrors();
   const kept = forErrors + (hasLaterWrites ? WRITE_REPLIES : 0);
   if (growRegion(kept + bytes))
     replyEnd = replyAt + min(allowed, regionEnd - replyAt - <usize>kept);

@@ -12,6 +12,7 @@ import {
   type DialEvents,
   type Dialed,
   type DialTarget,
+  dialInRuntime,
   resetText,
 } from "../net/dial.ts";
 import { errorNumberText } from "../system-error.ts";
@@ -47,6 +48,8 @@ function library(): NonNullable<ReturnType<typeof loadFunctions>> {
 export function dialIn(loop: PolledLoop, waitsForScripts = false): Dial {
   const acceptsInput = waitsForScripts ? (): boolean => !loop.isDuringScript : undefined;
   return async (target, given) => {
+    // `inet_pton` knows no zones, as in fe80::1%eth0.
+    if (target.address.includes("%")) return await dialInRuntime(target, given);
     const events = { ...given, acceptsInput };
     const fd = await connect(loop, target, events);
     const socket = new PolledSocket(loop, fd);
@@ -56,7 +59,7 @@ export function dialIn(loop: PolledLoop, waitsForScripts = false): Dial {
     else if (socket.open({ ...events, onClose: () => events.onClose(resetText) })) {
       events.onOpen(dialed);
     }
-    events.onAbortable(() => socket.end());
+    return events.onAbortable(() => socket.end());
   };
 }
 

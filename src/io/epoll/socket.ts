@@ -150,7 +150,12 @@ export class PolledSocket implements AcceptedSocket {
   private taken(taken: number, length: number): number {
     if (taken === length) return taken;
     if (taken < 0 && !isTemporary(this.loop.system.errno)) {
-      this.closeSoon();
+      // What another node has sent before its end still counts. Reading then finds that end.
+      if (this.events?.acceptsInput === undefined) this.closeSoon();
+      else {
+        this.writing = this.readable = this.readUntilEmpty = true;
+        this.readAgain();
+      }
       return 0;
     }
     this.writing = true;

@@ -75,12 +75,15 @@ export class Waits {
   check(nowMs: number): void {
     if (this.waiters.length === 0) return;
     const left: Waiter[] = [];
+    const ended: [Waiter, ReplyValue][] = [];
     for (const waiter of this.waiters) {
       if (waiter.client.closed) continue;
       const { reached, reply } = waiter.progress();
-      if (reached || nowMs >= waiter.untilMs) waiter.answer(reply);
+      if (reached || nowMs >= waiter.untilMs) ended.push([waiter, reply]);
       else left.push(waiter);
     }
     this.waiters = left;
+    // This comes last: a client may continue at once, and wait again.
+    for (const [waiter, reply] of ended) waiter.answer(reply);
   }
 }

@@ -78,6 +78,8 @@ export class ClusterRouter implements Router {
 
   /** Called before any other event of the core, which may change who gets the messages. */
   sendPublished(): void {
+    // A message may tell of a write, so it waits for the file as a reply does.
+    if (this.run.count > 0) this.node.journal.barrier.pass();
     if (this.run.count === 0) return;
     noteGarbage(this.node.system, this.run.length);
     this.dispatch({ kind: "publish", body: this.run.take(this.runType) });
@@ -88,7 +90,6 @@ export class ClusterRouter implements Router {
     const { publisher, system } = this.node;
     noteGarbage(system, body.items.length);
     const isSharded = body.type === "publishShard";
-    if (publisher.subscribers.size === 0) return;
     readPublications(body, (bytes, channelAt, channelLength, at, length) => {
       publisher.publishBytes(isSharded, bytes, channelAt, channelLength, at, length);
     });

@@ -135,7 +135,7 @@ export class AppendOnly implements RewrittenLog {
       this.lastTimestamp = seconds;
     }
     if (this.writeDelayMs > 0) node.system.sleepSync(this.writeDelayMs);
-    // A command such as WAIT takes the journal before the replies to the client's earlier writes are sent.
+    // A command such as INFO takes the journal before the replies to the client's earlier writes are sent.
     const current = node.clients.call.client;
     if (current !== undefined) node.journal.barrier.noteWriter(current);
     this.mark(bytes.length);

@@ -76,6 +76,8 @@ export class NodeReplication implements ReplicationStream {
   private flushPending = false;
   private ackRequestDue = false;
   private goodReplicas = 0;
+  private readonly checkWaits = (): void =>
+    this.node.clients.waits.check(this.node.clock.steadyMs());
   private readonly flushNow = (): void => this.flushReplicas();
 
   constructor(
@@ -297,8 +299,8 @@ export class NodeReplication implements ReplicationStream {
   }
 
   onFsynced(): void {
-    const { node } = this;
-    node.clients.waits.check(node.clock.steadyMs());
+    // A sync may come in the middle of a write to a socket, where no client must continue.
+    this.node.system.soon(this.checkWaits);
     if (this.isReplica) {
       this.handle({ kind: "fsynced", offset: this.modules.appendOnly.fsyncedOffset() ?? null });
     }

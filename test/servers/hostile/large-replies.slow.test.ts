@@ -178,3 +178,18 @@ test("a million keys can be watched, each of them once", async () => {
     await admin.must("WATCH", ...Array.from({ length: 20_000 }, (_, at) => `${part % 50}:${at}`));
   expect(Buffer.from(await admin.must("CLIENT", "INFO")).toString()).toContain(" watch=1000000 ");
 });
+
+test("SPOP in a transaction replies all that it removes, also when memory is full", async () => {
+  const admin = await start({ env: machineOf(128) });
+  for (let part = 0; ; part++) {
+    const members = Array.from({ length: 500 }, (_, at) => `${part}:${at}`.padEnd(1000));
+    if ((await admin.call("SADD", "jobs", ...members)) instanceof ReplyError) break;
+  }
+  const count = (await admin.must("SCARD", "jobs")) as number;
+  const [, , [popped]] = await admin.pipeline([
+    ["MULTI"],
+    ["SPOP", "jobs", Math.floor(0.7 * count)],
+    ["EXEC"],
+  ]);
+  expect(await admin.must("SCARD", "jobs")).toBe(count - (popped.length ?? 0));
+});

@@ -52,7 +52,7 @@ class CountingPolicy extends WaitPolicy {
   }
 }
 
-const waitPolicy = new CountingPolicy(true);
+const waitPolicy = new CountingPolicy();
 let loop: PolledLoop;
 let listener: PolledListener;
 let port = 0;
@@ -333,6 +333,20 @@ test("a peer that resets the connection closes it", async () => {
   const peer = await connect();
   peer.reset();
   await until("the end", () => peer.owner.closed);
+});
+
+test("what another node has sent is read although a write to it has failed", async () => {
+  const peer = await connect();
+  const { owner } = peer;
+  Object.assign(owner, { acceptsInput: () => true });
+  owner.socket.pause();
+  peer.write(bytesOf(1000));
+  peer.reset();
+  await until("the reset", () => owner.peerDone);
+  expect(owner.socket.write(bytesOf(1), 0, 1)).toBe(0);
+  owner.socket.resume();
+  await until("the end", () => owner.closed);
+  expect(owner.bytes).toBe(1000);
 });
 
 test("the last reply arrives even if there is unread input", async () => {

@@ -22,3 +22,24 @@ test("waits share a timer, and each still ends at its own time", () => {
   }
   expect([[...ended], waits.size]).toEqual([[31, 71, 2501], 1]);
 });
+
+test("a client that continues at once may wait again", () => {
+  const waits = new Waits({} as never);
+  const waiter = (reached: boolean, answer = () => {}) =>
+    ({
+      client: {},
+      untilMs: Number.POSITIVE_INFINITY,
+      progress: () => ({ reached }),
+      answer,
+    }) as never;
+  let answers = 0;
+  waits.add(
+    waiter(true, () => {
+      if (++answers > 1) return;
+      waits.check(0);
+      waits.add(waiter(false));
+    }),
+  );
+  waits.check(0);
+  expect([answers, waits.size]).toEqual([1, 1]);
+});

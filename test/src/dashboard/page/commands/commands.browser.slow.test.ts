@@ -23,12 +23,9 @@ function views(): void {
   const logSlow = async (index: number, ...words: string[]) => {
     const client = await fleet.member(index).running.connect();
     const threshold = (value: number) => ["CONFIG", "SET", "slowlog-log-slower-than", value];
-    await client.pipeline([
-      ["CLIENT", "SETNAME", clientName],
-      threshold(0),
-      words,
-      threshold(60e6),
-    ]);
+    await client.pipeline([["CLIENT", "SETNAME", clientName], threshold(0)]);
+    // The command begins its read. One that has waited for a later turn is logged without its arguments.
+    await client.pipeline([words, threshold(60e6)]);
     client.close();
   };
 
