@@ -78,7 +78,7 @@ test("an existing key is an error without MERGE, and nothing else changes", asyn
   expect(String(await client.call("DEBUG", "RELOAD", "NOSAVE", "NOFLUSH"))).toContain(
     "Error trying to load the RDB dump",
   );
-  expect(server.log).toContain("RDB has duplicated key");
+  await server.untilLogged("RDB has duplicated key");
   expect(await client.must("MGET", "a", "b")).toEqual(["new", "new"]);
   await server.stop();
 });
