@@ -67,6 +67,11 @@ export class StandIn<Data> {
         polled.open({
           acceptsInput: () => socket !== this.current,
           onData: (bytes) => this.onData(handler, socket, bytes as Buffer),
+          // The answers to the last messages are sent first.
+          onInputEnd: () => {
+            this.loop.soon(() => polled.end());
+            return true;
+          },
           onDrain: () => handler.drain?.(socket),
           onClose: () => handler.close?.(socket),
         });

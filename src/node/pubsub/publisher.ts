@@ -2,7 +2,12 @@ import { ClientFlag, Client as Field, Frame, Notify } from "../../../assembly/ab
 import { Redis } from "../../../assembly/settings.ts";
 import { ByteSink } from "../../base/byte-sink.ts";
 import { concat, latin1 } from "../../base/bytes.ts";
-import { modestClientBytes, outboxBytesMax, outboxCopiedBytesMax } from "../../base/limits.ts";
+import {
+  modestClientBytes,
+  outboxBytesMax,
+  outboxCopiedBytesMax,
+  routeNameBytesMax,
+} from "../../base/limits.ts";
 import {
   bulk,
   encodeReply,
@@ -15,6 +20,7 @@ import {
 import { reportsAtLeast } from "../../config/reported-version.ts";
 import type { Client } from "../clients/client.ts";
 import type { Commons } from "../commons.ts";
+import { noteGarbage } from "../system.ts";
 import { MessageLog } from "./message-log.ts";
 import { Routes } from "./routes.ts";
 import { pushWords, subscriptionBytes, type Topic, type TopicKind, Topics } from "./topics.ts";
@@ -142,6 +148,7 @@ export class Publisher {
         this.add(topic, buffer, 0, keyspaceAt, keyAt, length - keyAt, false);
     }
     if (length > batchBytes) notice.clear(0);
+    if (length > routeNameBytesMax) noteGarbage(this.node.system, length);
   }
 
   /** Adds a message to the log. */
