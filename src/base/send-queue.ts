@@ -42,6 +42,18 @@ export class SendQueue {
     this.bytes += end - start;
   }
 
+  /** Does the same with memory that will be used again: the rest is copied. */
+  sendCopy(
+    socket: ByteWriter | undefined,
+    memory: Uint8Array,
+    offset: number,
+    length: number,
+  ): void {
+    const taken =
+      socket && this.bytes === 0 ? Math.max(0, socket.write(memory, offset, length)) : 0;
+    this.addCopy(memory, offset + taken, length - taken);
+  }
+
   /** Appends a copy of bytes whose memory will be used again. */
   addCopy(memory: Uint8Array, offset: number, length: number): void {
     const end = offset + length;

@@ -40,12 +40,8 @@ export class BusLink {
     const { seal, socket, unsent } = this;
     if (!this.isReady) this.early.send(undefined, isLent ? bytes.slice() : bytes);
     else if (seal !== undefined) this.sendSealed(seal, bytes, isLent);
-    else if (!isLent) this.write(bytes);
-    else {
-      const taken =
-        socket && unsent.bytes === 0 ? Math.max(0, socket.write(bytes, 0, bytes.length)) : 0;
-      unsent.addCopy(bytes, taken, bytes.length - taken);
-    }
+    else if (isLent) unsent.sendCopy(socket, bytes, 0, bytes.length);
+    else this.write(bytes);
   }
 
   /** Each message is one record. */

@@ -87,12 +87,8 @@ export class ServerConnection implements PrimarySocket {
   send(memory: Uint8Array, offset: number, length: number): void {
     const { channel, unsent } = this;
     if (this.closed || length === 0) return;
-    let taken = 0;
-    if (channel !== undefined && unsent.bytes === 0) {
-      if (channel.writeSoon?.(memory, offset, length) === true) return;
-      taken = Math.max(0, channel.write(memory, offset, length));
-    }
-    unsent.addCopy(memory, offset + taken, length - taken);
+    if (unsent.bytes === 0 && channel?.writeSoon?.(memory, offset, length) === true) return;
+    unsent.sendCopy(channel, memory, offset, length);
   }
 
   pauseReading(): void {

@@ -1,6 +1,8 @@
 /** Clients in MONITOR mode, which are shown all commands (replicationFeedMonitors in Redis). */
+
 import { ClientFlag, Client as Field, KeyEvent } from "../../../assembly/abi.ts";
 import { Gate } from "../../../assembly/settings.ts";
+import { lengthOf } from "../../base/bytes.ts";
 import type { CommandRow } from "../../commands/row.ts";
 import type { Gates } from "../gates.ts";
 import type { NodeModules } from "../modules.ts";
@@ -48,10 +50,7 @@ export class Monitors {
 
   /** Handles a command that the engine has recorded for its current client. */
   onRecord(kind: KeyEvent, client: Client, database: number, argv: readonly Uint8Array[]): void {
-    noteGarbage(
-      this.node.system,
-      argv.reduce((sum, { length }) => sum + length, 0),
-    );
+    noteGarbage(this.node.system, lengthOf(argv));
     if (kind === KeyEvent.ExecBegin) this.exec = argv;
     else if (kind === KeyEvent.ExecEnd) {
       if (this.exec !== undefined) this.send(this.sourceOf(client), database, this.exec);

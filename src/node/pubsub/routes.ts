@@ -28,8 +28,9 @@ export class Routes<Listener extends object> {
     const name = latin1Part(bytes, at, at + length);
     // A long name is not kept, because it may be used only once.
     if (length > routeNameBytesMax) return this.find(name);
-    const route = (known.size === 0 ? undefined : known.get(name)) ?? this.find(name);
-    if (this.patternList.length > fewPatterns) {
+    const stored = known.size === 0 ? undefined : known.get(name);
+    const route = stored ?? this.find(name);
+    if (stored === undefined && this.patternList.length > fewPatterns) {
       if (known.size >= routesMax) known.clear();
       known.set(name, route);
     }
