@@ -6,6 +6,11 @@
  *
  * After a mark, file and stream grow by the same bytes; the next one is written when they have not. The position tells a
  * mark from a value that looks like one.
+ *
+ * An earlier file of commands that is cut between two of them looks whole. While there is such a file, this line stands
+ * before each mark:
+ *
+ *   #FRONT:<sequence number of the base file>:<bytes of all earlier files> CRLF
  */
 import { latin1, latin1Text } from "../base/bytes.ts";
 import type { ReadableFile } from "./aof-tail.ts";
@@ -16,10 +21,18 @@ export interface StreamPoint {
   readonly offset: number;
 }
 
+/** The files before one incremental file. A new base replaces them all. */
+export interface Front {
+  readonly baseSequence: number;
+  readonly bytes: number;
+}
+
 /** The greatest distance between marks, except for single large writes. It keeps the search for the last one short. */
 const distanceBytes = 1024 * 1024;
 const markBytesMax = 80;
 const markPattern = /#REPL:([0-9a-f]{40}):(\d{1,15}):(\d{1,15})\r\n/g;
+
+const frontPattern = /#FRONT:(\d{1,15}):(\d{1,15})\r\n$/;
 
 /** Decides when one file gets a mark. */
 export class AofMarks {
@@ -27,6 +40,11 @@ export class AofMarks {
   private offset = 0;
   /** The position after the last mark. */
   private end = 0;
+  private readonly frontLine: string;
+
+  constructor(front?: Front) {
+    this.frontLine = front === undefined ? "" : `#FRONT:${front.baseSequence}:${front.bytes}\r\n`;
+  }
 
   /**
    * Returns the mark to append at `position`, where the stream is at `offset`; undefined if the last mark implies it. A
@@ -36,7 +54,8 @@ export class AofMarks {
     const distance = position - this.end;
     const isImplied = replid === this.replid && (!isExact || offset === this.offset + distance);
     if (isImplied && distance < distanceBytes) return undefined;
-    const mark = latin1(`#REPL:${replid}:${offset}:${position}\r\n`);
+    const { frontLine } = this;
+    const mark = latin1(`${frontLine}#REPL:${replid}:${offset}:${position + frontLine.length}\r\n`);
     this.replid = replid;
     this.offset = offset;
     this.end = position + mark.length;
@@ -44,8 +63,10 @@ export class AofMarks {
   }
 }
 
-/** Returns the point that the end of a file has reached; undefined if it has no mark. */
-export function reachedPoint(file: ReadableFile): StreamPoint | undefined {
+/** Returns the point that the end of a file has reached, and what was before the file; undefined if it has no mark. */
+export function reachedPoint(
+  file: ReadableFile,
+): (StreamPoint & { readonly front: Front | undefined }) | undefined {
   for (let end = file.length; end > 0; end -= distanceBytes) {
     const start = Math.max(0, end - distanceBytes);
     const text = latin1Text(file.read(start, end - start + markBytesMax));
@@ -53,7 +74,14 @@ export function reachedPoint(file: ReadableFile): StreamPoint | undefined {
     const last = marks.findLast((mark) => Number(mark[3]) === start + mark.index);
     if (last === undefined) continue;
     const [line, replid = "", offset, position] = last;
-    return { replid, offset: Number(offset) + file.length - Number(position) - line.length };
+    const front = frontBefore(file, Number(position));
+    return { replid, offset: Number(offset) + file.length - Number(position) - line.length, front };
   }
   return undefined;
+}
+
+function frontBefore(file: ReadableFile, position: number): Front | undefined {
+  const start = Math.max(0, position - markBytesMax);
+  const found = frontPattern.exec(latin1Text(file.read(start, position - start)));
+  return found === null ? undefined : { baseSequence: Number(found[1]), bytes: Number(found[2]) };
 }

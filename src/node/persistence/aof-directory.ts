@@ -95,16 +95,35 @@ export class AofDirectory {
     return undefined;
   }
 
-  /** Returns the point of the replication stream that the files reach. Without marks, that is the start of any stream. */
+  /**
+   * Returns the point of the replication stream that the files reach. Without marks, or with a gap, that is the start of
+   * any stream.
+   */
   readPoint(): StreamPoint {
-    for (const entry of this.manifest.increments.toReversed()) {
-      const source = this.modules.files.open(this.pathOf(entry));
-      if (source === undefined || typeof source === "string") break;
-      const point = reachedPoint(source);
-      source.close();
-      if (point !== undefined) return point;
+    const { base, increments } = this.manifest;
+    for (const [index, entry] of [...increments.entries()].reverse()) {
+      const point = this.withSource(entry, reachedPoint);
+      if (point === undefined) continue;
+      if (base === undefined || point.front?.baseSequence !== base.sequence) return point;
+      const lostBytes = [base, ...increments.slice(0, index)].reduce(
+        (rest, earlier) => rest - (this.withSource(earlier, ({ length }) => length) ?? 0),
+        point.front.bytes,
+      );
+      if (lostBytes <= 0) return point;
+      this.modules.log.warning(
+        `The files before ${entry.name} have lost ${lostBytes} bytes, so writes are missing. Unless this is a restore, a replica takes over.`,
+      );
+      break;
     }
     return { replid: "", offset: 0 };
+  }
+
+  private withSource<T>(entry: AofFileEntry, use: (source: SnapshotSource) => T): T | undefined {
+    const source = this.modules.files.open(this.pathOf(entry));
+    if (typeof source !== "object") return undefined;
+    const result = use(source);
+    source.close();
+    return result;
   }
 
   /** Moves the single file of Redis before version 7 into the directory, where it becomes the base file. */

@@ -208,16 +208,16 @@ export class AofWriter {
 
   /**
    * Continues in another file. The current one is made durable first: after a power failure, the files together must
-   * not have a gap.
+   * not have a gap. Returns its length.
    */
-  switchTo(next: AppendFile): void {
+  switchTo(next: AppendFile): number {
     // If the disk does not accept what is held, it becomes the start of the next file.
     if (this.heldBytes > 0 || this.previous !== undefined) this.writeHeld();
     const { file, changes } = this;
     this.file = next;
     if (this.lost || changes === this.syncedChanges) {
       file.close();
-      return;
+      return file.length;
     }
     this.previous = file;
     file.sync((failure) => {
@@ -226,6 +226,7 @@ export class AofWriter {
       this.closePrevious();
       this.writeHeld();
     });
+    return file.length;
   }
 
   private closePrevious(): void {

@@ -55,6 +55,8 @@ export class AppendOnly implements RewrittenLog {
   private delayedSyncs = 0;
   /** Size of the base file and of the older incremental files. */
   private olderBytes = 0;
+  /** That base file. The manifest may have a later one, of a rewrite that was stopped at its end. */
+  private baseSequence = 0;
   private syncedOffset = 0;
   /** The replication offset at which the snapshot of the last rewrite began. */
   private baseOffset = 0;
@@ -154,7 +156,12 @@ export class AppendOnly implements RewrittenLog {
   }
 
   private resetMarks(): void {
-    if (this.node.configuration.get("cluster-enabled")) this.marks = new AofMarks();
+    if (!this.node.configuration.get("cluster-enabled")) return;
+    const { base, increments } = this.directory.manifest;
+    // An RDB file shows by itself whether it is whole.
+    const hasCommands = increments.length > 1 || base?.name.endsWith(".rdb") === false;
+    const front = { baseSequence: this.baseSequence, bytes: this.olderBytes };
+    this.marks = new AofMarks(hasCommands ? front : undefined);
   }
 
   /** The cron must come on time while something is not durable yet. */
@@ -272,10 +279,7 @@ export class AppendOnly implements RewrittenLog {
     if (writer === undefined) {
       this.olderBytes = 0;
       this.openWriter(file);
-    } else {
-      this.olderBytes += writer.fileBytes;
-      writer.switchTo(file);
-    }
+    } else this.olderBytes += writer.switchTo(file);
     // The files with the earlier marks will be deleted.
     this.resetMarks();
     this.mark();
@@ -284,6 +288,9 @@ export class AppendOnly implements RewrittenLog {
   onRewritten(bytes: number): void {
     this.isOutdated = false;
     this.olderBytes = bytes;
+    this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
+    this.resetMarks();
+    this.mark();
     this.requestSync();
     // The new incremental file must prove itself, whatever `appendfsync` says.
     if (this.isLost && this.writer?.syncNow() === true) this.onRenewed();
@@ -492,6 +499,7 @@ export class AppendOnly implements RewrittenLog {
     node.journal.take();
     node.engine.journal.forgetDatabase();
     this.openWriter(file);
+    this.baseSequence = this.directory.manifest.base?.sequence ?? 0;
     this.resetMarks();
     this.noteSynced(node.journal.stream.writtenOffset);
     this.directory.deleteHistory();

@@ -1,7 +1,7 @@
 /** A primary with an append-only file restarts. Whichever has more writes, it or its replica, must serve the slots. */
 
 import { afterEach, beforeEach, expect, test } from "bun:test";
-import { statSync, truncateSync } from "node:fs";
+import { readFileSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { type ClusterMember, TestCluster } from "../../../support/cluster/cluster.ts";
 import { testWithRedis } from "../../../support/oracle.ts";
@@ -53,6 +53,28 @@ test.each([
   if (lifeMs === 1000) await until(async () => (await primary.call("DBSIZE")) === 1);
   replica.resume();
   expect(await served()).toBe("replica new");
+});
+
+test.each([
+  ["1.incr.aof", "cut", "replica old"],
+  ["1.incr.aof", "whole", "primary old"],
+  ["2.base.aof", "cut", "replica old"],
+  ["2.base.aof", "whole", "primary old"],
+])("after a crash, the earlier file %s is %s: %s", async (name, state, outcome) => {
+  const isBase = name.includes("base");
+  if (isBase) await primary.must("CONFIG", "SET", "aof-use-rdb-preamble", "no");
+  else await primary.must("CONFIG", "SET", "rdb-key-save-delay", 100_000_000);
+  await primary.must("BGREWRITEAOF");
+  await until(() => primary.log.includes(isBase ? "AOF rewrite terminated" : "on background rewrite"));
+  replica.pause();
+  await primary.must("CLIENT", "KILL", "TYPE", "replica");
+  await primary.must("SET", "{b}later", 1);
+  await primary.kill();
+  const file = join(primary.directory, `appendonlydir/appendonly.aof.${name}`);
+  if (state === "cut") truncateSync(file, readFileSync(file).indexOf("*3\r\n$3\r\nSET"));
+  await primary.start();
+  replica.resume();
+  expect(await served()).toBe(outcome);
 });
 
 test("the primary stays when its file has more than the replica", async () => {
