@@ -1,6 +1,6 @@
 /**
  * Random attacks on real servers. The server must keep replying, and the files that it leaves must load.
- * `hostile.test.ts` runs a few rounds of each, `hostile.soak.ts` many.
+ * `hostile.slow.test.ts` runs a few rounds of each, `hostile.soak.ts` many.
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,4 @@
-/** For `power-loss.test.ts`: two cases of the append-only file that chance rarely finds. Prints "2 cases" if they pass. */
+/** For `power-loss.slow.test.ts`: two cases of the append-only file that chance rarely finds. Prints "2 cases" if they pass. */
 import { expect } from "bun:test";
 import { Prng } from "../../../src/base/prng.ts";
 import { useDisk } from "./simulated-files.ts";

@@ -1,5 +1,5 @@
 /**
- * Runs `interrupted-saves.ts` for `power-loss.test.ts`: `interrupted-saves-run.ts <first seed> <number of seeds>`. Stops
+ * Runs `interrupted-saves.ts` for `power-loss.slow.test.ts`: `interrupted-saves-run.ts <first seed> <number of seeds>`. Stops
  * at the first seed that fails, and prints why.
  */
 import { runSeeds } from "./simulated-files.ts";

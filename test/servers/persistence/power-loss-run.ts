@@ -1,5 +1,5 @@
 /**
- * Runs servers on disks that lose power, for `power-loss.test.ts`: `power-loss-run.ts <first seed> <number of seeds>`.
+ * Runs servers on disks that lose power, for `power-loss.slow.test.ts`: `power-loss-run.ts <first seed> <number of seeds>`.
  * Stops at the first seed that fails, and prints why.
  */
 import { runSeeds } from "./simulated-files.ts";

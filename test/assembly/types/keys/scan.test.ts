@@ -1,4 +1,4 @@
-/** KEYS and SCAN. Walks while keys change are in `test/assembly/keyspace/walk.test.ts`. The replies are those of redis-server 7.0.15. */
+/** KEYS and SCAN. Walks while keys change are in `test/assembly/keyspace/walk.slow.test.ts`. The replies are those of redis-server 7.0.15. */
 import { testReplies } from "../../../support/engine/transcript.ts";
 
 testReplies("KEYS takes a pattern", [

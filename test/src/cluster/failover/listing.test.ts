@@ -1,4 +1,4 @@
-/** Single steps of listed voters. `test/simulator/one-shard.test.ts` has whole clusters. */
+/** Single steps of listed voters. `test/simulator/one-shard.slow.test.ts` has whole clusters. */
 import { expect, test } from "bun:test";
 import { type MessageBody, NodeFlag } from "../../../../src/cluster/bus/message.ts";
 import type { VoterList } from "../../../../src/cluster/bus/voter-list.ts";

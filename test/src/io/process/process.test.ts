@@ -1,4 +1,4 @@
-/** The title and the signals are tested with whole servers, in `test/src/server/server.test.ts`. */
+/** The title and the signals are tested with whole servers, in `test/src/server/server.slow.test.ts`. */
 import { afterAll, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

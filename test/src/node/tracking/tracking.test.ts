@@ -1,4 +1,4 @@
-/** CLIENT TRACKING: what `test/compat/tracking.test.ts` cannot compare with redis-server. */
+/** CLIENT TRACKING: what `test/compat/tracking.slow.test.ts` cannot compare with redis-server. */
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { BasicClientSideCache, createClient } from "redis";
 import { invalidated, trackingClient, untilInvalidated } from "../../../support/invalidations.ts";

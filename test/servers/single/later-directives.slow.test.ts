@@ -1,4 +1,4 @@
-/** What the directives of later versions do in a running server. Those of TLS are in test/src/tls/peer-names.test.ts. */
+/** What the directives of later versions do in a running server. Those of TLS are in test/src/tls/peer-names.slow.test.ts. */
 import { afterEach, expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
