@@ -312,6 +312,6 @@ test.each([
   await server.outputEnded;
   expect(await server.process.exited).toBe(1);
   await server.stop();
-  expect(server.log).toContain(cause);
+  await server.untilLogged(cause);
   expect(server.log).not.toMatch(/hunter2|atoll1-/);
 });

@@ -193,7 +193,7 @@ test("no secret or password is stored or shown, and saved users leave the port c
     expect(await replyTo(server.port, "AUTH", passwordOf(older))).toContain("WRONGPASS");
     await client.call("DEBUG", "PANIC").catch(() => undefined);
     await server.outputEnded;
-    expect(server.log).toContain("BUG REPORT");
+    await server.untilLogged("BUG REPORT");
     for (const hidden of [older.slice(7), passwordOf(older), password])
       expect(shown.join() + server.log).not.toContain(hidden);
   } finally {

@@ -141,8 +141,8 @@ test("hide-user-data-from-log hides keys, arguments and names", async () => {
   await server.untilLogged(/Client closed connection .* name=\*redacted\* .* user=\*redacted\* /);
   client.send(encodeCommand(["DEBUG", "PANIC"]));
   await server.untilLogged("BUG REPORT END");
-  expect(server.log).toContain("skipping empty key: *redacted*");
-  expect(server.log).toContain("argv[1]: *redacted*");
+  await server.untilLogged("skipping empty key: *redacted*");
+  await server.untilLogged("argv[1]: *redacted*");
   expect(server.log).not.toContain("secret");
 });
 

@@ -95,7 +95,7 @@ test("a port that is taken, or that the bus has, stops the start with the cause"
     const server = await spawnServer({ port, cluster: true, args });
     await server.outputEnded;
     expect(await server.process.exited).toBe(1);
-    expect(server.log).toContain(cause);
+    await server.untilLogged(cause);
     await server.stop();
   }
   other.stop(true);

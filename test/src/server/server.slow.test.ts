@@ -40,17 +40,17 @@ describe("start", () => {
     await withServer({}, async (server) => {
       await server.untilLogged("Ready to accept connections");
       for (const line of server.log.trim().split("\n")) expect(line).toMatch(logLine);
-      expect(server.log).toContain(`Running mode=standalone, port=${server.port}.`);
-      expect(server.log).toContain("# Server initialized");
+      await server.untilLogged(`Running mode=standalone, port=${server.port}.`);
+      await server.untilLogged("# Server initialized");
       expect(server.log).toMatch(/:M .* \* Ready to accept connections/);
-      expect(server.log).toContain("# Configuration loaded");
+      await server.untilLogged("# Configuration loaded");
     });
   });
 
   test("shows port and process id in the banner with always-show-logo", async () => {
     await withServer({ args: ["--always-show-logo", "yes"] }, async (server) => {
-      expect(server.log).toContain("Running in standalone mode");
-      expect(server.log).toContain(`Port: ${server.port}`);
+      await server.untilLogged("Running in standalone mode");
+      await server.untilLogged(`Port: ${server.port}`);
       expect(server.log).toMatch(new RegExp(` PID: ${server.pid}\\n`));
     });
   });
@@ -61,11 +61,11 @@ describe("start", () => {
       await second.process.exited;
       await second.untilLogged("aborting");
       expect(second.process.exitCode).toBe(1);
-      expect(second.log).toContain(
+      await second.untilLogged(
         `Could not create server TCP listening socket 127.0.0.1:${first.port}: ` +
           "bind: Address already in use",
       );
-      expect(second.log).toContain(`Failed listening on port ${first.port} (TCP), aborting.`);
+      await second.untilLogged(`Failed listening on port ${first.port} (TCP), aborting.`);
       await second.stop();
     });
   });
@@ -100,7 +100,7 @@ describe("start", () => {
       await second.process.exited;
       await second.untilLogged("aborting");
       expect(second.process.exitCode).toBe(1);
-      expect(second.log).toContain(`127.0.0.1:${port}: bind: Address already in use`);
+      await second.untilLogged(`127.0.0.1:${port}: bind: Address already in use`);
       await second.stop();
     });
   });
@@ -168,7 +168,7 @@ describe("start", () => {
 
   test("an address that this machine does not have is ignored only with a leading dash", async () => {
     await withServer({ args: ["--bind", "127.0.0.1", "-192.0.2.1"] }, async (server) => {
-      expect(server.log).toContain("192.0.2.1");
+      await server.untilLogged("192.0.2.1");
     });
     const strict = await spawnServer({ args: ["--bind", "192.0.2.1"] });
     await strict.process.exited;
@@ -196,7 +196,7 @@ describe("start", () => {
     const path = join(directory, "atoll.sock");
     const options = { port: 0, args: ["--unixsocket", path], address: { unix: path } };
     await withServer(options, async (server) => {
-      expect(server.log).toContain("Running mode=standalone, port=0.");
+      await server.untilLogged("Running mode=standalone, port=0.");
     });
     rmSync(directory, { recursive: true });
   });
@@ -227,10 +227,10 @@ describe("configuration errors", () => {
     await server.process.exited;
     await server.untilLogged("Bad directive");
     expect(server.process.exitCode).toBe(1);
-    expect(server.log).toContain("*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***");
-    expect(server.log).toContain("Reading the configuration file, at line 3");
-    expect(server.log).toContain(">>> 'no-such-thing 1'");
-    expect(server.log).toContain("Bad directive or wrong number of arguments");
+    await server.untilLogged("*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***");
+    await server.untilLogged("Reading the configuration file, at line 3");
+    await server.untilLogged(">>> 'no-such-thing 1'");
+    await server.untilLogged("Bad directive or wrong number of arguments");
     await server.stop();
   });
 
@@ -252,10 +252,10 @@ describe("end", () => {
     expect(readFileSync(pidFile, "utf8")).toBe(`${server.pid}\n`);
     expect(await server.signal("SIGTERM")).toBe(0);
     await server.untilLogged("bye bye");
-    expect(server.log).toContain("# Received SIGTERM scheduling shutdown...");
-    expect(server.log).toContain("# User requested shutdown...");
-    expect(server.log).toContain("* Removing the pid file.");
-    expect(server.log).toContain("# Redis is now ready to exit, bye bye...");
+    await server.untilLogged("# Received SIGTERM scheduling shutdown...");
+    await server.untilLogged("# User requested shutdown...");
+    await server.untilLogged("* Removing the pid file.");
+    await server.untilLogged("# Redis is now ready to exit, bye bye...");
     expect(existsSync(pidFile)).toBe(false);
     rmSync(directory, { recursive: true });
     await server.stop();

@@ -160,7 +160,7 @@ test.concurrent("where the RDB file cannot be saved, writes are refused from the
   // Permissions would not stop root.
   symlinkSync("../volume/dump.rdb", system.file("dump.rdb"));
   const { server, client } = await system.start([]);
-  expect(server.log).toContain(
+  await server.untilLogged(
     `dump.rdb cannot be saved in ${system.directory}: No such file or directory. Writes are refused`,
   );
   expect(String(await client.call("SET", "a", 1))).toContain(misconf);

@@ -15,7 +15,7 @@ test("the client port, the bus and the HTTP port open on the other addresses", a
   const httpPort = freePort();
   const args = ["--http-port", String(httpPort), "--http-bind", "127.0.0.1 ::1"];
   const { server, client } = await system.start(args, { cluster: true });
-  expect(server.log).toContain(`::*:${server.port}: bind: ${unsupported}`);
+  await server.untilLogged(`::*:${server.port}: bind: ${unsupported}`);
   expect((await fetch(`http://127.0.0.1:${httpPort}/healthz`)).status).toBe(200);
   (await RespClient.connect({ port: server.port + 10_000 })).close();
 

@@ -331,7 +331,7 @@ test(
       await replica.must("CLUSTER", "REPLICATE", source.id);
       expect(await untilEnded(source)).toBe("success");
       await cluster.untilInSync();
-      expect(source.log).toContain("asks for synchronization");
+      await until(() => source.log.includes("asks for synchronization"));
       expect(source.log).not.toContain("BGSAVE for replication failed");
     } finally {
       await cluster.stop();

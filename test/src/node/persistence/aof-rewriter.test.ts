@@ -77,7 +77,7 @@ test("after three failed rewrites the log has three more parts, and the next one
     await client.must("SET", `after-${failures}`, "1");
     if (failures < 3) await client.must("BGREWRITEAOF");
   }
-  expect(server.log).toContain("triggered the limit, will retry in 1 minutes");
+  await server.untilLogged("triggered the limit, will retry in 1 minutes");
   expect(parts().length).toBe(4);
   const digest = await client.must("DEBUG", "DIGEST");
   await client.must("DEBUG", "LOADAOF");

@@ -139,7 +139,7 @@ describe("a damaged end", () => {
         appendFileSync(path, end);
         await run(directory, async (client, server) => {
           await server.untilLogged(`ended with ${end.length} bytes of an incomplete command`);
-          expect(server.log).toContain(
+          await server.untilLogged(
             `The last whole command ('set') ends at offset ${whole.length}.`,
           );
           expect(await client.must("DBSIZE")).toBe(1);
@@ -167,7 +167,7 @@ describe("a damaged end", () => {
         const server = await spawnServer({ directory, args: common });
         expect(await server.process.exited).toBe(1);
         await server.untilLogged("Bad file format reading the append only file");
-        expect(server.log).toContain(`at offset ${offset}, is damaged`);
+        await server.untilLogged(`at offset ${offset}, is damaged`);
         const args = ["--aof-load-corrupt-tail-max-size", String(end.length)];
         const count = (client: RespClient) => client.must("DBSIZE");
         expect(await run(directory, count, { args })).toBe(1);

@@ -49,7 +49,7 @@ test("a transfer that fails keeps the old data; a later state of it can be read 
   await server.untilLogged("Reconnecting to MASTER");
   await until(async () => (await client.call("GET", "mine")) === null, 10_000);
   await until(async () => (await field(replica, "replication", "master_link_status")) === "up");
-  expect(server.log).toContain("Swapping active DB with loaded DB");
+  await server.untilLogged("Swapping active DB with loaded DB");
   await expectSameData(source, replica);
 
   await client.must("SET", "mine", "old");
@@ -67,7 +67,7 @@ test("a transfer that fails keeps the old data; a later state of it can be read 
   }
   primary.stop();
   await until(async () => (await state(replica)) === "0 0");
-  expect(server.log).toContain("Internal error in RDB reading -> the file ended too early");
+  await server.untilLogged("Internal error in RDB reading -> the file ended too early");
   expect(await client.must("GET", "mine")).toBe("old");
   expect(await client.must("DBSIZE")).toBe(Number(await source.client.must("DBSIZE")) + 1);
 }, 60_000);

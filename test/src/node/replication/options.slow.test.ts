@@ -182,7 +182,7 @@ bothServers("replica-ignore-disk-write-errors", async (start, startOther) => {
   await client.must("CONFIG", "SET", "replica-ignore-disk-write-errors", "no");
   await primary.client.must("SET", "a", 2);
   await server.process.exited;
-  expect(server.log).toContain("Replica was unable to write command to disk.");
+  await server.untilLogged("Replica was unable to write command to disk.");
   expect(server.process.exitCode).not.toBe(0);
 });
 

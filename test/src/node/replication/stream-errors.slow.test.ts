@@ -83,5 +83,5 @@ test("the primary logs the command and the error for which it disconnects a repl
   await client.must("REPLCONF", "capa", "eof");
   client.send("PSYNC ? -1\r\nGET key\r\n");
   await server.untilLogged("Replica generated a reply to command 'get'");
-  expect(server.log).toContain("error to its replica: 'ERR Replica can't interact");
+  await server.untilLogged("error to its replica: 'ERR Replica can't interact");
 });

@@ -192,7 +192,7 @@ test("a wrong line is named, without its password", async () => {
   });
   cleanups.push(() => server.stop());
   await server.outputEnded;
-  expect(server.log).toContain("at line 2\n>>> 'sentinel auth-pass m (redacted)'\nNo such master");
+  await server.untilLogged("at line 2\n>>> 'sentinel auth-pass m (redacted)'\nNo such master");
   expect(await server.process.exited).toBe(1);
 });
 
