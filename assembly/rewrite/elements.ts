@@ -19,6 +19,7 @@ import { listpackBytesMax, listpackOfPack } from "../structures/sorted-set/redis
 import { MemberRecord, OrderedSet } from "../structures/sorted-set/tree-node";
 import { lastLeaf, leafBefore, leafCount, recordAt } from "../structures/sorted-set/tree-search";
 import { CommandWriter } from "./command-writer";
+import { addExpiry, endExpiries } from "./field-expiries";
 
 export function rewriteList(cursor: SaveCursor): bool {
   if (cursor.step == 0) {
@@ -153,23 +154,16 @@ function writeFields(cursor: SaveCursor, dict: usize): bool {
 }
 
 function writeExpiries(cursor: SaveCursor, dict: usize): bool {
-  for (let record = cursor.next(dict); record != 0; record = cursor.next(dict)) {
+  let ends = false;
+  while (!ends) {
+    const record = cursor.next(dict);
+    if (record == 0) break;
     const at = FieldRecord.expireAt(record);
-    if (at != 0) {
-      beginExpiry(at);
-      CommandWriter.bytes(FieldRecord.fieldPtr(record), FieldRecord.fieldLength(record));
-      CommandWriter.end();
-    }
-    if (StepLimits.countElement()) return false;
+    if (at != 0) addExpiry(at, FieldRecord.fieldPtr(record), FieldRecord.fieldLength(record));
+    ends = StepLimits.countElement();
   }
-  return true;
-}
-
-function beginExpiry(at: i64): void {
-  CommandWriter.keyed("HPEXPIREAT");
-  CommandWriter.int(at);
-  CommandWriter.word("FIELDS");
-  CommandWriter.int(1);
+  endExpiries();
+  return !ends;
 }
 
 function writeSmallHash(named: usize, width: u32): void {
@@ -201,10 +195,11 @@ function writeSmallExpiries(lp: usize): void {
     lpRead(expiry);
     const expires = LpElement.isInteger && LpElement.value != 0;
     if (expires) {
-      beginExpiry(LpElement.value);
-      CommandWriter.listpackElement(p);
-      CommandWriter.end();
+      const at = LpElement.value;
+      lpRead(p);
+      addExpiry(at, LpElement.ptr, LpElement.length);
     }
     p = lpNext(lp, expiry);
   }
+  endExpiries();
 }

@@ -128,7 +128,8 @@ function addSelector(user: User, text: string, channelDefault: ChannelDefault): 
 }
 
 export function hashOf(password: string): string {
-  return Bun.CryptoHasher.hash("sha256", latin1(password), "hex");
+  // The runtime takes a text as UTF-8, which saves the copy if it is ASCII.
+  return Bun.SHA256.hash(/^[ -~]*$/.test(password) ? password : latin1(password), "hex");
 }
 
 /** Returns true if anybody can be this user. */

@@ -74,3 +74,38 @@ function matchClass(pattern: string, p: number, code: number): number {
   const end = Math.min(at + 1, pattern.length);
   return found !== negated ? end : 0;
 }
+
+/** Only so many characters of a pattern's literal start are compared by `GlobSieve`. */
+const startLengthMax = 31;
+
+/** Returns a number with the length and a hash of what each text that matches must begin with. */
+export function globStart(pattern: string): number {
+  let start = 0;
+  for (let at = 0; at < Math.min(pattern.length, startLengthMax); at++) {
+    const code = pattern.charCodeAt(at);
+    if (code === star || code === questionMark || code === bracket || code === backslash) break;
+    start = longerStart(start, code);
+  }
+  return start;
+}
+
+/** The low five bits count the characters. */
+function longerStart(start: number, code: number): number {
+  return ((Math.imul(start >> 5, 131) + code) << 5) | ((start & startLengthMax) + 1);
+}
+
+/** Rules out most of many patterns for one text, with one comparison each. */
+export class GlobSieve {
+  private readonly starts = new Int32Array(startLengthMax + 1);
+
+  setText(text: string): void {
+    const { starts } = this;
+    for (let at = 0; at < startLengthMax; at++)
+      starts[at + 1] = at < text.length ? longerStart(starts[at]!, text.charCodeAt(at)) : 0;
+  }
+
+  /** `start` is from `globStart`. */
+  mayMatch(start: number): boolean {
+    return this.starts[start & startLengthMax] === start;
+  }
+}

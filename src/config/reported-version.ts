@@ -10,5 +10,9 @@ export function reportedVersion(configuration: Configuration): string {
 
 /** Old commands behave as in the reported version. The engine's twin is `assembly/base/reported-version.ts`. */
 export function reportsAtLeast(configuration: Configuration, version: Redis): boolean {
-  return versionNumber(reportedVersion(configuration)) >= version;
+  const text = reportedVersion(configuration);
+  if (text !== parsed.text) parsed = { text, number: versionNumber(text) };
+  return parsed.number >= version;
 }
+
+let parsed = { text: "", number: 0 };

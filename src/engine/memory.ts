@@ -1,7 +1,5 @@
+import { copyBytes } from "../base/bytes.ts";
 import { RecentTexts } from "../base/recent-texts.ts";
-
-/** Up to this length a loop, which is compiled inline, is faster than a call of `set`. */
-const loopBytesMax = 64;
 
 /**
  * Views of the engine's linear memory. `memory.grow` detaches every view, so only this file creates them. Callers must
@@ -64,13 +62,7 @@ export class EngineMemory {
 
   /** Writes the first `length` of the bytes. */
   write(address: number, bytes: Uint8Array, length = bytes.length): void {
-    const target = address >>> 0;
-    const memory = this.bytes;
-    if (length > loopBytesMax) {
-      memory.set(length === bytes.length ? bytes : bytes.subarray(0, length), target);
-      return;
-    }
-    for (let at = 0; at < length; at++) memory[target + at] = bytes[at] as number;
+    copyBytes(bytes, 0, length, this.bytes, address >>> 0);
   }
 }
 

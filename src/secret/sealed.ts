@@ -16,7 +16,7 @@
  * role. Numbers are big-endian.
  */
 import { ByteSink } from "../base/byte-sink.ts";
-import { concat, latin1, uint32At } from "../base/bytes.ts";
+import { concat, latin1, uint32At, writeUint32 } from "../base/bytes.ts";
 import { secretsMax } from "./limits.ts";
 import { KEY_BYTES, randomBytes, type Secret, type Secrets } from "./secret.ts";
 
@@ -57,6 +57,8 @@ const VERSION = 1;
 const HELLO_BYTES = MAGIC.length + 1 + KEY_BYTES;
 const TAG_BYTES = 32;
 const LENGTH_BYTES = 4;
+/** What a record adds to its bytes. */
+export const SEAL_BYTES = LENGTH_BYTES + TAG_BYTES;
 const COUNTER_BYTES = 8;
 const stepBytes = {
   hello: HELLO_BYTES,
@@ -94,14 +96,18 @@ export class SealedLink {
 
   /** Returns the record to send. Only for a link that has its `secret`. */
   seal(bytes: Uint8Array): Uint8Array {
-    const sending = this.sending as Tagger;
-    const { length } = bytes;
     // Unlike a new array, this needs no allocation by the system.
-    const record = Buffer.allocUnsafe(LENGTH_BYTES + length + TAG_BYTES);
-    record.set(bytes, LENGTH_BYTES);
-    record.set(sending.next(bytes), LENGTH_BYTES + length);
-    record.set(sending.length);
+    const record = Buffer.allocUnsafe(SEAL_BYTES + bytes.length);
+    this.sealInto(bytes, record, 0);
     return record;
+  }
+
+  /** Writes the record into `target`, and returns its end. */
+  sealInto(bytes: Uint8Array, target: Uint8Array, at: number): number {
+    writeUint32(target, at, bytes.length);
+    target.set(bytes, at + LENGTH_BYTES);
+    target.set((this.sending as Tagger).next(bytes), at + LENGTH_BYTES + bytes.length);
+    return at + SEAL_BYTES + bytes.length;
   }
 
   /** Does the same without a copy of the bytes. */

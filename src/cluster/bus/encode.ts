@@ -5,7 +5,7 @@
 
 import { isAnnouncedName } from "../../base/address.ts";
 import { assert, unreachable } from "../../base/assert.ts";
-import { copyBytes, writeLatin1 } from "../../base/bytes.ts";
+import { copyBytes, writeLatin1, writeUint32 } from "../../base/bytes.ts";
 import { isNodeId } from "../../base/identifiers.ts";
 import {
   EXTENSION_ALIGNMENT,
@@ -130,7 +130,11 @@ function writeBody(wire: Writer, body: MessageBody): void {
       wire.slots(start, Update.slots, body.slots);
       return;
     case "module":
-      wire.view.setBigUint64(start + Module.moduleId.offset, body.moduleId, true);
+      new DataView(bytes.buffer, bytes.byteOffset).setBigUint64(
+        start + Module.moduleId.offset,
+        body.moduleId,
+        true,
+      );
       wire.uint32(start, Module.payloadLength, body.payload.length);
       bytes[start + Module.moduleType.offset] = body.moduleType;
       bytes.set(body.payload, start + MODULE_HEADER_BYTES);
@@ -244,32 +248,29 @@ function aligned(length: number): number {
 
 /** Writes numbers and text into the fields of a struct that starts at `at`. */
 class Writer {
-  readonly view: DataView;
-
-  constructor(readonly bytes: Uint8Array) {
-    this.view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  }
+  constructor(readonly bytes: Uint8Array) {}
 
   uint16(at: number, field: Field, value: number): void {
     assert(value >= 0 && value <= 0xffff, "the number fits 16 bits");
-    this.view.setUint16(at + field.offset, value);
+    this.bytes[at + field.offset] = value >> 8;
+    this.bytes[at + field.offset + 1] = value;
   }
 
   uint32(at: number, field: Field, value: number): void {
     assert(value >= 0 && value <= 0xffff_ffff, "the number fits 32 bits");
-    this.view.setUint32(at + field.offset, value);
+    writeUint32(this.bytes, at + field.offset, value);
   }
 
   uint64(at: number, field: Field, value: number): void {
     assert(value >= 0 && Number.isSafeInteger(value), "epochs and offsets are whole, below 2^53");
-    this.view.setUint32(at + field.offset, Math.floor(value / 0x1_0000_0000));
-    this.view.setUint32(at + field.offset + 4, value % 0x1_0000_0000);
+    writeUint32(this.bytes, at + field.offset, Math.floor(value / 0x1_0000_0000));
+    writeUint32(this.bytes, at + field.offset + 4, value % 0x1_0000_0000);
   }
 
   /** Writes text that is followed by at least one NUL. */
   text(at: number, field: Field, text: string): void {
     assert(text.length < field.bytes || text === SIGNATURE, "the text and a NUL fit the field");
-    writeLatin1(this.bytes, text, at + field.offset);
+    if (text !== "") writeLatin1(this.bytes, text, at + field.offset);
   }
 
   nodeId(at: number, field: Field, id: string): void {

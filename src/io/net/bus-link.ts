@@ -3,8 +3,11 @@ import { BusFramer, frameBytes } from "../../cluster/bus/framer.ts";
 import { LinkDecoder } from "../../cluster/bus/link-decoder.ts";
 import type { LinkId } from "../../cluster/effects.ts";
 import { sealedCopyBytesMax } from "../../secret/limits.ts";
-import type { SealedLink } from "../../secret/sealed.ts";
+import { SEAL_BYTES, type SealedLink } from "../../secret/sealed.ts";
 import type { Channel } from "../../tls/runtime-socket.ts";
+
+/** Short records are made here, and sent together. */
+const records = new Uint8Array(8 * sealedCopyBytesMax);
 
 /** One TCP connection of the cluster bus, in either direction. */
 export class BusLink {
@@ -46,13 +49,19 @@ export class BusLink {
 
   /** Each message is one record. */
   private sendSealed(seal: SealedLink, bytes: Uint8Array, isLent: boolean): void {
-    if (frameBytes(bytes, 0) < bytes.length) {
-      const records: Uint8Array[] = [];
-      for (let at = 0; at < bytes.length; at += frameBytes(bytes, at))
-        records.push(...seal.sealInParts(bytes.subarray(at, at + frameBytes(bytes, at))));
-      this.write(Buffer.concat(records));
-    } else if (isLent || bytes.length <= sealedCopyBytesMax) this.write(seal.seal(bytes));
-    else for (const part of seal.sealInParts(bytes)) this.write(part);
+    let end = 0;
+    for (let at = 0; at < bytes.length; at += frameBytes(bytes, at)) {
+      const frame = bytes.subarray(at, at + frameBytes(bytes, at));
+      const isLong = frame.length > sealedCopyBytesMax;
+      if (end > 0 && (isLong || end + frame.length + SEAL_BYTES > records.length)) {
+        this.unsent.sendCopy(this.socket, records, 0, end);
+        end = 0;
+      }
+      if (!isLong) end = seal.sealInto(frame, records, end);
+      else if (isLent) this.write(seal.seal(frame));
+      else for (const part of seal.sealInParts(frame)) this.write(part);
+    }
+    if (end > 0) this.unsent.sendCopy(this.socket, records, 0, end);
   }
 
   write(bytes: Uint8Array): void {

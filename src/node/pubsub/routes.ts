@@ -1,10 +1,11 @@
 import { latin1Part } from "../../base/bytes.ts";
-import { globMatch } from "../../base/glob.ts";
+import { GlobSieve, globMatch } from "../../base/glob.ts";
 import { routeNameBytesMax, routesMax } from "../../base/limits.ts";
 import type { Topic, Topics } from "./topics.ts";
 
 /** So few patterns are matched faster than a route is stored. */
 const fewPatterns = 8;
+const sieve = new GlobSieve();
 
 /** Finds who gets the messages of a channel: its own listeners first, then those of patterns, in the order of the patterns. */
 export class Routes<Listener extends object> {
@@ -60,7 +61,11 @@ export class Routes<Listener extends object> {
   private find(name: string): readonly Topic<Listener>[] {
     const own = this.channels.size === 0 ? undefined : this.channels.get(name);
     const route = own === undefined ? [] : [own];
-    for (const pattern of this.patternList) if (globMatch(pattern.name, name)) route.push(pattern);
+    const areFew = this.patternList.length <= fewPatterns;
+    if (!areFew) sieve.setText(name);
+    for (const pattern of this.patternList)
+      if ((areFew || sieve.mayMatch(pattern.start)) && globMatch(pattern.name, name))
+        route.push(pattern);
     return route;
   }
 }

@@ -4,7 +4,7 @@
  * Latin-1 text with one character per byte, so every byte string has an exact name.
  */
 import { latin1 } from "../../base/bytes.ts";
-import { globMatch } from "../../base/glob.ts";
+import { globMatch, globStart } from "../../base/glob.ts";
 
 export interface Topic<Listener> {
   readonly kind: TopicKind;
@@ -12,16 +12,21 @@ export interface Topic<Listener> {
   readonly listeners: ReadonlySet<Listener>;
   /** The start of each message to these listeners; see `messageHead`. */
   readonly head: Uint8Array;
+  /** For a pattern: see `globStart`. */
+  readonly start: number;
 }
 
 class OwnTopic<Listener> implements Topic<Listener> {
   readonly listeners = new Set<Listener>();
+  readonly start: number;
   private headBytes: Uint8Array | undefined;
 
   constructor(
     readonly kind: TopicKind,
     readonly name: string,
-  ) {}
+  ) {
+    this.start = kind === "pattern" ? globStart(name) : 0;
+  }
 
   /** Created with the first message, because most of a large number of channels never get one. */
   get head(): Uint8Array {

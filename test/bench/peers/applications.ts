@@ -37,12 +37,12 @@ export const hasSidekiq = existsSync(sidekiq.installedFile);
 export async function openSidekiq(port: number): Promise<Application> {
   const queue = new QueueRun(sidekiq, port);
   queue.startWorker();
-  let count = 0;
   return {
     run(jobs) {
-      queue.enqueue(count, count + jobs);
-      count += jobs;
-      return queue.until("all jobs", () => queue.lines("done").length === count);
+      // The file is read again and again, which would slow down the server with the longest warm-up.
+      queue.forgetDone();
+      queue.enqueue(0, jobs);
+      return queue.until("all jobs", () => queue.lines("done").length === jobs);
     },
     close: () => queue.end(),
   };

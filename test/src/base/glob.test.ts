@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { globMatch } from "../../../src/base/glob.ts";
+import { GlobSieve, globMatch, globStart } from "../../../src/base/glob.ts";
 
 const cases: readonly (readonly [pattern: string, text: string, matches: boolean])[] = [
   ["", "", true],
@@ -39,4 +39,17 @@ test("glob: case is significant unless ignoreCase is set", () => {
 test("glob: many stars do not need exponential time", () => {
   expect(globMatch("a*".repeat(200), "a".repeat(10_000) + "b".repeat(10_000), false)).toBe(true);
   expect(globMatch(`${"a*".repeat(200)}c`, "a".repeat(20_000), false)).toBe(false);
+});
+
+test("the sieve passes each pattern that matches, and none with another start", () => {
+  const sieve = new GlobSieve();
+  const long = "x".repeat(40);
+  const patterns = ["*", "ab*", "a?c", "a[b]c", "a\\bc", "abc", "abcd*", "ba*", `${long}*`];
+  const passed = (text: string) => {
+    sieve.setText(text);
+    return patterns.filter((pattern) => sieve.mayMatch(globStart(pattern)));
+  };
+  expect(passed(long)).toEqual(["*", `${long}*`]);
+  expect(passed("abc")).toEqual(patterns.slice(0, 6));
+  expect(passed("")).toEqual(["*"]);
 });

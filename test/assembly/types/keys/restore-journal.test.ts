@@ -47,6 +47,25 @@ for (const instance of await startEngines()) {
       sound(instance);
     });
 
+    test("fields with one time share a command, unless a name is long", () => {
+      engine.setSetting(Setting.FileFamily, Family.Redis);
+      const copy = (key: string) =>
+        journalOf("k", 0, Buffer.from(session.call("DUMP", key) as string, "latin1"), "REPLACE");
+      session.call("HSETEX", "few", "PXAT", NOW + 7, "FIELDS", 2, "a", "v", 12, "v");
+      session.call("HSETEX", "few", "PXAT", NOW + 8, "FIELDS", 1, "c", "v");
+      const [first, second] = session.call("HKEYS", "few") as string[];
+      expect(copy("few")).toContain(
+        text(
+          ["HPEXPIREAT", "k", NOW + 7, "FIELDS", 2, first, second],
+          ["HPEXPIREAT", "k", NOW + 8, "FIELDS", 1, "c"],
+        ),
+      );
+      const names = ["a", "x".repeat(3000)];
+      session.call("HSETEX", "long", "PXAT", NOW + 7, "FIELDS", 2, names[0], "v", names[1], "v");
+      for (const field of names)
+        expect(copy("long")).toContain(text(["HPEXPIREAT", "k", NOW + 7, "FIELDS", 1, field]));
+    });
+
     if (name === "engine-verify") {
       test("without memory for these commands, the old value stays", () => {
         const fields = Array.from({ length: 5000 }, (_, at) => [`f${at}`, "v"]);
@@ -67,7 +86,8 @@ for (const instance of await startEngines()) {
             "",
           ]);
         }
-        expect(session.journalText().match(/HPEXPIREAT/g)).toHaveLength(fields.length);
+        const expiries = session.journalText().split("HPEXPIREAT").slice(1).join();
+        expect(expiries.match(/f\d+/g).sort()).toEqual(fields.map(([field]) => field).sort());
         sound(instance);
       });
     }

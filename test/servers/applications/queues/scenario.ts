@@ -123,6 +123,10 @@ export class QueueRun {
     return lines.map((line) => line.split(" "));
   }
 
+  forgetDone(): void {
+    writeFileSync(join(this.directory, "done"), "");
+  }
+
   get accepted(): number[] {
     return this.lines("producer").flatMap(([word, number]) =>
       word === "accepted" ? Number(number) : [],

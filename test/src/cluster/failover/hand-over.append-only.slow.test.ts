@@ -65,7 +65,9 @@ test.each([
   if (isBase) await primary.must("CONFIG", "SET", "aof-use-rdb-preamble", "no");
   else await primary.must("CONFIG", "SET", "rdb-key-save-delay", 100_000_000);
   await primary.must("BGREWRITEAOF");
-  await until(() => primary.log.includes(isBase ? "AOF rewrite terminated" : "on background rewrite"));
+  await until(() =>
+    primary.log.includes(isBase ? "AOF rewrite terminated" : "on background rewrite"),
+  );
   replica.pause();
   await primary.must("CLIENT", "KILL", "TYPE", "replica");
   await primary.must("SET", "{b}later", 1);
