@@ -104,6 +104,10 @@ export function loadDataset(
   if (isOn && !outdatesLog && appendOnly.load((fault) => finish(fault, null, true))) return;
   persistence.load((fault, history) => {
     const { hasFile } = persistence;
+    if (fault !== undefined && outdatesLog)
+      node.log.warning(
+        `${persistence.path} has changed since the shutdown, so it counts as a restore. Remove it to start from the append-only file.`,
+      );
     if (fault !== undefined || !isOn) {
       finish(fault?.lines, history, hasFile);
       return;

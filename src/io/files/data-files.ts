@@ -24,9 +24,6 @@ import { pathBytes } from "./path.ts";
 
 /** A digest covers the length of each file, and so many bytes at both ends: header, checksum, last commands. */
 const endBytes = 4096;
-/** An RDB file ends with this mark and a checksum. */
-const rdbEndMark = 0xff;
-const rdbEndBytes = 9;
 const digestLength = 20;
 /** A copy is kept only if the disk has room for so many times its size: the next saves need room, too. */
 const roomFactor = 2;
@@ -50,16 +47,6 @@ export class DiskDataFiles implements DataFiles {
     } catch {
       return undefined;
     }
-  }
-
-  hasRdbEnd(): boolean {
-    const mark = new Uint8Array(1);
-    attempt(() =>
-      withFile(this.configuration.get("dbfilename"), "r", (descriptor) => {
-        readSync(descriptor, mark, 0, 1, Math.max(0, fstatSync(descriptor).size - rdbEndBytes));
-      }),
-    );
-    return mark[0] === rdbEndMark;
   }
 
   modifiedMs(kind: DataKind): number | undefined {

@@ -111,6 +111,8 @@ export class Client {
   /** Its share of `ClientRegistry.sampledBytes`. */
   sampledBytes = 0;
   name = "";
+  /** See `scriptErrorMark`. */
+  wantsScriptErrorMark = false;
   /** Its ACL user; undefined for clients of the server itself, to which no rules apply. */
   user: string | undefined = "default";
   authenticated = false;

@@ -36,7 +36,7 @@ export const forwarderPrefix = "atoll-plain-";
 
 /**
  * On such a link, this empty attribute comes before an error that a script has chosen, unless that is inside of the reply to
- * EXEC. The field in the reply to HELLO announces it.
+ * EXEC. A node asks for it with an earlier SETNAME of this word in its HELLO, whose reply then has such a field.
  */
 export const scriptErrorMark = "|0\r\n";
 export const scriptErrorMarkField = "marks_script_errors";

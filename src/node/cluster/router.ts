@@ -78,7 +78,8 @@ export class ClusterRouter implements Router {
 
   /** Called before any other event of the core, which may change who gets the messages. */
   sendPublished(): void {
-    // A message may tell of a write, so it waits for the file as a reply does.
+    // A message may tell of a write, so it waits for the file as a reply does. But a run that becomes full
+    // inside a script or transaction leaves before their writes.
     if (this.run.count > 0) this.node.journal.barrier.pass();
     if (this.run.count === 0) return;
     noteGarbage(this.node.system, this.run.length);

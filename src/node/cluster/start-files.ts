@@ -72,8 +72,8 @@ export class StartFiles {
     const aof = isOn ? files.describe("aof") : undefined;
     const isOtherRdb = rdb !== undefined && rdb.digest !== stoppedWith.rdb;
     const isOtherAof = aof !== undefined && aof.digest !== stoppedWith.aof;
-    // The same fault may have cut the RDB file, which is then no sign of an operator.
-    const lost = isOtherAof && !(isOtherRdb && files.hasRdbEnd()) ? this.lostPart() : undefined;
+    // The same fault may have cut the RDB file, so that is no sign of an operator.
+    const lost = isOtherAof ? this.lostPart() : undefined;
     if (lost !== undefined) return this.noteLoss(lost);
     if (isOtherAof) this.restored = "aof";
     else if (isOtherRdb) this.restored = "rdb";

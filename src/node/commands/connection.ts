@@ -89,8 +89,10 @@ function hello(call: HostCall<AnyNode>): ReplyValue {
   call.client.name = name;
   const { engine } = call.node;
   if (version !== undefined) engine.setClientWord(call.client.handle, Field.Protocol, version);
-  if (name.startsWith(forwarderPrefix))
+  if (name.startsWith(forwarderPrefix)) {
     engine.setClientFlag(call.client.handle, ClientFlag.Forwarded, true);
+    call.client.wantsScriptErrorMark = call.text(call.count - 3) === scriptErrorMarkField;
+  }
   return greeting(call);
 }
 
@@ -117,7 +119,7 @@ function greeting(call: HostCall<AnyNode>): ReplyValue {
     ]);
   entries.push(["modules", emptyArray]);
   if (zone !== "") entries.push(["availability_zone", bulk(zone)]);
-  if (call.hasFlag(ClientFlag.Forwarded)) entries.push([scriptErrorMarkField, integer(1)]);
+  if (client.wantsScriptErrorMark) entries.push([scriptErrorMarkField, integer(1)]);
   return bulkMap(entries);
 }
 
@@ -135,6 +137,7 @@ function reset(call: HostCall<AnyNode>): ReplyValue {
   node.monitors.remove(client);
   node.tracking.disable(client);
   client.name = "";
+  client.wantsScriptErrorMark = false;
   node.publisher.forget(client);
   client.kind = "normal";
   node.access.logOut(client);

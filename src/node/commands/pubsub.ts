@@ -34,7 +34,7 @@ export const pubSubHandlers: ReadonlyMap<Command, Handler<AnyNode>> = new Map<
 function subscribe(call: HostCall<AnyNode>, kind: TopicKind): HostReply {
   const { publisher } = call.node;
   const wanted = call.textsFrom(1);
-  const refusal = publisher.refusalOf(wanted);
+  const refusal = publisher.refusalOf(call.client, kind, wanted);
   if (refusal !== undefined) return error(refusal);
   for (const name of wanted) publisher.subscribe(call.client, kind, name);
   return noReply;

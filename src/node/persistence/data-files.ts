@@ -14,8 +14,6 @@ export interface DataPrint {
 export interface DataFiles {
   /** Returns undefined if there are no such files, or if they cannot be read. */
   describe(kind: DataKind): DataPrint | undefined;
-  /** Returns true if the RDB file ends as a whole one does. */
-  hasRdbEnd(): boolean;
   /** Returns only the time of `describe`, and reads no data. */
   modifiedMs(kind: DataKind): number | undefined;
   /**

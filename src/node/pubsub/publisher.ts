@@ -347,8 +347,9 @@ export class Publisher {
   // Subscriptions.
 
   /** Returns an error if memory has no room for these subscriptions. All together get half of what clients may hold. */
-  refusalOf(names: readonly string[]): string | undefined {
-    const bytes = names.reduce((sum, name) => sum + subscriptionBytes(name), this.subscribedBytes);
+  refusalOf(client: Client, kind: TopicKind, names: readonly string[]): string | undefined {
+    const added = names.filter((name) => !this.topics(kind).get(name)?.listeners.has(client));
+    const bytes = added.reduce((sum, name) => sum + subscriptionBytes(name), this.subscribedBytes);
     if (bytes <= this.node.limits.shareBytes / 2) return undefined;
     return "OOM there is not enough memory for more subscriptions";
   }

@@ -220,7 +220,7 @@ export class Scripts implements ScriptHost {
     if (client.closed) return;
     const flags = this.engine.clientFlags(client.handle);
     const unmarked = ClientFlag.Executing | ClientFlag.ReplyOff | ClientFlag.ReplySkip;
-    if ((flags & ClientFlag.Forwarded) === 0 || (flags & unmarked) !== 0) return;
+    if (!client.wantsScriptErrorMark || (flags & unmarked) !== 0) return;
     if (!this.engine.replies.append(latin1(scriptErrorMark))) this.node.clients.drop(client);
   }
 

@@ -70,12 +70,21 @@ export class Asker {
 
   /** Sends a command once to a node. The client stays open whatever becomes of it. */
   askNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
-    return this.askOn(this.links.to(id, false), callOf(words, -1));
+    return this.callNode(id, () => callOf(words, -1));
   }
 
   /** Does the same with a command that changes something. */
   tellNode(id: string, words: readonly Text[]): Promise<Uint8Array> {
-    return this.askOn(this.links.to(id, false), withoutBypass(callOf(words, -1)));
+    return this.callNode(id, () => withoutBypass(callOf(words, -1)));
+  }
+
+  /** A command that was taken back for another client's sake has not run, so it takes the next link. */
+  private async callNode(id: string, newCall: () => Call): Promise<Uint8Array> {
+    for (;;) {
+      const call = newCall();
+      const reply = await this.askOn(this.links.to(id, false), call);
+      if (!call.isRecalled) return reply;
+    }
   }
 
   sleep(milliseconds: number): Promise<void> {

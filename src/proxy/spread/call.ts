@@ -56,6 +56,8 @@ export class Call {
   losses = 0;
   /** Of a call to one given link: it has failed because a link has ended, or there was none. */
   isUnreached = false;
+  /** Its last link was taken back before it has run. */
+  isRecalled = false;
   /** Of a blocking command: returns it with what is left of its timeout. */
   renew: (() => Uint8Array) | undefined;
 

@@ -200,7 +200,7 @@ export class Dispatch {
     const kept = request.kept();
     const names = kept.words().slice(1).map(latin1Text);
     const kind = topicKinds[rule.row.name];
-    const refusal = kind && publisher.refusalOf(names);
+    const refusal = kind && publisher.refusalOf(client, kind, names);
     if (refusal !== undefined) {
       this.reply(errorBytes(refusal));
       return;

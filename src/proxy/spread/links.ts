@@ -6,7 +6,7 @@ import {
 } from "../../base/limits.ts";
 import type { Protocol } from "../../base/reply.ts";
 import type { BareNode } from "../../node/bare-node.ts";
-import { forwarderPrefix } from "../../node/clients/plain-client.ts";
+import { forwarderPrefix, scriptErrorMarkField } from "../../node/clients/plain-client.ts";
 import type { Connect } from "../../resp/link.ts";
 import { connectLocally } from "./local-socket.ts";
 import { greetingOf, type Identity, reloginOf } from "./login.ts";
@@ -134,7 +134,14 @@ export class Links {
   private greeting(profile: Profile, id: string): string[][] {
     const { myId } = this.shards.queries;
     const greeting = id === myId ? [] : greetingOf(this.node, profile);
-    greeting.push(["HELLO", String(profile.protocol), "SETNAME", forwarderPrefix + myId]);
+    greeting.push([
+      "HELLO",
+      String(profile.protocol),
+      "SETNAME",
+      scriptErrorMarkField,
+      "SETNAME",
+      forwarderPrefix + myId,
+    ]);
     if (profile.database !== 0) greeting.push(["SELECT", String(profile.database)]);
     if (profile.noTouch) greeting.push(["CLIENT", "NO-TOUCH", "ON"]);
     return greeting;

@@ -292,6 +292,7 @@ export class Pipeline implements Caller {
   onLost(call: Call, link: OwnerLink, wasSent: boolean): void {
     this.takeBack(call);
     call.redirect = undefined;
+    call.isRecalled = link.isRecalled && !wasSent;
     if (wasSent && call.renew === undefined) call.losses++;
     // The write may have run. A read that keeps losing its link may be what ends the link.
     if ((wasSent && call.writes) || call.losses >= forwardLossesMax) this.abandon(call);

@@ -168,6 +168,7 @@ test.each(["SUBSCRIBE", "GET"])("long names in %s stay within a small machine", 
   expect(growth()).toBeLessThan(90);
   if (command === "GET") return;
   expect(String(last)).toContain("OOM there is not enough memory for more subscriptions");
+  expect(await admin.call(command, "0".padEnd(MIB))).toHaveLength(3);
   await admin.must("RESET");
   expect(await admin.call(command, "x".repeat(MIB))).toHaveLength(3);
 });

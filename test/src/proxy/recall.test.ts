@@ -53,6 +53,26 @@ test("a transaction that has begun to run without MULTI is not sent again", asyn
   expect([client.isClosed, rig.end("B").take()]).toEqual([true, []]);
 });
 
+test("a command for one node is sent again after a recall", async () => {
+  const client = rig.open();
+  await rig.say(client, "PUBSUB NUMSUB c");
+  await rig.answer("B", recallNotice);
+  for (const id of ["A", "B", "C"]) await rig.answer(id, "*2\r\n$1\r\nc\r\n:1\r\n");
+  expect(client.say()).toBe("*2\r\n$1\r\nc\r\n:3\r\n");
+});
+
+test("the errors of scripts are marked only for a node that asks", () => {
+  rig.admin("CLIENT UNPAUSE");
+  for (const [wish, mark] of [
+    ["", ""],
+    ["SETNAME marks_script_errors", "|0\r\n"],
+  ]) {
+    const { say } = linkClient(rig.node);
+    expect(say(`HELLO 2 ${wish} SETNAME atoll-plain-x`).includes("marks_")).toBe(wish !== "");
+    expect(say(`EVAL "return {err='NO x'}" 0`)).toBe(`${mark}-NO x\r\n`);
+  }
+});
+
 test("from any other client the request is a blank line", () => {
   const { client, say } = linkClient(rig.node);
   say("INCR a");

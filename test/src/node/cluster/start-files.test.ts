@@ -22,7 +22,6 @@ function startFiles(
   const files = {
     describe: (kind: DataKind) => disk[kind],
     modifiedMs: (kind: DataKind) => disk[kind]?.modifiedMs,
-    hasRdbEnd: () => disk.rdb?.digest !== "cut",
     describeFolder: () => ({ end, front }),
   };
   return new StartFiles(
@@ -73,8 +72,7 @@ test.each([
   ["overwritten at its end", own("aa"), { stamp: "ee", bytes: 500 }, undefined],
   ["longer", own("aa"), { stamp: "ee", bytes: 501 }, "aof"],
   ["shorter in a changed folder", own("aa"), { stamp: "ff", bytes: 499 }, "aof"],
-  ["shorter beside a cut RDB file", own("cut"), { stamp: "ee", bytes: 499 }, undefined],
-  ["shorter beside another RDB file", own("cc"), { stamp: "ee", bytes: 499 }, "aof"],
+  ["shorter beside an RDB file that may be cut", own("cc"), { stamp: "ee", bytes: 499 }, undefined],
 ] as const)("in a site, a last file that is %s", (_, rdb, folder, restored) => {
   const files = startFiles({ rdb, aof: copied("dd") }, undefined, folder);
   expect(files.inspect()).toBe(restored);

@@ -23,7 +23,7 @@ test("all passwords of a user without one share a link", async () => {
     await rig.say(rig.open({ user: "open", password: `q${count}` }), "GET a");
   }
   expect(rig.ends.map(({ greeting }) => greeting)).toEqual([
-    ["AUTH open ", "HELLO 2 SETNAME atoll-plain-me"],
+    ["AUTH open ", "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me"],
   ]);
 });
 

@@ -23,8 +23,8 @@ async function greetingAfter(link: SlowLink, ...lines: string[]) {
 }
 
 test("the links follow AUTH, HELLO, a transaction and RESET", async () => {
-  const asApp = ["AUTH app secret", "HELLO 2 SETNAME atoll-plain-me"];
-  const asDefault = ["AUTH default ", "HELLO 2 SETNAME atoll-plain-me"];
+  const asApp = ["AUTH app secret", "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me"];
+  const asDefault = ["AUTH default ", "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me"];
   expect(await greetingAfter(client, "AUTH app wrong")).toEqual(asDefault);
   expect(await greetingAfter(client, "MULTI", "AUTH app secret", "DISCARD")).toEqual(asDefault);
   expect(await greetingAfter(client, "MULTI", "AUTH app secret", "EXEC")).toEqual(asApp);
@@ -33,7 +33,7 @@ test("the links follow AUTH, HELLO, a transaction and RESET", async () => {
   const hello = "HELLO 3 SETNAME auth AUTH app secret";
   expect(await greetingAfter(client, hello)).toEqual([
     "AUTH app secret",
-    "HELLO 3 SETNAME atoll-plain-me",
+    "HELLO 3 SETNAME marks_script_errors SETNAME atoll-plain-me",
   ]);
 });
 
@@ -51,7 +51,7 @@ test("requirepass is passed on", async () => {
   rig.admin("CONFIG SET requirepass pass");
   expect(await greetingAfter(rig.open(), "AUTH pass")).toEqual([
     "AUTH default pass",
-    "HELLO 2 SETNAME atoll-plain-me",
+    "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me",
   ]);
 });
 
@@ -64,7 +64,7 @@ test("a login by certificate or token sends no command while the link is the nod
     expect(greeting).toEqual([
       "AUTH node nodes",
       "REPLCONF atoll-user app",
-      "HELLO 2 SETNAME atoll-plain-me",
+      "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me",
     ]);
     expect([rig.end(id).take(), rig.end(id).isClosed]).toEqual([[], true]);
   }

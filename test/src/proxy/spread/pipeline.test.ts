@@ -31,7 +31,10 @@ test("a write with an unknown fate closes the client after the earlier replies, 
 test("a write is repeated if its link ends before the login", async () => {
   rig.logins = "manual";
   await rig.say(client, "INCR a");
-  expect(rig.end("A").take()).toEqual(["AUTH default ", "HELLO 2 SETNAME atoll-plain-me"]);
+  expect(rig.end("A").take()).toEqual([
+    "AUTH default ",
+    "HELLO 2 SETNAME marks_script_errors SETNAME atoll-plain-me",
+  ]);
   rig.logins = "accepted";
   rig.end("A").cut();
   await rig.settle();
