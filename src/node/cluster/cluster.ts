@@ -271,6 +271,7 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "stateChanged":
         this.site.onStateChanged(effect.state);
+        if (effect.state === "ok" && this.core.queries.replicaCount > 0) this.recordHistory();
         return;
       case "leaseChanged":
         if (effect.isLacking) node.pauses.begin("lease", "write", Number.MAX_SAFE_INTEGER);
@@ -292,6 +293,7 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "becomePrimary":
         node.replication.becomePrimary();
+        this.recordHistory();
         this.migrations.leftovers.deleteSoon();
         this.migrations.primaryMoves.takeOver("failover");
         return;
@@ -341,7 +343,17 @@ export class ClusterRuntime implements BusEvents {
 
   /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string): void {
+    if (this.isInSite) this.node.appendOnly.markHistory();
     this.dispatch({ kind: "historyShared", replid });
+  }
+
+  get isInSite(): boolean {
+    return this.modules.isStartedByBox === true;
+  }
+
+  /** A primary of a site records each history in which it serves, also while its replicas are away (`hand-over.ts`). */
+  private recordHistory(): void {
+    if (this.isInSite && this.hasSlots) this.onHistoryShared(this.node.replication.replicationId);
   }
 
   /** Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over instead. */

@@ -87,6 +87,10 @@ export class StartFiles {
     if (this.restored === "aof" && isOtherRdb) {
       node.log.warning("The RDB file has changed, too. With 'appendonly yes' it is not loaded.");
     }
+    if (!this.isRestored && (rdb?.modifiedMs ?? 0) > stoppedWith.timeMs)
+      node.log.warning(
+        "The RDB file was written again, but has not changed. That is no restore: use 'atoll cluster restore'.",
+      );
     return this.restored;
   }
 

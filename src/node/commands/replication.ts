@@ -99,7 +99,14 @@ function mayBeAhead(
   request: SyncRequest,
 ): boolean {
   if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
-  return replication.isBehind(request, cluster.historyBeforeStart, cluster.startFiles.wasStopped);
+  const { historyBeforeStart: last, node, startFiles } = cluster;
+  const { replid = last } = node.appendOnly.loadedPoint ?? {};
+  const isCut = cluster.isInSite && last !== "" && replid !== last;
+  return replication.isBehind(
+    request,
+    isCut ? request.replid.replace("?", "") : last,
+    startFiles.wasStopped,
+  );
 }
 
 function failover(replication: NodeReplication, call: HostCall): HostReply {

@@ -66,6 +66,7 @@ export class AppendOnly implements RewrittenLog {
   private marks: AofMarks | undefined;
   /** In a cluster: the point of the replication stream that the loaded files reach. */
   loadedPoint: StreamPoint | undefined;
+  private hasNewHistory = false;
 
   constructor(
     private readonly node: BareNode,
@@ -151,8 +152,28 @@ export class AppendOnly implements RewrittenLog {
     const { replicationId, streamOffset, isReplica } = this.node.journal.stream;
     const position = writer.fileBytes + writer.bufferBytes;
     const offset = Math.max(0, streamOffset - nextBytes);
-    const mark = marks.at(position, replicationId, offset, !isReplica);
+    const isUnmoved =
+      nextBytes === 0 && (offset === this.keptPoint?.offset || (isReplica && offset === 0));
+    const point = isUnmoved ? this.keptPoint : undefined;
+    const mark = marks.at(
+      position,
+      point?.replid ?? replicationId,
+      point?.offset ?? offset,
+      !isReplica,
+    );
     if (mark !== undefined) writer.append(mark);
+  }
+
+  /** A new process has a new ID, and a replica counts from 0. Until the stream moves, the data is still where the files were. */
+  private get keptPoint(): StreamPoint | undefined {
+    return this.hasNewHistory || this.loadedPoint?.replid === "" ? undefined : this.loadedPoint;
+  }
+
+  /** Records that the data is of the present history, even if nothing is written in it. */
+  markHistory(): void {
+    this.hasNewHistory = true;
+    this.mark();
+    this.requestSync();
   }
 
   private resetMarks(): void {
@@ -332,6 +353,7 @@ export class AppendOnly implements RewrittenLog {
    * new data is complete.
    */
   restart(): void {
+    this.hasNewHistory = true;
     if (this.writer === undefined) return;
     this.abandonFiles();
     this.rewriter.scheduled = true;

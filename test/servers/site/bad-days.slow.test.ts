@@ -248,6 +248,46 @@ for (const shards of ["1", "3"]) {
   );
 }
 
+testWithWeather(
+  "a damaged primary loses to the one that it has replaced, also after short starts",
+  async () => {
+    await using days = await BadDays.create(testSeed, { nodeTimeoutMs: 2000 });
+    const { site } = days;
+    await site.found();
+    const keys = Array.from({ length: 60 }, (_, index) => `kept${index}`);
+    const stop = async (box) => {
+      await box.must("down");
+      await until(() => !box.isRunning, 60_000);
+    };
+    for (const [damage, hasShortStarts] of [
+      ["rm -r appendonlydir", false],
+      ["truncate -s 0 appendonlydir/*.incr.aof", true],
+    ]) {
+      const owners = ownersOf(await site.untilHealthy());
+      for (const key of keys)
+        await Promise.allSettled(owners.map(({ node }) => node.must("SET", key, damage)));
+      await site.untilCopied(true);
+      for (const box of site.boxes) await stop(box);
+      for (const cwd of site.members.map(folderOf))
+        if (/myself,master.* \d+-\d+/.test(readFileSync(join(cwd, "nodes.conf"), "latin1")))
+          execFileSync("sh", ["-c", damage], { cwd });
+      for (const box of hasShortStarts ? site.boxes : []) {
+        box.start();
+        for (const node of box.nodes)
+          await until(() => node.must("PING").then(Boolean, () => false), 60_000);
+        await stop(box);
+      }
+      for (const box of site.boxes) box.start();
+      const next = ownersOf(await site.untilHealthy());
+      for (const key of keys) {
+        const replies = await Promise.allSettled(next.map(({ node }) => node.must("GET", key)));
+        expect(replies.map(({ value }) => value)).toContain(damage);
+      }
+    }
+  },
+  SITE_TIMEOUT_MS,
+);
+
 testSite("the box with two of three primaries may fail", async (days) => {
   await days.strike("power", {
     meanwhile: async ({ site, victim }) => {
