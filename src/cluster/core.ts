@@ -144,14 +144,17 @@ export class ClusterCore {
         return;
       case "dataRestored":
         context.state.sharedHistory = "";
+        context.state.sharedOffset = 0;
         setFileFollows(context, false);
         context.due.save = true;
         context.due.durable = true;
         return;
       case "historyShared":
-        if (context.state.sharedHistory !== event.replid) context.due.save = true;
-        context.state.sharedHistory = event.replid;
         context.handOver.syncCount++;
+        if (context.state.sharedHistory === event.replid) return;
+        context.state.sharedHistory = event.replid;
+        context.state.sharedOffset = event.offset ?? 0;
+        context.due.save = true;
         return;
       case "replicaAhead":
         onReplicaAhead(context);

@@ -130,7 +130,7 @@ export type ClusterEvent =
   /** An operator has replaced the data files: what our replicas had before does not count. */
   | { readonly kind: "dataRestored" }
   /** This primary has told a replica the ID of its replication history. */
-  | { readonly kind: "historyShared"; readonly replid: string }
+  | { readonly kind: "historyShared"; readonly replid: string; readonly offset?: number }
   /** After a restart without our last writes: a replica that still has them asks for synchronization. */
   | { readonly kind: "replicaAhead" }
   /** Clients have sent PUBLISH (for all nodes) or SPUBLISH (for the nodes of our shard). */

@@ -218,6 +218,7 @@ export class ClusterState {
   shardId = "";
   /** The replication ID that our replicas were told last; "": none. */
   sharedHistory = "";
+  sharedOffset = 0;
   /** For a replica only: a primary always holds its own data. */
   heldData: HeldData = "current";
   /** For a replica only: its append-only file has followed its primary (`failover/own-file.ts`). */

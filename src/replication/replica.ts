@@ -160,10 +160,13 @@ export class ReplicaSide {
     this.primary = null;
     this.state = "none";
     if (this.resumable) this.context.log("notice", "Discarding previously cached master state.");
+    const { history } = this.context;
+    // Offsets must never fall, or a replica with less data would count as ahead after the next restart.
+    if (this.filePoint !== undefined && history.offset === 0 && history.backlog === null)
+      history.countFrom(this.filePoint);
     this.resumable = false;
     this.filePoint = undefined;
     this.downSinceMs = null;
-    const { history } = this.context;
     history.shift();
     this.context.log(
       "warning",

@@ -54,6 +54,7 @@ class ConfigParser {
   private heldData: HeldData | undefined;
   private fileFollows = false;
   private shardId = "";
+  private sharedOffset = 0;
   private wonEpoch = 0;
   private sharedHistory = "";
   private copiedSlots: (readonly [number, number])[] = [];
@@ -93,6 +94,7 @@ class ConfigParser {
     if (this.fileFollows) config.fileFollows = true;
     if (shardId !== "") config.shardId = shardId;
     if (sharedHistory !== "") config.sharedHistory = sharedHistory;
+    if (this.sharedOffset !== 0) config.sharedOffset = this.sharedOffset;
     if (this.wonEpoch !== 0) config.wonEpoch = this.wonEpoch;
     if (this.voterList !== undefined) config.voterList = this.voterList;
     if (this.copiedSlots.length > 0) config.copiedSlots = this.copiedSlots;
@@ -180,6 +182,7 @@ class ConfigParser {
       if (name === "filefollows") this.fileFollows = text === "1";
       if (name === "shardid" && isNodeId(text)) this.shardId = text;
       if (name === "sharedhistory" && isNodeId(text)) this.sharedHistory = text;
+      if (name === "sharedoffset") this.sharedOffset = Number(text) || 0;
       if (name === "wonepoch" && isEpoch(Number(text))) this.wonEpoch = Number(text);
       if (name === "copiedslots") this.copiedSlots = rangesOf(text);
       Object.assign(this.files, fileVariable(name, text));

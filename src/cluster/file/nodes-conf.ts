@@ -32,6 +32,8 @@ export interface ClusterConfig {
   shardId?: string;
   /** The replication ID that our replicas were told last (`hand-over.ts`). "" or undefined: none. */
   sharedHistory?: string;
+  /** In a site: how far the data went when that ID was recorded. */
+  sharedOffset?: number;
   /** The epoch in which this node last took over. 0 or undefined: never. */
   wonEpoch?: number;
   /** Who votes in a cluster of one shard (`listing.ts`). */
@@ -88,6 +90,7 @@ export function serializeClusterConfig(config: ClusterConfig): Uint8Array {
   if (config.fileFollows) text += " fileFollows 1";
   if (config.shardId) text += ` shardId ${config.shardId}`;
   if (config.sharedHistory) text += ` sharedHistory ${config.sharedHistory}`;
+  if (config.sharedOffset) text += ` sharedOffset ${config.sharedOffset}`;
   if (config.wonEpoch) text += ` wonEpoch ${config.wonEpoch}`;
   if (config.voterList) text += ` voters ${voterListText(config.voterList)}`;
   if (config.copiedSlots?.length) {

@@ -27,6 +27,7 @@ export function toConfig(source: Source): ClusterConfig {
     sharedHistory,
     wonEpoch,
   };
+  if (state.sharedOffset > 0) config.sharedOffset = state.sharedOffset;
   if (state.fileFollows) config.fileFollows = true;
   if (state.voterList !== null) config.voterList = state.voterList;
   return config;
@@ -75,6 +76,7 @@ export function fromConfig(config: ClusterConfig, nowMs: number): ClusterState {
   state.fileFollows = config.fileFollows === true;
   state.wonEpoch = config.wonEpoch ?? 0;
   state.shardId = config.shardId ?? "";
+  state.sharedOffset = config.sharedOffset ?? 0;
   state.sharedHistory = config.sharedHistory ?? "";
   state.voterList = config.voterList ?? null;
   // Until they tell us otherwise, the listed nodes want to stay so.

@@ -73,6 +73,8 @@ export class ClusterRuntime implements BusEvents {
   /** The replication ID that our replicas were told last, before this process started; "": none. */
   historyBeforeStart: string;
 
+  private readonly offsetBeforeStart: number;
+
   constructor(
     readonly node: DataNode,
     config: ClusterConfig | null,
@@ -85,6 +87,7 @@ export class ClusterRuntime implements BusEvents {
     const seed = Number.parseInt(system.randomHex(8), 16);
     const directives = clusterOptions(node.configuration);
     this.historyBeforeStart = config?.sharedHistory ?? "";
+    this.offsetBeforeStart = config?.sharedOffset ?? 0;
     this.startFiles = new StartFiles(node, modules.dataFiles, config, modules.isStartedByBox);
     this.core = new ClusterCore(
       { directives, config, nowMs: clock.steadyMs() },
@@ -152,8 +155,10 @@ export class ClusterRuntime implements BusEvents {
       if (engine.slots.countKeys(slot) > 0 && !copies.has(slot)) slotsWithKeys.push(slot);
     }
     this.dispatch({ kind: "dataLoaded", slotsWithKeys });
-    if (this.modules.isStartedByBox)
-      this.node.replication.vouchForFile(this.node.appendOnly.loadedPoint);
+    const point = this.node.appendOnly.loadedPoint;
+    // Keys that were restored, and never changed since, are at offset 0. They are still more than none.
+    if (this.isInSite && point !== undefined)
+      this.node.replication.vouchForFile({ ...point, offset: point.offset || Number(hasKeys) });
     if (this.core.queries.hasOpenSlots || this.saved.copiedSlots.length > 0) leftovers.deleteSoon();
   }
 
@@ -271,7 +276,6 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "stateChanged":
         this.site.onStateChanged(effect.state);
-        if (effect.state === "ok" && this.core.queries.replicaCount > 0) this.recordHistory();
         return;
       case "leaseChanged":
         if (effect.isLacking) node.pauses.begin("lease", "write", Number.MAX_SAFE_INTEGER);
@@ -293,7 +297,8 @@ export class ClusterRuntime implements BusEvents {
         return;
       case "becomePrimary":
         node.replication.becomePrimary();
-        this.recordHistory();
+        // The old primary may stay away, and would not count as ahead of a damaged file later.
+        if (this.isInSite && this.hasSlots) this.onHistoryShared(node.replication.replicationId);
         this.migrations.leftovers.deleteSoon();
         this.migrations.primaryMoves.takeOver("failover");
         return;
@@ -344,16 +349,20 @@ export class ClusterRuntime implements BusEvents {
   /** Called before a replica receives the ID of our replication history. */
   onHistoryShared(replid: string): void {
     if (this.isInSite) this.node.appendOnly.markHistory();
-    this.dispatch({ kind: "historyShared", replid });
+    const offset = this.isInSite ? this.node.journal.stream.streamOffset : 0;
+    this.dispatch({ kind: "historyShared", replid, offset });
   }
 
-  get isInSite(): boolean {
+  private get isInSite(): boolean {
     return this.modules.isStartedByBox === true;
   }
 
-  /** A primary of a site records each history in which it serves, also while its replicas are away (`hand-over.ts`). */
-  private recordHistory(): void {
-    if (this.isInSite && this.hasSlots) this.onHistoryShared(this.node.replication.replicationId);
+  /** True in a site if the append-only file of the start ended before a point that nodes.conf knows (`hand-over.ts`). */
+  get wasFileCut(): boolean {
+    const point = this.node.appendOnly.loadedPoint;
+    if (!this.isInSite || this.historyBeforeStart === "" || point === undefined) return false;
+    const isShort = point.replid === "" || point.offset < this.offsetBeforeStart;
+    return isShort && !this.startFiles.beginsHistory;
   }
 
   /** Called when a replica that has writes that we lost asks for synchronization. Returns true if it should take over instead. */

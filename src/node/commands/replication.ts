@@ -99,14 +99,8 @@ function mayBeAhead(
   request: SyncRequest,
 ): boolean {
   if (cluster.core.queries.hadOldFile && !request.replid.startsWith("?")) return true;
-  const { historyBeforeStart: last, node, startFiles } = cluster;
-  const { replid = last } = node.appendOnly.loadedPoint ?? {};
-  const isCut = cluster.isInSite && last !== "" && replid !== last;
-  return replication.isBehind(
-    request,
-    isCut ? request.replid.replace("?", "") : last,
-    startFiles.wasStopped,
-  );
+  const last = cluster.wasFileCut ? request.replid.replace("?", "") : cluster.historyBeforeStart;
+  return replication.isBehind(request, last, cluster.startFiles.wasStopped);
 }
 
 function failover(replication: NodeReplication, call: HostCall): HostReply {

@@ -362,6 +362,7 @@ export class AppendOnly implements RewrittenLog {
   /** Called when all keys were deleted without a command. Blocks, so that a restart does not bring them back. */
   onEmptied(): void {
     if (!this.isOn || this.loading !== undefined) return;
+    this.hasNewHistory = true;
     if (!this.renewNow()) this.rewriter.scheduled = true;
   }
 

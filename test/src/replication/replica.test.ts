@@ -202,6 +202,13 @@ describe("restart", () => {
     expect(node.data("+OK\r\n+OK\r\n").map(commandOf)).toEqual([`PSYNC ?${replid} 501`]);
   });
 
+  test("a replica that is elected with its append-only file continues that file's offsets", () => {
+    const node = new Transcript({ primary });
+    node.core.vouchForFile({ replid, offset: 500 });
+    node.do({ kind: "unsetPrimary" });
+    expect([node.core.isReplica, node.core.offset]).toEqual([false, 500]);
+  });
+
   test("a primary with a saved history accepts partial synchronizations", () => {
     const node = new Transcript({ restored: { replid, offset: 500 } });
     node.feed("more");
